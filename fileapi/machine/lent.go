@@ -3,6 +3,7 @@ package machine
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -28,6 +29,13 @@ func (v view) settled(r *inodeRec, s SessionID) error {
 	}
 	l, err := v.leases(r.Ino)
 	if err != nil || l.of(s) >= 0 {
+		return err
+	}
+	writer := slices.IndexFunc(l.leases, func(l lease) bool { return l.write })
+	if writer < 0 {
+		return nil
+	}
+	if over, err := v.isOver(l.leases[writer].session); over || err != nil {
 		return err
 	}
 	return &store.Error{Kind: store.KindConflict, Reason: ReasonLent, Resource: strconv.FormatUint(uint64(r.Ino), 10)}
