@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"slices"
 	"time"
 
 	"cairn/internal/wire"
@@ -13,7 +14,8 @@ import (
 //
 // A batch of several parts is refused with [ReasonAlone] if one of them has to look at many rows,
 // and with [ReasonRecall] if one needs leases of others, which are not recalled. Each part can be
-// done as a batch of its own then.
+// done as a batch of its own then. Leases to read what is removed or renamed are recalled and not
+// waited for: see recallMoved.
 type Batch struct {
 	Session SessionID
 	Parts   []Part // at most MaxBatch
@@ -123,10 +125,39 @@ func (p *Part) apply(c *change, s SessionID) (version uint64, err error) {
 		}
 	}
 	r, err := p.Command.apply(c)
-	if w, ok := r.(*Written); ok && err == nil {
-		version = w.Version
+	if err != nil {
+		return 0, err
+	}
+	switch x := p.Command.(type) {
+	case *Write:
+		version = r.(*Written).Version
+	case *Remove:
+		err = c.recallMoved(x.Dir)
+	case *Rename:
+		err = c.recallMoved(x.Dir, x.ToDir)
 	}
 	return version, err
+}
+
+// recallMoved recalls the leases to read what got or lost a name in some directories, and lets the
+// command go on. Programs were told that it is done, so waiting would hide nothing from anybody. It
+// would keep the session from giving its directories back, for which the holders may wait in turn.
+func (c *change) recallMoved(dirs ...Ino) error {
+	if slices.ContainsFunc(c.recalls, func(x *inode) bool { return slices.Contains(dirs, x.Ino) || x.flags&flagWriter != 0 }) {
+		return nil // the command has to wait anyway
+	}
+	for _, x := range c.recalls {
+		for i := range x.leases.leases {
+			if l := &x.leases.leases[i]; l.session != c.who.Session {
+				if err := c.recallOne(x.Ino, l); err != nil {
+					return err
+				}
+			}
+		}
+		c.putLeases(x, x.leases)
+	}
+	c.recalls = nil
+	return nil
 }
 
 // parts are the rows for a batch of several. An iterator would not find what they wrote.
