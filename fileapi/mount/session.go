@@ -191,15 +191,17 @@ func (s *session) renew(ctx context.Context, number machine.SessionID) error {
 // reap removes what nobody can reach any more, as far as that goes without being late for
 // the next renewal. Others go on.
 func (s *session) reap(ctx context.Context) {
+	began := time.Now()
 	for range reapSteps {
-		if r, err := s.fs.rows.Reap(ctx); err != nil || !r.More {
+		if r, err := s.fs.rows.Reap(ctx); err != nil || !r.More || time.Since(began) > s.fs.cfg.Lease/6 {
 			return
 		}
 	}
 }
 
 // announce tells the machine what is open, in pages. It repeats a page until that was
-// heard: nobody else knows what was in it.
+// heard: nobody else knows what was in it. A page that is not full is the last, or programs that
+// remove files all the time would keep the session from being renewed.
 func (s *session) announce(ctx context.Context, number machine.SessionID) error {
 	for {
 		open, closed := s.fs.inodes.census()
@@ -213,7 +215,7 @@ func (s *session) announce(ctx context.Context, number machine.SessionID) error 
 			return s.fs.rows.Announce(ctx, &machine.Announce{Session: number, Open: open, Closed: closed})
 		})
 		s.fs.inodes.said()
-		if err != nil {
+		if err != nil || max(len(open), len(closed)) < machine.MaxPage {
 			return err
 		}
 	}
