@@ -14,6 +14,9 @@ const (
 	linger = 10 * time.Millisecond
 	// batchBytes is about how many bytes of files go with one command.
 	batchBytes = 256 << 10
+	// maxPromises is how many may be waiting. A recall and a renewal of the session wait for all of
+	// them, so they must be told in a small part of a lease.
+	maxPromises = 16 * machine.MaxBatch
 )
 
 // behind are the changes in lent directories of which the machine is still to be told: see
@@ -78,6 +81,11 @@ func (b *behind) count() uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.made
+}
+
+// room returns when another promise may be made.
+func (b *behind) room(ctx context.Context) error {
+	return b.wait(ctx, max(b.count(), maxPromises)-maxPromises)
 }
 
 // settle returns when the machine knows all that was done before.

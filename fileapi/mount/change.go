@@ -27,6 +27,9 @@ func (l *leases) change(n machine.Ino, p parts, names ...place) *change {
 	c := &change{l: l, names: names}
 	if n != 0 {
 		c.addLocked(n, p)
+		if len(names) > 0 { // it gets one more
+			l.exposeLocked(n)
+		}
 	}
 	for i, p := range names {
 		k := l.atLocked(p.dir)
@@ -34,7 +37,7 @@ func (l *leases) change(n machine.Ino, p parts, names ...place) *change {
 		if c.dirs = append(c.dirs, k); k != nil {
 			if n, ok := k.lookup(p.name); ok && n != 0 {
 				c.addLocked(n, 0)
-				c.moveLocked(n)
+				l.exposeLocked(n)
 			}
 			x := k.names[p.name]
 			k.name(p.name, named{busy: x.busy + 1, unsure: x.busy > 0 || !k.granted})
@@ -42,13 +45,6 @@ func (l *leases) change(n machine.Ino, p parts, names ...place) *change {
 		c.addLocked(p.dir, 0)
 	}
 	return c
-}
-
-// moveLocked notes that an inode may get a name where others see it.
-func (c *change) moveLocked(n machine.Ino) {
-	if k := c.l.known[n]; k != nil && k.home != nil {
-		c.l.removeLocked(n)
-	}
 }
 
 func (c *change) addLocked(n machine.Ino, p parts) {
@@ -66,12 +62,13 @@ func (c *change) addLocked(n machine.Ino, p parts) {
 	k.blind = k.blind || !k.granted
 }
 
-// found notes an inode that turned out to have been changed.
+// found notes an inode that turned out to have had one of the names.
 func (c *change) found(n machine.Ino) {
 	c.l.Lock()
 	defer c.l.Unlock()
 	if n != 0 {
 		c.addLocked(n, 0)
+		c.l.exposeLocked(n)
 	}
 }
 

@@ -101,6 +101,22 @@ func (t *inodes) unnamed(r *machine.Removed) {
 	}
 }
 
+// failIfLost returns what ends a promise about an inode: if it was not kept, whoever has the file
+// open hears of it with the next Sync or Flush.
+func (t *inodes) failIfLost(no machine.Ino) func(uint64, error) {
+	return func(_ uint64, err error) {
+		if err == nil {
+			return
+		}
+		if n := t.get(no); n != nil {
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			n.mu.err = err
+			n.mu.errs++
+		}
+	}
+}
+
 // census returns what is to be announced: inodes that are open and were not, and the
 // other way round. Those of snapshots stay as long as these.
 func (t *inodes) census() (open, closed []machine.Ino) {

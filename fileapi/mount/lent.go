@@ -19,7 +19,7 @@ func (l *leases) lentLocked(n machine.Ino) *known {
 	return k
 }
 
-// at returns what is known of an inode. What was made in a lent directory is forgotten with that.
+// atLocked returns what is known of an inode. What was made in a lent directory is forgotten with that.
 func (l *leases) atLocked(n machine.Ino) *known {
 	k := l.known[n]
 	if k != nil && k.home != nil && !k.alone() {
@@ -38,6 +38,21 @@ func (k *known) alone() bool {
 		}
 	}
 	return k.lent && !k.gone
+}
+
+// exposeLocked forgets an inode that has no lease of its own, and all below it, and has the kernel
+// do so: others may reach it from now on, and would recall nothing.
+func (l *leases) exposeLocked(n machine.Ino) {
+	k := l.known[n]
+	if k == nil || k.home == nil {
+		return
+	}
+	if l.removeLocked(n); k.shown {
+		l.fs.changes.add(Change{Ino: n})
+	}
+	for _, x := range k.names {
+		l.exposeLocked(x.no)
+	}
 }
 
 func (l *leases) removeLocked(n machine.Ino) {
@@ -93,7 +108,7 @@ func (l *leases) make(x *machine.Make) *machine.Made {
 	}
 	c := *x
 	c.Caller = kept(x.Caller)
-	l.promiseLocked(at, no, &c, len(x.Name), nil)
+	l.promiseLocked(at, no, &c, len(x.Name), l.fs.inodes.failIfLost(no))
 	d.changedLocked(&dir)
 	d.name(x.Name, named{no: no})
 	k.is(a)
@@ -129,7 +144,7 @@ func (l *leases) roomLocked() {
 	}
 	for n, k := range l.known {
 		if k.home != nil && !k.whole {
-			l.removeLocked(n)
+			l.exposeLocked(n)
 		}
 	}
 }
@@ -149,7 +164,7 @@ func (l *leases) set(x *machine.SetAttr) *machine.Attr {
 	k.changedLocked(&a)
 	c := *x
 	c.Caller = kept(x.Caller)
-	l.promiseLocked(at, 0, &c, 0, nil)
+	l.promiseLocked(at, 0, &c, 0, l.fs.inodes.failIfLost(x.Ino))
 	return &a
 }
 

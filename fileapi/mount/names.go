@@ -47,6 +47,9 @@ func (fs *FS) Access(ctx context.Context, who *machine.Caller, n machine.Ino, wa
 
 // SetAttr sets attributes. What was written before comes first, or with the same command.
 func (fs *FS) SetAttr(ctx context.Context, x *machine.SetAttr) (*machine.Attr, error) {
+	if err := fs.behind.room(ctx); err != nil {
+		return nil, err
+	}
 	n := fs.inodes.get(x.Ino)
 	if n == nil || n.writeBehind() {
 		if a := fs.leases.set(x); a != nil {
@@ -75,6 +78,9 @@ func (fs *FS) SetAttr(ctx context.Context, x *machine.SetAttr) (*machine.Attr, e
 // Make makes an inode with a name. For a file that is to be opened there is
 // [FS.Create].
 func (fs *FS) Make(ctx context.Context, x *machine.Make) (*machine.Made, error) {
+	if err := fs.behind.room(ctx); err != nil {
+		return nil, err
+	}
 	if m := fs.leases.make(x); m != nil {
 		return m, nil
 	}
@@ -118,6 +124,9 @@ func (fs *FS) Link(ctx context.Context, x *machine.Link) (*machine.Attr, error) 
 
 // Remove removes a name. An inode that is open here stays until it is closed.
 func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, error) {
+	if err := fs.behind.room(ctx); err != nil {
+		return nil, err
+	}
 	x.Open = !x.Directory
 	used := fs.inodes.get(fs.leases.named(x.Dir, x.Name)) != nil
 	if r := fs.leases.remove(x, used); r != nil {
@@ -146,6 +155,9 @@ func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, 
 
 // Rename moves a name. What it replaces stays while it is open here.
 func (fs *FS) Rename(ctx context.Context, x *machine.Rename) (*machine.Renamed, error) {
+	if err := fs.behind.room(ctx); err != nil {
+		return nil, err
+	}
 	x.Open = true
 	if r := fs.leases.rename(x); r != nil {
 		fs.inodes.unnamed(&r.Other)
