@@ -552,6 +552,51 @@ func (x *RemoteReading) GetAgoMs() int64 {
 	return 0
 }
 
+// RemoteStandbys are nodes at which a client can go on, the nearest first.
+type RemoteStandbys struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addresses     []string               `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty"` // HOST:PORT
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoteStandbys) Reset() {
+	*x = RemoteStandbys{}
+	mi := &file_remote_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoteStandbys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoteStandbys) ProtoMessage() {}
+
+func (x *RemoteStandbys) ProtoReflect() protoreflect.Message {
+	mi := &file_remote_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoteStandbys.ProtoReflect.Descriptor instead.
+func (*RemoteStandbys) Descriptor() ([]byte, []int) {
+	return file_remote_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *RemoteStandbys) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 type RemoteDone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -560,7 +605,7 @@ type RemoteDone struct {
 
 func (x *RemoteDone) Reset() {
 	*x = RemoteDone{}
-	mi := &file_remote_proto_msgTypes[9]
+	mi := &file_remote_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +617,7 @@ func (x *RemoteDone) String() string {
 func (*RemoteDone) ProtoMessage() {}
 
 func (x *RemoteDone) ProtoReflect() protoreflect.Message {
-	mi := &file_remote_proto_msgTypes[9]
+	mi := &file_remote_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +630,7 @@ func (x *RemoteDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteDone.ProtoReflect.Descriptor instead.
 func (*RemoteDone) Descriptor() ([]byte, []int) {
-	return file_remote_proto_rawDescGZIP(), []int{9}
+	return file_remote_proto_rawDescGZIP(), []int{10}
 }
 
 var File_remote_proto protoreflect.FileDescriptor
@@ -627,7 +672,9 @@ const file_remote_proto_rawDesc = "" +
 	"RemoteName\x12\x16\n" +
 	"\x06linear\x18\x01 \x01(\bR\x06linear\"&\n" +
 	"\rRemoteReading\x12\x15\n" +
-	"\x06ago_ms\x18\x01 \x01(\x03R\x05agoMs\"\f\n" +
+	"\x06ago_ms\x18\x01 \x01(\x03R\x05agoMs\".\n" +
+	"\x0eRemoteStandbys\x12\x1c\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\"\f\n" +
 	"\n" +
 	"RemoteDoneB\rZ\vcairn/protob\x06proto3"
 
@@ -643,18 +690,19 @@ func file_remote_proto_rawDescGZIP() []byte {
 	return file_remote_proto_rawDescData
 }
 
-var file_remote_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_remote_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_remote_proto_goTypes = []any{
-	(*RemoteSession)(nil), // 0: cairn.RemoteSession
-	(*RemoteReceipt)(nil), // 1: cairn.RemoteReceipt
-	(*RemoteDo)(nil),      // 2: cairn.RemoteDo
-	(*RemoteAsk)(nil),     // 3: cairn.RemoteAsk
-	(*RemotePut)(nil),     // 4: cairn.RemotePut
-	(*RemoteGet)(nil),     // 5: cairn.RemoteGet
-	(*RemoteBytes)(nil),   // 6: cairn.RemoteBytes
-	(*RemoteName)(nil),    // 7: cairn.RemoteName
-	(*RemoteReading)(nil), // 8: cairn.RemoteReading
-	(*RemoteDone)(nil),    // 9: cairn.RemoteDone
+	(*RemoteSession)(nil),  // 0: cairn.RemoteSession
+	(*RemoteReceipt)(nil),  // 1: cairn.RemoteReceipt
+	(*RemoteDo)(nil),       // 2: cairn.RemoteDo
+	(*RemoteAsk)(nil),      // 3: cairn.RemoteAsk
+	(*RemotePut)(nil),      // 4: cairn.RemotePut
+	(*RemoteGet)(nil),      // 5: cairn.RemoteGet
+	(*RemoteBytes)(nil),    // 6: cairn.RemoteBytes
+	(*RemoteName)(nil),     // 7: cairn.RemoteName
+	(*RemoteReading)(nil),  // 8: cairn.RemoteReading
+	(*RemoteStandbys)(nil), // 9: cairn.RemoteStandbys
+	(*RemoteDone)(nil),     // 10: cairn.RemoteDone
 }
 var file_remote_proto_depIdxs = []int32{
 	1, // 0: cairn.RemoteDo.placed:type_name -> cairn.RemoteReceipt
@@ -676,7 +724,7 @@ func file_remote_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_remote_proto_rawDesc), len(file_remote_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

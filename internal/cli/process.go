@@ -232,7 +232,7 @@ func (p *process) startFiles() error {
 	}
 	return p.service.startFiles(gateway.FilesConfig{
 		Addr: p.cfg.Files, Host: name, Store: p.node.Store(), Peers: p.node.Peers(), Region: p.cfg.Region, Logger: p.log, Requests: p.log,
-		Day: p.cfg.LifecycleDay,
+		Zone: p.cfg.Zone, Day: p.cfg.LifecycleDay,
 	}, p.node)
 }
 

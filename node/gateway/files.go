@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -30,6 +29,7 @@ import (
 type FilesConfig struct {
 	Addr        string // of mounts; empty: not served
 	Host        string // that clients dial if Addr stands for all of the machine's
+	Zone        string // of this process; empty: it has the nodes of all
 	Credentials *pki.Credentials
 	Key         [32]byte // the cluster's
 	Store       store.Relay
@@ -55,7 +55,7 @@ type Files struct {
 	addr    string
 	print   string
 	region  string
-	peers   store.Peers
+	targets targets
 	end     context.CancelFunc
 	running sync.WaitGroup
 }
@@ -66,7 +66,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, print: hex.EncodeToString(print), region: cfg.Region, peers: cfg.Peers}
+	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, print: hex.EncodeToString(print), region: cfg.Region, targets: targets{peers: cfg.Peers}}
 	f.Day = cmp.Or(cfg.Day, catalog.Day)
 	f.API, err = efs.New(efs.Config{
 		Files: f.Catalog, IAM: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region, Hosts: cfg.Hosts, Logger: cfg.Requests, Registerer: cfg.Registerer,
@@ -77,7 +77,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	if cfg.Addr != "" {
 		f.server, err = remote.Start(remote.Config{
 			Addr: cfg.Addr, TLS: cfg.Credentials.TLS(), Store: cfg.Store, Users: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region,
-			Key: cfg.Key, Clock: time.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
+			Key: cfg.Key, Standbys: f.targets.standbys, Clock: time.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
 		})
 		if err != nil {
 			f.API.Close()
@@ -85,7 +85,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 		}
 		f.addr = dialable(f.server.Addr(), cfg.Host)
 	}
-	cfg.Peers.Serve(store.KindFile, f.tell)
+	f.targets.serve(target{f.addr, cfg.Zone})
 	var life context.Context
 	life, f.end = context.WithCancel(context.Background())
 	f.running.Go(func() { f.Run(life) })
@@ -111,49 +111,6 @@ func (f *Files) Fingerprint() string { return f.print }
 
 // Region returns what mounts sign for.
 func (f *Files) Region() string { return f.region }
-
-// addressFormat is the first byte of the one question that processes ask each other, and
-// of its answer: the address follows.
-const addressFormat = 1
-
-func (f *Files) tell(_ context.Context, _ string, q *store.PeerMessage) (*store.PeerMessage, error) {
-	if len(q.Head) != 1 || q.Head[0] != addressFormat {
-		return nil, store.Errorf(store.KindUnknownFormat, "tell address", "a question of %d bytes", len(q.Head))
-	}
-	return &store.PeerMessage{Head: append([]byte{addressFormat}, f.addr...)}, nil
-}
-
-// askTime is what a node has to tell its address. One that is down is left out.
-const askTime = 2 * time.Second
-
-// Addresses returns where mounts reach the nodes that are up, this one first.
-func (f *Files) Addresses(ctx context.Context) []string {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	var mu sync.Mutex
-	var all []string
-	var asked sync.WaitGroup
-	for _, process := range f.peers.Everyone() {
-		asked.Go(func() {
-			m, err := f.peers.Call(ctx, process, store.KindFile, []byte{addressFormat})
-			if err != nil {
-				return
-			}
-			defer m.Release()
-			if len(m.Head) > 1 && m.Head[0] == addressFormat {
-				mu.Lock()
-				defer mu.Unlock()
-				all = append(all, string(m.Head[1:]))
-			}
-		})
-	}
-	asked.Wait()
-	slices.Sort(all)
-	if i := slices.Index(all, f.addr); i > 0 {
-		all = slices.Insert(slices.Delete(all, i, i+1), 0, f.addr)
-	}
-	return slices.Compact(all)
-}
 
 // Close lets running calls of mounts end; they go on at other nodes.
 func (f *Files) Close() error {

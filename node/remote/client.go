@@ -26,7 +26,7 @@ import (
 
 // ClientConfig says where the cluster is and who asks.
 type ClientConfig struct {
-	Nodes      []string // HOST:PORT of some nodes; with one alone, its end is the end
+	Nodes      []string // HOST:PORT of the nodes to use; others stand in while none of these serves
 	CA         []byte   // pki.Fingerprint of the cluster's CA
 	Region     string
 	Key        sigv4.AccessKey
@@ -45,8 +45,9 @@ type Client struct {
 	http  *http.Transport
 	data  *http.Transport // for calls that may have to wait: see connections
 	nonce [nonceSize]byte
-	names *raftgroup.Session // the node puts the client's number in
-	at    atomic.Uint64      // counts the changes of nodes; the node is Nodes[at % len]
+	names *raftgroup.Session       // the node puts the client's number in
+	known atomic.Pointer[[]string] // see nodes
+	at    atomic.Uint64            // the node in use is nodes()[at % len]
 	entry entry
 	reads reads
 	room  *semaphore.Weighted // bytes of blobs on their way
@@ -93,6 +94,7 @@ func newClient(cfg ClientConfig, t *http.Transport) *Client {
 	if copy(c.nonce[:], cfg.Secret) == 0 {
 		_, _ = rand.Read(c.nonce[:]) // never fails
 	}
+	c.known.Store(&cfg.Nodes)
 	c.at.Store(uint64(mrand.IntN(len(cfg.Nodes)))) // thousands of clients spread themselves
 	return c
 }
@@ -113,6 +115,7 @@ func (c *Client) open(ctx context.Context) error {
 	life, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	c.running.Go(func() { c.announce(life) })
+	c.running.Go(func() { c.keepNear(life) })
 	return nil
 }
 

@@ -27,6 +27,12 @@
 // Tokens and seals are made with the cluster's key, so a node remembers no client
 // and any node will do.
 //
+// # Which node
+//
+// A client uses one of the nodes that it was given, such as the mount target of its zone. That tells it
+// of a standby in each zone, its own first. A call that fails goes to the next node, and takes the
+// client along; from a standby it returns within half a minute of when a given node serves again.
+//
 // # Commands take effect once
 //
 // A command is named (client, seq), as those of nodes are, and keeps its name when

@@ -41,6 +41,13 @@ func (e *entry) current() string {
 	return e.token
 }
 
+// last returns the token, also if it is time for another.
+func (e *entry) last() string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.token
+}
+
 // drop forgets a token that may not be good any more.
 func (e *entry) drop(token string) {
 	e.mu.Lock()

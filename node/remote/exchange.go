@@ -49,16 +49,16 @@ const (
 func (c *Client) call(ctx context.Context, q *request) error {
 	patient, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	nodes := uint64(len(c.cfg.Nodes))
 	unknown, pause := false, firstPause
 	for tried := uint64(1); ; tried++ {
-		at := c.at.Load()
-		err := c.attempt(patient, c.cfg.Nodes[at%nodes], q)
+		all, at := c.nodes(), c.at.Load()
+		nodes := uint64(len(all))
+		err := c.attempt(patient, all[at%nodes], q)
 		if err == nil || !elsewhere(err, tried <= nodes) {
 			return err
 		}
 		if store.ReasonOf(err) != reasonSession {
-			c.at.CompareAndSwap(at, at+1)
+			c.at.CompareAndSwap(at, (at+1)%nodes)
 		}
 		unknown = unknown || !store.Is(err, store.KindUnavailable) && store.ReasonOf(err) != reasonSession
 		if tried%nodes == 0 && !sleep(patient, pause/2+rand.N(pause)) || patient.Err() != nil {

@@ -51,7 +51,7 @@ func (c *Client) hangs(ctx context.Context, node string) bool {
 }
 
 func (c *Client) others(node string) (out []string) {
-	for _, n := range c.cfg.Nodes {
+	for _, n := range c.nodes() {
 		if n != node {
 			out = append(out, n)
 		}

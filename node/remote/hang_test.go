@@ -1,11 +1,7 @@
 package remote
 
 import (
-	"context"
-	"crypto/tls"
 	"encoding/binary"
-	"net"
-	"net/http"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -26,27 +22,14 @@ func TestHangingNodeIsLeft(t *testing.T) {
 		var hangs atomic.Bool
 		networks := map[string]*pipes{}
 		for _, node := range []string{"first:1", "second:1"} {
-			cfg := c.config(slow)
-			cfg.TLS.NextProtos, cfg.TLS.ClientAuth = []string{"http/1.1"}, tls.NoClientCert
-			s, l := newServer(cfg), &pipes{make(chan net.Conn), make(chan struct{})}
-			serve := s.http.Handler
-			s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			networks[node] = servePipes(t, c.config(slow), func() {
 				if node == "first:1" && hangs.Load() {
 					<-awake
 				}
-				serve.ServeHTTP(w, r)
 			})
-			networks[node] = l
-			go func() { _ = s.http.Serve(tls.NewListener(l, cfg.TLS)) }()
-			defer s.http.Close()
 		}
 		defer close(awake)
-		trust := transport(c.print)
-		trust.DialContext = func(ctx context.Context, _, addr string) (net.Conn, error) { return networks[addr].dial(ctx, "", "") }
-		cl := newClient(ClientConfig{Nodes: []string{"first:1", "second:1"}, Region: region, Key: c.root, Filesystem: "fs"}, trust)
-		cl.at.Store(0)
-		require.NoError(t, cl.open(t.Context()))
-		defer cl.Close()
+		cl := c.openPipes(networks, "first:1", "second:1")
 
 		began := time.Now()
 		_, err := cl.Do(t.Context(), cl.NS(), []byte("k"), add("k"))

@@ -53,10 +53,11 @@ func (c *Client) announce(life context.Context) {
 }
 
 func (c *Client) tell(ctx context.Context, ago time.Duration) {
-	know, nodes, at := 0, uint64(len(c.cfg.Nodes)), c.at.Load()
+	all := c.nodes()
+	know, nodes, at := 0, uint64(len(all)), c.at.Load()
 	for i := uint64(0); i < nodes && know < 2; i++ {
 		q := &request{path: pathReading, head: &pb.RemoteReading{AgoMs: ago.Milliseconds()}, reply: &pb.RemoteDone{}}
-		if c.attempt(ctx, c.cfg.Nodes[(at+i)%nodes], q) == nil {
+		if c.attempt(ctx, all[(at+i)%nodes], q) == nil {
 			know++
 		}
 	}

@@ -33,6 +33,8 @@ type Config struct {
 	Key    [32]byte // the cluster's: sessions and receipts hold at every node
 	Clock  func() time.Time
 	Logger *slog.Logger
+	// Standbys returns the addresses of some other nodes, the nearest first; nil: there are none.
+	Standbys func(context.Context) []string
 	// Registerer gets the server's metrics; nil: none.
 	Registerer prometheus.Registerer
 }
@@ -138,6 +140,7 @@ func (s *Server) routes() http.Handler {
 	})
 	for path, serve := range map[string]func(context.Context, *call, *session) error{
 		pathDo: s.do, pathAsk: s.ask, pathPut: s.put, pathGet: s.get, pathName: s.name, pathReading: s.reading,
+		pathStandbys: s.standbys,
 	} {
 		ended := s.metrics.counted(path)
 		m.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {

@@ -24,13 +24,14 @@ const (
 
 // The calls.
 const (
-	pathSession = "/v1/session"
-	pathDo      = "/v1/do"
-	pathAsk     = "/v1/ask"
-	pathPut     = "/v1/put"
-	pathGet     = "/v1/get"
-	pathName    = "/v1/name"
-	pathReading = "/v1/reading"
+	pathSession  = "/v1/session"
+	pathDo       = "/v1/do"
+	pathAsk      = "/v1/ask"
+	pathPut      = "/v1/put"
+	pathGet      = "/v1/get"
+	pathName     = "/v1/name"
+	pathReading  = "/v1/reading"
+	pathStandbys = "/v1/standbys"
 )
 
 // service is what a client signs for, as those of Amazon EFS do.
