@@ -178,3 +178,23 @@ func TestPromisesAreBounded(t *testing.T) {
 		require.InDelta(t, maxPromises, made, 1)
 	})
 }
+
+func TestStrictMountKeepsNothingBack(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var w wire
+		e.strict = true
+		a, b := e.mount(w.faults), e.mount()
+		dir := e.busyDir(a)
+		file, f := e.createIn(a, dir, "file")
+		defer e.done(f)
+		e.write(f, 0, []byte("not closed"))
+		for range 2 * provenBy {
+			require.Zero(t, a.Fresh(file, 1))
+		}
+		w.cut(true, true)
+		defer w.cut(false, false)
+		got, err := b.Lookup(ctx, &machine.Caller{}, dir, "file")
+		require.NoError(t, err)
+		require.EqualValues(t, len("not closed"), got.Size)
+	})
+}

@@ -27,6 +27,9 @@ type Config struct {
 	Memory int64
 	// Ahead is how many bytes may be read ahead. 0 is 64 MiB.
 	Ahead int64
+	// Strict makes every write and every change durable before its call returns, and gives a kernel
+	// no time for attributes. Nothing is lent to such a mount.
+	Strict bool
 }
 
 func (c Config) withDefaults() Config {

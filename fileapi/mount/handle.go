@@ -147,7 +147,7 @@ func (h *handle) Write(ctx context.Context, p []byte, off int64) (int, error) {
 	if err := h.n.write(ctx, &h.who, h.era, p, uint64(max(off, 0)), atEnd); err != nil {
 		return 0, err
 	}
-	if h.flags&(syscall.O_SYNC|syscall.O_DSYNC) != 0 {
+	if h.fs.cfg.Strict || h.flags&(syscall.O_SYNC|syscall.O_DSYNC) != 0 {
 		// Who is interrupted writes again, so this is not: the bytes have their place.
 		if err := h.Sync(h.fs.ctx); err != nil {
 			return 0, err

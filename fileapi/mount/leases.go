@@ -53,7 +53,7 @@ type leases struct {
 type page struct{ inos []machine.Ino }
 
 func (l *leases) init(fs *FS) {
-	l.fs = fs
+	l.fs, l.confined = fs, fs.cfg.Strict
 	l.busy, l.rests = make(map[machine.Ino]int), make(map[machine.Ino]*rest)
 	l.forget()
 }
@@ -197,6 +197,9 @@ func (l *leases) unmap(n machine.Ino) {
 // asked for them, which then finds old pages, and the old end. So it must have those already that
 // were there before the lease.
 func (fs *FS) Fresh(n machine.Ino, thread uint32) time.Duration {
+	if fs.cfg.Strict {
+		return 0
+	}
 	if x := fs.inodes.get(n); x != nil && x.unwritten() {
 		return 0 // the time of the last change moves when it is committed
 	}

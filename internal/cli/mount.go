@@ -13,6 +13,9 @@ type mountFlags struct {
 	accessPoint string
 	profile     string
 	region      string
+	cacheDir    string
+	cacheSize   string
+	strict      bool
 	readOnly    bool
 	nonempty    bool
 	foreground  bool
@@ -33,6 +36,7 @@ until "cairn umount".
 
 Addresses of nodes come from the admin API, or from --server and --fingerprint, as
 "cairn fs show" tells them: a machine with these and an access key needs nothing else.
+Name near nodes: the mount learns of others, and uses them only while these are away.
 The key is that of --profile in ~/.aws/credentials, or else AWS_ACCESS_KEY_ID and
 AWS_SECRET_ACCESS_KEY, that of AWS_PROFILE, the one in the cluster's directory, or that of
 the default profile.
@@ -69,6 +73,9 @@ flag can be an option there:
 	c.Flags().StringVar(&f.accessPoint, "accesspoint", "", "mount what an access point of the filesystem shows, fsap-…, as its user")
 	c.Flags().StringVar(&f.profile, "profile", "", "whose access key in ~/.aws/credentials to use")
 	c.Flags().StringVar(&f.region, "region", "", "the cluster's region, with --server (default $AWS_REGION, then "+devRegion+")")
+	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "keep what is read in this directory of a local disk, also for later mounts")
+	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "how much --cache-dir may take (default "+defaultCacheSize+")")
+	c.Flags().BoolVar(&f.strict, "strict", false, "make every write and change durable before its call returns; slower")
 	c.Flags().BoolVar(&f.readOnly, "read-only", false, "allow no changes")
 	c.Flags().BoolVar(&f.nonempty, "nonempty", false, "mount also on a directory that has something in it, which cannot be seen then")
 	c.Flags().BoolVar(&f.reconnect, "reconnect", false, "if the filesystem is mounted there, take the place of its process: programs notice nothing")

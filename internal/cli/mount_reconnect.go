@@ -56,7 +56,7 @@ func reconnect(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, path
 		err = m.succeed(ctx, c, &offer, found.Dir)
 	}
 	if err != nil {
-		m.cluster.Close()
+		m.disconnect()
 		return nil, err
 	}
 	return m, nil
@@ -67,7 +67,12 @@ func (m *mounted) succeed(ctx context.Context, c *handover.Conn, offer *mountOff
 	if why := m.terms.differ(&offer.Terms); why != "" {
 		return notReconnected(dir, errors.New(why), mountAgain)
 	}
+	offer.Terms.Caching = m.terms.Caching.over(offer.Terms.Caching)
 	m.terms = offer.Terms
+	engine, err := m.engine()
+	if err != nil {
+		return err
+	}
 	if _, err := machine.NewClient(m.cluster, m.cluster.NS()).Notices(ctx, offer.Session); err != nil {
 		return notReconnected(dir, err, "use the access key that it was mounted with, and try again")
 	}
@@ -79,7 +84,7 @@ func (m *mounted) succeed(ctx context.Context, c *handover.Conn, offer *mountOff
 	if err != nil {
 		return notReconnected(dir, err, "try again")
 	}
-	fs, files := mount.Continue(m.engine(), st.Engine)
+	fs, files := mount.Continue(engine, st.Engine)
 	s, err := fusefs.Adopt(dir, fs, m.terms.options(m.log), st.Kernel, files, device)
 	if err != nil {
 		fs.Leave()

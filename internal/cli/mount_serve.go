@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"cairn/fileapi/diskcache"
 	"cairn/fileapi/fusefs"
 	"cairn/fileapi/machine"
 	"cairn/fileapi/mount"
-	"cairn/node"
 	"cairn/node/remote"
 	"cairn/store"
 )
@@ -39,6 +39,7 @@ const (
 type mounted struct {
 	terms   mountTerms
 	cluster *remote.Client
+	cache   *diskcache.Cache // nil: there is none
 	fs      *mount.FS
 	server  *fusefs.Server
 	log     *slog.Logger
@@ -87,36 +88,46 @@ func mountAnew(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, sour
 	if m.cluster, err = remote.Open(ctx, cfg); err != nil {
 		return nil, err
 	}
-	host, err := os.Hostname()
-	if err == nil {
-		c := m.engine()
-		c.Host = host
-		m.fs, err = mount.Open(ctx, c)
+	if m.terms, err = termsOf(ctx, m.cluster, cfg.CA, f, path); err == nil {
+		err = m.open(ctx)
 	}
 	if err != nil {
-		m.cluster.Close()
+		m.disconnect()
 		return nil, err
 	}
-	if m.terms, err = termsOf(ctx, m.cluster, cfg.CA, f, path); err == nil {
-		o := m.terms.options(log)
-		o.Source, o.NotEmpty = source, f.nonempty
-		m.server, err = fusefs.Mount(dir, m.fs, o)
-	}
-	if err != nil {
+	o := m.terms.options(log)
+	o.Source, o.NotEmpty = source, f.nonempty
+	if m.server, err = fusefs.Mount(dir, m.fs, o); err != nil {
 		m.close()
 		return nil, err
 	}
 	return m, nil
 }
 
-// engine returns what the engine needs.
-func (m *mounted) engine() mount.Config {
-	return mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: node.Version, Logger: m.log}
+// open begins a session with the filesystem.
+func (m *mounted) open(ctx context.Context) error {
+	cfg, err := m.engine()
+	if err != nil {
+		return err
+	}
+	if cfg.Host, err = os.Hostname(); err != nil {
+		return err
+	}
+	m.fs, err = mount.Open(ctx, cfg)
+	return err
+}
+
+// disconnect closes what is below the engine.
+func (m *mounted) disconnect() {
+	if m.cache != nil {
+		_ = m.cache.Close() // it has nothing that could be lost
+	}
+	m.cluster.Close()
 }
 
 // close ends the session with the filesystem, unless another process goes on in it.
 func (m *mounted) close() {
-	defer m.cluster.Close()
+	defer m.disconnect()
 	if m.given {
 		m.fs.Leave()
 		return

@@ -36,7 +36,7 @@ const (
 	pauseTime = 10 * time.Second
 )
 
-// mountTerms are what cannot change as long as a filesystem is mounted.
+// mountTerms are what cannot change as long as a filesystem is mounted, and its Caching, which can.
 type mountTerms struct {
 	Cluster     []byte // the fingerprint of its CA
 	Filesystem  store.NS
@@ -45,6 +45,7 @@ type mountTerms struct {
 	Grant       guard.Grant
 	ReadOnly    bool
 	Flags       []string
+	Caching     mountCaching
 }
 
 // mountOffer is what the process of a mount tells whoever wants to take its place.
@@ -68,6 +69,9 @@ func termsOf(ctx context.Context, cluster *remote.Client, ca []byte, f *mountFla
 		Cluster: ca, Filesystem: cluster.NS(), AccessPoint: f.accessPoint, Grant: *cluster.Grant(), ReadOnly: f.readOnly, Flags: f.kernel,
 	}
 	var err error
+	if t.Caching, err = f.caching(); err != nil {
+		return t, err
+	}
 	t.Root, err = findDir(ctx, machine.NewClient(cluster, t.Filesystem), cmp.Or(t.Grant.Root, machine.Root), path)
 	return t, err
 }
