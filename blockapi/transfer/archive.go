@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"cairn/internal/offsite"
 	"cairn/store"
 )
 
@@ -25,29 +26,37 @@ const (
 // another name.
 const format = "cairn-v1"
 
+// What an object is. It is bound to sealed ones: what a volume has written must not be
+// taken for a manifest, wherever somebody moves it.
+const (
+	asData     = "data"
+	asMap      = "map"
+	asManifest = "manifest"
+)
+
 // parallel is how many objects are under way at once. Each takes up to 16 MiB of memory.
 const parallel = 8
 
 // Archive is the snapshots that were exported to one place with one key, or without.
 type Archive struct {
-	bucket bucket
+	bucket *offsite.Bucket
 	prefix string // of all archives there
 	root   string // of all keys
-	key    *Key
+	key    *offsite.Key
 	every  time.Duration // between saves of a running export
 }
 
 // Open returns the archive at BUCKET/PREFIX; key is nil for one that is not sealed.
 // Nothing is asked of the store yet.
-func Open(client *s3.Client, name, prefix string, key *Key) *Archive {
+func Open(client *s3.Client, name, prefix string, key *offsite.Key) *Archive {
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		prefix += "/"
 	}
 	root := prefix + format
 	if key != nil {
-		root += "-" + key.id
+		root += "-" + key.ID()
 	}
-	return &Archive{bucket: bucket{client: client, name: name}, prefix: prefix, root: root + "/", key: key, every: time.Minute}
+	return &Archive{bucket: offsite.NewBucket(client, name), prefix: prefix, root: root + "/", key: key, every: time.Minute}
 }
 
 // ref names an object under data/: the day when it was written, by the store's clock, and
@@ -76,9 +85,9 @@ func (a *Archive) putDocument(ctx context.Context, day, as string, doc any) (ref
 	if err != nil {
 		return "", err
 	}
-	packed := a.key.pack(nil, b, as)
+	packed := a.key.Pack(nil, b, as)
 	r := refOf(day, packed)
-	return r, a.bucket.put(ctx, a.dataKey(r), packed)
+	return r, a.bucket.Put(ctx, a.dataKey(r), packed)
 }
 
 // getDocument reads what putDocument stored.
@@ -96,7 +105,7 @@ func (a *Archive) getDocument(ctx context.Context, r ref, as string, doc any) er
 // get returns what an object has, checked. Both buffers are used if they are large
 // enough, the second for the result. What is missing or damaged is [store.KindCorrupt].
 func (a *Archive) get(ctx context.Context, r ref, as string, packed, plain []byte) ([]byte, error) {
-	b, err := a.bucket.get(ctx, a.dataKey(r), packed)
+	b, err := a.bucket.Get(ctx, a.dataKey(r), packed)
 	switch {
 	case store.Is(err, store.KindNotFound):
 		return nil, a.damaged(r, errors.New("it is missing"))
@@ -106,7 +115,7 @@ func (a *Archive) get(ctx context.Context, r ref, as string, packed, plain []byt
 	if refOf("", b).sum() != r.sum() {
 		return nil, a.damaged(r, errors.New("its contents are not what was written"))
 	}
-	if b, err = a.key.unpack(plain, b, as); err != nil {
+	if b, err = a.key.Unpack(plain, b, as); err != nil {
 		return nil, a.damaged(r, err)
 	}
 	return b, nil
@@ -114,7 +123,7 @@ func (a *Archive) get(ctx context.Context, r ref, as string, packed, plain []byt
 
 func (a *Archive) damaged(r ref, err error) error {
 	return &store.Error{
-		Op: "read exported data", Kind: store.KindCorrupt, Resource: a.bucket.where(a.dataKey(r)), Err: err,
+		Op: "read exported data", Kind: store.KindCorrupt, Resource: a.bucket.Where(a.dataKey(r)), Err: err,
 		Hint: "delete this object and export the snapshot again, if the cluster still has it; else use another one",
 	}
 }
@@ -128,7 +137,7 @@ const (
 
 // pointer reads a pointer; its key is without the root. It is "" if there is none.
 func (a *Archive) pointer(ctx context.Context, key string) (ref, error) {
-	b, err := a.bucket.get(ctx, a.root+key, nil)
+	b, err := a.bucket.Get(ctx, a.root+key, nil)
 	if store.Is(err, store.KindNotFound) {
 		return "", nil
 	}
@@ -136,5 +145,5 @@ func (a *Archive) pointer(ctx context.Context, key string) (ref, error) {
 }
 
 func (a *Archive) setPointer(ctx context.Context, key string, r ref) error {
-	return a.bucket.put(ctx, a.root+key, []byte(r+"\n"))
+	return a.bucket.Put(ctx, a.root+key, []byte(r+"\n"))
 }

@@ -15,7 +15,7 @@ func (e *export) begin(ctx context.Context, snap Snapshot) error {
 		if err != nil {
 			return err
 		}
-		e.m, e.day = manifest{Snapshot: snap}, day(e.bucket.now())
+		e.m, e.day = manifest{Snapshot: snap}, day(e.bucket.Now())
 		if from == nil {
 			if err := e.save(ctx); err != nil {
 				return err

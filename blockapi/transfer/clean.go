@@ -40,7 +40,7 @@ func (a *Archive) Delete(ctx context.Context, name string) error {
 		return &store.Error{Op: "delete export", Kind: store.KindInvalid, Resource: name, Err: errors.New("several match"), Hint: "write all of its name, as `cairn volume exports list` shows it"}
 	}
 	for _, pointer := range found {
-		return a.bucket.delete(ctx, a.root+pointer)
+		return a.bucket.Delete(ctx, a.root+pointer)
 	}
 	return a.none(ctx, name)
 }
@@ -52,7 +52,7 @@ func (a *Archive) Clean(ctx context.Context) (c Cleaned, err error) {
 	if err := a.forget(ctx); err != nil {
 		return c, err
 	}
-	today := a.bucket.now()
+	today := a.bucket.Now()
 	for range 2 { // an export that begins, or ends, is missed once at most
 		for _, kind := range []string{running, complete} {
 			if err := a.mark(ctx, kind, named); err != nil {
@@ -63,31 +63,31 @@ func (a *Archive) Clean(ctx context.Context) (c Cleaned, err error) {
 	g, within := errgroup.WithContext(ctx)
 	g.SetLimit(parallel)
 	last := daysBefore(today, young+1)
-	for o, err := range a.bucket.list(within, a.dataKey("")) {
+	for o, err := range a.bucket.List(within, a.dataKey("")) {
 		if err != nil {
 			return c, errors.Join(err, g.Wait())
 		}
-		if written, _, _ := strings.Cut(o.key, "/"); len(written) != len(last) || written > last || named.has(ref(o.key)) {
+		if written, _, _ := strings.Cut(o.Key, "/"); len(written) != len(last) || written > last || named.has(ref(o.Key)) {
 			continue
 		}
-		c.Objects, c.Bytes = c.Objects+1, c.Bytes+o.size
-		g.Go(func() error { return a.bucket.delete(within, a.dataKey(ref(o.key))) })
+		c.Objects, c.Bytes = c.Objects+1, c.Bytes+o.Size
+		g.Go(func() error { return a.bucket.Delete(within, a.dataKey(ref(o.Key))) })
 	}
 	return c, g.Wait()
 }
 
 // forget gives up exports that were broken off long ago.
 func (a *Archive) forget(ctx context.Context) error {
-	for o, err := range a.bucket.list(ctx, a.root+running) {
+	for o, err := range a.bucket.List(ctx, a.root+running) {
 		if err != nil {
 			return err
 		}
-		at, err := a.pointer(ctx, running+o.key)
+		at, err := a.pointer(ctx, running+o.Key)
 		if err != nil {
 			return err
 		}
-		if saved, _, _ := strings.Cut(string(at), "/"); saved < daysBefore(a.bucket.now(), forgotten) {
-			if err := a.bucket.delete(ctx, a.root+running+o.key); err != nil {
+		if saved, _, _ := strings.Cut(string(at), "/"); saved < daysBefore(a.bucket.Now(), forgotten) {
+			if err := a.bucket.Delete(ctx, a.root+running+o.Key); err != nil {
 				return err
 			}
 		}
@@ -104,11 +104,11 @@ func (a *Archive) mark(ctx context.Context, kind string, named names) error {
 		}
 		return err
 	}
-	for o, err := range a.bucket.list(ctx, a.root+kind) {
+	for o, err := range a.bucket.List(ctx, a.root+kind) {
 		if err != nil {
 			return err
 		}
-		at, err := a.pointer(ctx, kind+o.key)
+		at, err := a.pointer(ctx, kind+o.Key)
 		if err != nil {
 			return err
 		}

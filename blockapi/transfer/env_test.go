@@ -27,6 +27,7 @@ import (
 
 	"cairn/iam"
 	"cairn/internal/arena"
+	"cairn/internal/offsite"
 	"cairn/objectapi"
 	"cairn/objectapi/machine"
 	"cairn/store/memstore"
@@ -93,7 +94,7 @@ func (e *env) bucket(name string) {
 }
 
 // archive opens an archive that saves after each GiB.
-func (e *env) archive(bucket string, key *Key) *Archive {
+func (e *env) archive(bucket string, key *offsite.Key) *Archive {
 	a := Open(e.client, bucket, "some/where", key)
 	a.every = 0
 	return a

@@ -65,7 +65,7 @@ func (a *Archive) Export(ctx context.Context, snap Snapshot, src Source, p *Prog
 			return err
 		}
 	}
-	_ = e.bucket.delete(ctx, e.root+e.own) // else Clean does it
+	_ = e.bucket.Delete(ctx, e.root+e.own) // else Clean does it
 	return nil
 }
 
@@ -86,7 +86,7 @@ func (e *export) save(ctx context.Context) (err error) {
 	if err := e.point(ctx, e.own); err != nil {
 		return err
 	}
-	e.day, e.saved = day(e.bucket.now()), time.Now()
+	e.day, e.saved = day(e.bucket.Now()), time.Now()
 	return nil
 }
 
@@ -100,7 +100,7 @@ func (e *export) point(ctx context.Context, pointer string) error {
 	}
 	// However long the write took, it was in time, or is taken back.
 	if err := e.late(); err != nil {
-		return errors.Join(err, e.bucket.delete(ctx, e.root+pointer))
+		return errors.Join(err, e.bucket.Delete(ctx, e.root+pointer))
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func (e *export) point(ctx context.Context, pointer string) error {
 // late fails if what was stored since the last save may be collected already, as nothing
 // names it yet.
 func (e *export) late() error {
-	if e.day >= daysBefore(e.bucket.now(), young) {
+	if e.day >= daysBefore(e.bucket.Now(), young) {
 		return nil
 	}
 	return &store.Error{

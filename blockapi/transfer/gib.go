@@ -97,7 +97,7 @@ func (e *export) chunk(ctx context.Context, number int, old ref) (ref, error) {
 	if plain[0] == 0 && bytes.Equal(plain[1:], plain[:len(plain)-1]) {
 		return "", nil
 	}
-	packed := e.key.pack(buf, plain, asData)
+	packed := e.key.Pack(buf, plain, asData)
 	r := refOf(e.day, packed)
 	switch {
 	case old.sum() == r.sum() && e.there.has(old):
@@ -106,5 +106,5 @@ func (e *export) chunk(ctx context.Context, number int, old ref) (ref, error) {
 		return r, nil
 	}
 	e.progress.Sent.Add(int64(len(packed)))
-	return r, e.bucket.put(ctx, e.dataKey(r), packed)
+	return r, e.bucket.Put(ctx, e.dataKey(r), packed)
 }

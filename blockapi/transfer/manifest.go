@@ -66,11 +66,11 @@ const (
 func (a *Archive) List(ctx context.Context) ([]Entry, error) {
 	all := []Entry{}
 	for _, kind := range []string{running, complete} {
-		for o, err := range a.bucket.list(ctx, a.root+kind) {
+		for o, err := range a.bucket.List(ctx, a.root+kind) {
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, Entry{pointer: kind + o.key})
+			all = append(all, Entry{pointer: kind + o.Key})
 		}
 	}
 	g, within := errgroup.WithContext(ctx)
@@ -138,7 +138,7 @@ func (a *Archive) Find(ctx context.Context, name string) (*Entry, error) {
 		case e.State != Complete:
 			err = &store.Error{Op: "find export", Kind: store.KindConflict, Resource: e.Export, Err: errors.New("it is " + e.State), Hint: "export it again: that goes on where it stopped, and replaces what is missing"}
 		case found != nil && (name != "" && found.Export != e.Export || name == "" && (found.Volume != e.Volume || found.Name != e.Name)):
-			return nil, &store.Error{Op: "find export", Kind: store.KindInvalid, Resource: a.bucket.where(a.prefix), Err: errors.New("several match"), Hint: "add /SNAPSHOT, as `cairn volume exports list` shows them"}
+			return nil, &store.Error{Op: "find export", Kind: store.KindInvalid, Resource: a.bucket.Where(a.prefix), Err: errors.New("several match"), Hint: "add /SNAPSHOT, as `cairn volume exports list` shows them"}
 		default:
 			found = &all[i]
 		}
@@ -154,12 +154,12 @@ func (a *Archive) Find(ctx context.Context, name string) (*Entry, error) {
 
 // none says that nothing was found, and whether there is something under another key.
 func (a *Archive) none(ctx context.Context, name string) error {
-	e := &store.Error{Op: "find export", Kind: store.KindNotFound, Resource: a.bucket.where(a.prefix + name), Hint: "see `cairn volume exports list`"}
-	for o, err := range a.bucket.list(ctx, a.prefix+"cairn-") {
+	e := &store.Error{Op: "find export", Kind: store.KindNotFound, Resource: a.bucket.Where(a.prefix + name), Hint: "see `cairn volume exports list`"}
+	for o, err := range a.bucket.List(ctx, a.prefix+"cairn-") {
 		if err != nil {
 			return err
 		}
-		if !strings.HasPrefix(a.prefix+"cairn-"+o.key, a.root) {
+		if !strings.HasPrefix(a.prefix+"cairn-"+o.Key, a.root) {
 			e.Hint = "what is there was exported with another key, or without one: see --key-file"
 		}
 		break // the first one tells

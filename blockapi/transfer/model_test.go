@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"cairn/internal/offsite"
 	"cairn/store"
 )
 
@@ -130,7 +131,7 @@ func sumOf(contents uint64) string {
 	if contents != 0 && sums[contents] == "" {
 		plain := make([]byte, ChunkSize)
 		content(plain, contents)
-		sums[contents] = refOf("", (*Key)(nil).pack(nil, plain, asData)).sum()
+		sums[contents] = refOf("", (*offsite.Key)(nil).Pack(nil, plain, asData)).sum()
 	}
 	return sums[contents]
 }

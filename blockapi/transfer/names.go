@@ -24,11 +24,11 @@ func (n names) has(r ref) bool {
 // listData returns the names of all data that the bucket has.
 func (a *Archive) listData(ctx context.Context) (names, error) {
 	there := newNames()
-	for o, err := range a.bucket.list(ctx, a.dataKey("")) {
+	for o, err := range a.bucket.List(ctx, a.dataKey("")) {
 		if err != nil {
 			return there, err
 		}
-		there.add(ref(o.key))
+		there.add(ref(o.Key))
 	}
 	return there, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"cairn/internal/offsite"
 	"cairn/store"
 )
 
@@ -43,7 +44,7 @@ func TestOnlyChangesAreSent(t *testing.T) {
 	for name, known := range map[string]bool{"changes known": true, "changes unknown": false} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
-			a := e.archive("backups", newKey([]byte("secret")))
+			a := e.archive("backups", offsite.NewKey([]byte("secret")))
 			v := newVolume("1", 2)
 			v.chunks = map[int]uint64{0: 1, 1: 2, 255: 3, 256: 4, 300: 5}
 			first := v.snapshot()
@@ -224,7 +225,7 @@ func (c *cleaner) wait() error {
 
 // TestDamageIsNamed changes, moves and loses objects.
 func TestDamageIsNamed(t *testing.T) {
-	for name, key := range map[string]*Key{"plain": nil, "sealed": newKey([]byte("secret"))} {
+	for name, key := range map[string]*offsite.Key{"plain": nil, "sealed": offsite.NewKey([]byte("secret"))} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
 			a := e.archive("backups", key)
@@ -235,13 +236,13 @@ func TestDamageIsNamed(t *testing.T) {
 			x, err := a.Find(t.Context(), "")
 			require.NoError(t, err)
 			for _, k := range e.data("backups") {
-				b, err := a.bucket.get(t.Context(), k, nil)
+				b, err := a.bucket.Get(t.Context(), k, nil)
 				require.NoError(t, err)
 				bad := append([]byte(nil), b...)
 				bad[len(bad)/2] ^= 1
 				for what, spoil := range map[string]func() error{
-					"is missing":   func() error { return a.bucket.delete(t.Context(), k) },
-					"its contents": func() error { return a.bucket.put(t.Context(), k, bad) },
+					"is missing":   func() error { return a.bucket.Delete(t.Context(), k) },
+					"its contents": func() error { return a.bucket.Put(t.Context(), k, bad) },
 				} {
 					require.NoError(t, spoil())
 					err = a.Import(t.Context(), x, newRestored(), &Progress{})
@@ -252,10 +253,10 @@ func TestDamageIsNamed(t *testing.T) {
 					}
 				}
 				// What is missing is stored again.
-				require.NoError(t, a.bucket.delete(t.Context(), k))
+				require.NoError(t, a.bucket.Delete(t.Context(), k))
 				e.export(a, s)
 				e.requireImports(a, s)
-				require.NoError(t, a.bucket.put(t.Context(), k, b))
+				require.NoError(t, a.bucket.Put(t.Context(), k, b))
 			}
 		})
 	}
@@ -264,12 +265,12 @@ func TestDamageIsNamed(t *testing.T) {
 // TestKeys looks at an archive with another key, and at what the store sees.
 func TestKeys(t *testing.T) {
 	e := newEnv(t)
-	key := newKey([]byte("secret"))
+	key := offsite.NewKey([]byte("secret"))
 	v := newVolume("1", 1)
 	v.chunks = map[int]uint64{0: 1}
 	s := v.snapshot()
 	e.export(e.archive("backups", key), s)
-	for _, other := range []*Key{nil, newKey([]byte("other"))} {
+	for _, other := range []*offsite.Key{nil, offsite.NewKey([]byte("other"))} {
 		_, err := e.archive("backups", other).Find(t.Context(), s.ID)
 		require.Equal(t, store.KindNotFound, store.KindOf(err))
 		require.ErrorContains(t, err, "another key")
@@ -278,14 +279,14 @@ func TestKeys(t *testing.T) {
 	content(plain, 1)
 	a := e.archive("backups", nil)
 	for _, k := range e.keys("backups") {
-		b, err := a.bucket.get(t.Context(), k, nil)
+		b, err := a.bucket.Get(t.Context(), k, nil)
 		require.NoError(t, err)
 		require.NotContains(t, string(b), string(plain[:100]))
 		require.NotContains(t, string(b), s.Volume)
 	}
 	// What a volume wrote is no manifest, wherever it is moved.
-	packed := key.pack(nil, []byte(`{}`), asData)
-	_, err := key.unpack(nil, packed, asManifest)
+	packed := key.Pack(nil, []byte(`{}`), asData)
+	_, err := key.Unpack(nil, packed, asManifest)
 	require.Error(t, err)
 }
 

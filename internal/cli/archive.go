@@ -10,12 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/blockapi/transfer"
+	"cairn/internal/offsite"
 )
 
 // archiveFlags say where exported snapshots are, beside their URL.
 type archiveFlags struct {
 	endpoint, keyFile string
-	key               *transfer.Key
+	key               *offsite.Key
 }
 
 func (f *archiveFlags) add(c *cobra.Command) {
@@ -35,11 +36,11 @@ func (f *archiveFlags) open(ctx context.Context, url string) (a *transfer.Archiv
 		prefix, snapshot = prefix[:i], prefix[i:]
 	}
 	if f.keyFile != "" {
-		if f.key, err = transfer.ReadKey(f.keyFile); err != nil {
+		if f.key, err = offsite.ReadKey(f.keyFile); err != nil {
 			return nil, "", err
 		}
 	}
-	client, err := transfer.NewClient(ctx, f.endpoint)
+	client, err := offsite.NewClient(ctx, f.endpoint)
 	if err != nil {
 		return nil, "", err
 	}

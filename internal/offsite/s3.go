@@ -1,4 +1,4 @@
-package transfer
+package offsite
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
@@ -52,17 +54,20 @@ func NewClient(ctx context.Context, endpoint string) (*s3.Client, error) {
 // tenth.
 const maxObject = 64 << 20
 
-// bucket is the five things that are asked of a store.
-type bucket struct {
+// Bucket is the few things that are asked of a store. Its methods may be called concurrently.
+type Bucket struct {
 	client *s3.Client
 	name   string
 	clock  atomic.Int64 // Unix seconds
 }
 
-// now returns what the store's clock said in its last answer.
-func (b *bucket) now() time.Time { return time.Unix(b.clock.Load(), 0).UTC() }
+// NewBucket returns a bucket. Nothing is asked of the store yet.
+func NewBucket(client *s3.Client, name string) *Bucket { return &Bucket{client: client, name: name} }
 
-func (b *bucket) answered(m middleware.Metadata) {
+// Now returns what the store's clock said in its last answer.
+func (b *Bucket) Now() time.Time { return time.Unix(b.clock.Load(), 0).UTC() }
+
+func (b *Bucket) answered(m middleware.Metadata) {
 	at, ok := awsmiddleware.GetServerTime(m)
 	if !ok {
 		at = time.Now()
@@ -70,10 +75,11 @@ func (b *bucket) answered(m middleware.Metadata) {
 	b.clock.Store(at.Unix())
 }
 
-func (b *bucket) where(key string) string { return "s3://" + b.name + "/" + key }
+// Where returns the URL of a key.
+func (b *Bucket) Where(key string) string { return "s3://" + b.name + "/" + key }
 
-// put stores an object, whole or not at all.
-func (b *bucket) put(ctx context.Context, key string, body []byte) error {
+// Put stores an object, whole or not at all.
+func (b *Bucket) Put(ctx context.Context, key string, body []byte) error {
 	out, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: &key, Body: bytes.NewReader(body)})
 	if err != nil {
 		return b.failed("write", key, err)
@@ -82,8 +88,8 @@ func (b *bucket) put(ctx context.Context, key string, body []byte) error {
 	return nil
 }
 
-// get returns an object, in buf if that is large enough.
-func (b *bucket) get(ctx context.Context, key string, buf []byte) ([]byte, error) {
+// Get returns an object, in buf if that is large enough.
+func (b *Bucket) Get(ctx context.Context, key string, buf []byte) ([]byte, error) {
 	out, err := b.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &b.name, Key: &key})
 	if err != nil {
 		return nil, b.failed("read", key, err)
@@ -97,8 +103,8 @@ func (b *bucket) get(ctx context.Context, key string, buf []byte) ([]byte, error
 	return body.Bytes(), nil
 }
 
-// delete deletes an object; one that is not there is no error.
-func (b *bucket) delete(ctx context.Context, key string) error {
+// Delete deletes an object; one that is not there is no error.
+func (b *Bucket) Delete(ctx context.Context, key string) error {
 	_, err := b.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &b.name, Key: &key})
 	if err = b.failed("delete", key, err); store.Is(err, store.KindNotFound) {
 		return nil
@@ -106,25 +112,37 @@ func (b *bucket) delete(ctx context.Context, key string) error {
 	return err
 }
 
-// object is an entry of a list.
-type object struct {
-	key  string // without what was asked for
-	size int64
+// Object is an entry of a list.
+type Object struct {
+	Key  string // without what was asked for
+	Size int64
 }
 
-// list returns the objects whose keys begin with a prefix.
-func (b *bucket) list(ctx context.Context, prefix string) iter.Seq2[object, error] {
-	return func(yield func(object, error) bool) {
-		pages := s3.NewListObjectsV2Paginator(b.client, &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: &prefix})
+// List returns the objects whose keys begin with a prefix.
+func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+	return b.list(ctx, prefix, nil)
+}
+
+// Children is List for one level: all that is in a folder is one entry, with "/" at its end.
+func (b *Bucket) Children(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+	return b.list(ctx, prefix, aws.String("/"))
+}
+
+func (b *Bucket) list(ctx context.Context, prefix string, delimiter *string) iter.Seq2[Object, error] {
+	return func(yield func(Object, error) bool) {
+		pages := s3.NewListObjectsV2Paginator(b.client, &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: &prefix, Delimiter: delimiter})
 		for pages.HasMorePages() {
 			p, err := pages.NextPage(ctx)
 			if err != nil {
-				yield(object{}, b.failed("list", prefix, err))
+				yield(Object{}, b.failed("list", prefix, err))
 				return
 			}
 			b.answered(p.ResultMetadata)
+			for _, folder := range p.CommonPrefixes {
+				p.Contents = append(p.Contents, types.Object{Key: folder.Prefix})
+			}
 			for _, o := range p.Contents {
-				if !yield(object{aws.ToString(o.Key)[len(prefix):], aws.ToInt64(o.Size)}, nil) {
+				if !yield(Object{strings.TrimPrefix(aws.ToString(o.Key), prefix), aws.ToInt64(o.Size)}, nil) {
 					return
 				}
 			}
@@ -133,13 +151,13 @@ func (b *bucket) list(ctx context.Context, prefix string) iter.Seq2[object, erro
 }
 
 // failed is the one table from the errors of S3 to ours.
-func (b *bucket) failed(what, key string, err error) error {
+func (b *Bucket) failed(what, key string, err error) error {
 	if err == nil {
 		return nil
 	}
 	e := &store.Error{
-		Op: what, Kind: store.KindUnavailable, Resource: b.where(key), Err: err,
-		Hint: "run the command again: it goes on where it stopped",
+		Op: what, Kind: store.KindUnavailable, Resource: b.Where(key), Err: err,
+		Hint: "run the command again when the store answers",
 	}
 	var api smithy.APIError
 	var answer interface{ HTTPStatusCode() int }

@@ -1,4 +1,4 @@
-package transfer
+package offsite
 
 import (
 	"bytes"
@@ -37,10 +37,11 @@ func ReadKey(file string) (*Key, error) {
 	if err != nil || len(secret) != xgcm.KeySize {
 		return nil, &store.Error{Op: "read key", Kind: store.KindInvalid, Resource: file, Err: errors.New("it has not 64 hex digits"), Hint: keyHint}
 	}
-	return newKey(secret), nil
+	return NewKey(secret), nil
 }
 
-func newKey(secret []byte) *Key {
+// NewKey derives a key from a secret.
+func NewKey(secret []byte) *Key {
 	part := func(use string) []byte {
 		b, err := hkdf.Key(sha256.New, secret, nil, "cairn export: "+use, xgcm.KeySize)
 		if err != nil {
@@ -51,13 +52,8 @@ func newKey(secret []byte) *Key {
 	return &Key{id: hex.EncodeToString(part("id")[:8]), seal: xgcm.New([xgcm.KeySize]byte(part("seal"))), nonces: part("nonces")}
 }
 
-// What an object is. It is bound to sealed ones: what a volume has written must not be
-// taken for a manifest, wherever somebody moves it.
-const (
-	asData     = "data"
-	asMap      = "map"
-	asManifest = "manifest"
-)
+// ID tells keys apart, and nothing about them.
+func (k *Key) ID() string { return k.id }
 
 // One of each serves all; both may be used concurrently.
 var (
@@ -77,13 +73,13 @@ var (
 	})
 )
 
-// pack returns plain as it is stored: compressed, and with a key 24 B nonce | sealed. The
+// Pack returns plain as it is stored: compressed, and with a key 24 B nonce | sealed. The
 // nonce follows from the message, so that the same is stored the same, and no nonce is ever
-// used for two messages.
+// used for two messages. as says what it is, and is bound to what is sealed. k may be nil.
 //
 // buf is for what is between. The result is always new: a request that failed may go on
 // sending it for a while, and must not find what is not sealed yet in its place.
-func (k *Key) pack(buf, plain []byte, as string) []byte {
+func (k *Key) Pack(buf, plain []byte, as string) []byte {
 	message := encoder().EncodeAll(plain, buf[:0])
 	if k == nil {
 		return bytes.Clone(message)
@@ -100,8 +96,8 @@ func (k *Key) nonce(message []byte, as string) []byte {
 	return mac.Sum(nil)[:xgcm.NonceSize]
 }
 
-// unpack returns what was packed, in buf if that is large enough. It uses packed up.
-func (k *Key) unpack(buf, packed []byte, as string) ([]byte, error) {
+// Unpack returns what was packed, in buf if that is large enough. It uses packed up.
+func (k *Key) Unpack(buf, packed []byte, as string) ([]byte, error) {
 	if k != nil {
 		if len(packed) < xgcm.NonceSize+xgcm.Overhead {
 			return nil, errors.New("it is too short")
