@@ -1,0 +1,110 @@
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+
+	"cairn/fileapi/machine"
+	"cairn/fileapi/mount"
+	"cairn/store"
+)
+
+// Clone copies the file or tree that a snapshot has at src to the new name dst of the same
+// filesystem. It keeps what a backup keeps, and shares the data. Symbolic links are not followed.
+//
+// The copy is built in a directory .clone-… beside dst and then renamed, so dst is whole or not
+// there, and durable on return. An error or a crash may leave that directory.
+func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Progress) error {
+	src, dst = path.Clean("/"+src), path.Clean("/"+dst)
+	from, err := snapshotRoot(ctx, fs, snapshot)
+	if err == nil {
+		from, err = resolve(ctx, fs, from.Ino, src)
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := resolve(ctx, fs, machine.Root, dst); err == nil {
+		return &store.Error{Op: "clone to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", dst), Hint: "name the copy itself, which is not there yet"}
+	} else if !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	dir, err := resolve(ctx, fs, machine.Root, path.Dir(dst))
+	if err != nil {
+		return err
+	}
+	name, staged := path.Base(dst), ".clone-"+rand.Text()[:10]
+	stage, err := fs.Make(ctx, &machine.Make{Dir: dir.Ino, Name: staged, Type: machine.TypeDir, Mode: private})
+	if err != nil {
+		return err
+	}
+	if err = copyTree(ctx, fs, from, &stage.Attr, name, p); err == nil {
+		_, err = fs.Rename(ctx, &machine.Rename{Dir: stage.Ino, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
+	}
+	if err == nil {
+		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir.Ino, Name: staged, Directory: true})
+	}
+	if err != nil {
+		return fmt.Errorf("%w; remove %q, which is left", err, path.Join(path.Dir(dst), staged))
+	}
+	return fs.Sync(ctx)
+}
+
+// resolve returns what is at a clean path below a directory.
+func resolve(ctx context.Context, fs *mount.FS, dir machine.Ino, at string) (*machine.Attr, error) {
+	for name := range strings.FieldsFuncSeq(at, func(r rune) bool { return r == '/' }) {
+		a, err := fs.Lookup(ctx, &machine.Caller{}, dir, name)
+		if err != nil {
+			return nil, fmt.Errorf("find %q: %w", at, err)
+		}
+		dir = a.Ino
+	}
+	return fs.Attr(ctx, dir)
+}
+
+// copyTree copies by reference into a new directory, durably.
+func copyTree(ctx context.Context, fs *mount.FS, from, stage *machine.Attr, name string, p *Progress) error {
+	// The copy is to have the ACLs of its original, not those of its new place.
+	if _, err := fs.SetXattr(ctx, &machine.SetXattr{Ino: stage.Ino, Name: "system.posix_acl_default", Remove: true}); err != nil {
+		return err
+	}
+	to := newBuilder(fs, stage.Ino, &record{attr: *stage})
+	defer to.abandon()
+	w := newWalker(fs, func(ctx context.Context, r *record) error {
+		p.count(r)
+		return to.apply(ctx, r)
+	})
+	w.contents = func(ctx context.Context, f mount.File, a *machine.Attr) error {
+		if a.Mapped <= machine.MaxInline { // so little goes with the command that makes the file
+			return w.read(ctx, f, a)
+		}
+		err := share(ctx, f, to.top(), a.Size)
+		if store.ReasonOf(err) == machine.ReasonSupport { // too scattered
+			return w.read(ctx, f, a)
+		}
+		p.Bytes.Add(a.Mapped)
+		return err
+	}
+	if err := w.walk(ctx, nil, name, from); err != nil {
+		return err
+	}
+	return fs.Sync(ctx)
+}
+
+// share has a new file refer to all data of another.
+func share(ctx context.Context, from mount.File, to *unfinished, size uint64) error {
+	for to.size < size {
+		n, err := from.Copy(ctx, to.file, int64(to.size), int64(to.size), int64(size-to.size))
+		if err != nil {
+			return err
+		}
+		if n == 0 {
+			return io.ErrUnexpectedEOF
+		}
+		to.size += uint64(n)
+	}
+	return nil
+}
