@@ -25,4 +25,9 @@
 // Mounts remove what nobody can reach any more: files without a name, and what silent
 // sessions held. Where there is no mount, or the only one died, Tidy does. Every process
 // runs [Catalog.Run]; the rows say when somebody last did it, so that one of them does.
+//
+// # Recovery points
+//
+// Every process runs [Catalog.RunBackups]. The snapshot of a day is named after the day, and the rows
+// refuse a name twice: so there is one, however many try and whoever dies, and no other state.
 package catalog

@@ -34,6 +34,11 @@ type Settings struct {
 	Tiers bool `json:",omitempty"`
 	// Unprotected says that the filesystem may become a replica through the EFS API.
 	Unprotected bool `json:",omitempty"`
+	// Backup is nil if the filesystem never had daily recovery points.
+	Backup *BackupPolicy `json:",omitempty"`
+	// MaxIO is that performance mode of the EFS API, from the beginning or never. All it does is to
+	// rule out elastic throughput.
+	MaxIO bool `json:",omitempty"`
 }
 
 // Tag is a word that an owner has put on something, with a value.

@@ -86,6 +86,9 @@ func (c *Catalog) SetThroughput(ctx context.Context, fs *Filesystem, mode string
 		if err != nil {
 			return err
 		}
+		if s.MaxIO && !to.Limited() {
+			return &store.Error{Op: "set throughput", Kind: store.KindInvalid, Resource: fs.ID(), Hint: "its performance mode maxIO does not go with elastic; provision as much as it needs"}
+		}
 		if to.Mode != is.Mode || to.MiBps < is.MiBps {
 			if next := is.Lowered.Std().Add(lowerEvery); owner && c.now().Before(next) {
 				return &store.Error{

@@ -62,6 +62,9 @@ func (q *request) view(f *catalog.Filesystem) (*fileSystem, error) {
 		CreationTime: seconds(f.Created.Std()), LifeCycleState: "available", Name: nameOf(s.Tags), NumberOfMountTargets: len(s.Targets),
 		PerformanceMode: generalPurpose, throughput: throughput{s.Throughput.Name(), s.Throughput.MiBps}, Tags: listed(s.Tags),
 	}
+	if s.MaxIO {
+		x.PerformanceMode = maxIO
+	}
 	if e := s.Encryption; e != nil {
 		x.Encrypted, x.KmsKeyId = true, kms.ARN(q.cfg.Region, e.KeyID)
 	}
@@ -83,7 +86,11 @@ func (q *request) view(f *catalog.Filesystem) (*fileSystem, error) {
 	return x, err
 }
 
-const generalPurpose = "generalPurpose"
+// The performance modes.
+const (
+	generalPurpose = "generalPurpose"
+	maxIO          = "maxIO"
+)
 
 var validToken = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
@@ -101,26 +108,32 @@ func createFileSystem(q *request) (any, error) {
 	if err := q.body(&in); err != nil {
 		return nil, err
 	}
+	if in.PerformanceMode == maxIO && in.ThroughputMode == "" {
+		in.ThroughputMode = catalog.Bursting // the default of EFS, as ours does not go with it
+	}
 	limit, err := catalog.Throughput{}.With(in.ThroughputMode, in.ProvisionedThroughputInMibps)
 	switch {
 	case err != nil:
 	case !validToken.MatchString(in.CreationToken) || strings.HasPrefix(in.CreationToken, "fs-"):
 		err = bad(`CreationToken is the filesystem's name here: use 1 to 64 letters, digits and "._-", beginning with a letter or digit and not with "fs-".`)
-	case in.PerformanceMode != "" && in.PerformanceMode != generalPurpose:
-		err = bad("PerformanceMode can only be generalPurpose.")
+	case in.PerformanceMode != "" && in.PerformanceMode != generalPurpose && in.PerformanceMode != maxIO:
+		err = bad("PerformanceMode is generalPurpose or maxIO.")
+	case in.PerformanceMode == maxIO && !limit.Limited():
+		err = bad("PerformanceMode maxIO does not go with elastic throughput: use generalPurpose, which is as fast.")
 	case !in.Encrypted && in.KmsKeyId != "":
 		err = bad("Encrypted must be true if KmsKeyId is given.")
 	case in.AvailabilityZoneName != "":
 		err = &apiError{status: 400, code: "UnsupportedAvailabilityZone", message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
-	case in.Backup:
-		err = bad("Cairn makes no backups of filesystems: leave Backup out.")
 	default:
 		err = checkTags(in.Tags)
 	}
 	if err != nil {
 		return nil, err
 	}
-	s := &catalog.Settings{Tags: in.Tags, Throughput: limit}
+	s := &catalog.Settings{Tags: in.Tags, Throughput: limit, MaxIO: in.PerformanceMode == maxIO}
+	if in.Backup {
+		s.Backup = &catalog.BackupPolicy{Enabled: true}
+	}
 	if in.Encrypted {
 		if s.Encryption, err = catalog.NewEncryption(q.Context(), q.cfg.Keys, in.CreationToken, in.KmsKeyId); err != nil {
 			return nil, err

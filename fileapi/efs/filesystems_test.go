@@ -57,11 +57,11 @@ func TestFileSystems(t *testing.T) {
 func TestRefusedFileSystems(t *testing.T) {
 	e := newEnv(t)
 	for _, body := range []string{
-		``, `{`, `{"CreationToken":"a b"}`, `{"CreationToken":"fs-1"}`, `{"CreationToken":"a","Unknown":1}`, `{"CreationToken":"a","PerformanceMode":"maxIO"}`,
+		``, `{`, `{"CreationToken":"a b"}`, `{"CreationToken":"fs-1"}`, `{"CreationToken":"a","Unknown":1}`, `{"CreationToken":"a","PerformanceMode":"fast"}`,
 		`{"CreationToken":"a","KmsKeyId":"alias/aws/ebs"}`, `{"CreationToken":"a","Encrypted":true,"KmsKeyId":"alias/none"}`, `{"CreationToken":"a","ThroughputMode":"fast"}`,
 		`{"CreationToken":"a","ThroughputMode":"provisioned"}`, `{"CreationToken":"a","ThroughputMode":"provisioned","ProvisionedThroughputInMibps":0.5}`,
 		`{"CreationToken":"a","ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1e9}`, `{"CreationToken":"a","ProvisionedThroughputInMibps":5}`,
-		`{"CreationToken":"a","Backup":true}`, `{"CreationToken":"a","Tags":[{"Key":"k"},{"Key":"k"}]}`, `{"CreationToken":"a","Tags":[{"Key":"aws:k"}]}`,
+		`{"CreationToken":"a","PerformanceMode":"maxIO","ThroughputMode":"elastic"}`, `{"CreationToken":"a","Tags":[{"Key":"k"},{"Key":"k"}]}`, `{"CreationToken":"a","Tags":[{"Key":"aws:k"}]}`,
 	} {
 		e.refused(400, "BadRequest", "POST file-systems", body)
 	}

@@ -74,6 +74,8 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 	}
 	path, known := strings.CutPrefix(r.Path, prefix)
 	path = strings.NewReplacer(h.arn("file-system/"), "", h.arn("access-point/"), "").Replace(path) // ids do as well
+	// Some clients end the path of DescribeTags with a slash, and some do not.
+	path = strings.TrimSuffix(path, "/")
 	for i := range operations {
 		op := &operations[i]
 		id, ok := op.matches(r.Method, path)

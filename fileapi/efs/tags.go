@@ -106,30 +106,66 @@ func untagResource(q *request) (any, error) {
 	})
 }
 
-func listTagsForResource(q *request) (any, error) {
-	var tags []catalog.Tag
+// tags returns a page of the tags of what the path names; see [page].
+func (q *request) tags(most, token string) (tags []catalog.Tag, next string, err error) {
 	if isAccessPoint(q.id) {
 		_, p, err := q.findAccessPoint(q.id)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		tags = p.Tags
 	} else {
 		f, err := q.find(q.id)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		s, err := f.Settings()
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		tags = s.Tags
 	}
 	tags = listed(tags)
 	slices.SortFunc(tags, func(a, b catalog.Tag) int { return strings.Compare(a.Key, b.Key) })
-	tags, next, err := page(q, "MaxResults", "NextToken", tags, func(t catalog.Tag) string { return t.Key })
+	return page(q, most, token, tags, func(t catalog.Tag) string { return t.Key })
+}
+
+func listTagsForResource(q *request) (any, error) {
+	tags, next, err := q.tags("MaxResults", "NextToken")
 	return struct {
 		Tags      []catalog.Tag
 		NextToken string `json:",omitempty"`
 	}{tags, next}, err
+}
+
+// ofFileSystem keeps the older operations on tags to filesystems.
+func ofFileSystem(run func(*request) (any, error)) func(*request) (any, error) {
+	return func(q *request) (any, error) {
+		if isAccessPoint(q.id) {
+			return nil, bad("For an access point use TagResource, UntagResource and ListTagsForResource.")
+		}
+		return run(q)
+	}
+}
+
+func deleteTags(q *request) (any, error) {
+	var in struct{ TagKeys []string }
+	if err := q.body(&in); err != nil {
+		return nil, err
+	}
+	if len(in.TagKeys) == 0 {
+		return nil, bad("TagKeys is missing.")
+	}
+	return nil, q.retag(func(tags []catalog.Tag) []catalog.Tag {
+		return filter(tags, func(t catalog.Tag) bool { return !slices.Contains(in.TagKeys, t.Key) })
+	})
+}
+
+func describeTags(q *request) (any, error) {
+	tags, next, err := q.tags("MaxItems", "Marker")
+	return struct {
+		Marker     string `json:",omitempty"`
+		Tags       []catalog.Tag
+		NextMarker string `json:",omitempty"`
+	}{q.Query.Get("Marker"), tags, next}, err
 }

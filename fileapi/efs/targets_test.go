@@ -51,18 +51,11 @@ func TestPolicy(t *testing.T) {
 	e.refused(404, "PolicyNotFound", "GET "+fs, "")
 }
 
-// What filesystems do not do is told, and can be set to what it is only.
-func TestFixed(t *testing.T) {
+func TestPreferences(t *testing.T) {
 	e := newEnv(t)
-	fs := "file-systems/" + e.create("home")
-	for _, x := range []struct{ path, same, other, code string }{
-		{fs + "/backup-policy", `{"BackupPolicy":{"Status":"DISABLED"}}`, `{"BackupPolicy":{"Status":"ENABLED"}}`, "ValidationException"},
-		{"account-preferences", `{"ResourceIdType":"LONG_ID"}`, `{"ResourceIdType":"SHORT_ID"}`, "BadRequest"},
-	} {
-		set := e.do(200, "PUT "+x.path, x.same)
-		e.refused(400, x.code, "PUT "+x.path, x.other)
-		require.Equal(t, set, e.do(200, "GET "+x.path, ""))
-	}
+	set := e.do(200, "PUT account-preferences", `{"ResourceIdType":"LONG_ID"}`)
+	e.refused(400, "BadRequest", "PUT account-preferences", `{"ResourceIdType":"SHORT_ID"}`)
+	require.Equal(t, set, e.do(200, "GET account-preferences", ""))
 }
 
 // TestDocumented holds docs/compat-efs.md to the operations that there are.

@@ -13,6 +13,7 @@ type FilesystemChange struct {
 	TrashDays  *int   `json:"trash_days,omitempty"` // how long what is removed can be restored; 0: not at all
 	Throughput string `json:"throughput,omitempty"` // a mode, or MiB a second to provision
 	Lifecycle  string `json:"lifecycle,omitempty"`  // "none", or as "ia=30,archive=90,back"
+	Backup     *bool  `json:"backup,omitempty"`     // whether a snapshot is taken every day
 }
 
 // RemovedFile is something that was removed and can be restored.
@@ -45,7 +46,7 @@ func (s *Server) changeFilesystem(r *http.Request) (any, error) {
 	const day, most = 24 * time.Hour, machine.MaxTrash / (24 * 3600_000)
 	switch {
 	case q == FilesystemChange{}:
-		return nil, store.Errorf(store.KindInvalid, "change filesystem", "say what to change: trash_days, throughput or lifecycle")
+		return nil, store.Errorf(store.KindInvalid, "change filesystem", "say what to change: trash_days, throughput, lifecycle or backup")
 	case q.TrashDays != nil && (*q.TrashDays < 0 || *q.TrashDays > most):
 		return nil, store.Errorf(store.KindInvalid, "change filesystem", "trash_days is 0 to %d", most)
 	}
@@ -61,6 +62,11 @@ func (s *Server) changeFilesystem(r *http.Request) (any, error) {
 			err = c.SetLifecycle(r.Context(), f, rules)
 		}
 		if err != nil {
+			return nil, err
+		}
+	}
+	if q.Backup != nil {
+		if err := c.SetBackup(r.Context(), f, *q.Backup); err != nil {
 			return nil, err
 		}
 	}

@@ -33,6 +33,7 @@ type Filesystem struct {
 	Region      string                `json:"region,omitempty"`      // that mounts sign for
 	Throughput  *FilesystemThroughput `json:"throughput,omitempty"`
 	Lifecycle   *FilesystemLifecycle  `json:"lifecycle,omitempty"` // nil: all files stay in the standard tier
+	Backup      *FilesystemBackup     `json:"backup,omitempty"`    // nil: it never had daily snapshots
 	// Replication is nil if the filesystem is neither replicated nor a replica.
 	Replication *FilesystemReplication `json:"replication,omitempty"`
 	Mounts      uint64                 `json:"mounts"` // how many there are
@@ -144,6 +145,9 @@ func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *ca
 		return nil, err
 	}
 	x.Mounts, x.Throughput = l.Mounts, throughputOf(l)
+	if x.Backup, err = backupOf(ctx, c, f); err != nil {
+		return nil, err
+	}
 	x.Lifecycle, err = lifecycleOf(ctx, c, f)
 	return x, err
 }

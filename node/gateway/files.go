@@ -89,6 +89,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	var life context.Context
 	life, f.end = context.WithCancel(context.Background())
 	f.running.Go(func() { f.Run(life) })
+	f.running.Go(func() { f.RunBackups(life) })
 	f.running.Go(func() { replica.New(f.Catalog, cfg.Store, cfg.Keys).Run(life) })
 	f.running.Go(func() { lifecycle.New(f.Catalog, cfg.Store, cfg.Keys).Run(life) })
 	return f, nil
