@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path"
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/spf13/cobra"
 
 	"cairn/blockapi/transfer"
@@ -26,37 +28,54 @@ func (f *archiveFlags) add(c *cobra.Command) {
 
 // open takes s3://BUCKET/PREFIX/SNAPSHOT apart; the snapshot is empty if there is none.
 func (f *archiveFlags) open(ctx context.Context, url string) (a *transfer.Archive, snapshot string, err error) {
-	rest, ok := strings.CutPrefix(url, "s3://")
-	bucket, prefix, _ := strings.Cut(rest, "/")
-	if !ok || bucket == "" {
-		return nil, "", usagef("%q is not s3://BUCKET/PREFIX", url)
-	}
-	prefix = strings.Trim(prefix, "/")
-	if i := strings.LastIndex(prefix, "/") + 1; strings.HasPrefix(prefix[i:], "snap-") {
-		prefix, snapshot = prefix[:i], prefix[i:]
-	}
-	if f.keyFile != "" {
-		if f.key, err = offsite.ReadKey(f.keyFile); err != nil {
-			return nil, "", err
-		}
-	}
-	client, err := offsite.NewClient(ctx, f.endpoint)
+	at, err := f.locate(ctx, url, func(name string) bool { return strings.HasPrefix(name, "snap-") })
 	if err != nil {
 		return nil, "", err
 	}
-	return transfer.Open(client, bucket, prefix, f.key), snapshot, nil
+	return transfer.Open(at.client, at.bucket, at.prefix, f.key), at.name, nil
 }
 
-// follow tells how far a transfer is: on a terminal in one line that changes, else in a
-// line a minute. The function that it returns ends that.
+// archivePlace is s3://BUCKET/PREFIX/NAME.
+type archivePlace struct {
+	client               *s3.Client
+	bucket, prefix, name string
+}
+
+// locate reads the key and takes a URL apart. Its last part is of the prefix unless isName knows it.
+func (f *archiveFlags) locate(ctx context.Context, url string, isName func(string) bool) (at archivePlace, err error) {
+	rest, ok := strings.CutPrefix(url, "s3://")
+	at.bucket, at.prefix, _ = strings.Cut(rest, "/")
+	if !ok || at.bucket == "" {
+		return at, usagef("%q is not s3://BUCKET/PREFIX", url)
+	}
+	at.prefix = strings.Trim(at.prefix, "/")
+	if prefix, name := path.Split(at.prefix); isName(name) {
+		at.prefix, at.name = prefix, name
+	}
+	if f.keyFile != "" {
+		if f.key, err = offsite.ReadKey(f.keyFile); err != nil {
+			return at, err
+		}
+	}
+	at.client, err = offsite.NewClient(ctx, f.endpoint)
+	return at, err
+}
+
+// follow tells how far the transfer of a volume is, until the result is called.
 func follow(w io.Writer, what string, gib uint32, p *transfer.Progress) (stop func()) {
+	return showProgress(w, func() string {
+		return fmt.Sprintf("%s: %d of %d GiB, %s read, %s sent", what, p.Done.Load()>>30, gib, size(uint64(p.Read.Load())), size(uint64(p.Sent.Load())))
+	})
+}
+
+// showProgress tells how far something is: on a terminal in one line that changes, else in a
+// line a minute. The function that it returns ends that.
+func showProgress(w io.Writer, line func() string) (stop func()) {
 	every, before, after := time.Minute, "", "\n"
 	if isTerminal(w) {
 		every, before, after = time.Second, "\r", "\x1b[K"
 	}
-	show := func() {
-		fmt.Fprintf(w, "%s%s: %d of %d GiB, %s read, %s sent%s", before, what, p.Done.Load()>>30, gib, size(uint64(p.Read.Load())), size(uint64(p.Sent.Load())), after)
-	}
+	show := func() { fmt.Fprint(w, before, line(), after) }
 	quit, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -18,7 +18,8 @@ func newFSCommand(g *global) *cobra.Command {
 	c.AddCommand(newFSDuCommand(g), newFSLimitCommand(g), newFSUsersCommand(g))
 	c.AddCommand(newFSSnapshotCommand(g), newFSSnapshotsCommand(g), newFSModifyCommand(g), newFSTrashCommand(g), newFSRestoreCommand(g))
 	c.AddCommand(newFSExposeCommand(g), newFSBucketsCommand(g), newFSUnexposeCommand(g))
-	c.AddCommand(newFSReplicateCommand(g))
+	c.AddCommand(newFSReplicateCommand(g), newFSExportCommand(g), newFSImportCommand(g), newFSExportsCommand(g))
+	c.AddCommand(newFSCloneCommand(g))
 	return c
 }
 
@@ -60,11 +61,16 @@ mount it. That cannot be changed later.`,
 			return err
 		},
 	}
+	addNewFilesystemFlags(c, &q)
+	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit it to so many MiB/s, or by its size: bursting (default elastic: no limit)")
+	return c
+}
+
+// addNewFilesystemFlags adds the flags for what cannot be changed later.
+func addNewFilesystemFlags(c *cobra.Command, q *admin.FilesystemRequest) {
 	c.Flags().StringVar(&q.User, "user", "", "the user whose access keys may mount it, beside root's (default root)")
 	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt it at rest")
-	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit it to so many MiB/s, or by its size: bursting (default elastic: no limit)")
 	c.Flags().StringVar(&q.Key, "key", "", "the key's alias or id (default alias/aws/elasticfilesystem)")
-	return c
 }
 
 func newFSListCommand(g *global) *cobra.Command {

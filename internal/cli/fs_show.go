@@ -40,7 +40,7 @@ func newFSShowCommand(g *global) *cobra.Command {
 func fsRows(f *admin.Filesystem) [][2]string {
 	rows := [][2]string{
 		{"name", f.Name}, {"id", f.ID}, {"user", f.User}, {"state", f.State}, {"created", f.Created.Format(time.RFC3339)},
-		{"data", fmt.Sprintf("%s in %d inodes", size(f.Bytes), f.Inodes)},
+		{"data", treeSize(f.Bytes, f.Inodes)},
 		{"addresses", strings.Join(f.Addresses, ", ")}, {"fingerprint", f.Fingerprint},
 	}
 	if f.Key != "" {
@@ -51,6 +51,9 @@ func fsRows(f *admin.Filesystem) [][2]string {
 	}
 	if l := f.Lifecycle; l != nil {
 		rows = append(rows, [2]string{"lifecycle", rulesText(l)}, [2]string{"tiers", tiersText(l)})
+	}
+	if f.Backup != nil {
+		rows = append(rows, [2]string{"backup", backupText(f.Backup)})
 	}
 	if f.Replication != nil {
 		rows = append(rows, replicationRows(f.Name, f.Replication)...)
@@ -69,6 +72,17 @@ func throughputText(t *admin.FilesystemThroughput) string {
 	s := fmt.Sprintf("%s, %s/s at present", t.Mode, size(t.Rate))
 	if t.Credits > 0 {
 		s += fmt.Sprintf(", with credits of %s for %v of that", size(t.Credits), time.Duration(t.Lasts)*time.Second)
+	}
+	return s
+}
+
+func backupText(b *admin.FilesystemBackup) string {
+	s := "off"
+	if b.Enabled {
+		s = fmt.Sprintf("a snapshot every day, kept for %d", b.Days)
+	}
+	if b.Points > 0 {
+		s += fmt.Sprintf("; %d there, the newest of %s", b.Points, b.Newest.Format(time.RFC3339))
 	}
 	return s
 }

@@ -24,14 +24,20 @@ import (
 	"cairn/store/memstore"
 )
 
-// TestFilesystemScripts runs testdata/fs against the admin API over filesystems in memory,
+func TestFilesystemScripts(t *testing.T) { runFilesystemScripts(t, "fs") }
+
+// TestBackupScripts has an S3 service in memory besides.
+func TestBackupScripts(t *testing.T) { runFilesystemScripts(t, "backups", serveS3(t)...) }
+
+// runFilesystemScripts runs a folder of testdata against the admin API over filesystems in memory,
 // whose mounts come over the network.
-func TestFilesystemScripts(t *testing.T) {
+func runFilesystemScripts(t *testing.T, folder string, env ...string) {
 	st, key, dir := memstore.New(machine.New()), [32]byte{1}, t.TempDir()
 	users, keys := iam.New(st, key), kms.New(st, key)
-	root := sigv4.AccessKey{ID: "AKIAROOT", Secret: "root's secret"}
-	require.NoError(t, users.EnsureRoot(t.Context(), root.ID, root.Secret))
-	_, err := users.CreateUser(t.Context(), "alice")
+	made, _, err := gateway.RootKeys(t.Context(), users, filepath.Join(dir, "credentials"))
+	require.NoError(t, err)
+	root := sigv4.AccessKey{ID: made.AccessKey, Secret: made.Secret}
+	_, err = users.CreateUser(t.Context(), "alice")
 	require.NoError(t, err)
 	log := slog.New(slog.DiscardHandler)
 	s, err := admin.Start(admin.Config{
@@ -47,7 +53,7 @@ func TestFilesystemScripts(t *testing.T) {
 	s.ServeFiles(files)
 	var last *mounted
 	testscript.Run(t, testscript.Params{
-		Dir: filepath.Join("testdata", "fs"), RequireExplicitExec: true, RequireUniqueNames: true,
+		Dir: filepath.Join("testdata", folder), RequireExplicitExec: true, RequireUniqueNames: true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"mount": func(ts *testscript.TestScript, _ bool, args []string) { // FILESYSTEM HOST
 				last = mountAs(t, files, root, args[0], args[1])
@@ -69,6 +75,7 @@ func TestFilesystemScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("NO_COLOR", "1")
 			e.Setenv("CAIRN_ADMIN", dir)
+			e.Vars = append(e.Vars, env...)
 			return nil
 		},
 	})
