@@ -163,6 +163,24 @@ func (x *SetXattr) setACL(c *change, n *inode) error {
 	return nil
 }
 
+// AsChmod returns the command that does the same to an inode, nil if there is none. That is so if it
+// has no ACL, before and after: `cp -a` sets every mode in this way.
+func (x *SetXattr) AsChmod(a *Attr) *SetAttr {
+	if !isACL(x.Name) || !a.Plain || a.Type == TypeSymlink || a.Mode&ModeSetGID != 0 || x.Create || x.Replace {
+		return nil
+	}
+	chmod := &SetAttr{Caller: x.Caller, Ino: x.Ino, Set: SetMode, Mode: a.Mode}
+	if x.Remove {
+		return chmod
+	}
+	list, err := parseACL(x.Value)
+	if err != nil || x.Name != xattrAccess || !list.minimal() {
+		return nil
+	}
+	chmod.Mode = a.Mode&^ModePerm | list.mode()
+	return chmod
+}
+
 // Xattr is an extended attribute.
 type Xattr struct {
 	Name  string

@@ -3,6 +3,7 @@ package mount
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -196,5 +197,25 @@ func TestStrictMountKeepsNothingBack(t *testing.T) {
 		got, err := b.Lookup(ctx, &machine.Caller{}, dir, "file")
 		require.NoError(t, err)
 		require.EqualValues(t, len("not closed"), got.Size)
+	})
+}
+
+func TestACLThatIsAModeCostsNoCommand(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var w wire
+		a, b := e.mount(w.faults), e.mount()
+		dir := e.busyDir(a)
+		file, f := e.createIn(a, dir, "file")
+		e.done(f)
+		entry := func(tag, perm byte) []byte { return []byte{tag, 0, perm, 0, 0xff, 0xff, 0xff, 0xff} }
+		before := w.commands.Load()
+		_, err := a.SetXattr(ctx, &machine.SetXattr{
+			Ino: file, Name: "system.posix_acl_access", Value: slices.Concat([]byte{2, 0, 0, 0}, entry(1, 7), entry(4, 5), entry(0x20, 1)),
+		})
+		require.NoError(t, err)
+		require.Equal(t, before, w.commands.Load())
+		got, err := b.Lookup(ctx, &machine.Caller{}, dir, "file")
+		require.NoError(t, err)
+		require.EqualValues(t, 0o751, got.Mode)
 	})
 }

@@ -149,16 +149,17 @@ func (l *leases) roomLocked() {
 	}
 }
 
-func (l *leases) set(x *machine.SetAttr) *machine.Attr {
+// set answers for the command that f returns for the inode as it is, which may be nil.
+func (l *leases) set(n machine.Ino, f func(*machine.Attr) *machine.SetAttr) *machine.Attr {
 	l.Lock()
 	defer l.Unlock()
-	k := l.lentLocked(x.Ino)
+	k := l.lentLocked(n)
 	if k == nil {
 		return nil
 	}
 	a := *k.attr
-	at := l.now(&a)
-	if !x.Expect(&a, at) {
+	at, x := l.now(&a), f(&a)
+	if x == nil || !x.Expect(&a, at) {
 		return nil
 	}
 	k.changedLocked(&a)

@@ -47,16 +47,10 @@ func (fs *FS) Access(ctx context.Context, who *machine.Caller, n machine.Ino, wa
 
 // SetAttr sets attributes. What was written before comes first, or with the same command.
 func (fs *FS) SetAttr(ctx context.Context, x *machine.SetAttr) (*machine.Attr, error) {
-	if err := fs.behind.room(ctx); err != nil {
-		return nil, err
+	if a, err := fs.setBehind(ctx, x.Ino, func(*machine.Attr) *machine.SetAttr { return x }); a != nil || err != nil {
+		return a, err
 	}
-	n := fs.inodes.get(x.Ino)
-	if n == nil || n.writeBehind() {
-		if a := fs.leases.set(x); a != nil {
-			return a, nil
-		}
-	}
-	if n != nil {
+	if n := fs.inodes.get(x.Ino); n != nil {
 		if a, err := n.syncWith(ctx, x); a != nil || err != nil {
 			return a, err
 		}
@@ -73,6 +67,18 @@ func (fs *FS) SetAttr(ctx context.Context, x *machine.SetAttr) (*machine.Attr, e
 	})
 	c.end(valid(a, err))
 	return a, err
+}
+
+// setBehind promises to set attributes, behind what was written. It returns nil if the machine is
+// to be asked.
+func (fs *FS) setBehind(ctx context.Context, no machine.Ino, f func(*machine.Attr) *machine.SetAttr) (*machine.Attr, error) {
+	if err := fs.behind.room(ctx); err != nil {
+		return nil, err
+	}
+	if n := fs.inodes.get(no); n != nil && !n.writeBehind() {
+		return nil, nil
+	}
+	return fs.leases.set(no, f), nil
 }
 
 // Make makes an inode with a name. For a file that is to be opened there is
@@ -206,6 +212,9 @@ func (fs *FS) Entries(ctx context.Context, dir machine.Ino, after uint64, max in
 
 // SetXattr sets or removes an extended attribute.
 func (fs *FS) SetXattr(ctx context.Context, x *machine.SetXattr) (*machine.Attr, error) {
+	if a, err := fs.setBehind(ctx, x.Ino, x.AsChmod); a != nil || err != nil {
+		return a, err
+	}
 	since := fs.commits.Load()
 	c := fs.leases.change(x.Ino, newXattr)
 	a, err := do(ctx, fs, !x.Create && !x.Remove, func(ctx context.Context, s machine.SessionID) (*machine.Attr, error) {
