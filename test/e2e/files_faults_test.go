@@ -20,8 +20,9 @@ import (
 // pause, and what they saw is what one machine would have shown.
 func testFilesOutliveNodes(t *testing.T, c *testproc.Cluster, here, there string) {
 	dirs := []string{here, there}
-	for range 2 {
-		dirs = append(dirs, filepath.Join(mountFiles(t, c, t.TempDir()), filepath.Base(here)))
+	cache := t.TempDir()
+	for _, flags := range [][]string{{"--cache-dir", cache}, append(oneServer(t, c), "--strict")} {
+		dirs = append(dirs, filepath.Join(mountAt(t, c, filesystem, t.TempDir(), flags...), filepath.Base(here)))
 	}
 	r := newChaosRun(t, c)
 	var each []fault
@@ -32,6 +33,21 @@ func testFilesOutliveNodes(t *testing.T, c *testproc.Cluster, here, there string
 	r.readBack("everything is up")
 	require.NoError(t, r.rows.Flush())
 	t.Logf("%s", r.table.String())
+	cached, err := filepath.Glob(filepath.Join(cache, "*", "*"))
+	require.NoError(t, err)
+	require.NotEmpty(t, cached)
+}
+
+// oneServer returns the flags of a mount that is told of one node only.
+func oneServer(t *testing.T, c *testproc.Cluster) []string {
+	out, err := c.Node("a1").Cairn(t.Context(), "fs", "show", filesystem, "--json")
+	require.NoError(t, err)
+	var fs struct {
+		Addresses           []string
+		Fingerprint, Region string
+	}
+	require.NoError(t, json.Unmarshal(out, &fs))
+	return []string{"--server", fs.Addresses[0], "--fingerprint", fs.Fingerprint, "--region", fs.Region}
 }
 
 // The process of a mount dies. What was synced is there for others at once, and the directory
