@@ -94,9 +94,11 @@ func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 func (s *Server) maintain(d *disk.Disk, path string) {
 	tick := time.NewTicker(maintainEvery)
 	defer tick.Stop()
+	logged := d.Found()
 	for {
 		select {
 		case <-tick.C:
+			logged = s.logFindings(d, path, logged)
 			if err := d.Maintain(s.life); err != nil && s.life.Err() == nil {
 				s.log.Warn("disk maintenance", "disk", path, "err", err)
 			}
@@ -104,6 +106,20 @@ func (s *Server) maintain(d *disk.Disk, path string) {
 			return
 		}
 	}
+}
+
+// logFindings logs those behind number after, and returns the number of the last.
+func (s *Server) logFindings(d *disk.Disk, path string, after uint32) uint32 {
+	findings, last, err := d.Findings(after)
+	if err != nil {
+		s.log.Warn("read findings", "disk", path, "err", err)
+	}
+	for _, f := range findings {
+		segment, offset := f.Where()
+		s.log.Warn("damage found", "disk", path, "segment", segment, "offset", offset,
+			"cause", f.Cause.String(), "by", f.By.String(), "shard", f.Shard.String())
+	}
+	return last
 }
 
 // Adopt tells a disk its number and cluster, durably. A disk that belongs to

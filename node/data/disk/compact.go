@@ -78,7 +78,7 @@ const (
 // worthCompacting reports whether so much of seg is dead that it is worth copying the
 // rest. What a freed byte may cost rises as space falls: from two thirds of a written
 // one to nine. What was punched is free already; it counts only where it keeps many
-// files for few bytes.
+// files for few bytes. A segment whose header is damaged is worth it in any case.
 //
 // A segment whose live bytes do not fit is not begun: that would free nothing and eat
 // up what the index needs, which fails the disk when it cannot write.
@@ -91,7 +91,7 @@ func (d *Disk) worthCompacting(seg *segment) bool {
 	}
 	short := min(max(roomyPercent-100*r.free/max(r.capacity, 1), 0), roomyPercent-reservePercent)
 	below := compactBelow + (compactBelowFull-compactBelow)*short/(roomyPercent-reservePercent)
-	return 100*seg.live < compactBelow*seg.size || 100*seg.live < below*(seg.size-seg.punched)
+	return seg.badHeader.Load() || 100*seg.live < compactBelow*seg.size || 100*seg.live < below*(seg.size-seg.punched)
 }
 
 // compact moves what lives in seg and removes it; see the package comment.
@@ -194,10 +194,15 @@ func (d *Disk) loseRest(seg *segment) error {
 	}
 	var rest []ShardID
 	err := d.index.scanShards([]byte{rowShard}, []byte{rowShard + 1}, func(id ShardID, row shardRow) (bool, error) {
-		if row.seg == seg.num {
-			rest = append(rest, id)
+		if row.seg != seg.num {
+			return true, nil
 		}
-		return true, nil
+		rest = append(rest, id)
+		if row.bad() {
+			return true, nil
+		}
+		s := heldShard{id, row}
+		return true, d.mark(s, d.diagnose(s), ByCompaction)
 	})
 	if err != nil {
 		return err

@@ -59,6 +59,13 @@ type Disk struct {
 
 	fences fences
 
+	pass  atomic.Pointer[Pass] // set under scrub.Mutex
+	scrub struct {
+		sync.Mutex             // held for a step of the scrub; no read or write waits for it
+		next       []heldShard // the first records behind the cursor
+		left       int64       // bytes of all behind the cursor
+	}
+
 	queue  chan *write
 	writer sync.WaitGroup
 

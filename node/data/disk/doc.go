@@ -22,8 +22,8 @@
 //     is bounded, and a rejected request changes nothing.
 //
 // It never overwrites a byte of a segment, never decides where a shard belongs,
-// and never starts a timer: expiry and compaction run in [Disk.Maintain], which
-// the owner calls.
+// and never starts a timer: expiry and compaction run in [Disk.Maintain], and
+// the scrub in [Disk.Scrub], which the owner calls.
 //
 // # Who owns what
 //
@@ -60,6 +60,20 @@
 //	x | deleted u32 | pg u32 | blob tail 12    the tombstones by age
 //	f | pg u32                           → fmt, gen u32
 //	c                                    → fmt, seg u32, off u32: the checkpoint
+//	p                                    → the pass of the scrub; see passRow
+//	d | number u32                       → fmt, found u32, seg u32, off u32, cause u8, finder u8, shard u8, blobID 16
+//
+// # Scrub
+//
+// A pass reads the records that the index names, in the order of their places, up to
+// the checkpoint at its beginning. Going by the index finds what a scan of segments
+// would step over (a lost header, a truncated or missing file) and reads nothing dead.
+// What compaction moves meanwhile it has checked itself. A shard is marked only if its
+// row still names the place that failed, and not while the device gives nothing at all.
+//
+// Every mark, whoever makes it, is in one batch with its [Finding]. The cursor follows
+// the marks in the index's log, so a crash repeats steps and skips no damage. A rebuilt
+// index has neither cursor nor findings: a pass begins anew.
 //
 // # Crashes, step by step
 //

@@ -163,7 +163,16 @@ type HourDigest struct {
 
 // Digest returns the digests of a group's hours in order, empty hours left out.
 // Bad shards count as held: their marks are reported by List.
-func (d *Disk) Digest(ctx context.Context, pg uint32) (hours []HourDigest, err error) {
+func (d *Disk) Digest(ctx context.Context, pg uint32) ([]HourDigest, error) {
+	return d.digest(ctx, pg, func(ShardID) bool { return true })
+}
+
+// SlotDigest is Digest of one slot: shards that are left from another do not count.
+func (d *Disk) SlotDigest(ctx context.Context, pg uint32, slot uint8) ([]HourDigest, error) {
+	return d.digest(ctx, pg, func(id ShardID) bool { return id.Index == slot })
+}
+
+func (d *Disk) digest(ctx context.Context, pg uint32, counts func(ShardID) bool) (hours []HourDigest, err error) {
 	if err := d.begin(); err != nil {
 		return nil, err
 	}
@@ -171,8 +180,8 @@ func (d *Disk) Digest(ctx context.Context, pg uint32) (hours []HourDigest, err e
 	lower, upper := pgBounds(rowShard, pg)
 	var last store.BlobID
 	err = d.index.scanShards(lower, upper, func(id ShardID, _ shardRow) (bool, error) {
-		if id.Blob == last {
-			return true, nil // another shard of the same blob
+		if id.Blob == last || !counts(id) {
+			return true, nil // a blob counts once
 		}
 		last = id.Blob
 		hour := id.Blob.Created() / 3600

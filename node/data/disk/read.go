@@ -142,24 +142,10 @@ func checkRecord(f io.ReaderAt, row shardRow) error {
 	return nil
 }
 
-// condemn marks a shard bad if its row is still the one that failed, and returns
-// the reader's error. The mark is not synced: a lost one is made again by the
-// next reader.
+// condemn marks a shard that a reader found damaged, and returns the reader's error.
 func (d *Disk) condemn(id ShardID, row shardRow, cause error) error {
-	x := d.index
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	now, exists, err := x.shard(id)
-	if err != nil || !exists || now != row {
-		return errors.Join(err, corrupt(id, cause))
-	}
-	b := x.db.NewBatch()
-	defer b.Close()
-	row.flags |= flagBad
-	if err := d.setRow(b, id, &now, row); err != nil {
-		return err
-	}
-	if err := x.commit(b, false); err != nil {
+	s := heldShard{id, row}
+	if err := d.mark(s, d.diagnose(s), ByRead); err != nil {
 		return errors.Join(corrupt(id, cause), err)
 	}
 	return corrupt(id, cause)

@@ -40,6 +40,9 @@ func (d *Disk) loadIndex() (err error) {
 	if d.index, err = openIndex(d.vol.index, d.vol.indexDir, false); err != nil {
 		return err
 	}
+	if err := errors.Join(d.countFindings(), d.loadPass()); err != nil {
+		return err
+	}
 	if err := d.recover(); err != nil {
 		return err
 	}

@@ -109,6 +109,11 @@ func (d *Disk) replay(recs []scanned) error {
 		if err := b.Set(shardKey(recs[i].ShardID), row.encode(), nil); err != nil {
 			return err
 		}
+		if s := (heldShard{recs[i].ShardID, row}); s.bad() {
+			if err := d.addFinding(b, s.ShardID, d.diagnose(s), ByRecovery); err != nil {
+				return err
+			}
+		}
 	}
 	return d.index.commit(b, false)
 }

@@ -13,6 +13,8 @@ const (
 	rowByAge      = 'x'
 	rowFence      = 'f'
 	rowCheckpoint = 'c'
+	rowPass       = 'p'
+	rowFinding    = 'd'
 
 	rowFormat = 1
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"cairn/internal/diskfs"
 	"cairn/store"
@@ -55,11 +56,12 @@ func parseSegmentName(name string) (num uint32, ok bool) {
 	return uint32(v), ok && err == nil && v > 0 && segmentName(uint32(v)) == name
 }
 
-// segment is one open segment file. Fields behind num and file are owned by
+// segment is one open segment file. Fields from size on are owned by
 // segments.mu.
 type segment struct {
-	num  uint32
-	file diskfs.File
+	num       uint32
+	file      diskfs.File
+	badHeader atomic.Bool // the scrub found its header damaged
 
 	size    int64 // where the last record ends
 	live    int64 // bytes of records that index rows name

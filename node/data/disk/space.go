@@ -15,7 +15,8 @@ const reservePercent = 5
 type counters struct {
 	shards                atomic.Int64
 	fsyncs, written, read atomic.Int64
-	journal               atomic.Int64 // bytes that the journal occupies
+	journal               atomic.Int64  // bytes that the journal occupies
+	findings              atomic.Uint32 // the number of the newest
 }
 
 // room is the space of a disk at one moment: the filesystem's, or what is left
