@@ -145,6 +145,9 @@ func checkRecord(f io.ReaderAt, row shardRow) error {
 // condemn marks a shard that a reader found damaged, and returns the reader's error.
 func (d *Disk) condemn(id ShardID, row shardRow, cause error) error {
 	s := heldShard{id, row}
+	if row.bad() {
+		return corrupt(id, cause)
+	}
 	if err := d.mark(s, d.diagnose(s), ByRead); err != nil {
 		return errors.Join(corrupt(id, cause), err)
 	}
@@ -152,7 +155,8 @@ func (d *Disk) condemn(id ShardID, row shardRow, cause error) error {
 }
 
 // Describe returns what a shard's record says of it, and the shard's length in
-// bytes: all that repair needs to write it elsewhere. Errors as for Read.
+// bytes: all that repair needs to write it elsewhere. Errors as for Read, but that
+// a shard that is marked bad still tells whose it is while its header is sound.
 func (d *Disk) Describe(id ShardID) (sh Shard, length int, err error) {
 	if err := d.begin(); err != nil {
 		return sh, 0, err
@@ -161,7 +165,7 @@ func (d *Disk) Describe(id ShardID) (sh Shard, length int, err error) {
 	var last shardRow
 	for {
 		row, err := d.readable(id)
-		if err != nil {
+		if err != nil && !row.bad() {
 			return sh, 0, err
 		}
 		h, err := d.readHeader(row)

@@ -72,6 +72,8 @@ func TestScrubFindsDamage(t *testing.T) {
 			c.harm(b, at)
 			b.scrub()
 			b.scrub()
+			_, _, err := b.d.Describe(id)
+			require.Equal(t, cause == CauseHeader, err != nil, "the owner is known while the header is sound: %v", err)
 			want := Finding{fault: fault{at, cause}, Shard: id, By: ByScrub, At: b.now, Open: true}
 			require.Equal(t, []Finding{want}, b.findings())
 			require.Equal(t, []ShardID{id}, b.d.Damaged())
