@@ -53,6 +53,9 @@ meta_groups: 3       # metadata groups it then gets
 # How long a node may be silent before its shards are rebuilt elsewhere.
 down_out: 10m
 
+# The time in which each disk reads and checks all it holds: 14 days.
+scrub_interval: 336h
+
 # How long a day lasts for rules by which files move to other tiers. To see them at work, make it
 # seconds.
 lifecycle_day: 24h

@@ -12,6 +12,7 @@ import (
 	"cairn/node/peers"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
+	"cairn/node/scrub"
 	"cairn/node/worker"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -76,10 +77,16 @@ func (n *Node) openClients(writer uint32) {
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{
-		Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver,
+		Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
 	})
 	n.filler.Serve(n.fabric)
 	n.onClose(func() error { n.filler.Close(); return nil })
+	n.scrubber = scrub.Start(scrub.Config{
+		Interval: n.cfg.ScrubInterval, Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root,
+		Filler: n.filler, Used: n.used, Clock: n.opts.Clock,
+	})
+	n.scrubber.Serve(n.fabric)
+	n.onClose(func() error { n.scrubber.Close(); return nil })
 	n.worker = worker.Start(worker.Config{
 		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.data,
 		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log,
@@ -98,6 +105,12 @@ func (n *Node) nodes() (ids []placement.NodeID) {
 // passOver asks the owner of a blob whether it refers to it; see [meta.Client].
 func (n *Node) passOver(ctx context.Context, owner store.Owner, blob store.BlobID, gen uint32, slot int) (bool, error) {
 	return n.rows.PassOver(ctx, owner.NS, owner.Key, blob, gen, slot)
+}
+
+// used is a [fill.UsedFunc].
+func (n *Node) used(ctx context.Context, owner store.Owner, blob store.BlobID) (bool, error) {
+	used, err := n.rows.Used(ctx, owner.NS, owner.Key, []store.BlobID{blob})
+	return err == nil && used[0], err
 }
 
 // initCluster writes the cluster's row, once. The CA's key goes into the root

@@ -23,6 +23,7 @@ import (
 	"cairn/node/pki"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
+	"cairn/node/scrub"
 	"cairn/node/worker"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -46,13 +47,14 @@ type Node struct {
 	root       *root.Client
 
 	// The parts below need the root and exist once ready is closed.
-	rows   *meta.Client
-	peers  *peers.Peers
-	blobs  *blob.Client
-	logs   *journal.Client
-	filler *fill.Filler
-	worker *worker.Worker
-	ready  chan struct{}
+	rows     *meta.Client
+	peers    *peers.Peers
+	blobs    *blob.Client
+	logs     *journal.Client
+	filler   *fill.Filler
+	scrubber *scrub.Scrubber
+	worker   *worker.Worker
+	ready    chan struct{}
 
 	amending   sync.Mutex               // held while the identity on disk changes
 	fallbacks  atomic.Pointer[[]uint32] // fallback groups that the disks have shards of

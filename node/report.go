@@ -6,6 +6,8 @@ import (
 	"cairn/node/health"
 	"cairn/node/raftgroup"
 	"cairn/node/worker"
+	"cairn/placement"
+	pb "cairn/proto"
 )
 
 // serveReport answers those who ask how this node is.
@@ -14,6 +16,12 @@ func (n *Node) serveReport() {
 		Node: n.id.Node, Build: Version, Started: n.started,
 		Host: n.host, Groups: n.Groups, Disks: n.data.Disks, Journal: n.holders.Stats, View: n.root.View(),
 		Owed: n.owed,
+		Scrub: func(d placement.DiskID) *pb.ScrubReport {
+			if !n.isReady() {
+				return nil
+			}
+			return n.scrubber.Report(d)
+		},
 		Fills: func() []fill.Progress {
 			if !n.isReady() {
 				return nil

@@ -484,6 +484,7 @@ type DiskReport struct {
 	JournalAppends uint64                 `protobuf:"varint,7,opt,name=journal_appends,json=journalAppends,proto3" json:"journal_appends,omitempty"` // since it was opened, as the next two
 	JournalFsyncs  uint64                 `protobuf:"varint,8,opt,name=journal_fsyncs,json=journalFsyncs,proto3" json:"journal_fsyncs,omitempty"`
 	JournalWritten uint64                 `protobuf:"varint,9,opt,name=journal_written,json=journalWritten,proto3" json:"journal_written,omitempty"`
+	Scrub          *ScrubReport           `protobuf:"bytes,10,opt,name=scrub,proto3" json:"scrub,omitempty"` // absent until the node is ready
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -579,6 +580,13 @@ func (x *DiskReport) GetJournalWritten() uint64 {
 		return x.JournalWritten
 	}
 	return 0
+}
+
+func (x *DiskReport) GetScrub() *ScrubReport {
+	if x != nil {
+		return x.Scrub
+	}
+	return nil
 }
 
 // HostReport is what of the machine's settings matters to a node.
@@ -756,7 +764,7 @@ var File_health_proto protoreflect.FileDescriptor
 
 const file_health_proto_rawDesc = "" +
 	"\n" +
-	"\fhealth.proto\x12\x05cairn\"\x0f\n" +
+	"\fhealth.proto\x12\x05cairn\x1a\vscrub.proto\"\x0f\n" +
 	"\rReportRequest\"\x84\x03\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
@@ -802,7 +810,7 @@ const file_health_proto_rawDesc = "" +
 	"\x05bytes\x18\x06 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05waits\x18\a \x01(\tR\x05waits\x12\x1d\n" +
 	"\n" +
-	"started_ms\x18\b \x01(\x03R\tstartedMs\"\x89\x02\n" +
+	"started_ms\x18\b \x01(\x03R\tstartedMs\"\xb3\x02\n" +
 	"\n" +
 	"DiskReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x16\n" +
@@ -813,7 +821,9 @@ const file_health_proto_rawDesc = "" +
 	"\x04read\x18\x06 \x01(\x04R\x04read\x12'\n" +
 	"\x0fjournal_appends\x18\a \x01(\x04R\x0ejournalAppends\x12%\n" +
 	"\x0ejournal_fsyncs\x18\b \x01(\x04R\rjournalFsyncs\x12'\n" +
-	"\x0fjournal_written\x18\t \x01(\x04R\x0ejournalWritten\"\x9e\x01\n" +
+	"\x0fjournal_written\x18\t \x01(\x04R\x0ejournalWritten\x12(\n" +
+	"\x05scrub\x18\n" +
+	" \x01(\v2\x12.cairn.ScrubReportR\x05scrub\"\x9e\x01\n" +
 	"\n" +
 	"HostReport\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -857,6 +867,7 @@ var file_health_proto_goTypes = []any{
 	(*HostReport)(nil),    // 6: cairn.HostReport
 	(*ProcessReport)(nil), // 7: cairn.ProcessReport
 	nil,                   // 8: cairn.OwedReport.DebtsByLeftEntry
+	(*ScrubReport)(nil),   // 9: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
 	2, // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
@@ -866,11 +877,12 @@ var file_health_proto_depIdxs = []int32{
 	4, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
 	3, // 5: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
 	8, // 6: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	9, // 7: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	8, // [8:8] is the sub-list for method output_type
+	8, // [8:8] is the sub-list for method input_type
+	8, // [8:8] is the sub-list for extension type_name
+	8, // [8:8] is the sub-list for extension extendee
+	0, // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -878,6 +890,7 @@ func file_health_proto_init() {
 	if File_health_proto != nil {
 		return
 	}
+	file_scrub_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -4,6 +4,7 @@
 package testcluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -45,10 +46,11 @@ type running struct {
 
 // Options shape a cluster.
 type Options struct {
-	Zones, Nodes int // 3 zones of 2 nodes if zero
-	Machines     func() []store.Machine
-	DownOut      time.Duration // 10 minutes if zero
-	DiskBytes    int64         // 1 GiB if zero
+	Zones, Nodes  int // 3 zones of 2 nodes if zero
+	Machines      func() []store.Machine
+	DownOut       time.Duration // 10 minutes if zero
+	ScrubInterval time.Duration // 14 days if zero
+	DiskBytes     int64         // 1 GiB if zero
 }
 
 // Start starts a cluster and waits until it serves. It is stopped with the test.
@@ -88,6 +90,7 @@ func (c *Cluster) add(o Options, zone string, i int) {
 	cfg.Disks = []config.Disk{{Path: filepath.Join(cfg.Dir, "disk"), Bytes: o.DiskBytes}}
 	cfg.Expect, cfg.DownOut = o.Zones*o.Nodes, o.DownOut
 	cfg.Listen, cfg.S3, cfg.Admin = cfg.Name+":0", "", ""
+	cfg.ScrubInterval = cmp.Or(o.ScrubInterval, cfg.ScrubInterval)
 	cfg.Complete()
 	c.names = append(c.names, cfg.Name)
 	c.nodes[cfg.Name] = &running{cfg: &cfg}

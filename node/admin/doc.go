@@ -4,6 +4,8 @@
 //	GET    /v1/status                how the cluster is (health.Status)
 //	GET    /v1/nodes                 its zones, nodes and disks ([]health.Zone)
 //	GET    /v1/doctor                every check and what it found ([]health.CheckResult)
+//	GET    /v1/scrub                 each disk's pass and findings ([]health.Scrub)
+//	POST   /v1/scrub                 begin passes at full speed, or pace them (ScrubSpeed → []ScrubAnswer)
 //	GET    /v1/durability            modelled durability of each policy (Durability)
 //	GET    /v1/usage                 CPU, memory, fsyncs and calls so far (Usage)
 //	POST   /v1/nodes/{name}/kill     stop a node like kill -9 (dev only)

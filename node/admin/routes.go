@@ -20,6 +20,8 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("GET /v1/status", answer(s.status))
 	m.HandleFunc("GET /v1/nodes", answer(s.nodes))
 	m.HandleFunc("GET /v1/doctor", answer(s.doctor))
+	m.HandleFunc("GET /v1/scrub", answer(s.scrubs))
+	m.HandleFunc("POST /v1/scrub", answer(s.setScrubSpeed))
 	m.HandleFunc("GET /v1/durability", answer(s.durability))
 	m.HandleFunc("GET /v1/usage", answer(s.usage))
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))

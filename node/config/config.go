@@ -60,6 +60,9 @@ type Config struct {
 	// elsewhere.
 	DownOut time.Duration `koanf:"down_out"`
 
+	// ScrubInterval is the time in which each disk reads and checks all it holds.
+	ScrubInterval time.Duration `koanf:"scrub_interval"`
+
 	// LifecycleDay is how long a day lasts for rules by which data moves or goes. Only tests have
 	// another one than 24 hours.
 	LifecycleDay time.Duration `koanf:"lifecycle_day"`
@@ -98,7 +101,7 @@ func Default() Config {
 	return Config{
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
 		Region: "us-east-1", Expect: 1, MetaGroups: 3,
-		DownOut: 10 * time.Minute, LifecycleDay: 24 * time.Hour, LogLevel: "info",
+		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, LogLevel: "info",
 	}
 }
 
@@ -160,6 +163,9 @@ func (c *Config) Validate() error {
 	}
 	if c.DownOut <= 0 {
 		bad("down_out %v must be above 0", c.DownOut)
+	}
+	if c.ScrubInterval < time.Second {
+		bad("scrub_interval %v must be at least 1s; 336h is 14 days", c.ScrubInterval)
 	}
 	if c.LifecycleDay < time.Second || c.LifecycleDay > 24*time.Hour {
 		bad("lifecycle_day %v must be 1s to 24h", c.LifecycleDay)

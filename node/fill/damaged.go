@@ -2,15 +2,44 @@ package fill
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"cairn/node/data/disk"
 	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
 )
 
-// damageInterval is how often disks are asked whether a read found damage.
-const damageInterval = 15 * time.Second
+const (
+	// damageInterval is how often disks are asked whether a read found damage.
+	damageInterval = 15 * time.Second
+	// mendTimeout keeps one shard from holding up the others for ever.
+	mendTimeout = time.Minute
+	// namedLosses is how many lost blobs of a disk are reported by name.
+	namedLosses = 16
+)
+
+// UsedFunc asks the owner of a blob, linearizably, whether it refers to it.
+type UsedFunc func(context.Context, store.Owner, store.BlobID) (bool, error)
+
+// Mend has the marked shards replaced now. It does not wait for that.
+func (f *Filler) Mend() {
+	select {
+	case f.marked <- struct{}{}:
+	default: // it is going to look already
+	}
+}
+
+// Unmended tells which marked shards of a disk the last attempt has left, and why. The
+// result is shared and must not be changed.
+func (f *Filler) Unmended(id placement.DiskID) *pb.MendReport {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.unmended[id]
+}
 
 // watchDamage replaces shards that failed a check. The disk marked them when
 // that happened, and the marks outlive a restart.
@@ -20,41 +49,78 @@ func (f *Filler) watchDamage(ctx context.Context) {
 	for {
 		select {
 		case <-tick.C:
-			f.mendAll(ctx)
+		case <-f.marked:
 		case <-ctx.Done():
 			return
 		}
+		f.mendAll(ctx)
 	}
 }
 
 func (f *Filler) mendAll(ctx context.Context) {
 	for id, d := range f.cfg.Local.ByID() {
-		n, err := f.mendDisk(ctx, id, d)
-		if err != nil && ctx.Err() == nil {
-			f.cfg.Logger.Warn("damaged shards remain", "disk", id, "mended", n, "err", err)
-		} else if n > 0 {
+		n, rest := f.mendDisk(ctx, id, d)
+		if ctx.Err() != nil {
+			return
+		}
+		if n > 0 {
 			f.cfg.Logger.Info("damaged shards replaced", "disk", id, "shards", n)
 		}
+		if rest.Left > 0 && rest.Left != f.Unmended(id).GetLeft() {
+			f.cfg.Logger.Warn("damaged shards remain", "disk", id, "shards", rest.Left, "err", rest.Why)
+		}
+		f.mu.Lock()
+		f.unmended[id] = rest
+		f.mu.Unlock()
 	}
 }
 
 // mendDisk rebuilds the marked shards of a disk. It goes on after one that cannot be
-// rebuilt now, and returns its error. A shard that belongs elsewhere is no business of
-// this disk any more.
-func (f *Filler) mendDisk(ctx context.Context, id placement.DiskID, d *disk.Disk) (mended int, last error) {
+// rebuilt now.
+func (f *Filler) mendDisk(ctx context.Context, id placement.DiskID, d *disk.Disk) (mended int, rest *pb.MendReport) {
+	rest = &pb.MendReport{}
 	for _, s := range d.Damaged() {
-		pg := f.cfg.Root.View().PG(placement.PGID(s.Blob.PG()))
-		if pg == nil || slices.Index(pg.Holders, id) != int(s.Index) {
-			continue
-		}
-		if _, err := f.bring(ctx, d, pg.Gen, s, true); err != nil {
-			last = err
-		} else {
-			mended++
-		}
+		lost, err := f.mend(ctx, id, d, s)
 		if ctx.Err() != nil {
 			break
 		}
+		if err == nil {
+			mended++
+			continue
+		}
+		rest.Left, rest.Why = rest.Left+1, err.Error()
+		if lost != "" {
+			rest.LostBlobs = append(rest.LostBlobs, lost)
+		}
 	}
-	return mended, last
+	slices.Sort(rest.LostBlobs)
+	rest.Lost = uint64(len(rest.LostBlobs))
+	rest.LostBlobs = slices.Clone(rest.LostBlobs[:min(rest.Lost, namedLosses)])
+	return mended, rest
+}
+
+// mend rebuilds one shard. lost names its blob if all holders answer and too few have a
+// good shard, unless its owner says that it does not need it.
+func (f *Filler) mend(ctx context.Context, id placement.DiskID, d *disk.Disk, s disk.ShardID) (lost string, err error) {
+	pg := f.cfg.Root.View().PG(placement.PGID(s.Blob.PG()))
+	if pg == nil || slices.Index(pg.Holders, id) != int(s.Index) {
+		return "", fmt.Errorf("shard %s belongs to another disk by now, and is not needed here", s)
+	}
+	ctx, cancel := context.WithTimeout(ctx, mendTimeout)
+	defer cancel()
+	_, err = f.bring(ctx, d, pg.Gen, s, true)
+	if !errors.Is(err, errNotRebuilt) || !store.Is(err, store.KindCorrupt) && !store.Is(err, store.KindNotFound) {
+		return "", err
+	}
+	owner, unknown := f.cfg.Blobs.Owner(ctx, s.Blob)
+	switch {
+	case store.Is(unknown, store.KindCorrupt): // no header is left to tell
+		return "blob " + s.Blob.String(), err
+	case unknown != nil:
+		return "", err
+	}
+	if used, err := f.cfg.Used(ctx, owner, s.Blob); err == nil && !used {
+		return "", fmt.Errorf("nothing refers to blob %s: it waits to be collected", s.Blob)
+	}
+	return fmt.Sprintf("blob %s (key %q of %s)", s.Blob, owner.Key, f.cfg.Root.View().Describe(owner.NS)), err
 }

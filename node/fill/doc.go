@@ -36,7 +36,8 @@
 //
 // A shard that fails its checksum is marked by its disk when it is read, and the
 // reader gets its bytes from the others. The node looks for marks on its disks
-// every 15 seconds and replaces those shards.
+// every 15 seconds, and when package scrub has made one, and replaces those shards.
+// A blob with too few good shards is reported as lost, and tried again all the same.
 //
 // # Pace
 //

@@ -14,6 +14,7 @@ import (
 	"cairn/node/data"
 	"cairn/node/root"
 	"cairn/placement"
+	pb "cairn/proto"
 	"cairn/store"
 )
 
@@ -26,6 +27,7 @@ type Config struct {
 	// PassOver asks the owner of a blob whether it refers to it. If it does not,
 	// and does so later by a receipt older than gen, it owes the slot then.
 	PassOver func(ctx context.Context, owner store.Owner, blob store.BlobID, gen uint32, slot int) (used bool, err error)
+	Used     UsedFunc
 	Logger   *slog.Logger
 }
 
@@ -45,10 +47,12 @@ type Filler struct {
 	cfg   Config
 	limit *rate.Limiter
 
-	ended chan struct{} // a job has ended: its disk is free
+	ended  chan struct{} // a job has ended: its disk is free
+	marked chan struct{} // a shard was marked
 
-	mu   sync.Mutex
-	jobs map[slotKey]*Progress
+	mu       sync.Mutex
+	jobs     map[slotKey]*Progress
+	unmended map[placement.DiskID]*pb.MendReport
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -80,7 +84,7 @@ func Start(cfg Config) *Filler {
 	ctx, cancel := context.WithCancel(context.Background())
 	f := &Filler{
 		cfg: cfg, limit: rate.NewLimiter(Rate, store.MaxBlob), jobs: map[slotKey]*Progress{}, cancel: cancel,
-		ended: make(chan struct{}, 1),
+		ended: make(chan struct{}, 1), marked: make(chan struct{}, 1), unmended: map[placement.DiskID]*pb.MendReport{},
 	}
 	f.done.Go(func() { f.run(ctx) })
 	f.done.Go(func() { f.watchDamage(ctx) })

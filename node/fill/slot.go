@@ -103,7 +103,7 @@ func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id dis
 	}
 	r, err := f.cfg.Blobs.Rebuild(ctx, id.Blob, int(id.Index))
 	if err != nil {
-		return 0, errors.Join(errNotRebuilt, err)
+		return 0, fmt.Errorf("%w: %w", errNotRebuilt, err)
 	}
 	defer r.Data.Release()
 	n := r.Data.Len()

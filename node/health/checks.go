@@ -15,6 +15,8 @@ var checks = []check{
 	{"replicas", okReplicas, findReplicas},
 	{"metadata-disk", okMetaDisk, findMetaDisk},
 	{"disks", okDisks, findDisks},
+	{"damage", okDamage, findDamage},
+	{"scrub", okScrub, findScrub},
 	{"disk-space", okSpace, findSpace},
 	{"journals", okJournals, findJournals},
 	{"redundancy", okRedundancy, findRedundancy},

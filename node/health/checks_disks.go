@@ -49,10 +49,6 @@ func findDisks(v *view) (out []Condition) {
 			c.Name = "disk-missing"
 			c.What = fmt.Sprintf("%s is not open, though the node is up", diskName(n, d))
 			c.Next = "check that it is mounted, then restart the node; its log says why it was left out"
-		case d.Bad > 0:
-			c.Name = "bad-shards"
-			c.What = fmt.Sprintf("%d shards on %s failed their check and wait to be rebuilt", d.Bad, diskName(n, d))
-			c.Next = "nothing, if it happens once; replace a disk that does it again"
 		default:
 			return
 		}

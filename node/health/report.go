@@ -27,7 +27,7 @@ import (
 const MethodReport fabric.Method = 0x0601
 
 // Source is where a node's report comes from. Its functions may be called from
-// any goroutine; Owed and Fills may return nil.
+// any goroutine; Owed, Fills and Scrub may return nil.
 type Source struct {
 	Node    placement.NodeID
 	Build   string
@@ -38,6 +38,7 @@ type Source struct {
 	Journal func(placement.DiskID) (st holder.Stats, ok bool)
 	Owed    func() map[raftgroup.GroupID]worker.GroupStats
 	Fills   func() []fill.Progress
+	Scrub   func(placement.DiskID) *pb.ScrubReport
 	View    *root.View
 }
 
@@ -61,10 +62,11 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 		r.Replicas = append(r.Replicas, replicaReport(g, owed))
 	}
 	for _, d := range s.Disks() {
+		scrub := s.Scrub(d.Identity().Disk)   // first, so that all marks of a complete pass are counted
 		if st, err := d.Stats(); err == nil { // a disk that cannot tell shows by its heartbeat
 			j, _ := s.Journal(d.Identity().Disk)
 			r.Disks = append(r.Disks, &pb.DiskReport{
-				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), Bad: uint64(st.Bad),
+				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), Bad: uint64(st.Bad), Scrub: scrub,
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
 			})

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"time"
 
 	"cairn/placement"
 )
@@ -20,4 +21,18 @@ func quorumWords(m placement.Margin) string {
 		return fmt.Sprintf("survives the loss of %s, not of a zone", counted(m.After[0], "node"))
 	}
 	return "works, and survives no further loss"
+}
+
+// Rough writes a duration in one unit: 40s, 3h, 12d.
+func (s Seconds) Rough() string {
+	d := time.Duration(s * Seconds(time.Second))
+	switch {
+	case d < time.Minute:
+		return fmt.Sprintf("%.0fs", max(d.Seconds(), 0))
+	case d < time.Hour:
+		return fmt.Sprintf("%dm", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%dh", int(d.Hours()))
+	}
+	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }

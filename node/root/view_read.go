@@ -3,6 +3,7 @@ package root
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -185,6 +186,25 @@ func (v *View) Name(kind store.NameKind, name string) (store.Name, bool) {
 		return store.Name{}, false
 	}
 	return NameOf(r), true
+}
+
+// Describe names a namespace for people. It looks through all names of its kind.
+func (v *View) Describe(ns store.NS) string {
+	kind, word := store.NameBucket, "bucket"
+	switch ns.Kind() {
+	case store.KindBlock:
+		kind, word = store.NameVolume, "volume family"
+	case store.KindFile:
+		kind, word = store.NameFilesystem, "filesystem"
+	}
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	for name, r := range v.names[kind] {
+		if r.Id == ns.ID() {
+			return word + " " + name
+		}
+	}
+	return fmt.Sprintf("%s number %d", word, ns.ID())
 }
 
 // NameCount returns how many entries of a kind there are.

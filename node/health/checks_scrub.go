@@ -1,0 +1,92 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/node/scrub"
+)
+
+const (
+	// damageRemembered is how long a disk is named after damage was found on it.
+	damageRemembered = 7 * 24 * time.Hour
+	// overdueAfter is how many intervals may go by from the beginning of a pass.
+	overdueAfter = 1.25
+)
+
+func okDamage(*view) string { return "no disk that reports has found damage in the last 7 days" }
+
+func findDamage(v *view) []Condition {
+	all := v.Scrubs()
+	out := findLosses(all)
+	for _, s := range all {
+		c := Condition{Affected: []string{s.Name()}, Next: "nothing, if it happens once; replace a disk that does it again; `cairn scrub` lists the findings"}
+		last := ""
+		if n := len(s.Findings); n > 0 {
+			c.Since, last = &s.Findings[n-1].At, "; last: "+s.Findings[n-1].String()
+		}
+		switch {
+		case s.Bad > 0:
+			c.Name, c.Severity = "bad-shards", Warning
+			c.What = fmt.Sprintf("%s has %s to be rebuilt%s", s.Name(), counted(int(s.Bad), "shard"), last)
+			if s.Unmended > 0 {
+				c.Next = "a repair has failed and is tried again; `cairn scrub` says why"
+			}
+		case c.Since != nil && v.Now.Sub(*c.Since) < damageRemembered:
+			c.Name, c.Severity, c.Later = "damage-found", Warning, true
+			c.What = fmt.Sprintf("%s has had %s, and no shard waits for repair%s", s.Name(), counted(int(s.Found), "finding"), last)
+		default:
+			continue
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// findLosses makes one condition of what several disks say of the same blobs.
+func findLosses(all []Scrub) []Condition {
+	var disks, blobs []string
+	for _, s := range all {
+		if s.Lost > 0 {
+			disks, blobs = append(disks, s.Name()), append(blobs, s.LostBlobs...)
+		}
+	}
+	if len(disks) == 0 {
+		return nil
+	}
+	slices.Sort(blobs)
+	return []Condition{{
+		Name: "data-lost", Severity: Critical, Stops: true, Affected: disks,
+		What: "reads fail where too few good shards are left, at least of " + list(slices.Compact(blobs)),
+		Next: "write that data again from a backup, or delete it; `cairn scrub` lists the blobs",
+	}}
+}
+
+func okScrub(*view) string { return "no disk that reports is overdue with its pass or its comparison" }
+
+func findScrub(v *view) (out []Condition) {
+	var unread, uncompared []string
+	for _, s := range v.Scrubs() {
+		if s.Began != nil && seconds(v.Now.Sub(*s.Began)) > overdueAfter*s.Interval {
+			unread = append(unread, s.Name())
+		}
+		if t := s.Comparison.owed; t != nil && v.Now.Sub(*t) > 2*scrub.CompareInterval {
+			uncompared = append(uncompared, s.Name())
+		}
+	}
+	const next = "`cairn scrub` says why it waits; `cairn scrub start` checks at full speed"
+	if len(unread) > 0 {
+		out = append(out, Condition{
+			Name: "scrub-overdue", Severity: Warning, Later: true, Affected: unread, Next: next,
+			What: "damage may lie unnoticed on " + list(unread) + ": the pass takes longer than scrub_interval",
+		})
+	}
+	if len(uncompared) > 0 {
+		out = append(out, Condition{
+			Name: "comparison-overdue", Severity: Warning, Later: true, Affected: uncompared, Next: next,
+			What: "shards may be missing unnoticed on " + list(uncompared) + ": not compared with all other holders for two days",
+		})
+	}
+	return out
+}

@@ -1,0 +1,134 @@
+package scrub
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"cairn/node/data/disk"
+	"cairn/placement"
+	"cairn/store"
+)
+
+const (
+	// settleTime is the age from which a blob is expected to have all its shards.
+	settleTime = 15 * time.Minute
+	// listPage is how many shards are asked of a disk at a time.
+	listPage = 2000
+)
+
+// comparison is that of one slot with the others of its placement group.
+type comparison struct {
+	*comparer
+	pg      *placement.PG
+	slot    uint8
+	settled int64                    // blobs made from this second on are too young
+	seen    map[disk.HourDigest]bool // the slot's own, and those that were listed
+}
+
+// compare marks the shards of a group that the disk lacks. Holders that do not answer
+// are added to silent, and those in it are not asked.
+func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[placement.DiskID]error) (last error) {
+	topo, err := c.cfg.Root.View().Topology()
+	if err != nil {
+		return err
+	}
+	x := comparison{
+		comparer: c, pg: pg, slot: uint8(slices.Index(pg.Holders, c.id)), seen: map[disk.HourDigest]bool{},
+		settled: store.TimeOf(c.cfg.Clock().Add(-settleTime)).CreatedSeconds(),
+	}
+	own, err := c.disk.SlotDigest(ctx, uint32(pg.ID), x.slot)
+	if err != nil {
+		return err
+	}
+	for _, h := range own {
+		x.seen[h] = true
+	}
+	for _, other := range pg.Holders {
+		if node, ok := topo.NodeOf(other); ok && other != c.id && topo.Counted(other) {
+			if err := x.with(ctx, node.ID, other, silent); err != nil {
+				last = fmt.Errorf("compare with disk %d of %s: %w", other, node.Name, err)
+			}
+		}
+	}
+	return last
+}
+
+// with looks through the hours in which another holder has other blobs.
+func (x *comparison) with(ctx context.Context, node placement.NodeID, other placement.DiskID, silent map[placement.DiskID]error) error {
+	if err := silent[other]; err != nil {
+		return err
+	}
+	call, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	hours, err := x.cfg.Remote.Digest(call, node, other, x.pg.ID)
+	silent[other] = err
+	for _, h := range hours {
+		if !x.seen[h] {
+			failed := x.hour(ctx, node, other, int64(h.Hour)*3600)
+			x.seen[h], err = failed == nil, cmp.Or(err, failed)
+		}
+	}
+	return err
+}
+
+// hour checks the blobs that another holder has of the hour from second begin on.
+func (x *comparison) hour(ctx context.Context, node placement.NodeID, other placement.DiskID, begin int64) error {
+	end := min(begin+3600, x.settled)
+	after := store.MakeBlobID(uint32(x.pg.ID), uint32(max(begin-1, 0)), math.MaxUint32, math.MaxUint32)
+	for begin < end {
+		call, cancel := context.WithTimeout(ctx, callTimeout)
+		page, more, err := x.cfg.Remote.List(call, node, other, x.pg.ID, after, listPage)
+		cancel()
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		for _, e := range page {
+			switch {
+			case e.Blob.PG() != after.PG() || bytes.Compare(e.Blob[:], after[:]) <= 0:
+				return store.Errorf(store.KindInternal, "list shards", "blob %s was not asked for", e.Blob)
+			case int64(e.Blob.Created()) >= end:
+				return nil
+			case e.State != disk.Deleted:
+				if err := x.check(ctx, disk.ShardID{Blob: e.Blob, Index: x.slot}); err != nil {
+					return err
+				}
+			}
+		}
+		if !more {
+			break
+		}
+		after = page[len(page)-1].Blob
+	}
+	return nil
+}
+
+// check marks a shard if it is absent and its blob is referred to.
+func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
+	states, err := x.disk.Has(ctx, []disk.ShardID{id})
+	if err != nil || states[0] != disk.Absent {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	owner, err := x.cfg.Blobs.Owner(ctx, id.Blob)
+	if store.Is(err, store.KindNotFound) || store.Is(err, store.KindCorrupt) {
+		return nil // deleted meanwhile, or reported as lost by those that have marks of it
+	}
+	if err != nil {
+		return err
+	}
+	if used, err := x.cfg.Used(ctx, owner, id.Blob); err != nil || !used {
+		return err
+	}
+	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {
+		return errors.New("the group has changed meanwhile")
+	}
+	defer x.cfg.Filler.Mend()
+	return x.disk.MarkMissing(id)
+}

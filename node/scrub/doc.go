@@ -1,0 +1,33 @@
+// Package scrub looks for damage that no reader has met: it has every disk of a node
+// read what it holds, and compare its index with those of the other holders. It repairs
+// nothing. What it finds becomes a mark on the disk, as after a failed read; package
+// fill replaces marked shards, and package health counts them.
+//
+// # Passes
+//
+// A pass (see package disk) begins once an interval and is spread over it. One that is
+// behind, because its node was down, goes twice as fast. The cursor is the disk's, so a
+// pass goes on after a restart. Between two steps nothing runs but a timer.
+//
+// # Comparison
+//
+// A shard that the index has forgotten cannot be found by reading. So once a day each
+// disk, for each of its placement groups:
+//
+//  1. asks the other holders for their digests, 24 bytes for each hour in which blobs
+//     were made, and lists the hours that differ from its own;
+//  2. takes the blobs of which it has neither its shard nor a tombstone, and that are
+//     older than 15 minutes: shards of younger ones may be on their way;
+//  3. asks each one's owner, linearizably, whether it refers to it. That leaves out puts
+//     that are in flight or failed, and blobs that were deleted, however long ago;
+//  4. marks its shard as missing, if the group's row is still the same.
+//
+// A deletion after step 3 reaches this disk as it does every holder: before the mark,
+// its tombstone refuses the mark; afterwards, it removes the mark and refuses the repair.
+// A slot that is being filled is left to the fill, which merges the same lists. Nobody
+// concludes anything about another's disk, and nothing is ever deleted here.
+//
+// A group whose comparison was not complete is tried again each hour. Nothing but the
+// marks is stored: all groups are compared an hour after a restart, by when what the
+// node missed while it was down has usually been paid as debts.
+package scrub

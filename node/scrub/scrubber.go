@@ -1,0 +1,157 @@
+package scrub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"cairn/node/blob"
+	"cairn/node/data"
+	"cairn/node/fabric"
+	"cairn/node/fill"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// Config is what a scrubber works with.
+type Config struct {
+	Interval time.Duration // in which every shard is read
+	Local    *data.Server
+	Remote   *data.Client
+	Blobs    *blob.Client
+	Root     *root.Client
+	Filler   *fill.Filler
+	Used     fill.UsedFunc
+	Clock    func() time.Time // by which blobs are made
+}
+
+// Scrubber scrubs the disks of a node. It owns two goroutines for each.
+type Scrubber struct {
+	cfg    Config
+	disks  map[placement.DiskID]jobs // fixed
+	cancel context.CancelFunc
+	done   sync.WaitGroup
+}
+
+type jobs struct {
+	reader   *reader
+	comparer *comparer
+}
+
+// Start begins to scrub the disks that have their numbers.
+func Start(cfg Config) *Scrubber {
+	ctx, cancel := context.WithCancel(context.Background())
+	s := &Scrubber{cfg: cfg, disks: map[placement.DiskID]jobs{}, cancel: cancel}
+	for id, d := range cfg.Local.ByID() {
+		j := jobs{newReader(d, cfg.Interval, cfg.Filler.Mend), newComparer(cfg, id, d)}
+		s.disks[id] = j
+		s.done.Go(func() { j.reader.run(ctx) })
+		s.done.Go(func() { j.comparer.run(ctx) })
+	}
+	return s
+}
+
+// Close ends the work.
+func (s *Scrubber) Close() {
+	s.cancel()
+	s.done.Wait()
+}
+
+// reportedFindings is how many of a disk's newest findings are in its report.
+const reportedFindings = 16
+
+// Report describes the scrub of a disk; nil if the disk is not here.
+func (s *Scrubber) Report(id placement.DiskID) *pb.ScrubReport {
+	j, ok := s.disks[id]
+	if !ok {
+		return nil
+	}
+	d := j.comparer.disk
+	r := j.reader.report()
+	r.Comparison, r.Mend, r.Found = j.comparer.report(), s.cfg.Filler.Unmended(id), d.Found()
+	findings, _, err := d.Findings(r.Found - min(r.Found, reportedFindings))
+	if err != nil {
+		r.Error = err.Error()
+	}
+	for _, f := range findings {
+		out := &pb.FindingReport{AtMs: f.At.UnixMilli(), Cause: f.Cause.String(), By: f.By.String(), Open: f.Open}
+		out.Segment, out.Offset = f.Where()
+		if f.Shard.Blob != (store.BlobID{}) {
+			out.Shard = f.Shard.String()
+		}
+		r.Findings = append(r.Findings, out)
+	}
+	return r
+}
+
+// MethodSetSpeed begins a pass at full speed and a comparison, or returns to the pace.
+const MethodSetSpeed fabric.Method = 0x0490
+
+// Serve registers the call that [SetSpeed] makes.
+func (s *Scrubber) Serve(f fabric.Fabric) { f.Handle(MethodSetSpeed, s.setSpeed) }
+
+func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var r pb.ScrubRequest
+	if err := proto.Unmarshal(req.Head, &r); err != nil {
+		return nil, store.Errorf(store.KindInvalid, "scrub", "%w", err)
+	}
+	j, ok := s.disks[placement.DiskID(r.Disk)]
+	if !ok {
+		return nil, &store.Error{Op: "scrub", Kind: store.KindUnavailable, Resource: fmt.Sprintf("disk %d", r.Disk), Err: errors.New("it is not open")}
+	}
+	if err := j.reader.setSpeed(r.FullSpeed); err != nil {
+		return nil, err
+	}
+	if r.FullSpeed {
+		j.comparer.ask()
+	}
+	return &fabric.Message{}, nil
+}
+
+// SetSpeed has a disk begin a new pass at full speed, and a comparison; or, without full,
+// go on at its usual pace. Reports show it once the call has returned.
+func SetSpeed(ctx context.Context, f fabric.Fabric, to placement.NodeID, d placement.DiskID, full bool) error {
+	head, err := proto.Marshal(&pb.ScrubRequest{Disk: uint32(d), FullSpeed: full})
+	if err != nil {
+		return err
+	}
+	msg, err := f.Call(ctx, to, MethodSetSpeed, &fabric.Message{Head: head})
+	msg.Release()
+	return err
+}
+
+// alarm is a sleep that others can end. Its capacity is 1.
+type alarm chan struct{}
+
+func (a alarm) ring() {
+	select {
+	case a <- struct{}{}:
+	default: // it has rung already
+	}
+}
+
+// sleep reports whether work is to go on.
+func (a alarm) sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-a:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// millis returns a time for a report, where 0 is never.
+func millis(t time.Time) int64 { return max(t.UnixMilli(), 0) }
+
+func text(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
