@@ -161,16 +161,7 @@ func since(now time.Time, t *time.Time) string {
 	if t == nil {
 		return "-"
 	}
-	d := now.Sub(*t)
-	switch {
-	case d < time.Minute:
-		return fmt.Sprintf("%.0fs", max(d.Seconds(), 0))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm", int(d.Minutes()))
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh", int(d.Hours()))
-	}
-	return fmt.Sprintf("%dd", int(d.Hours()/24))
+	return health.Seconds(now.Sub(*t).Seconds()).Rough()
 }
 
 // size writes bytes with the binary units that tools use.
