@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -243,4 +244,25 @@ func TestListUploads(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, out.Uploads, 3)
 	require.Equal(t, "d/", *out.CommonPrefixes[0].Prefix)
+}
+
+// A client that has lost its patience completes one upload eight times at once.
+func TestParallelCompletes(t *testing.T) {
+	e := newEnv(t)
+	u := e.upload(e.bucket("parallel"), "k", s3.CreateMultipartUploadInput{})
+	body := pattern(partSize + 100)
+	u.part(1, body[:partSize])
+	u.part(2, body[partSize:])
+	var outs [8]*s3.CompleteMultipartUploadOutput
+	var errs [8]error
+	var wg sync.WaitGroup
+	for i := range outs {
+		wg.Go(func() { outs[i], errs[i] = u.complete() })
+	}
+	wg.Wait()
+	for i, out := range outs {
+		require.NoError(t, errs[i])
+		require.Equal(t, outs[0].ETag, out.ETag)
+	}
+	require.True(t, bytes.Equal(body, e.get(u.bucket, u.key)))
 }

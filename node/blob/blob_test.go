@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"math/bits"
+	"sync"
 	"testing"
 	"time"
 
@@ -324,4 +325,32 @@ func TestRebuildsTakeTurns(t *testing.T) {
 	require.Equal(t, payload[:g.size], bytes.Join(got.Parts(), nil))
 	got.Release()
 	require.True(t, b.hedging.TryAcquire(maxHedging), "the room was given back")
+}
+
+// firstFails stores only shard 0 of the first blob.
+type firstFails struct {
+	*fakeShards
+	once  sync.Once
+	first store.BlobID
+}
+
+func (f *firstFails) Write(ctx context.Context, node placement.NodeID, d placement.DiskID, sh disk.Shard, gen uint32, body []byte, crc uint32) error {
+	f.once.Do(func() { f.first = sh.Blob })
+	if sh.Blob == f.first && sh.Index > 0 {
+		return &store.Error{Kind: store.KindStaleMap}
+	}
+	return f.fakeShards.Write(ctx, node, d, sh, gen, body, crc)
+}
+
+// What a failed attempt has left cannot be taken for shards of the next one.
+func TestRetriedPutIsAnotherBlob(t *testing.T) {
+	b := newBench(t, 2)
+	f := &firstFails{fakeShards: b.fake}
+	b.shards = f
+	p := b.payload(1 << 20)
+	placed, err := b.Put(context.Background(), owner, store.ClassStandard, p)
+	require.NoError(t, err)
+	require.NotEqual(t, f.first, placed.Blob)
+	b.requireZoneSafe(t, placed)
+	require.True(t, bytes.Equal(b.payload(len(p)), b.read(t, placed.Ref, 0, len(p))))
 }
