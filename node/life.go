@@ -34,7 +34,7 @@ func (n *Node) openHost() error {
 func (n *Node) tryHost() (err error) {
 	n.host, err = raftgroup.Open(raftgroup.Options{
 		Dir: n.metaDir(), Fabric: n.fabric, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
-		Logger: n.log, Cache: n.opts.Cache, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock,
+		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock,
 	})
 	return err
 }

@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"cairn/node/blob"
 	"cairn/node/config"
 	"cairn/node/data"
@@ -73,9 +71,6 @@ type Options struct {
 	Logger *slog.Logger
 	// Machines are the services' state machines; all nodes must have the same.
 	Machines []store.Machine
-	// Cache is Pebble's block cache, shared by the nodes of one process; may
-	// be nil.
-	Cache *pebble.Cache
 	// OnFatal is called when a disk failure left the node unable to keep its
 	// promises; it should be closed.
 	OnFatal func(error)

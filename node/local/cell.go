@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"cairn/node"
 	"cairn/node/config"
 	"cairn/node/fabric"
@@ -35,7 +33,6 @@ type Cell struct {
 	cfg     Config
 	network *fabric.Network
 	peers   *alone
-	cache   *pebble.Cache
 	members []*member                // fixed; zone by zone
 	holders atomic.Pointer[[]uint32] // of journals, as last seen
 
@@ -43,9 +40,6 @@ type Cell struct {
 	close   context.CancelFunc
 	running sync.WaitGroup // what kills members that failed
 }
-
-// Bytes of Pebble's block cache for all nodes of the process together.
-const cacheBytes = 128 << 20
 
 // Open starts all nodes of the cell in cfg.Dir, making what is not there yet. A
 // node that does not open is logged and left stopped, unless too many do so for
@@ -60,7 +54,7 @@ func Open(ctx context.Context, cfg Config) (*Cell, error) {
 	if err := settleLayout(cfg.Dir, cfg.Layout); err != nil {
 		return nil, err
 	}
-	c := &Cell{cfg: cfg, network: fabric.NewNetwork(), peers: newAlone(), cache: pebble.NewCache(cacheBytes)}
+	c := &Cell{cfg: cfg, network: fabric.NewNetwork(), peers: newAlone()}
 	c.closing, c.close = context.WithCancel(context.Background())
 	if err := c.addMembers(); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -259,6 +253,5 @@ func (c *Cell) Close() error {
 		wg.Go(func() { results[i] = m.stop() })
 	}
 	wg.Wait()
-	c.cache.Unref()
 	return errors.Join(results...)
 }

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"cairn/node/fabric"
@@ -31,10 +30,6 @@ type Options struct {
 
 	// Clock is read by leaders to stamp entries with group time. Default: time.Now.
 	Clock func() time.Time
-
-	// Cache is Pebble's block cache; the hosts of one process may share one.
-	// Default: 16 MiB of its own.
-	Cache *pebble.Cache
 
 	// FS is the file system under all of it. Default: the operating system's.
 	FS vfs.FS

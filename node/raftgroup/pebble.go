@@ -18,7 +18,8 @@ const (
 	memTableSize = 16 << 20
 	maxMemTables = 3
 	blockSize    = 16 << 10
-	defaultCache = 16 << 20
+	// Pebble charges the memtables to the cache; blocks get what is left.
+	cacheSize = maxMemTables*memTableSize + 16<<20
 )
 
 // openDB opens the node's rows. They need no log of their own: what a crash takes
@@ -51,8 +52,7 @@ const damagedHint = "this node's metadata is damaged: move the directory away an
 func (h *Host) dbOptions() *pebble.Options {
 	o := &pebble.Options{
 		FS:                          h.guard,
-		Cache:                       h.opts.Cache,
-		CacheSize:                   defaultCache,
+		CacheSize:                   cacheSize,
 		DisableWAL:                  true,
 		FormatMajorVersion:          pebble.FormatNewest,
 		MemTableSize:                memTableSize,
