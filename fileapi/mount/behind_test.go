@@ -219,3 +219,17 @@ func TestACLThatIsAModeCostsNoCommand(t *testing.T) {
 		require.EqualValues(t, 0o751, got.Mode)
 	})
 }
+
+func TestRemovalsAreWrittenBehindAfterACommand(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var w wire
+		a := e.mount(w.faults)
+		dir := e.busyDir(a)
+		_, err := a.Remove(ctx, &machine.Remove{Dir: dir, Name: "none"})
+		require.Error(t, err)
+		before := w.commands.Load()
+		_, err = a.Remove(ctx, &machine.Remove{Dir: dir, Name: "first0"})
+		require.NoError(t, err)
+		require.Equal(t, before, w.commands.Load())
+	})
+}

@@ -19,6 +19,14 @@ func (l *leases) lentLocked(n machine.Ino) *known {
 	return k
 }
 
+// lacksAttr reports whether only its attributes are missing to answer for an inode.
+func (l *leases) lacksAttr(n machine.Ino) bool {
+	l.Lock()
+	defer l.Unlock()
+	k := l.atLocked(n)
+	return k != nil && k.alone() && k.attr == nil && l.busy[n] == 0
+}
+
 // atLocked returns what is known of an inode. What was made in a lent directory is forgotten with that.
 func (l *leases) atLocked(n machine.Ino) *known {
 	k := l.known[n]

@@ -128,9 +128,20 @@ func (fs *FS) Link(ctx context.Context, x *machine.Link) (*machine.Attr, error) 
 	return fs.latest(ctx, a, since), nil
 }
 
+// prepare makes it possible to promise a change in some directories, if they are lent. A command that
+// removes or moves a name leaves their attributes unknown, so the next would be a command again.
+func (fs *FS) prepare(ctx context.Context, dirs ...machine.Ino) error {
+	for _, dir := range dirs {
+		if fs.leases.lacksAttr(dir) {
+			_, _ = fs.attr(ctx, dir) // the command will meet the same error
+		}
+	}
+	return fs.behind.room(ctx)
+}
+
 // Remove removes a name. An inode that is open here stays until it is closed.
 func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, error) {
-	if err := fs.behind.room(ctx); err != nil {
+	if err := fs.prepare(ctx, x.Dir); err != nil {
 		return nil, err
 	}
 	x.Open = !x.Directory
@@ -161,7 +172,7 @@ func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, 
 
 // Rename moves a name. What it replaces stays while it is open here.
 func (fs *FS) Rename(ctx context.Context, x *machine.Rename) (*machine.Renamed, error) {
-	if err := fs.behind.room(ctx); err != nil {
+	if err := fs.prepare(ctx, x.Dir, x.ToDir); err != nil {
 		return nil, err
 	}
 	x.Open = true
