@@ -23,7 +23,7 @@ func (l *leases) adopt(era uint64, r *machine.Created) {
 	if _, ok := l.touched[a.Ino]; ok || era != l.era || l.busy[a.Ino] > 0 || l.known[a.Ino] != nil {
 		return
 	}
-	k := &known{granted: true, used: true, whole: a.Type == machine.TypeDir}
+	k := &known{granted: true, used: l.useLocked(), whole: a.Type == machine.TypeDir}
 	k.is(&a)
 	l.known[a.Ino] = k
 	if len(l.known) == 1 {

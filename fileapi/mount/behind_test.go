@@ -233,3 +233,15 @@ func TestRemovalsAreWrittenBehindAfterACommand(t *testing.T) {
 		require.Equal(t, before, w.commands.Load())
 	})
 }
+
+// The machine is asked for the name, as the directory above has no lease, and knows less than the mount.
+func TestLookupShowsWhatWasPromised(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		a := e.mount()
+		dir := e.busyDir(a)
+		e.mkdirIn(a, dir, "sub")
+		got, err := a.Lookup(ctx, &machine.Caller{}, machine.Root, "busy")
+		require.NoError(t, err)
+		require.EqualValues(t, 3, got.Links)
+	})
+}

@@ -36,7 +36,8 @@
 // what is not there, of a file where its bytes are. It asks for leases on what it was asked
 // for several times, and on a whole page of a listing with the first question about what was
 // in it. Who looks at a file once costs the cluster no command, and what is not used for
-// minutes is given back. One that others want is given back with those on all files of the
+// minutes is given back, sooner if there are very many.
+// One that others want is given back with those on all files of the
 // directory, so who empties a directory waits once. The directory gets none for a second
 // then, and for twice as long each time.
 //

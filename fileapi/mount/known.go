@@ -6,7 +6,7 @@ import "cairn/fileapi/machine"
 // something asks the machine.
 type known struct {
 	granted bool   // else the lease was asked for
-	used    bool   // since the last sweep
+	used    uint64 // when it last was, by leases.uses
 	changes uint64 // commands of this mount that changed the inode and have ended
 
 	thread uint32 // asked for attributes last
@@ -138,11 +138,16 @@ func (k *known) remap(s stretch) {
 	k.maps = append(k.maps, s)
 }
 
-// enter remembers the entries of a directory, if these are all.
-func (k *known) enter(e *machine.Entries) {
-	if k.large = !e.End; k.large {
+// enter remembers a page of a directory; first says that it would have all of a small one.
+func (k *known) enter(e *machine.Entries, first bool) {
+	if !first || !e.End {
+		k.large = k.large || first
+		for _, x := range e.List {
+			k.name(x.Name, named{no: x.Ino})
+		}
 		return
 	}
+	k.large = false
 	k.list, k.names, k.whole = &machine.Entries{End: true}, make(map[string]named, len(e.List)), true
 	for _, x := range e.List {
 		x.Attr = nil

@@ -15,6 +15,10 @@ const (
 	// of them, and begins anew then.
 	maxKnown   = 1 << 16
 	maxLearned = 64 << 20
+	// crowded is from how many leases on those are given back that were not used for longest.
+	crowded = maxKnown * 3 / 4
+	// maxListed is of how many inodes the listing is remembered: rm(1) reads 100,000 names at a time.
+	maxListed = 1 << 18
 	// maxFresh is how long a kernel believes attributes without asking.
 	maxFresh = time.Second
 	// provenBy is with how many requests a thread proves that the kernel has taken attributes:
@@ -35,6 +39,8 @@ type leases struct {
 	wanted  map[machine.Ino]struct{} // to be leased
 	rests   map[machine.Ino]*rest    // by directory
 	learned int                      // bytes, about
+	uses    uint64                   // counts each use of what is known
+	swept   uint64                   // uses, at the last sweep
 	batched time.Time                // when leases were last asked for
 	urgent  bool                     // the leases that are wanted will be used at once
 	era     uint64                   // see expect
@@ -47,6 +53,7 @@ type leases struct {
 	drawn    []machine.Ino          // numbers for directories
 	draw     bool                   // more of these are wanted
 	forgot   uint64                 // so many promises may be missing in what is known
+	removed  uint64                 // and so many in the attributes of what has no name any more
 }
 
 // page are inodes that were listed together: who looks at one will look at the others.
@@ -69,11 +76,19 @@ func (l *leases) forget() {
 }
 
 // promised returns how many promises the machine must know before it is asked for what is not
-// remembered.
-func (l *leases) promised() uint64 {
+// remembered: by a name, and by its number.
+func (l *leases) promised() (byName, byNumber uint64) {
 	l.Lock()
 	defer l.Unlock()
-	return l.forgot
+	if !l.trustedLocked() { // so nothing is answered from memory
+		l.forgot = l.fs.behind.count()
+	}
+	return l.forgot, max(l.forgot, l.removed)
+}
+
+func (l *leases) useLocked() uint64 {
+	l.uses++
+	return l.uses
 }
 
 // doubt ends all that is remembered in a session. Of one of its commands the outcome stays
@@ -107,7 +122,7 @@ func (l *leases) see(n machine.Ino, f func(*known) bool) (found bool, t ticket) 
 	if k == nil || !k.granted || !l.trustedLocked() {
 		return false, t
 	}
-	k.used = true
+	k.used = l.useLocked()
 	if f(k) {
 		return true, t
 	}
@@ -147,11 +162,20 @@ func (l *leases) wantLocked(n machine.Ino) {
 	}
 }
 
-// listed notes inodes whose attributes were listed together.
-func (l *leases) listed(e *machine.Entries) {
+// listed notes inodes that were listed together. If more follow, their names are worth a lease on
+// the directory.
+func (l *leases) listed(dir machine.Ino, e *machine.Entries) {
+	if dir.Past() {
+		return
+	}
 	l.Lock()
 	defer l.Unlock()
-	if len(l.pages) > maxKnown {
+	if !e.End && l.known[dir] == nil {
+		l.wantLocked(dir)
+		l.urgent = true
+		l.fs.listener.wake()
+	}
+	if len(l.pages) > maxListed {
 		clear(l.pages)
 	}
 	p := &page{}
@@ -172,7 +196,7 @@ func (l *leases) attrs(e *machine.Entries) bool {
 		if k == nil || !k.granted || k.attr == nil {
 			return false
 		}
-		k.used = true
+		k.used = l.useLocked()
 		a := *k.attr
 		e.List[i].Attr = &a
 	}

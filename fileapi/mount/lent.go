@@ -19,6 +19,16 @@ func (l *leases) lentLocked(n machine.Ino) *known {
 	return k
 }
 
+// newest returns what the machine has said of an inode, with what was promised since.
+func (l *leases) newest(a *machine.Attr) *machine.Attr {
+	l.Lock()
+	defer l.Unlock()
+	if k := l.lentLocked(a.Ino); k != nil {
+		return new(*k.attr)
+	}
+	return a
+}
+
 // lacksAttr reports whether only its attributes are missing to answer for an inode.
 func (l *leases) lacksAttr(n machine.Ino) bool {
 	l.Lock()
@@ -107,7 +117,7 @@ func (l *leases) make(x *machine.Make) *machine.Made {
 	if a == nil {
 		return nil
 	}
-	k := &known{granted: true, used: true, home: d}
+	k := &known{granted: true, used: l.useLocked(), home: d}
 	if x.Type == machine.TypeDir {
 		l.drawn = l.drawn[1:]
 		k.whole, k.number = true, no.Next()
@@ -120,7 +130,6 @@ func (l *leases) make(x *machine.Make) *machine.Made {
 	d.changedLocked(&dir)
 	d.name(x.Name, named{no: no})
 	k.is(a)
-	l.roomLocked()
 	l.known[no] = k
 	l.learnedLocked(2 * entryBytes)
 	return &machine.Made{Attr: *a}
@@ -143,18 +152,6 @@ func (l *leases) drawnLocked() machine.Ino {
 		return 0
 	}
 	return l.drawn[0]
-}
-
-// roomLocked forgets files that were made here, if too much is known.
-func (l *leases) roomLocked() {
-	if len(l.known) < maxKnown {
-		return
-	}
-	for n, k := range l.known {
-		if k.home != nil && !k.whole {
-			l.exposeLocked(n)
-		}
-	}
 }
 
 // set answers for the command that f returns for the inode as it is, which may be nil.
@@ -261,10 +258,13 @@ func (l *leases) shownLocked(n machine.Ino) *machine.Attr {
 
 // dropOneLocked forgets an inode that is gone, and its lease with it.
 func (l *leases) dropOneLocked(n machine.Ino) {
-	if l.known[n] != nil {
-		l.removeLocked(n)
+	if k := l.known[n]; k != nil {
+		k.gone = true
+		delete(l.known, n)
 	}
-	l.forgot = l.fs.behind.count()
+	if l.removed = l.fs.behind.count(); n == n.Home() { // names may be looked up in it
+		l.forgot = l.removed
+	}
 }
 
 func (l *leases) rename(x *machine.Rename) *machine.Renamed {

@@ -127,6 +127,11 @@ func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
 			return err
 		}
 	}
+	if d := l.fs.leases.evict(); len(d.all)+len(d.shown) > 0 {
+		if err := l.yield(ctx, s, d); err != nil {
+			return err
+		}
+	}
 	return l.ask(ctx, s)
 }
 

@@ -35,7 +35,8 @@ func (fs *FS) attr(ctx context.Context, n machine.Ino) (*machine.Attr, error) {
 	if found {
 		return &a, nil
 	}
-	got, err := look(ctx, fs, fs.leases.promised(), func(ctx context.Context) (*machine.Attr, error) { return fs.rows.Attr(ctx, n) })
+	_, promises := fs.leases.promised()
+	got, err := look(ctx, fs, promises, func(ctx context.Context) (*machine.Attr, error) { return fs.rows.Attr(ctx, n) })
 	if err == nil {
 		a = *got
 		t.learn(0, func(k *known) { k.is(&a) })
@@ -61,14 +62,15 @@ func (fs *FS) lookup(ctx context.Context, who *machine.Caller, dir machine.Ino, 
 			return a, err
 		}
 	}
-	promises := fs.leases.promised()
-	if who.UID != 0 { // what is known was not used
+	promises, _ := fs.leases.promised()
+	if who.UID != 0 || found { // what is known was not used
 		promises = fs.behind.count()
 	}
 	a, err := look(ctx, fs, promises, func(ctx context.Context) (*machine.Attr, error) { return fs.rows.Lookup(ctx, who, dir, name) })
 	switch {
 	case err == nil:
 		t.learn(entryBytes, func(k *known) { k.name(name, singly(a)) })
+		a = fs.leases.newest(a)
 	case store.ReasonOf(err) == machine.ReasonName:
 		t.learn(entryBytes, func(k *known) { k.name(name, named{}) })
 		if t.l != nil && small { // who makes one file will make more
@@ -79,7 +81,7 @@ func (fs *FS) lookup(ctx context.Context, who *machine.Caller, dir machine.Ino, 
 }
 
 // entries returns a page of a directory. One that is leased is remembered if it has no more
-// than wholeDir entries.
+// than wholeDir entries; of a larger one, the names.
 func (fs *FS) entries(ctx context.Context, dir machine.Ino, after uint64, most int, attrs bool) (*machine.Entries, error) {
 	var l *machine.Entries
 	n := most
@@ -98,12 +100,8 @@ func (fs *FS) entries(ctx context.Context, dir machine.Ino, after uint64, most i
 	if err != nil {
 		return nil, err
 	}
-	if attrs {
-		fs.leases.listed(got)
-	}
-	if n >= wholeDir && after <= firstCookie {
-		t.learn(len(got.List)*entryBytes, func(k *known) { k.enter(got) })
-	}
+	fs.leases.listed(dir, got)
+	t.learn(len(got.List)*entryBytes, func(k *known) { k.enter(got, n >= wholeDir && after <= firstCookie) })
 	return cut(got, most), nil
 }
 

@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"slices"
 	"time"
 
 	"cairn/fileapi/machine"
@@ -80,11 +81,25 @@ func (l *leases) sweep() (d dropped) {
 			delete(l.rests, h)
 		}
 	}
-	l.dropLocked(&d, func(_ machine.Ino, k *known) bool {
-		used := k.used
-		k.used = false
-		return !used
-	})
+	l.dropLocked(&d, func(_ machine.Ino, k *known) bool { return k.used <= l.swept })
+	l.swept = l.uses
+	return d
+}
+
+// evict forgets the least recently used quarter of the inodes if there are many, so that who goes
+// through a large tree gets leases to its end. What is lent stays: all below it would go along.
+func (l *leases) evict() (d dropped) {
+	l.Lock()
+	defer l.Unlock()
+	if len(l.known) < crowded {
+		return d
+	}
+	uses := make([]uint64, 0, len(l.known))
+	for _, k := range l.known {
+		uses = append(uses, k.used)
+	}
+	slices.Sort(uses)
+	l.dropLocked(&d, func(_ machine.Ino, k *known) bool { return k.used < uses[len(uses)/4] && !k.lent })
 	return d
 }
 
@@ -126,7 +141,7 @@ func (l *leases) batch(s machine.SessionID) (all []ticket) {
 		if s == l.doubted || l.restsLocked(n) || l.known[n] != nil {
 			continue
 		}
-		k := &known{used: true, blind: l.busy[n] > 0}
+		k := &known{used: l.useLocked(), blind: l.busy[n] > 0}
 		l.known[n] = k
 		all = append(all, ticket{l, n, k, k.changes})
 	}
@@ -139,8 +154,10 @@ func (l *leases) grant(asked []ticket, r *machine.Leased) {
 	l.Lock()
 	defer l.Unlock()
 	granted := make(map[machine.Ino]*machine.Attr, len(r.Granted))
+	served := make(map[machine.Ino]bool) // directories: of a listing, the first may be removed by now
 	for i := range r.Granted {
-		granted[r.Granted[i].Ino] = &r.Granted[i]
+		a := &r.Granted[i]
+		granted[a.Ino], served[a.Ino.Home()] = a, true
 	}
 	for _, t := range asked {
 		a := granted[t.n]
@@ -148,7 +165,9 @@ func (l *leases) grant(asked []ticket, r *machine.Leased) {
 		case l.known[t.n] != t.k: // there is another session
 		case a == nil: // it is gone, or too many have one
 			l.removeLocked(t.n)
-			l.restLocked(t.n.Home())
+			if home := t.n.Home(); !served[home] && !l.restsLocked(home) {
+				l.restLocked(home)
+			}
 		default:
 			t.k.granted = true
 			if t.validLocked() {

@@ -1,0 +1,49 @@
+package mount
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/fileapi/machine"
+	"cairn/store/memstore"
+)
+
+// Going through more files than a mount can have leases on takes a call for many, to the end.
+func TestLargeDirectory(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		const files = maxKnown + maxKnown/4
+		maker := e.mount()
+		dir := e.busyDir(maker)
+		for i := range files {
+			_, err := maker.Make(ctx, &machine.Make{Dir: dir, Name: fmt.Sprint(i), Type: machine.TypeFile})
+			require.NoError(t, err)
+		}
+		var w wire
+		fs := e.mount(func(f *memstore.Faulty) {
+			f.BeforeAsk = func(context.Context, []byte, []byte) error {
+				w.queries.Add(1)
+				time.Sleep(5 * time.Millisecond)
+				return nil
+			}
+		})
+		for page, after := (&machine.Entries{}), uint64(0); !page.End; {
+			var err error
+			page, err = fs.Entries(ctx, dir, after, 1000, false)
+			require.NoError(t, err)
+			for _, x := range page.List {
+				a, err := fs.Lookup(ctx, &machine.Caller{}, dir, x.Name)
+				require.NoError(t, err)
+				require.Equal(t, x.Ino, a.Ino)
+				after = x.Cookie
+			}
+		}
+		require.Less(t, w.queries.Load(), int64(files/20))
+		fs.leases.Lock()
+		defer fs.leases.Unlock()
+		require.LessOrEqual(t, len(fs.leases.known), maxKnown)
+	})
+}
