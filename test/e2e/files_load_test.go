@@ -45,6 +45,9 @@ func newFileLoad(t *testing.T, seed uint64, dirs []string) *fileLoad {
 		l.write(t, i, rand.New(rand.NewPCG(seed, uint64(i))))
 	}
 	l.replaceFiles(dirs[0])
+	if *fsxProgram != "" {
+		l.exercise(t, seed, dirs[1])
+	}
 	db := openSQLite(t, dirs[0])
 	l.add("sqlite", db.insert)
 	l.checks = append(l.checks, func(dir string) error {
