@@ -190,11 +190,12 @@ func firstMembers(g *pb.GroupRow) []raftgroup.Member {
 	}
 	var out []raftgroup.Member
 	for _, m := range g.Members {
-		if len(m.Incarnation) == len(raftgroup.Incarnation{}) {
-			out = append(out, raftgroup.Member{
-				Node: memberNode(m), Incarnation: raftgroup.Incarnation(m.Incarnation), Voter: true,
-			})
+		if len(m.Incarnation) != len(raftgroup.Incarnation{}) {
+			return nil // a vote has moved: the group runs, and the rest must not begin another
 		}
+		out = append(out, raftgroup.Member{
+			Node: memberNode(m), Incarnation: raftgroup.Incarnation(m.Incarnation), Voter: true,
+		})
 	}
 	return out
 }

@@ -193,9 +193,10 @@ type ReplicaReport struct {
 	Term          uint64                 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
 	Commit        uint64                 `protobuf:"varint,4,opt,name=commit,proto3" json:"commit,omitempty"`
 	Applied       uint64                 `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
-	Halted        string                 `protobuf:"bytes,6,opt,name=halted,proto3" json:"halted,omitempty"` // why it does not go on
-	Muted         bool                   `protobuf:"varint,7,opt,name=muted,proto3" json:"muted,omitempty"`  // it lost a part of its log and has no say
-	Owed          *OwedReport            `protobuf:"bytes,8,opt,name=owed,proto3" json:"owed,omitempty"`     // the leader's alone
+	Halted        string                 `protobuf:"bytes,6,opt,name=halted,proto3" json:"halted,omitempty"`         // why it does not go on
+	Muted         bool                   `protobuf:"varint,7,opt,name=muted,proto3" json:"muted,omitempty"`          // it lost a part of its log and has no say
+	Owed          *OwedReport            `protobuf:"bytes,8,opt,name=owed,proto3" json:"owed,omitempty"`             // the leader's alone
+	Voters        []uint32               `protobuf:"varint,9,rep,packed,name=voters,proto3" json:"voters,omitempty"` // nodes, by the newest configuration it knows
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -282,6 +283,13 @@ func (x *ReplicaReport) GetMuted() bool {
 func (x *ReplicaReport) GetOwed() *OwedReport {
 	if x != nil {
 		return x.Owed
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetVoters() []uint32 {
+	if x != nil {
+		return x.Voters
 	}
 	return nil
 }
@@ -485,6 +493,7 @@ type DiskReport struct {
 	JournalFsyncs  uint64                 `protobuf:"varint,8,opt,name=journal_fsyncs,json=journalFsyncs,proto3" json:"journal_fsyncs,omitempty"`
 	JournalWritten uint64                 `protobuf:"varint,9,opt,name=journal_written,json=journalWritten,proto3" json:"journal_written,omitempty"`
 	Scrub          *ScrubReport           `protobuf:"bytes,10,opt,name=scrub,proto3" json:"scrub,omitempty"` // absent until the node is ready
+	ShardBytes     uint64                 `protobuf:"varint,11,opt,name=shard_bytes,json=shardBytes,proto3" json:"shard_bytes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -587,6 +596,13 @@ func (x *DiskReport) GetScrub() *ScrubReport {
 		return x.Scrub
 	}
 	return nil
+}
+
+func (x *DiskReport) GetShardBytes() uint64 {
+	if x != nil {
+		return x.ShardBytes
+	}
+	return 0
 }
 
 // HostReport is what of the machine's settings matters to a node.
@@ -779,7 +795,7 @@ const file_health_proto_rawDesc = "" +
 	"\tmeta_full\x18\t \x01(\bR\bmetaFull\x12'\n" +
 	"\x05fills\x18\n" +
 	" \x03(\v2\x11.cairn.FillReportR\x05fills\x12\x19\n" +
-	"\bused_pgs\x18\v \x03(\rR\ausedPgs\"\xd6\x01\n" +
+	"\bused_pgs\x18\v \x03(\rR\ausedPgs\"\xee\x01\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -788,7 +804,8 @@ const file_health_proto_rawDesc = "" +
 	"\aapplied\x18\x05 \x01(\x04R\aapplied\x12\x16\n" +
 	"\x06halted\x18\x06 \x01(\tR\x06halted\x12\x14\n" +
 	"\x05muted\x18\a \x01(\bR\x05muted\x12%\n" +
-	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\"\xc1\x02\n" +
+	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\x12\x16\n" +
+	"\x06voters\x18\t \x03(\rR\x06voters\"\xc1\x02\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -810,7 +827,7 @@ const file_health_proto_rawDesc = "" +
 	"\x05bytes\x18\x06 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05waits\x18\a \x01(\tR\x05waits\x12\x1d\n" +
 	"\n" +
-	"started_ms\x18\b \x01(\x03R\tstartedMs\"\xb3\x02\n" +
+	"started_ms\x18\b \x01(\x03R\tstartedMs\"\xd4\x02\n" +
 	"\n" +
 	"DiskReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x16\n" +
@@ -823,7 +840,9 @@ const file_health_proto_rawDesc = "" +
 	"\x0ejournal_fsyncs\x18\b \x01(\x04R\rjournalFsyncs\x12'\n" +
 	"\x0fjournal_written\x18\t \x01(\x04R\x0ejournalWritten\x12(\n" +
 	"\x05scrub\x18\n" +
-	" \x01(\v2\x12.cairn.ScrubReportR\x05scrub\"\x9e\x01\n" +
+	" \x01(\v2\x12.cairn.ScrubReportR\x05scrub\x12\x1f\n" +
+	"\vshard_bytes\x18\v \x01(\x04R\n" +
+	"shardBytes\"\x9e\x01\n" +
 	"\n" +
 	"HostReport\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +

@@ -466,7 +466,7 @@ func (x *GroupRow) GetMembers() []*GroupMember {
 type GroupMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
-	Incarnation   []byte                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Incarnation   []byte                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"` // that the group began with; empty: it took another's place
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -699,6 +699,91 @@ func (x *NameRow) GetAttrs() []byte {
 	return nil
 }
 
+// PlanRow is the change of topology that was applied last. At most one row.
+type PlanRow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`               // one more than that of the plan before
+	Nodes         []uint32               `protobuf:"varint,2,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`          // that are to hold nothing, those of earlier plans too
+	Disks         []uint32               `protobuf:"varint,3,rep,packed,name=disks,proto3" json:"disks,omitempty"`          // the same of single disks
+	Ideal         uint64                 `protobuf:"varint,4,opt,name=ideal,proto3" json:"ideal,omitempty"`                 // slots that had to move at least
+	Begun         uint64                 `protobuf:"varint,5,opt,name=begun,proto3" json:"begun,omitempty"`                 // slots that have begun to move
+	DoneMs        int64                  `protobuf:"varint,6,opt,name=done_ms,json=doneMs,proto3" json:"done_ms,omitempty"` // when no slot was left to move, group time; 0: not yet
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanRow) Reset() {
+	*x = PlanRow{}
+	mi := &file_root_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanRow) ProtoMessage() {}
+
+func (x *PlanRow) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanRow.ProtoReflect.Descriptor instead.
+func (*PlanRow) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PlanRow) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *PlanRow) GetNodes() []uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *PlanRow) GetDisks() []uint32 {
+	if x != nil {
+		return x.Disks
+	}
+	return nil
+}
+
+func (x *PlanRow) GetIdeal() uint64 {
+	if x != nil {
+		return x.Ideal
+	}
+	return 0
+}
+
+func (x *PlanRow) GetBegun() uint64 {
+	if x != nil {
+		return x.Begun
+	}
+	return 0
+}
+
+func (x *PlanRow) GetDoneMs() int64 {
+	if x != nil {
+		return x.DoneMs
+	}
+	return 0
+}
+
 // RootCommand is an entry of the root group.
 type RootCommand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -714,6 +799,8 @@ type RootCommand struct {
 	//	*RootCommand_UpdateName
 	//	*RootCommand_DeleteName
 	//	*RootCommand_SetGroup
+	//	*RootCommand_ApplyPlan
+	//	*RootCommand_StepPlan
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -721,7 +808,7 @@ type RootCommand struct {
 
 func (x *RootCommand) Reset() {
 	*x = RootCommand{}
-	mi := &file_root_proto_msgTypes[8]
+	mi := &file_root_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +820,7 @@ func (x *RootCommand) String() string {
 func (*RootCommand) ProtoMessage() {}
 
 func (x *RootCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[8]
+	mi := &file_root_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +833,7 @@ func (x *RootCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootCommand.ProtoReflect.Descriptor instead.
 func (*RootCommand) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{8}
+	return file_root_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RootCommand) GetCmd() isRootCommand_Cmd {
@@ -846,6 +933,24 @@ func (x *RootCommand) GetSetGroup() *SetGroup {
 	return nil
 }
 
+func (x *RootCommand) GetApplyPlan() *ApplyPlan {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_ApplyPlan); ok {
+			return x.ApplyPlan
+		}
+	}
+	return nil
+}
+
+func (x *RootCommand) GetStepPlan() *StepPlan {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_StepPlan); ok {
+			return x.StepPlan
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -890,6 +995,14 @@ type RootCommand_SetGroup struct {
 	SetGroup *SetGroup `protobuf:"bytes,10,opt,name=set_group,json=setGroup,proto3,oneof"`
 }
 
+type RootCommand_ApplyPlan struct {
+	ApplyPlan *ApplyPlan `protobuf:"bytes,11,opt,name=apply_plan,json=applyPlan,proto3,oneof"`
+}
+
+type RootCommand_StepPlan struct {
+	StepPlan *StepPlan `protobuf:"bytes,12,opt,name=step_plan,json=stepPlan,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -910,6 +1023,10 @@ func (*RootCommand_DeleteName) isRootCommand_Cmd() {}
 
 func (*RootCommand_SetGroup) isRootCommand_Cmd() {}
 
+func (*RootCommand_ApplyPlan) isRootCommand_Cmd() {}
+
+func (*RootCommand_StepPlan) isRootCommand_Cmd() {}
+
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *NodeRow               `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`   // id 0: a new node, or the one of this name
@@ -920,7 +1037,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +1049,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +1062,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{9}
+	return file_root_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RegisterNode) GetNode() *NodeRow {
@@ -973,7 +1090,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1102,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1115,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{10}
+	return file_root_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RegisterReply) GetNode() uint32 {
@@ -1030,7 +1147,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1159,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1172,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{11}
+	return file_root_proto_rawDescGZIP(), []int{12}
 }
 
 type WriterReply struct {
@@ -1067,7 +1184,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1196,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1209,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{12}
+	return file_root_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1114,7 +1231,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1243,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1256,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{13}
+	return file_root_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1173,7 +1290,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1302,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1315,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{14}
+	return file_root_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1225,7 +1342,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1237,7 +1354,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1250,7 +1367,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1277,7 +1394,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1289,7 +1406,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1302,7 +1419,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -1323,7 +1440,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1335,7 +1452,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1465,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -1381,7 +1498,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1510,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1523,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -1414,6 +1531,120 @@ func (x *SetGroup) GetGroup() *GroupRow {
 		return x.Group
 	}
 	return nil
+}
+
+// ApplyPlan replaces the plan numbered one less, and the rows of groups with it.
+type ApplyPlan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Plan          *PlanRow               `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
+	Groups        []*GroupRow            `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApplyPlan) Reset() {
+	*x = ApplyPlan{}
+	mi := &file_root_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApplyPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApplyPlan) ProtoMessage() {}
+
+func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
+func (*ApplyPlan) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ApplyPlan) GetPlan() *PlanRow {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+func (x *ApplyPlan) GetGroups() []*GroupRow {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+// StepPlan begins moves of a plan and counts them, or ends it, unless it was replaced.
+type StepPlan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Pgs           []*PGRow               `protobuf:"bytes,2,rep,name=pgs,proto3" json:"pgs,omitempty"` // as in SetPGs, each with one move begun
+	Done          bool                   `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepPlan) Reset() {
+	*x = StepPlan{}
+	mi := &file_root_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepPlan) ProtoMessage() {}
+
+func (x *StepPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
+func (*StepPlan) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *StepPlan) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *StepPlan) GetPgs() []*PGRow {
+	if x != nil {
+		return x.Pgs
+	}
+	return nil
+}
+
+func (x *StepPlan) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
 }
 
 type CreateName struct {
@@ -1425,7 +1656,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1668,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1681,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -1471,7 +1702,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1483,7 +1714,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1496,7 +1727,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -1533,7 +1764,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1776,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1789,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -1599,7 +1830,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1842,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1855,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -1652,7 +1883,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1895,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1908,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -1706,7 +1937,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1949,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1962,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -1773,7 +2004,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +2016,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +2029,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Row) GetKey() []byte {
@@ -1836,7 +2067,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +2079,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +2092,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -1909,7 +2140,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +2152,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +2165,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -1967,7 +2198,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2210,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2223,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2051,7 +2282,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2294,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2307,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -2132,7 +2363,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2375,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2388,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -2195,7 +2426,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2438,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2451,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -2276,7 +2507,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2288,7 +2519,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2532,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -2338,7 +2569,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2581,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2594,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -2404,7 +2635,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2647,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2660,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -2448,7 +2679,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2691,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2704,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -2496,7 +2727,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2739,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2752,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -2626,7 +2857,14 @@ const file_root_proto_rawDesc = "" +
 	"\x03gen\x18\x06 \x01(\x04R\x03gen\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\a \x01(\x03R\tcreatedMs\x12\x14\n" +
-	"\x05attrs\x18\b \x01(\fR\x05attrs\"\xef\x03\n" +
+	"\x05attrs\x18\b \x01(\fR\x05attrs\"\x92\x01\n" +
+	"\aPlanRow\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
+	"\x05nodes\x18\x02 \x03(\rR\x05nodes\x12\x14\n" +
+	"\x05disks\x18\x03 \x03(\rR\x05disks\x12\x14\n" +
+	"\x05ideal\x18\x04 \x01(\x04R\x05ideal\x12\x14\n" +
+	"\x05begun\x18\x05 \x01(\x04R\x05begun\x12\x17\n" +
+	"\adone_ms\x18\x06 \x01(\x03R\x06doneMs\"\xd2\x04\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -2642,7 +2880,10 @@ const file_root_proto_rawDesc = "" +
 	"\vdelete_name\x18\t \x01(\v2\x11.cairn.DeleteNameH\x00R\n" +
 	"deleteName\x12.\n" +
 	"\tset_group\x18\n" +
-	" \x01(\v2\x0f.cairn.SetGroupH\x00R\bsetGroupB\x05\n" +
+	" \x01(\v2\x0f.cairn.SetGroupH\x00R\bsetGroup\x121\n" +
+	"\n" +
+	"apply_plan\x18\v \x01(\v2\x10.cairn.ApplyPlanH\x00R\tapplyPlan\x12.\n" +
+	"\tstep_plan\x18\f \x01(\v2\x0f.cairn.StepPlanH\x00R\bstepPlanB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -2673,7 +2914,14 @@ const file_root_proto_rawDesc = "" +
 	"\x05admin\x18\x02 \x01(\rR\x05admin\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"1\n" +
 	"\bSetGroup\x12%\n" +
-	"\x05group\x18\x01 \x01(\v2\x0f.cairn.GroupRowR\x05group\"0\n" +
+	"\x05group\x18\x01 \x01(\v2\x0f.cairn.GroupRowR\x05group\"X\n" +
+	"\tApplyPlan\x12\"\n" +
+	"\x04plan\x18\x01 \x01(\v2\x0e.cairn.PlanRowR\x04plan\x12'\n" +
+	"\x06groups\x18\x02 \x03(\v2\x0f.cairn.GroupRowR\x06groups\"V\n" +
+	"\bStepPlan\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1e\n" +
+	"\x03pgs\x18\x02 \x03(\v2\f.cairn.PGRowR\x03pgs\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\bR\x04done\"0\n" +
 	"\n" +
 	"CreateName\x12\"\n" +
 	"\x04name\x18\x01 \x01(\v2\x0e.cairn.NameRowR\x04name\"F\n" +
@@ -2776,7 +3024,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*CountersRow)(nil),      // 1: cairn.CountersRow
@@ -2786,71 +3034,79 @@ var file_root_proto_goTypes = []any{
 	(*GroupMember)(nil),      // 5: cairn.GroupMember
 	(*RangeRow)(nil),         // 6: cairn.RangeRow
 	(*NameRow)(nil),          // 7: cairn.NameRow
-	(*RootCommand)(nil),      // 8: cairn.RootCommand
-	(*RegisterNode)(nil),     // 9: cairn.RegisterNode
-	(*RegisterReply)(nil),    // 10: cairn.RegisterReply
-	(*NextWriter)(nil),       // 11: cairn.NextWriter
-	(*WriterReply)(nil),      // 12: cairn.WriterReply
-	(*Form)(nil),             // 13: cairn.Form
-	(*PolicyRow)(nil),        // 14: cairn.PolicyRow
-	(*PGRow)(nil),            // 15: cairn.PGRow
-	(*SetPGs)(nil),           // 16: cairn.SetPGs
-	(*SetDisk)(nil),          // 17: cairn.SetDisk
-	(*SetGroup)(nil),         // 18: cairn.SetGroup
-	(*CreateName)(nil),       // 19: cairn.CreateName
-	(*DeleteName)(nil),       // 20: cairn.DeleteName
-	(*ProposeRequest)(nil),   // 21: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 22: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 23: cairn.WatchRequest
-	(*WatchReply)(nil),       // 24: cairn.WatchReply
-	(*Row)(nil),              // 25: cairn.Row
-	(*ReadNamesRequest)(nil), // 26: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 27: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 28: cairn.HeartbeatRequest
-	(*DiskBeat)(nil),         // 29: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 30: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 31: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 32: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 33: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 34: cairn.RenewRequest
-	(*RenewReply)(nil),       // 35: cairn.RenewReply
-	(*JoinReply)(nil),        // 36: cairn.JoinReply
+	(*PlanRow)(nil),          // 8: cairn.PlanRow
+	(*RootCommand)(nil),      // 9: cairn.RootCommand
+	(*RegisterNode)(nil),     // 10: cairn.RegisterNode
+	(*RegisterReply)(nil),    // 11: cairn.RegisterReply
+	(*NextWriter)(nil),       // 12: cairn.NextWriter
+	(*WriterReply)(nil),      // 13: cairn.WriterReply
+	(*Form)(nil),             // 14: cairn.Form
+	(*PolicyRow)(nil),        // 15: cairn.PolicyRow
+	(*PGRow)(nil),            // 16: cairn.PGRow
+	(*SetPGs)(nil),           // 17: cairn.SetPGs
+	(*SetDisk)(nil),          // 18: cairn.SetDisk
+	(*SetGroup)(nil),         // 19: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 20: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 21: cairn.StepPlan
+	(*CreateName)(nil),       // 22: cairn.CreateName
+	(*DeleteName)(nil),       // 23: cairn.DeleteName
+	(*ProposeRequest)(nil),   // 24: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 25: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 26: cairn.WatchRequest
+	(*WatchReply)(nil),       // 27: cairn.WatchReply
+	(*Row)(nil),              // 28: cairn.Row
+	(*ReadNamesRequest)(nil), // 29: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 30: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 31: cairn.HeartbeatRequest
+	(*DiskBeat)(nil),         // 32: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 33: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 34: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 35: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 36: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 37: cairn.RenewRequest
+	(*RenewReply)(nil),       // 38: cairn.RenewReply
+	(*JoinReply)(nil),        // 39: cairn.JoinReply
 }
 var file_root_proto_depIdxs = []int32{
 	5,  // 0: cairn.GroupRow.members:type_name -> cairn.GroupMember
 	0,  // 1: cairn.RootCommand.init:type_name -> cairn.ClusterRow
-	9,  // 2: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	11, // 3: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	13, // 4: cairn.RootCommand.form:type_name -> cairn.Form
-	16, // 5: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	17, // 6: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	19, // 7: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	10, // 2: cairn.RootCommand.register:type_name -> cairn.RegisterNode
+	12, // 3: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	14, // 4: cairn.RootCommand.form:type_name -> cairn.Form
+	17, // 5: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	18, // 6: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	22, // 7: cairn.RootCommand.create_name:type_name -> cairn.CreateName
 	7,  // 8: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	20, // 9: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	18, // 10: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	2,  // 11: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	3,  // 12: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	14, // 13: cairn.Form.policies:type_name -> cairn.PolicyRow
-	15, // 14: cairn.Form.pgs:type_name -> cairn.PGRow
-	4,  // 15: cairn.Form.groups:type_name -> cairn.GroupRow
-	15, // 16: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	4,  // 17: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	7,  // 18: cairn.CreateName.name:type_name -> cairn.NameRow
-	25, // 19: cairn.WatchReply.rows:type_name -> cairn.Row
-	7,  // 20: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	29, // 21: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	30, // 22: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	32, // 23: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	29, // 24: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	2,  // 25: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	3,  // 26: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	10, // 27: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	2,  // 28: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	23, // 9: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	19, // 10: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	20, // 11: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	21, // 12: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	2,  // 13: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	3,  // 14: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	15, // 15: cairn.Form.policies:type_name -> cairn.PolicyRow
+	16, // 16: cairn.Form.pgs:type_name -> cairn.PGRow
+	4,  // 17: cairn.Form.groups:type_name -> cairn.GroupRow
+	16, // 18: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	4,  // 19: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	8,  // 20: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	4,  // 21: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	16, // 22: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	7,  // 23: cairn.CreateName.name:type_name -> cairn.NameRow
+	28, // 24: cairn.WatchReply.rows:type_name -> cairn.Row
+	7,  // 25: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	32, // 26: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	33, // 27: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	35, // 28: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	32, // 29: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	2,  // 30: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	3,  // 31: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	11, // 32: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	2,  // 33: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -2858,7 +3114,7 @@ func file_root_proto_init() {
 	if File_root_proto != nil {
 		return
 	}
-	file_root_proto_msgTypes[8].OneofWrappers = []any{
+	file_root_proto_msgTypes[9].OneofWrappers = []any{
 		(*RootCommand_Init)(nil),
 		(*RootCommand_Register)(nil),
 		(*RootCommand_NextWriter)(nil),
@@ -2869,6 +3125,8 @@ func file_root_proto_init() {
 		(*RootCommand_UpdateName)(nil),
 		(*RootCommand_DeleteName)(nil),
 		(*RootCommand_SetGroup)(nil),
+		(*RootCommand_ApplyPlan)(nil),
+		(*RootCommand_StepPlan)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2876,7 +3134,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

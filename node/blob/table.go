@@ -96,9 +96,10 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 	return t, nil
 }
 
-// writable reports whether new shards may go to a disk.
+// writable reports whether new shards may go to a disk. One that drains takes those
+// of the groups it still has, or their blobs would be written a shard short.
 func (c *Client) writable(d placement.Disk, now time.Time) bool {
-	if d.Admin != placement.DiskIn || c.peers.avoided(d.Node, now) {
+	if !d.Admin.Counted() || c.peers.avoided(d.Node, now) {
 		return false
 	}
 	if state, _ := c.live.Node(d.Node); state != root.Up {

@@ -17,7 +17,8 @@
 // leader: it forms the cluster once the expected nodes are there, gives up
 // disks that failed or are silent too long, retires those that were replaced, finds
 // new homes for their shards, and brings fallback groups home that took data while a
-// zone was away (rehome.go).
+// zone was away (rehome.go). It drains and rebalances only when an operator has
+// applied a plan (plan.go, and package topology).
 //
 // A node that the root hears and the others cannot reach is found by the nodes'
 // own calls to each other (probe.go); two zones must say so before it counts.

@@ -70,6 +70,10 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.setDisk(c.SetDisk)
 	case *pb.RootCommand_SetGroup:
 		return nil, ch.setGroup(c.SetGroup)
+	case *pb.RootCommand_ApplyPlan:
+		return nil, ch.applyPlan(c.ApplyPlan)
+	case *pb.RootCommand_StepPlan:
+		return nil, ch.stepPlan(c.StepPlan)
 	case *pb.RootCommand_CreateName:
 		return ch.createName(c.CreateName.GetName())
 	case *pb.RootCommand_UpdateName:

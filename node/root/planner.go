@@ -86,6 +86,9 @@ func (p *Planner) step(ctx context.Context) error {
 	if err := p.setDisks(ctx); err != nil {
 		return err
 	}
+	if err := p.setDraining(ctx); err != nil {
+		return err
+	}
 	if err := p.repair(ctx); err != nil {
 		return err
 	}
@@ -94,6 +97,9 @@ func (p *Planner) step(ctx context.Context) error {
 		return err
 	}
 	if err := p.rehome(ctx, topo); err != nil {
+		return err
+	}
+	if busy, err := p.carryOut(ctx, topo); busy || err != nil {
 		return err
 	}
 	return p.respread(ctx, topo)

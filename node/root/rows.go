@@ -23,6 +23,7 @@ const (
 	colGroup    = 'G' // group u32 → GroupRow
 	colRange    = 'R' // ns u64, start → RangeRow
 	colName     = 'M' // kind u8, name → NameRow
+	colPlan     = 'L' // one PlanRow
 )
 
 // rowFormat is the first byte of every value that is a protobuf message.
@@ -32,6 +33,7 @@ var (
 	keyCluster  = []byte{colCluster}
 	keyCounters = []byte{colCounters}
 	keyEpoch    = []byte{colEpoch}
+	keyPlan     = []byte{colPlan}
 )
 
 func keyU32(col byte, n uint32) []byte {

@@ -23,6 +23,7 @@ type View struct {
 	changed chan struct{} // closed when epoch grows
 
 	cluster  *pb.ClusterRow
+	plan     *pb.PlanRow
 	nodes    map[placement.NodeID]*pb.NodeRow
 	disks    map[placement.DiskID]*pb.DiskRow
 	policies map[placement.PolicyID]*placement.Policy
@@ -42,6 +43,7 @@ func NewView() *View {
 
 func (v *View) resetLocked() {
 	v.cluster = &pb.ClusterRow{}
+	v.plan = nil
 	v.nodes = map[placement.NodeID]*pb.NodeRow{}
 	v.disks = map[placement.DiskID]*pb.DiskRow{}
 	v.policies = map[placement.PolicyID]*placement.Policy{}
@@ -84,6 +86,9 @@ func (v *View) setLocked(r *pb.Row) error {
 		row := &pb.ClusterRow{}
 		v.cluster = row
 		return decodeRow(r.Value, row)
+	case colPlan:
+		v.plan = &pb.PlanRow{}
+		return decodeRow(r.Value, v.plan)
 	case colNode:
 		return setRow(v.nodes, placement.NodeID(be32(k)), r, &pb.NodeRow{})
 	case colDisk:

@@ -21,6 +21,13 @@ func (v *View) Cluster() *pb.ClusterRow {
 	return v.cluster
 }
 
+// Plan returns the plan that was applied last, or nil.
+func (v *View) Plan() *pb.PlanRow {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.plan
+}
+
 // Node returns a node's row, or nil.
 func (v *View) Node(id placement.NodeID) *pb.NodeRow {
 	v.mu.RLock()
