@@ -34,6 +34,8 @@ func findDisks(v *view) (out []Condition) {
 	v.eachDisk(func(n Node, d Disk) {
 		c := Condition{Severity: Warning, Affected: []string{diskName(n, d)}}
 		switch {
+		case v.drained(n, d):
+			return
 		case d.Health == data.Failed.String():
 			c.Name, c.Severity = "disk-failed", Critical
 			c.What = fmt.Sprintf("%s has failed: %s", diskName(n, d), d.Why)
@@ -44,7 +46,7 @@ func findDisks(v *view) (out []Condition) {
 			c.Next = "bring the node back, or let the repair finish; see `cairn status`"
 		case d.State == placement.DiskDraining.String():
 			c.Name, c.Severity, c.Since = "disk-draining", Info, d.Since
-			c.What, c.Next = diskName(n, d)+" is draining", "wait until it is empty"
+			c.What, c.Next = diskName(n, d)+" is draining", "`cairn plan status` says when it is safe to remove"
 		case d.State == placement.DiskIn.String() && n.State == "up" && d.Health == "unknown":
 			c.Name = "disk-missing"
 			c.What = fmt.Sprintf("%s is not open, though the node is up", diskName(n, d))

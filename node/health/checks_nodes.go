@@ -20,6 +20,9 @@ func okNodes(v *view) string { return counted(len(v.Nodes), "node") + ", all up"
 
 func findNodes(v *view) (out []Condition) {
 	for _, n := range v.allNodes() {
+		if v.drainedNode(n) {
+			continue
+		}
 		c := Condition{
 			Severity: Warning, Since: n.Since, Affected: []string{n.Name},
 			Next: fmt.Sprintf("look at the machine of %s; on it: systemctl status cairn. A node that is gone for good is rebuilt elsewhere by itself", n.Name),

@@ -8,8 +8,8 @@ import (
 	"cairn/store"
 )
 
-// topology is the rows as the placement rules see them.
-func (f *Facts) topology() (*placement.Topology, error) {
+// Topology is the rows as the placement rules see them.
+func (f *Facts) Topology() (*placement.Topology, error) {
 	var nodes []placement.Node
 	for _, n := range f.Nodes {
 		nodes = append(nodes, placement.Node{ID: placement.NodeID(n.Id), Name: n.Name, Zone: n.Zone})
@@ -28,7 +28,7 @@ func (f *Facts) topology() (*placement.Topology, error) {
 // answer.
 func (f *Facts) data() Data {
 	d := Data{Margin: "holds nothing", Policies: []Policy{}}
-	topo, err := f.topology()
+	topo, err := f.Topology()
 	if err != nil || len(f.Policies) == 0 {
 		return d
 	}

@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,6 +28,7 @@ type Facts struct {
 	Policies []placement.Policy
 	PGs      []placement.PG
 	Groups   []*pb.GroupRow
+	Plan     *pb.PlanRow    // nil: none was ever applied
 	Names    map[string]int // how many buckets, users, … there are
 
 	Liveness map[placement.NodeID]NodeLive
@@ -57,7 +59,7 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	facts := &Facts{
 		Now: time.Now(), Asked: f.Self(), Epoch: epoch,
 		Cluster: view.Cluster(), Nodes: view.Nodes(), Disks: view.Disks(), Policies: view.Policies(), Groups: view.Groups(),
-		Names:    countNames(view),
+		Names: countNames(view), Plan: view.Plan(),
 		Liveness: map[placement.NodeID]NodeLive{}, Beats: map[placement.DiskID]*pb.DiskBeat{},
 	}
 	for _, pg := range view.PGs() {
@@ -120,4 +122,24 @@ func (f *Facts) ReportOf(node uint32) *pb.ReportReply {
 		return nil
 	}
 	return f.Reports[placement.NodeID(node)].ReportReply
+}
+
+// Slots returns how many placement groups name a disk.
+func (f *Facts) Slots(d placement.DiskID) (n int) {
+	for i := range f.PGs {
+		if f.PGs[i].Has(d) {
+			n++
+		}
+	}
+	return n
+}
+
+// drained reports whether a disk is to hold no shards, and holds none.
+func (f *Facts) drained(n Node, d Disk) bool {
+	return root.Leaves(f.Plan, n.ID, d.ID) && f.Slots(d.ID) == 0
+}
+
+// drainedNode is the same of a whole node: that it is away is no news.
+func (f *Facts) drainedNode(n Node) bool {
+	return slices.Contains(f.Plan.GetNodes(), uint32(n.ID)) && !slices.ContainsFunc(n.Disks, func(d Disk) bool { return !f.drained(n, d) })
 }

@@ -35,14 +35,10 @@ func (m *Metadata) weakest() placement.Margin {
 }
 
 func (f *Facts) group(row *pb.GroupRow) Group {
-	g := Group{ID: row.Id, Name: groupName(row.Id), Replicas: []Replica{}}
+	g := Group{ID: row.Id, Name: GroupName(row.Id), Replicas: []Replica{}}
 	var applied uint64
-	for _, m := range row.Members {
-		if rep := f.replica(m.Node, row.Id); rep != nil {
-			if rep.Leads && rep.Term >= g.Term {
-				g.Leader, g.Term, applied = f.nodeName(m.Node), rep.Term, rep.Applied
-			}
-		}
+	if node, rep := f.Leader(row.Id); rep != nil {
+		g.Leader, g.Term, applied = f.nodeName(node), rep.Term, rep.Applied
 	}
 	votes := map[string]int{} // voters that take part, by zone
 	for _, m := range row.Members {
@@ -61,7 +57,19 @@ func (f *Facts) group(row *pb.GroupRow) Group {
 	return g
 }
 
-func groupName(id uint32) string {
+// Leader returns the node that leads a group and its report, nil if none answered. A
+// node that has left the group's row may lead until its successor votes.
+func (f *Facts) Leader(group uint32) (node uint32, report *pb.ReplicaReport) {
+	for _, n := range f.Nodes {
+		if rep := f.replica(n.Id, group); rep.GetLeads() && rep.Term >= report.GetTerm() {
+			node, report = n.Id, rep
+		}
+	}
+	return node, report
+}
+
+// GroupName names a Raft group for people.
+func GroupName(id uint32) string {
 	if id == 0 {
 		return "root"
 	}

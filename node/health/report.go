@@ -66,7 +66,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 		if st, err := d.Stats(); err == nil { // a disk that cannot tell shows by its heartbeat
 			j, _ := s.Journal(d.Identity().Disk)
 			r.Disks = append(r.Disks, &pb.DiskReport{
-				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), Bad: uint64(st.Bad), Scrub: scrub,
+				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(st.Bad), Scrub: scrub,
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
 			})
@@ -104,6 +104,11 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 	st := g.Stats()
 	r := &pb.ReplicaReport{
 		Group: uint32(g.ID()), Leads: g.IsLeader(), Term: st.Term, Commit: st.Commit, Applied: st.Applied, Muted: st.Muted,
+	}
+	for _, m := range g.Members() {
+		if m.Voter {
+			r.Voters = append(r.Voters, uint32(m.Node))
+		}
 	}
 	if st.Halted != nil {
 		r.Halted = st.Halted.Error()

@@ -1,0 +1,31 @@
+// Package topology judges what an operator wants of a cluster's nodes and disks
+// ([Propose]), and tells how far that is ([Follow]). Both compute from [health.Facts]
+// and change nothing; the root's planner does the work.
+//
+// # A plan
+//
+// What is stored is the goal, not the moves: one row of the root that names the nodes
+// and disks which are to hold nothing. Until no move is left, the planner computes the
+// next ones from the placement groups as they are, so a new leader needs nothing from
+// the old one, and a repair in between spoils nothing. Moves are begun and counted in
+// one command, which fails if the plan was replaced. Each is a fill (package fill), one
+// at a time in a group: the old disk counts until the new one is complete. None begins
+// while a disk that is in is silent, a repair has yet to begin, or the rest of the plan
+// has become unsafe.
+//
+// # Votes
+//
+// The command that stores a plan also puts a successor in the row of each Raft group
+// in which a leaving node votes. The group's leader adds it as a learner, promotes it
+// when it keeps up, and only then removes the old voter; after a crash the next leader
+// goes on from the row. The successor has no incarnation in the row, so it never begins
+// a group of its own. A group moves one vote at a time: the majority of its row always
+// knows the leader.
+//
+// # Safe to switch off
+//
+// This is never stored. It holds of a disk that takes no new groups or journals, that
+// no placement group and no volume's journal names, when no blob from before the end of
+// the moves lacks a shard; of a node when it holds of its disks, and each group's leader
+// says that the node has no vote. What cannot be found out counts against it.
+package topology

@@ -1,0 +1,134 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cairn/node/data"
+	"cairn/node/health"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+)
+
+// Progress is how far the plan that was applied last has come.
+type Progress struct {
+	Plan     uint64   `json:"plan"`     // its number; 0: none was applied
+	Complete bool     `json:"complete"` // nothing is left to move, and all drains are safe
+	Done     int      `json:"done"`     // slots
+	Total    int      `json:"total"`    // changes if disks come or go meanwhile
+	Ideal    int      `json:"ideal"`
+	Waits    []string `json:"waits"` // what keeps slots from moving
+	Drains   []Drain  `json:"drains"`
+}
+
+// Drain is a node or a disk that is to hold nothing.
+type Drain struct {
+	Name  string   `json:"name"`  // "node a1", "disk 3"
+	Safe  bool     `json:"safe"`  // to switch off
+	Waits []string `json:"waits"` // why not
+}
+
+// Journals names the volumes whose journals may need one of the disks.
+type Journals func(disks []uint32) (volumes []string, err error)
+
+// Follow tells the progress.
+func Follow(f *health.Facts, journals Journals) *Progress {
+	p := &Progress{Plan: f.Plan.GetNumber(), Ideal: int(f.Plan.GetIdeal()), Waits: []string{}, Drains: []Drain{}}
+	p.Done, p.Total = int(f.Plan.GetBegun()), int(f.Plan.GetBegun())
+	if p.Complete = f.Plan == nil || f.Plan.DoneMs != 0; !p.Complete {
+		p.count(f)
+		p.Waits = append(p.Waits, obstacles(f)...)
+	}
+	add := func(name string, waits []string) {
+		p.Drains = append(p.Drains, Drain{Name: name, Safe: len(waits) == 0, Waits: append([]string{}, waits...)})
+		p.Complete = p.Complete && len(waits) == 0
+	}
+	for _, id := range f.Plan.GetNodes() {
+		waits := diskWaits(f, journals, func(d *pb.DiskRow) bool { return d.Node == id })
+		add("node "+nodeByID(f, id).GetName(), append(waits, voteWaits(f, id)...))
+	}
+	for _, id := range f.Plan.GetDisks() {
+		add(fmt.Sprintf("disk %d", id), diskWaits(f, journals, func(d *pb.DiskRow) bool { return d.Id == id }))
+	}
+	return p
+}
+
+// count allows for the moves that run, and those to come. Rows do not say whose a move
+// is, so Done is too low while repairs run.
+func (p *Progress) count(f *health.Facts) {
+	for i := range f.PGs {
+		p.Done = max(p.Done-f.PGs[i].Moving(), 0)
+	}
+	rest, err := planShards(f, f.Plan)
+	if err != nil {
+		p.Total, p.Waits = max(p.Total, p.Ideal), append(p.Waits, err.Error())
+		return
+	}
+	p.Total += rest.Slots
+}
+
+// obstacles returns what keeps moves from beginning or ending.
+func obstacles(f *health.Facts) (waits []string) {
+	for _, d := range f.Disks {
+		id, state := placement.DiskID(d.Id), placement.AdminState(d.Admin)
+		name := fmt.Sprintf("disk %d of %s", d.Id, nodeByID(f, d.Node).GetName())
+		switch beat := f.Beats[id]; {
+		case !state.Counted() && f.Slots(id) > 0:
+			waits = append(waits, name+" is out: its repair goes first")
+		case state != placement.DiskIn:
+		case beat == nil || f.Liveness[placement.NodeID(d.Node)].State != root.Up:
+			waits = append(waits, name+" is silent: no move begins until it is back or given up")
+		case data.Health(beat.Health) != data.Healthy:
+			waits = append(waits, fmt.Sprintf("%s is %s: no move to it begins until it is healthy or drained", name, data.Health(beat.Health)))
+		}
+	}
+	for _, n := range f.Nodes {
+		fills := f.ReportOf(n.Id).GetFills()
+		if i := slices.IndexFunc(fills, func(r *pb.FillReport) bool { return r.Waits != "" }); i >= 0 {
+			waits = append(waits, fmt.Sprintf("%s will try group %d again: %s", n.Name, fills[i].Pg, fills[i].Waits))
+		}
+	}
+	return waits
+}
+
+// diskWaits returns what the chosen disks are still needed for.
+func diskWaits(f *health.Facts, journals Journals, chosen func(*pb.DiskRow) bool) (waits []string) {
+	var disks []uint32
+	for _, d := range f.Disks {
+		if !chosen(d) {
+			continue
+		}
+		disks = append(disks, d.Id)
+		if f.Plan.DoneMs == 0 || placement.AdminState(d.Admin) == placement.DiskIn || f.Slots(placement.DiskID(d.Id)) > 0 {
+			return []string{"not all slots have moved"}
+		}
+	}
+	for _, g := range f.Groups {
+		// A write under an older row may have left its shard on the old disk alone.
+		_, leader := f.Leader(g.Id)
+		owed := leader.GetOwed()
+		if g.Id != uint32(root.Group) && (owed == nil || owed.OldestDebtMs != 0 && owed.OldestDebtMs <= f.Plan.DoneMs) {
+			waits = append(waits, fmt.Sprintf("group %s has yet to report that its blobs have all their shards", health.GroupName(g.Id)))
+		}
+	}
+	if volumes, err := journals(disks); err != nil {
+		waits = append(waits, "the volumes' journals could not be looked up: "+err.Error())
+	} else if len(volumes) > 0 {
+		waits = append(waits, fmt.Sprintf("it may keep the journal of %s: a journal moves as it is written, and goes five minutes after its volume is detached", strings.Join(volumes, ", ")))
+	}
+	return waits
+}
+
+func voteWaits(f *health.Facts, node uint32) (waits []string) {
+	for _, g := range f.Groups {
+		switch _, leader := f.Leader(g.Id); {
+		case leader == nil:
+			waits = append(waits, fmt.Sprintf("group %s has no leader to say who votes", health.GroupName(g.Id)))
+		case slices.Contains(leader.Voters, node):
+			waits = append(waits, fmt.Sprintf("it votes in group %s until its successor has caught up", health.GroupName(g.Id)))
+		}
+	}
+	return waits
+}

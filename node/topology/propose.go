@@ -1,0 +1,218 @@
+package topology
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"cairn/node/fill"
+	"cairn/node/health"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// Change is what an operator asks for besides an even share for every disk. Drains of
+// earlier plans go on. A node is given by its name, a disk by its number.
+type Change struct {
+	Drain  []string `json:"drain,omitempty"`
+	Cancel []string `json:"cancel,omitempty"` // drains to take back
+	// With is the node that replaces the one in Drain: it is of the same zone, and
+	// takes its votes.
+	With string `json:"with,omitempty"`
+}
+
+// Plan is what a change will take. Bytes are estimates, from the mean size of a slot.
+type Plan struct {
+	Slots      int            `json:"slots"`
+	IdealSlots int            `json:"ideal_slots"` // that the disks lack of their share
+	Bytes      int64          `json:"bytes"`
+	IdealBytes int64          `json:"ideal_bytes"`
+	AtLeast    health.Seconds `json:"at_least_seconds"` // by the rate at which a node fills
+	Disks      []Share        `json:"disks"`            // those whose share changes
+	Votes      []Vote         `json:"votes"`
+
+	// Command applies the plan, unless another was applied since the facts were collected.
+	Command *pb.RootCommand `json:"-"`
+}
+
+// Share is how many slots a disk has before and after a plan.
+type Share struct {
+	Node   string           `json:"node"`
+	Disk   placement.DiskID `json:"disk"`
+	Before int              `json:"before"`
+	After  int              `json:"after"`
+}
+
+// Propose plans a change. It is refused with [store.KindConflict] if data or metadata
+// would survive less, or a disk would be too full; other kinds are about what it names.
+func Propose(f *health.Facts, c Change) (*Plan, error) {
+	if !f.Cluster.GetFormed() {
+		return nil, store.Errorf(store.KindUnavailable, "plan", "the cluster has not formed yet")
+	}
+	row, err := c.row(f)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkReplacement(f, row); err != nil {
+		return nil, err
+	}
+	p, err := planShards(f, row)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := p.moveVotes(f, row, c.With)
+	if err != nil {
+		return nil, err
+	}
+	row.Ideal = uint64(p.IdealSlots)
+	p.Command = &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: &pb.ApplyPlan{Plan: row, Groups: groups}}}
+	return p, nil
+}
+
+func refuse(hint, format string, args ...any) error {
+	return &store.Error{Op: "plan", Kind: store.KindConflict, Err: fmt.Errorf(format, args...), Hint: hint}
+}
+
+// row returns the row that follows the applied one.
+func (c Change) row(f *health.Facts) (*pb.PlanRow, error) {
+	row := &pb.PlanRow{Number: f.Plan.GetNumber() + 1, Nodes: slices.Clone(f.Plan.GetNodes()), Disks: slices.Clone(f.Plan.GetDisks())}
+	for _, name := range c.Cancel {
+		list, id, err := resolve(f, row, name)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.Index(*list, id)
+		if i < 0 || slices.Contains(c.Drain, name) {
+			return nil, store.Errorf(store.KindInvalid, "plan", "there is no drain of %q to cancel; `cairn plan status` lists them", name)
+		}
+		*list = slices.Delete(*list, i, i+1)
+	}
+	for _, name := range c.Drain {
+		list, id, err := resolve(f, row, name)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(*list, id) {
+			*list = append(*list, id)
+		}
+	}
+	return row, nil
+}
+
+// resolve returns the number of a node or else a disk, and the row's list of its kind.
+func resolve(f *health.Facts, row *pb.PlanRow, name string) (list *[]uint32, id uint32, err error) {
+	if n := nodeNamed(f, name); n != nil {
+		return &row.Nodes, n.Id, nil
+	}
+	for _, d := range f.Disks {
+		if strconv.Itoa(int(d.Id)) == name {
+			return &row.Disks, d.Id, nil
+		}
+	}
+	return nil, 0, &store.Error{Op: "plan", Kind: store.KindNotFound, Resource: fmt.Sprintf("node or disk %q", name), Hint: "`cairn status` lists them"}
+}
+
+func (c Change) checkReplacement(f *health.Facts, row *pb.PlanRow) error {
+	if c.With == "" {
+		return nil
+	}
+	if len(c.Drain) != 1 || nodeNamed(f, c.Drain[0]) == nil {
+		return store.Errorf(store.KindInvalid, "plan", "%q can replace one node, not %q", c.With, c.Drain)
+	}
+	switch old, next := nodeNamed(f, c.Drain[0]), nodeNamed(f, c.With); {
+	case next == nil:
+		return &store.Error{Op: "plan", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", c.With), Hint: "have it join first: `cairn node token`"}
+	case next.Zone != old.Zone:
+		return refuse("choose a node of that zone", "%s is not in zone %s, as %s is", next.Name, old.Zone, old.Name)
+	case !stays(f, row, next):
+		return refuse("choose another node", "%s does not answer, or is drained itself", next.Name)
+	}
+	return nil
+}
+
+// planShards returns a plan without its votes.
+func planShards(f *health.Facts, row *pb.PlanRow) (*Plan, error) {
+	topo, err := f.Topology()
+	if err != nil {
+		return nil, err
+	}
+	sizes := slotBytes(f)
+	rest, err := root.Remaining(row, topo, f.Policies, f.PGs, placement.Options{SlotBytes: func(pg *placement.PG) int64 { return sizes[pg.ID] }})
+	if e := (*store.Error)(nil); errors.As(err, &e) {
+		// Its own hint offers force, which an operator does not have.
+		return nil, &store.Error{Op: "plan", Kind: store.KindConflict, Resource: e.Resource, Reason: e.Reason, Err: e.Err, Hint: "add nodes or disks first"}
+	} else if err != nil {
+		return nil, err
+	}
+	p := &Plan{Slots: len(rest.Moves), IdealSlots: rest.Ideal, Bytes: rest.Bytes, Disks: []Share{}, Votes: []Vote{}}
+	p.IdealBytes = int64(float64(p.Bytes) * float64(p.IdealSlots) / float64(max(p.Slots, 1)))
+	has, gain, intake := map[placement.DiskID]int{}, map[placement.DiskID]int{}, map[placement.NodeID]int64{}
+	for _, pg := range f.PGs {
+		for _, d := range pg.Holders {
+			has[d]++
+		}
+	}
+	for _, m := range rest.Moves {
+		gain[m.From]--
+		gain[m.To]++
+		n, _ := topo.NodeOf(m.To)
+		intake[n.ID] += sizes[m.PG]
+		p.AtLeast = max(p.AtLeast, health.Seconds(intake[n.ID])/fill.Rate)
+	}
+	for _, d := range topo.Disks() {
+		if n, _ := topo.Node(d.Node); gain[d.ID] != 0 {
+			p.Disks = append(p.Disks, Share{Node: n.Name, Disk: d.ID, Before: has[d.ID], After: has[d.ID] + gain[d.ID]})
+		}
+	}
+	return p, nil
+}
+
+// slotBytes shares out the bytes of the disks that answered among their slots of groups
+// that have shards. To count each group's would read every index whole.
+func slotBytes(f *health.Facts) map[placement.PGID]int64 {
+	sizes, held := map[placement.PGID]int64{}, map[placement.DiskID]int64{}
+	for _, n := range f.Nodes {
+		for _, pg := range f.ReportOf(n.Id).GetUsedPgs() {
+			sizes[placement.PGID(pg)] = 0
+		}
+		for _, d := range f.ReportOf(n.Id).GetDisks() {
+			held[placement.DiskID(d.Disk)] = int64(d.ShardBytes)
+		}
+	}
+	var bytes, slots int64
+	for _, pg := range f.PGs {
+		_, used := sizes[pg.ID]
+		for _, d := range pg.Holders {
+			if b, answered := held[d]; used && answered {
+				bytes, slots, held[d] = bytes+b, slots+1, 0
+			}
+		}
+	}
+	for pg := range sizes {
+		sizes[pg] = bytes / max(slots, 1)
+	}
+	return sizes
+}
+
+func findNode(f *health.Facts, is func(*pb.NodeRow) bool) *pb.NodeRow {
+	if i := slices.IndexFunc(f.Nodes, is); i >= 0 {
+		return f.Nodes[i]
+	}
+	return nil
+}
+
+func nodeNamed(f *health.Facts, name string) *pb.NodeRow {
+	return findNode(f, func(n *pb.NodeRow) bool { return n.Name == name })
+}
+
+func nodeByID(f *health.Facts, id uint32) *pb.NodeRow {
+	return findNode(f, func(n *pb.NodeRow) bool { return n.Id == id })
+}
+
+// stays reports whether a node answers and is not to be drained.
+func stays(f *health.Facts, row *pb.PlanRow, n *pb.NodeRow) bool {
+	return f.ReportOf(n.Id) != nil && !slices.Contains(row.Nodes, n.Id)
+}
