@@ -66,7 +66,7 @@ Begin with "cairn dev": six nodes in three zones in one process.`,
 	})
 	root.AddCommand(
 		newDevCommand(g), newServerCommand(g), newJoinCommand(g),
-		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
+		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
 		newNodeCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newKeyCommand(g), newIAMCommand(g), newBenchCommand(g),
 		newVersionCommand(g),

@@ -6,6 +6,9 @@
 //	GET    /v1/doctor                every check and what it found ([]health.CheckResult)
 //	GET    /v1/scrub                 each disk's pass and findings ([]health.Scrub)
 //	POST   /v1/scrub                 begin passes at full speed, or pace them (ScrubSpeed → []ScrubAnswer)
+//	GET    /v1/plan                  how far the applied plan is (topology.Progress)
+//	POST   /v1/plan                  what a change would take (topology.Change → topology.Plan)
+//	POST   /v1/apply                 the same, and have it carried out
 //	GET    /v1/durability            modelled durability of each policy (Durability)
 //	GET    /v1/usage                 CPU, memory, fsyncs and calls so far (Usage)
 //	POST   /v1/nodes/{name}/kill     stop a node like kill -9 (dev only)

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"cairn/node/topology"
+)
+
+func renderPlan(p topology.Plan) string {
+	w := &textBuffer{}
+	if p.Slots == 0 {
+		fmt.Fprintln(w, "No slot has to move.")
+	} else {
+		fmt.Fprintf(w, "To move: %d slots, about %s, in %s at least\nIdeal:   %d slots, about %s%s\n",
+			p.Slots, size(uint64(p.Bytes)), p.AtLeast.Rough(), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
+	}
+	printTable(w, func(tw *tabwriter.Writer) {
+		for _, d := range p.Disks {
+			fmt.Fprintf(tw, "  %s\tdisk %d\tfrom %d\tto %d slots\n", d.Node, d.Disk, d.Before, d.After)
+		}
+	})
+	for _, v := range p.Votes {
+		fmt.Fprintf(w, "The vote of %s in group %s goes to %s.\n", v.From, v.Group, v.To)
+	}
+	return w.String()
+}
+
+func overIdeal(slots, ideal int) string {
+	if ideal == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (the plan: %+.1f %%)", 100*float64(slots-ideal)/float64(ideal))
+}
+
+func renderProgress(p topology.Progress) string {
+	if p.Plan == 0 {
+		return "No plan was applied.\n"
+	}
+	w, state := &textBuffer{}, "under way"
+	if p.Complete {
+		state = "complete"
+	}
+	fmt.Fprintf(w, "Plan %d is %s: %d of %d slots moved, ideal %d%s\n", p.Plan, state, p.Done, p.Total, p.Ideal, overIdeal(p.Total, p.Ideal))
+	for _, why := range p.Waits {
+		fmt.Fprintf(w, "  waits: %s\n", plain(why))
+	}
+	for _, d := range p.Drains {
+		if d.Safe {
+			fmt.Fprintf(w, "  %s is safe to switch off: no data, vote or journal depends on it\n", d.Name)
+		} else {
+			fmt.Fprintf(w, "  %s must stay on: %s\n", d.Name, plain(strings.Join(d.Waits, "; ")))
+		}
+	}
+	return w.String()
+}
