@@ -29,6 +29,7 @@ import (
 type Cluster struct {
 	t        testing.TB
 	dir      string
+	options  Options
 	machines func() []store.Machine
 	ahead    atomic.Int64 // how far the cluster's clock is ahead of the wall's
 	Net      *fabric.Network
@@ -65,7 +66,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	if o.DiskBytes == 0 {
 		o.DiskBytes = 1 << 30
 	}
-	c := &Cluster{t: t, dir: t.TempDir(), machines: o.Machines, Net: fabric.NewNetwork(), nodes: map[string]*running{}}
+	c := &Cluster{t: t, dir: t.TempDir(), options: o, machines: o.Machines, Net: fabric.NewNetwork(), nodes: map[string]*running{}}
 	for z := range o.Zones {
 		for i := range o.Nodes {
 			c.add(o, string(rune('a'+z)), i+1)
@@ -94,6 +95,17 @@ func (c *Cluster) add(o Options, zone string, i int) {
 	cfg.Complete()
 	c.names = append(c.names, cfg.Name)
 	c.nodes[cfg.Name] = &running{cfg: &cfg}
+}
+
+// Grow has node i of a zone join the running cluster, and starts it.
+func (c *Cluster) Grow(zone string, i int) {
+	c.t.Helper()
+	c.mu.Lock()
+	c.add(c.options, zone, i)
+	c.mu.Unlock()
+	name := c.names[len(c.names)-1]
+	c.Invite(name, c.names[0])
+	c.Restart(name)
 }
 
 // Names returns the nodes' names in order.

@@ -49,6 +49,8 @@ func gateway(t *testing.T, c *testcluster.Cluster, name string) *s3.Client {
 // load writes objects of many sizes and remembers the sum of each that was
 // acknowledged.
 type load struct {
+	pause time.Duration // after each object
+
 	mu     sync.Mutex
 	sums   map[string][32]byte
 	failed map[string]error
@@ -73,6 +75,7 @@ func (l *load) writer(ctx context.Context, cl *s3.Client, id int) {
 			l.failed[key] = err
 		}
 		l.mu.Unlock()
+		time.Sleep(l.pause)
 	}
 }
 

@@ -145,6 +145,9 @@ func TestNodeThatOnlyTheRootReachesIsAvoided(t *testing.T) {
 
 func rootLeader(c *testcluster.Cluster) string {
 	for _, name := range c.Names() {
+		if c.Node(name) == nil {
+			continue
+		}
 		for _, g := range c.Node(name).Groups() {
 			if g.ID() == root.Group && g.IsLeader() {
 				return name

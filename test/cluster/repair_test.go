@@ -37,8 +37,11 @@ type writing struct {
 }
 
 // write runs writers.
-func write(cl *s3.Client, writers int) *writing {
-	w := &writing{load: &load{sums: map[string][32]byte{}, failed: map[string]error{}}}
+func write(cl *s3.Client, writers int) *writing { return writePaced(cl, writers, 0) }
+
+// writePaced runs writers that pause after each object.
+func writePaced(cl *s3.Client, writers int, pause time.Duration) *writing {
+	w := &writing{load: &load{pause: pause, sums: map[string][32]byte{}, failed: map[string]error{}}}
 	var ctx context.Context
 	ctx, w.cancel = context.WithCancel(context.Background())
 	for i := range writers {

@@ -29,6 +29,18 @@ func volumeHost(t *testing.T, c *testcluster.Cluster, name string) *host.Host {
 	return h
 }
 
+func newVolume(t *testing.T, st store.Store) catalog.VolumeID {
+	cat := catalog.New(st)
+	family, err := cat.CreateFamily(t.Context(), "o", "")
+	require.NoError(t, err)
+	id := catalog.VolumeID{Family: family.NS}
+	id.Branch, err = blocks.NewClient(st).CreateVolume(t.Context(), family.NS, &blocks.CreateVolume{
+		Attributes: blocks.Attributes{Spec: blocks.Spec{Size: 8, Type: blocks.TypeIO2, IOPS: 8000}},
+	})
+	require.NoError(t, err)
+	return id
+}
+
 // volumeWriters write numbers to blocks of their own by way of one host, and remember
 // what was acknowledged. Every request must succeed.
 type volumeWriters struct {
@@ -123,14 +135,7 @@ func TestVolumeOutlivesItsOwners(t *testing.T) {
 	for _, name := range []string{"a1", "b1", "c1"} {
 		hosts[name] = volumeHost(t, c, name)
 	}
-	cat := catalog.New(c.Node("b1").Store())
-	family, err := cat.CreateFamily(t.Context(), "o", "")
-	require.NoError(t, err)
-	id := catalog.VolumeID{Family: family.NS}
-	id.Branch, err = blocks.NewClient(c.Node("b1").Store()).CreateVolume(t.Context(), family.NS, &blocks.CreateVolume{
-		Attributes: blocks.Attributes{Spec: blocks.Spec{Size: 8, Type: blocks.TypeIO2, IOPS: 8000}},
-	})
-	require.NoError(t, err)
+	id := newVolume(t, c.Node("b1").Store())
 	d, err := hosts["a1"].Open(t.Context(), id)
 	require.NoError(t, err)
 	d.Close()
