@@ -313,6 +313,7 @@ func TestCutOffMountsDoNotGuess(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 				w.cut(cut[0], cut[1])
+				time.Sleep(store.Patience) // the question that is under way would still be answered
 				mode := func() (uint16, error) {
 					limited, cancel := context.WithTimeout(ctx, 10*time.Millisecond)
 					defer cancel()

@@ -88,6 +88,8 @@ func TestLeasesArePassedOn(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		require.Equal(t, session, next.Session())
+		_, err := machine.NewClient(e.mem, e.ns).SetAttr(ctx, &machine.SetAttr{Caller: machine.Caller{Session: b.Session()}, Ino: f.n.no, Set: machine.SetMode})
+		require.NoError(t, err, "what the kernel was not shown was given back, too")
 		require.NoError(t, files[0].Sync(ctx))
 		e.done(files[0])
 	})
