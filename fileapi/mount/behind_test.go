@@ -3,8 +3,10 @@ package mount
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -244,4 +246,33 @@ func TestLookupShowsWhatWasPromised(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, 3, got.Links)
 	})
+}
+
+// A lease comes with attributes. Whenever it is asked for, these must not lack what was promised.
+func TestLeasesDoNotUndoPromises(t *testing.T) {
+	for seed := range uint64(100) {
+		bubble(t, func(t *testing.T, e *env) {
+			pause := randomPauses(seed)
+			a := e.mount(func(f *memstore.Faulty) { f.BeforeDo = pause })
+			dir := e.mkdirIn(a, machine.Root, "dir")
+			const files = 10
+			for i := range files {
+				_, f := e.createIn(a, dir, fmt.Sprint(i))
+				e.done(f)
+			}
+			time.Sleep(time.Second)
+			got, err := a.Attr(ctx, dir)
+			require.NoError(t, err)
+			require.EqualValues(t, files, got.Size, "seed %d", seed)
+		})
+	}
+}
+
+// randomPauses returns a fault that holds each call up for up to 64 ms, so that some overtake others.
+func randomPauses(seed uint64) func(context.Context, []byte, []byte) error {
+	var calls atomic.Uint64
+	return func(context.Context, []byte, []byte) error {
+		time.Sleep(time.Millisecond << rand.New(rand.NewPCG(seed, calls.Add(1))).IntN(7))
+		return nil
+	}
 }

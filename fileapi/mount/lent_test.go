@@ -13,12 +13,12 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fileapi/machine"
+	"cairn/store/memstore"
 )
 
 // alone is a tree that one mount changes, and another looks at now and then.
 type alone struct {
 	*env
-	wire  wire // of the first
 	nodes map[machine.Ino]*node
 	stamp int
 }
@@ -43,7 +43,12 @@ func TestLentModel(t *testing.T) {
 					fs.tasks.Wait()
 				}
 			}()
-			m.mount(m.wire.faults)
+			m.mount(func(f *memstore.Faulty) {
+				if rapid.Bool().Draw(t, "slow") {
+					pause := randomPauses(rapid.Uint64().Draw(t, "pauses"))
+					f.BeforeDo, f.BeforeAsk = pause, pause
+				}
+			})
 			m.mount()
 			m.nodes[machine.Root] = &node{names: map[string]machine.Ino{}}
 			m.begin(t)

@@ -155,10 +155,19 @@ func (l *listener) yield(ctx context.Context, s machine.SessionID, d dropped) er
 	return nil
 }
 
+// lease asks for leases, for which the tickets are taken. The attributes that come with them are
+// remembered, so the machine must know all that was promised.
+func (l *listener) lease(ctx context.Context, x *machine.Lease) (*machine.Leased, error) {
+	if err := l.fs.behind.settle(ctx); err != nil {
+		return nil, err
+	}
+	return l.fs.rows.Lease(ctx, x)
+}
+
 // borrow asks for directories to be lent, and for numbers of what is made in them.
 func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
 	for _, t := range l.fs.leases.toBorrow(s) {
-		r, err := l.fs.rows.Lease(ctx, &machine.Lease{Caller: machine.Caller{Session: s, UID: t.who}, Inos: []machine.Ino{t.n}, Write: true})
+		r, err := l.lease(ctx, &machine.Lease{Caller: machine.Caller{Session: s, UID: t.who}, Inos: []machine.Ino{t.n}, Write: true})
 		switch {
 		case store.ReasonOf(err) == machine.ReasonStale:
 			continue
@@ -196,7 +205,7 @@ func (l *listener) ask(ctx context.Context, s machine.SessionID) error {
 		for _, t := range tickets {
 			x.Inos = append(x.Inos, t.n)
 		}
-		r, err := l.fs.rows.Lease(ctx, x)
+		r, err := l.lease(ctx, x)
 		if err != nil {
 			r = &machine.Leased{}
 		}
