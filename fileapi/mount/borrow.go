@@ -11,8 +11,9 @@ func (c *change) made(who uint32, r *machine.Created) {
 		return
 	}
 	c.l.Lock()
-	if k := c.dirs[0]; k != nil && c.alone && r.Type != machine.TypeDir { // nobody else has made any since
-		k.number = max(k.number, r.Ino.Next())
+	if k := c.l.known[c.names[0].dir]; k != nil && r.Type != machine.TypeDir {
+		k.number = max(k.number, r.Ino.Next()) // also by a command that began before it was lent
+		k.numbered = (k.numbered || c.alone && k == c.dirs[0]) && r.Ino.Next() != 0
 	}
 	c.l.Unlock()
 	c.count(who)

@@ -107,6 +107,8 @@ func (l *leases) make(x *machine.Make) *machine.Made {
 	no := d.number
 	if x.Type == machine.TypeDir {
 		no = l.drawnLocked()
+	} else if !d.numbered {
+		return nil
 	}
 	dir := *d.attr
 	at := l.now(&dir)
@@ -120,7 +122,7 @@ func (l *leases) make(x *machine.Make) *machine.Made {
 	k := &known{granted: true, used: l.useLocked(), home: d}
 	if x.Type == machine.TypeDir {
 		l.drawn = l.drawn[1:]
-		k.whole, k.number = true, no.Next()
+		k.whole, k.number, k.numbered = true, no.Next(), true
 	} else {
 		d.number = no.Next()
 	}
