@@ -47,3 +47,21 @@ func TestLargeDirectory(t *testing.T) {
 		require.LessOrEqual(t, len(fs.leases.known), maxKnown)
 	})
 }
+
+// rm -r lists a directory before there is a lease on it, so the names cannot be remembered then.
+func TestListedNamesAreNotLookedUpOneByOne(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		const files = 500
+		dir := e.tree(e.mount(), files)
+		var w wire
+		fs := e.mount(w.faults)
+		page, err := fs.Entries(ctx, dir, 0, 2*files, false)
+		require.NoError(t, err)
+		for _, x := range page.List {
+			_, err := fs.Lookup(ctx, &machine.Caller{}, dir, x.Name)
+			require.NoError(t, err)
+			time.Sleep(5 * time.Millisecond)
+		}
+		require.Less(t, w.queries.Load(), int64(files/10))
+	})
+}

@@ -57,7 +57,11 @@ type leases struct {
 }
 
 // page are inodes that were listed together: who looks at one will look at the others.
-type page struct{ inos []machine.Ino }
+type page struct {
+	inos  []machine.Ino
+	after uint64 // the cookie that it was asked for with
+	size  int    // its entries
+}
 
 func (l *leases) init(fs *FS) {
 	l.fs, l.confined = fs, fs.cfg.Strict
@@ -164,7 +168,7 @@ func (l *leases) wantLocked(n machine.Ino) {
 
 // listed notes inodes that were listed together. If more follow, their names are worth a lease on
 // the directory.
-func (l *leases) listed(dir machine.Ino, e *machine.Entries) {
+func (l *leases) listed(dir machine.Ino, after uint64, e *machine.Entries) {
 	if dir.Past() {
 		return
 	}
@@ -178,13 +182,27 @@ func (l *leases) listed(dir machine.Ino, e *machine.Entries) {
 	if len(l.pages) > maxListed {
 		clear(l.pages)
 	}
-	p := &page{}
+	p := &page{after: after, size: len(e.List)}
 	for i := range e.List {
 		if n := e.List[i].Ino; l.known[n] == nil {
 			p.inos = append(p.inos, n)
 			l.pages[n] = p
 		}
 	}
+}
+
+// pageOf returns the listing in which an inode was, if nothing of that was looked at since.
+func (l *leases) pageOf(n machine.Ino) *page {
+	l.Lock()
+	defer l.Unlock()
+	return l.pages[n]
+}
+
+// missed has the leases of an inode's listing asked for.
+func (l *leases) missed(n machine.Ino) {
+	l.Lock()
+	defer l.Unlock()
+	l.missedLocked(n)
 }
 
 // attrs adds what is known to entries, and reports whether that was all.

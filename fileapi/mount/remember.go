@@ -71,6 +71,10 @@ func (fs *FS) lookup(ctx context.Context, who *machine.Caller, dir machine.Ino, 
 	case err == nil:
 		t.learn(entryBytes, func(k *known) { k.name(name, singly(a)) })
 		a = fs.leases.newest(a)
+		if p := fs.leases.pageOf(a.Ino); p != nil && t.l != nil { // it was listed without a lease: the others are next
+			_, _ = fs.entries(ctx, dir, p.after, p.size, false)
+			fs.leases.missed(a.Ino)
+		}
 	case store.ReasonOf(err) == machine.ReasonName:
 		t.learn(entryBytes, func(k *known) { k.name(name, named{}) })
 		if t.l != nil && small { // who makes one file will make more
@@ -100,7 +104,7 @@ func (fs *FS) entries(ctx context.Context, dir machine.Ino, after uint64, most i
 	if err != nil {
 		return nil, err
 	}
-	fs.leases.listed(dir, got)
+	fs.leases.listed(dir, after, got)
 	t.learn(len(got.List)*entryBytes, func(k *known) { k.enter(got, n >= wholeDir && after <= firstCookie) })
 	return cut(got, most), nil
 }
