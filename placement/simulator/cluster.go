@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"slices"
 
 	"cairn/placement"
 )
@@ -46,6 +47,17 @@ func NewCluster(t *placement.Topology, counts map[placement.PolicyID]int) (*Clus
 	return c, c.Check()
 }
 
+// clone returns a cluster whose changes leave c alone. Rows are replaced, never
+// edited, so their holders may be shared.
+func (c *Cluster) clone() *Cluster {
+	d := *c
+	d.Rows, d.complete = slices.Clone(c.Rows), slices.Clone(c.complete)
+	for r := range d.complete {
+		d.complete[r] = slices.Clone(d.complete[r])
+	}
+	return &d
+}
+
 // Change replaces the topology. The shards on disks that are not counted any
 // more are lost.
 func (c *Cluster) Change(t *placement.Topology) {
@@ -70,6 +82,19 @@ func (c *Cluster) redundancy(r int) int {
 		}
 	}
 	return n - int(c.policy[pg.Policy].K)
+}
+
+// writeOff forgets the normal rows that have too few shards left to be rebuilt.
+func (c *Cluster) writeOff() {
+	kept := 0
+	c.row = make(map[placement.PGID]int, len(c.Rows))
+	for r, pg := range c.Rows {
+		if pg.Class != placement.PGNormal || c.redundancy(r) >= 0 {
+			c.Rows[kept], c.complete[kept], c.row[pg.ID] = pg, c.complete[r], kept
+			kept++
+		}
+	}
+	c.Rows, c.complete = c.Rows[:kept], c.complete[:kept]
 }
 
 // Begin begins a move; Finish ends it. Between them the shard is being copied.

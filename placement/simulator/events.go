@@ -12,20 +12,15 @@ import (
 // replaces a lost slot of every row that has one.
 const maxRounds = placement.MaxShards + 1
 
-// Rebalance plans from the current topology to t, changes to it and executes all
-// moves.
-func (c *Cluster) Rebalance(t *placement.Topology, opt placement.Options) (*placement.Plan, error) {
-	plan, err := placement.NewPlan(c.Topology, t, c.Policies, c.Rows, opt)
-	if err != nil {
-		return nil, err
-	}
+// execute changes to the topology t and makes all moves of the plan for it.
+func (c *Cluster) execute(t *placement.Topology, plan *placement.Plan) error {
 	c.Change(t)
 	for _, m := range plan.Moves {
 		if err := errors.Join(c.Begin(m), c.Finish(m)); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return plan, c.Check()
+	return c.Check()
 }
 
 // Repair executes repairs until none is left and returns all of them.

@@ -155,7 +155,7 @@ func TestMovesUnderFailures(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := Default()
 		cfg.Zones = rapid.IntRange(1, 4).Draw(t, "zones")
-		cfg.Nodes = rapid.IntRange(1, 3).Draw(t, "nodes")
+		cfg.Nodes = cfg.Zones * rapid.IntRange(1, 3).Draw(t, "nodes")
 		cfg.Disks = rapid.IntRange(1, 3).Draw(t, "disks")
 		top, err := cfg.topology()
 		require.NoError(t, err)

@@ -18,10 +18,11 @@ func TestRunShapes(t *testing.T) {
 	} {
 		for seed := range uint64(3) {
 			cfg := Default()
-			cfg.Zones, cfg.Nodes, cfg.Disks, cfg.Seed = shape[0], shape[1], shape[2], seed
+			cfg.Zones, cfg.Nodes, cfg.Disks, cfg.Seed = shape[0], shape[0]*shape[1]+int(seed)/2, shape[2], seed
 			cfg.DiskBytes = 2e12 // a tenth of the rows
 			var out strings.Builder
-			require.NoError(t, Run(&out, cfg), "%v\n%s", shape, &out)
+			_, err := Run(&out, cfg)
+			require.NoError(t, err, "%v\n%s", shape, &out)
 		}
 	}
 }
@@ -79,7 +80,7 @@ func TestHundredNodes(t *testing.T) {
 // spreads them again when a new zone takes its place.
 func TestZoneDestroyed(t *testing.T) {
 	cfg := Default()
-	cfg.Nodes, cfg.Disks = 6, 4
+	cfg.Nodes, cfg.Disks = 18, 4
 	top, err := cfg.topology()
 	require.NoError(t, err)
 	c, err := NewCluster(top, map[placement.PolicyID]int{1: 64, 2: 64, 3: 64})
@@ -124,4 +125,13 @@ func TestRebuildTimeIsBoundedByTheBusiestDisk(t *testing.T) {
 
 	halved, _ := c.RebuildTime(moves, bytes, Caps{DiskBytes: caps.DiskBytes / 2, NodeBytes: caps.NodeBytes / 2})
 	require.InEpsilon(t, 2*took.Seconds(), halved.Seconds(), 0.01)
+}
+
+// Rebalance plans from the current topology to t and executes the plan.
+func (c *Cluster) Rebalance(t *placement.Topology, opt placement.Options) (*placement.Plan, error) {
+	plan, err := placement.NewPlan(c.Topology, t, c.Policies, c.Rows, opt)
+	if err != nil {
+		return nil, err
+	}
+	return plan, c.execute(t, plan)
 }
