@@ -74,6 +74,7 @@ type ReportReply struct {
 	MetaFull      bool                   `protobuf:"varint,9,opt,name=meta_full,json=metaFull,proto3" json:"meta_full,omitempty"` // the metadata disk is at its reserve
 	Fills         []*FillReport          `protobuf:"bytes,10,rep,name=fills,proto3" json:"fills,omitempty"`
 	UsedPgs       []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
+	Pace          *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -181,6 +182,13 @@ func (x *ReportReply) GetFills() []*FillReport {
 func (x *ReportReply) GetUsedPgs() []uint32 {
 	if x != nil {
 		return x.UsedPgs
+	}
+	return nil
+}
+
+func (x *ReportReply) GetPace() *PaceReport {
+	if x != nil {
+		return x.Pace
 	}
 	return nil
 }
@@ -303,6 +311,8 @@ type OwedReport struct {
 	DeleteBytes    uint64                 `protobuf:"varint,4,opt,name=delete_bytes,json=deleteBytes,proto3" json:"delete_bytes,omitempty"`                                                                              // payload bytes of both
 	Why            string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`                                                                                                                  // why something waits
 	OldestDebtMs   int64                  `protobuf:"varint,6,opt,name=oldest_debt_ms,json=oldestDebtMs,proto3" json:"oldest_debt_ms,omitempty"`                                                                         // creation of the oldest blob with a debt, 0: none
+	ReadDeletes    uint64                 `protobuf:"varint,7,opt,name=read_deletes,json=readDeletes,proto3" json:"read_deletes,omitempty"`                                                                              // of the waiting ones, those that only the read horizon holds
+	HeldDeletes    map[uint32]uint64      `protobuf:"bytes,8,rep,name=held_deletes,json=heldDeletes,proto3" json:"held_deletes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`   // of the overdue ones, those that one disk has yet to delete, by disk
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -377,6 +387,20 @@ func (x *OwedReport) GetOldestDebtMs() int64 {
 		return x.OldestDebtMs
 	}
 	return 0
+}
+
+func (x *OwedReport) GetReadDeletes() uint64 {
+	if x != nil {
+		return x.ReadDeletes
+	}
+	return 0
+}
+
+func (x *OwedReport) GetHeldDeletes() map[uint32]uint64 {
+	if x != nil {
+		return x.HeldDeletes
+	}
+	return nil
 }
 
 // FillReport is a slot of a placement group that a disk of this node is being
@@ -481,6 +505,75 @@ func (x *FillReport) GetStartedMs() int64 {
 	return 0
 }
 
+// PaceReport is how fast a node brings shards in, per second.
+type PaceReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RecentBytes   float64                `protobuf:"fixed64,1,opt,name=recent_bytes,json=recentBytes,proto3" json:"recent_bytes,omitempty"` // over the last ten seconds
+	Bytes         float64                `protobuf:"fixed64,2,opt,name=bytes,proto3" json:"bytes,omitempty"`                                // over the last minute
+	Slots         float64                `protobuf:"fixed64,3,opt,name=slots,proto3" json:"slots,omitempty"`                                // completed, over the last minute
+	BacksOff      bool                   `protobuf:"varint,4,opt,name=backs_off,json=backsOff,proto3" json:"backs_off,omitempty"`           // its budgets are cut for the sake of clients
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaceReport) Reset() {
+	*x = PaceReport{}
+	mi := &file_health_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaceReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaceReport) ProtoMessage() {}
+
+func (x *PaceReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
+func (*PaceReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PaceReport) GetRecentBytes() float64 {
+	if x != nil {
+		return x.RecentBytes
+	}
+	return 0
+}
+
+func (x *PaceReport) GetBytes() float64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *PaceReport) GetSlots() float64 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+func (x *PaceReport) GetBacksOff() bool {
+	if x != nil {
+		return x.BacksOff
+	}
+	return false
+}
+
 type DiskReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Disk           uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"`
@@ -500,7 +593,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +605,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +618,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -620,7 +713,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -632,7 +725,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -645,7 +738,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *HostReport) GetHost() string {
@@ -706,7 +799,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +811,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +824,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -781,7 +874,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\x84\x03\n" +
+	"\rReportRequest\"\xab\x03\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -795,7 +888,8 @@ const file_health_proto_rawDesc = "" +
 	"\tmeta_full\x18\t \x01(\bR\bmetaFull\x12'\n" +
 	"\x05fills\x18\n" +
 	" \x03(\v2\x11.cairn.FillReportR\x05fills\x12\x19\n" +
-	"\bused_pgs\x18\v \x03(\rR\ausedPgs\"\xee\x01\n" +
+	"\bused_pgs\x18\v \x03(\rR\ausedPgs\x12%\n" +
+	"\x04pace\x18\f \x01(\v2\x11.cairn.PaceReportR\x04pace\"\xee\x01\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -805,7 +899,7 @@ const file_health_proto_rawDesc = "" +
 	"\x06halted\x18\x06 \x01(\tR\x06halted\x12\x14\n" +
 	"\x05muted\x18\a \x01(\bR\x05muted\x12%\n" +
 	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\x12\x16\n" +
-	"\x06voters\x18\t \x03(\rR\x06voters\"\xc1\x02\n" +
+	"\x06voters\x18\t \x03(\rR\x06voters\"\xeb\x03\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -813,8 +907,13 @@ const file_health_proto_rawDesc = "" +
 	"\x0fwaiting_deletes\x18\x03 \x01(\x04R\x0ewaitingDeletes\x12!\n" +
 	"\fdelete_bytes\x18\x04 \x01(\x04R\vdeleteBytes\x12\x10\n" +
 	"\x03why\x18\x05 \x01(\tR\x03why\x12$\n" +
-	"\x0eoldest_debt_ms\x18\x06 \x01(\x03R\foldestDebtMs\x1a>\n" +
+	"\x0eoldest_debt_ms\x18\x06 \x01(\x03R\foldestDebtMs\x12!\n" +
+	"\fread_deletes\x18\a \x01(\x04R\vreadDeletes\x12E\n" +
+	"\fheld_deletes\x18\b \x03(\v2\".cairn.OwedReport.HeldDeletesEntryR\vheldDeletes\x1a>\n" +
 	"\x10DebtsByLeftEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
+	"\x10HeldDeletesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xbd\x01\n" +
 	"\n" +
@@ -827,7 +926,13 @@ const file_health_proto_rawDesc = "" +
 	"\x05bytes\x18\x06 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05waits\x18\a \x01(\tR\x05waits\x12\x1d\n" +
 	"\n" +
-	"started_ms\x18\b \x01(\x03R\tstartedMs\"\xd4\x02\n" +
+	"started_ms\x18\b \x01(\x03R\tstartedMs\"x\n" +
+	"\n" +
+	"PaceReport\x12!\n" +
+	"\frecent_bytes\x18\x01 \x01(\x01R\vrecentBytes\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x01R\x05bytes\x12\x14\n" +
+	"\x05slots\x18\x03 \x01(\x01R\x05slots\x12\x1b\n" +
+	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\xd4\x02\n" +
 	"\n" +
 	"DiskReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x16\n" +
@@ -875,33 +980,37 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil), // 0: cairn.ReportRequest
 	(*ReportReply)(nil),   // 1: cairn.ReportReply
 	(*ReplicaReport)(nil), // 2: cairn.ReplicaReport
 	(*OwedReport)(nil),    // 3: cairn.OwedReport
 	(*FillReport)(nil),    // 4: cairn.FillReport
-	(*DiskReport)(nil),    // 5: cairn.DiskReport
-	(*HostReport)(nil),    // 6: cairn.HostReport
-	(*ProcessReport)(nil), // 7: cairn.ProcessReport
-	nil,                   // 8: cairn.OwedReport.DebtsByLeftEntry
-	(*ScrubReport)(nil),   // 9: cairn.ScrubReport
+	(*PaceReport)(nil),    // 5: cairn.PaceReport
+	(*DiskReport)(nil),    // 6: cairn.DiskReport
+	(*HostReport)(nil),    // 7: cairn.HostReport
+	(*ProcessReport)(nil), // 8: cairn.ProcessReport
+	nil,                   // 9: cairn.OwedReport.DebtsByLeftEntry
+	nil,                   // 10: cairn.OwedReport.HeldDeletesEntry
+	(*ScrubReport)(nil),   // 11: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
-	2, // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	5, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	6, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	7, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	4, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	3, // 5: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	8, // 6: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	9, // 7: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	2,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	6,  // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	7,  // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	8,  // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	4,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	5,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	3,  // 6: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	9,  // 7: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	10, // 8: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	11, // 9: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -916,7 +1025,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2192,6 +2192,7 @@ type HeartbeatRequest struct {
 	OldestReadMs  int64                  `protobuf:"varint,4,opt,name=oldest_read_ms,json=oldestReadMs,proto3" json:"oldest_read_ms,omitempty"`         // start of the oldest running read, 0: none
 	Unreachable   []uint32               `protobuf:"varint,5,rep,packed,name=unreachable,proto3" json:"unreachable,omitempty"`                          // peers that did not answer the node's last calls
 	UsedFallbacks []uint32               `protobuf:"varint,6,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that the node's disks have shards of
+	Slowdown      uint32                 `protobuf:"varint,7,opt,name=slowdown,proto3" json:"slowdown,omitempty"`                                       // its clients' p99 in percent of the usual one, 0: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2268,6 +2269,13 @@ func (x *HeartbeatRequest) GetUsedFallbacks() []uint32 {
 	return nil
 }
 
+func (x *HeartbeatRequest) GetSlowdown() uint32 {
+	if x != nil {
+		return x.Slowdown
+	}
+	return 0
+}
+
 type DiskBeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Disk          uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"`
@@ -2275,7 +2283,12 @@ type DiskBeat struct {
 	Free          uint64                 `protobuf:"varint,3,opt,name=free,proto3" json:"free,omitempty"`
 	Health        uint32                 `protobuf:"varint,4,opt,name=health,proto3" json:"health,omitempty"` // data.Health
 	Why           string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`
-	Journal       *JournalBeat           `protobuf:"bytes,6,opt,name=journal,proto3" json:"journal,omitempty"` // missing: it is not open
+	Journal       *JournalBeat           `protobuf:"bytes,6,opt,name=journal,proto3" json:"journal,omitempty"`              // missing: it is not open
+	Syncs         uint64                 `protobuf:"varint,7,opt,name=syncs,proto3" json:"syncs,omitempty"`                 // of segments since it was opened
+	Written       uint64                 `protobuf:"varint,8,opt,name=written,proto3" json:"written,omitempty"`             // bytes of those
+	BusyUs        uint64                 `protobuf:"varint,9,opt,name=busy_us,json=busyUs,proto3" json:"busy_us,omitempty"` // what writing and syncing them took
+	Device        uint64                 `protobuf:"fixed64,10,opt,name=device,proto3" json:"device,omitempty"`             // equal for disks that share one, 0: not known
+	Slow          bool                   `protobuf:"varint,11,opt,name=slow,proto3" json:"slow,omitempty"`                  // set by the root's leader
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2352,6 +2365,41 @@ func (x *DiskBeat) GetJournal() *JournalBeat {
 	return nil
 }
 
+func (x *DiskBeat) GetSyncs() uint64 {
+	if x != nil {
+		return x.Syncs
+	}
+	return 0
+}
+
+func (x *DiskBeat) GetWritten() uint64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
+}
+
+func (x *DiskBeat) GetBusyUs() uint64 {
+	if x != nil {
+		return x.BusyUs
+	}
+	return 0
+}
+
+func (x *DiskBeat) GetDevice() uint64 {
+	if x != nil {
+		return x.Device
+	}
+	return 0
+}
+
+func (x *DiskBeat) GetSlow() bool {
+	if x != nil {
+		return x.Slow
+	}
+	return false
+}
+
 type JournalBeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Full          bool                   `protobuf:"varint,1,opt,name=full,proto3" json:"full,omitempty"`
@@ -2420,6 +2468,7 @@ type HeartbeatReply struct {
 	ReadHorizonMs int64                  `protobuf:"varint,4,opt,name=read_horizon_ms,json=readHorizonMs,proto3" json:"read_horizon_ms,omitempty"` // start of the oldest read that runs anywhere, 0: none
 	BeganMs       int64                  `protobuf:"varint,5,opt,name=began_ms,json=beganMs,proto3" json:"began_ms,omitempty"`                     // when this leader began to listen
 	Epoch         uint64                 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`                                        // of the leader's rows
+	Slowdown      uint32                 `protobuf:"varint,7,opt,name=slowdown,proto3" json:"slowdown,omitempty"`                                  // the median of those that nodes know
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2492,6 +2541,13 @@ func (x *HeartbeatReply) GetBeganMs() int64 {
 func (x *HeartbeatReply) GetEpoch() uint64 {
 	if x != nil {
 		return x.Epoch
+	}
+	return 0
+}
+
+func (x *HeartbeatReply) GetSlowdown() uint32 {
+	if x != nil {
+		return x.Slowdown
 	}
 	return 0
 }
@@ -2960,32 +3016,40 @@ const file_root_proto_rawDesc = "" +
 	"\x05limit\x18\x05 \x01(\rR\x05limit\"L\n" +
 	"\x0eReadNamesReply\x12$\n" +
 	"\x05names\x18\x01 \x03(\v2\x0e.cairn.NameRowR\x05names\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"\xde\x01\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"\xfa\x01\n" +
 	"\x10HeartbeatRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\fR\vincarnation\x12%\n" +
 	"\x05disks\x18\x03 \x03(\v2\x0f.cairn.DiskBeatR\x05disks\x12$\n" +
 	"\x0eoldest_read_ms\x18\x04 \x01(\x03R\foldestReadMs\x12 \n" +
 	"\vunreachable\x18\x05 \x03(\rR\vunreachable\x12%\n" +
-	"\x0eused_fallbacks\x18\x06 \x03(\rR\rusedFallbacks\"\x9e\x01\n" +
+	"\x0eused_fallbacks\x18\x06 \x03(\rR\rusedFallbacks\x12\x1a\n" +
+	"\bslowdown\x18\a \x01(\rR\bslowdown\"\x93\x02\n" +
 	"\bDiskBeat\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x12\n" +
 	"\x04free\x18\x03 \x01(\x04R\x04free\x12\x16\n" +
 	"\x06health\x18\x04 \x01(\rR\x06health\x12\x10\n" +
 	"\x03why\x18\x05 \x01(\tR\x03why\x12,\n" +
-	"\ajournal\x18\x06 \x01(\v2\x12.cairn.JournalBeatR\ajournal\"I\n" +
+	"\ajournal\x18\x06 \x01(\v2\x12.cairn.JournalBeatR\ajournal\x12\x14\n" +
+	"\x05syncs\x18\a \x01(\x04R\x05syncs\x12\x18\n" +
+	"\awritten\x18\b \x01(\x04R\awritten\x12\x17\n" +
+	"\abusy_us\x18\t \x01(\x04R\x06busyUs\x12\x16\n" +
+	"\x06device\x18\n" +
+	" \x01(\x06R\x06device\x12\x12\n" +
+	"\x04slow\x18\v \x01(\bR\x04slow\"I\n" +
 	"\vJournalBeat\x12\x12\n" +
 	"\x04full\x18\x01 \x01(\bR\x04full\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x12\n" +
-	"\x04live\x18\x03 \x01(\x04R\x04live\"\xcf\x01\n" +
+	"\x04live\x18\x03 \x01(\x04R\x04live\"\xeb\x01\n" +
 	"\x0eHeartbeatReply\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12)\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x13.cairn.NodeLivenessR\x05nodes\x12%\n" +
 	"\x05disks\x18\x03 \x03(\v2\x0f.cairn.DiskBeatR\x05disks\x12&\n" +
 	"\x0fread_horizon_ms\x18\x04 \x01(\x03R\rreadHorizonMs\x12\x19\n" +
 	"\bbegan_ms\x18\x05 \x01(\x03R\abeganMs\x12\x14\n" +
-	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\"S\n" +
+	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x12\x1a\n" +
+	"\bslowdown\x18\a \x01(\rR\bslowdown\"S\n" +
 	"\fNodeLiveness\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\rR\x05state\x12\x19\n" +

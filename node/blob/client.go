@@ -60,6 +60,8 @@ type Client struct {
 	peers   peers
 	codes   codes
 
+	latencies latencies
+
 	// running are shard writes that outlive their Put.
 	running sync.WaitGroup
 	reads   readers

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"sync"
+	"time"
 
 	"cairn/placement"
 	"cairn/store"
@@ -18,6 +19,7 @@ func (c *Client) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Byt
 	if n == 0 {
 		return store.NewBytes(nil, nil), nil
 	}
+	defer c.latencies.add(time.Now())
 	g, err := c.newGet(ref)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package blob
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"cairn/internal/arena"
 	"cairn/node/data/disk"
@@ -23,6 +24,7 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 		return store.Placed{}, &store.Error{Op: op, Kind: store.KindOf(err), Err: err}
 	}
 	defer c.room.Release(int64(len(payload)))
+	defer c.latencies.add(time.Now())
 	var tried []placement.PGID
 	var last error
 	for range maxTries {

@@ -15,8 +15,10 @@
 //     commit (package meta) and by the comparison of indexes.
 //  2. merges the lists of all that answer, by blob, minus tombstones, and brings
 //     each blob's shard i to b: copied from a, or computed from k others. A
-//     shard that is there already costs one look-up, so that a fill that is
-//     broken off continues by starting over.
+//     shard that is there already costs one look-up. A cursor in b's index follows,
+//     up to the first blob that stops the slot and only if no blob can be unlisted. It
+//     holds for one generation of the row: under another, b may have been no holder
+//     in between.
 //  3. passes over a blob that cannot be rebuilt if its owner does not refer to
 //     it: that is a put in flight or one that failed. The owner's group keeps
 //     in its log that it was asked, so that, if the blob is committed later by a
@@ -27,7 +29,7 @@
 //     no other disk has: what is listed is brought in without waiting for them.
 //  4. clears prev[i] by compare-and-swap. Only now may a drop its copies.
 //
-// Crashes: b dies: it starts over, or the planner gives the slot to c and a
+// Crashes: b dies: it goes on behind its cursor, or the planner gives the slot to c and a
 // stays prev. a dies: the shards are computed instead. The root's leader dies:
 // the state is the row. Nothing is ever removed before it is complete elsewhere
 // (invariant 17).
@@ -41,7 +43,10 @@
 //
 // # Pace
 //
-// Each disk fills two slots at a time, of the groups that can lose fewest more
-// shards, and all share a rate in bytes a second. A
-// group that could not lose another shard is not held back.
+// Each disk fills two slots at a time: first of the groups that can lose fewest more
+// shards, then those that have waited longest, then those that leave a crowded zone.
+// Each disk and the node have a budget in bytes a second. Heartbeats tell how the p99 of
+// the cluster's puts and gets compares with the usual one; the budgets follow that by
+// additive increase and multiplicative decrease. A group that can lose one more shard at
+// most is never held back.
 package fill

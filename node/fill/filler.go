@@ -1,14 +1,10 @@
 package fill
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
-
-	"golang.org/x/time/rate"
 
 	"cairn/node/blob"
 	"cairn/node/data"
@@ -31,21 +27,19 @@ type Config struct {
 	Logger   *slog.Logger
 }
 
-// Rate is how many bytes a second a node brings in when nothing is urgent.
-const Rate = 100 << 20
-
 // retryAfter is how long a slot that could not be finished rests.
 const retryAfter = 5 * time.Second
 
 // perDisk is how many slots of a disk are filled at a time: while one lists or
-// waits for others' disks, the second keeps this one busy.
+// waits for others' disks, the second keeps this one busy. Urgent slots do not
+// count the others, which may be held back for long.
 const perDisk = 2
 
 // Filler fills this node's disks. It owns two goroutines, and one for
 // each slot being filled.
 type Filler struct {
 	cfg   Config
-	limit *rate.Limiter
+	pacer *pacer
 
 	ended  chan struct{} // a job has ended: its disk is free
 	marked chan struct{} // a shard was marked
@@ -77,13 +71,14 @@ type Progress struct {
 
 	retryAt time.Time
 	running bool
+	urgent  bool
 }
 
 // Start begins to follow the map.
 func Start(cfg Config) *Filler {
 	ctx, cancel := context.WithCancel(context.Background())
 	f := &Filler{
-		cfg: cfg, limit: rate.NewLimiter(Rate, store.MaxBlob), jobs: map[slotKey]*Progress{}, cancel: cancel,
+		cfg: cfg, pacer: newPacer(), jobs: map[slotKey]*Progress{}, cancel: cancel,
 		ended: make(chan struct{}, 1), marked: make(chan struct{}, 1), unmended: map[placement.DiskID]*pb.MendReport{},
 	}
 	f.done.Go(func() { f.run(ctx) })
@@ -91,7 +86,7 @@ func Start(cfg Config) *Filler {
 	return f
 }
 
-// Close stops all fills; they start over with the node.
+// Close stops all fills; they go on with the node.
 func (f *Filler) Close() {
 	f.cancel()
 	f.done.Wait()
@@ -120,6 +115,7 @@ func (f *Filler) run(ctx context.Context) {
 		case <-changed:
 		case <-f.ended:
 		case <-tick.C:
+			f.pacer.adjust(f.cfg.Root.Live().Slowdown())
 		case <-ctx.Done():
 		}
 	}
@@ -131,7 +127,7 @@ func (f *Filler) look(ctx context.Context) {
 	wanted := map[slotKey]bool{}
 	for _, s := range f.incomplete() {
 		wanted[s.slotKey] = true
-		f.begin(ctx, s.slotKey, s.row, s.row.Holders[s.slot])
+		f.begin(ctx, s.slotKey, s.row, s.left <= 1)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -142,52 +138,23 @@ func (f *Filler) look(ctx context.Context) {
 	}
 }
 
-// incomplete is a slot of a local disk that has to be filled.
-type incomplete struct {
-	slotKey
-	row  *placement.PG
-	left int // shards that the group can still lose
-}
-
-// incomplete returns the slots to fill, the most urgent first.
-func (f *Filler) incomplete() (slots []incomplete) {
-	mine, view := f.cfg.Local.ByID(), f.cfg.Root.View()
-	topo, err := view.Topology()
-	if err != nil {
-		return nil // the next map is whole again
-	}
-	for _, pg := range view.PGs() {
-		policy := view.Policy(pg.Policy)
-		if pg.Moving() == 0 || policy == nil {
-			continue
-		}
-		left := placement.Redundancy(topo, *policy, pg)
-		for slot, d := range pg.Holders {
-			if mine[d] != nil && pg.PrevOf(slot) != 0 {
-				slots = append(slots, incomplete{slotKey{pg.ID, slot}, pg, left})
-			}
-		}
-	}
-	slices.SortStableFunc(slots, func(a, b incomplete) int { return cmp.Compare(a.left, b.left) })
-	return slots
-}
-
-func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d placement.DiskID) {
+func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, urgent bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	p, running := f.jobs[key], 0
+	p, d, running := f.jobs[key], pg.Holders[key.slot], 0
 	if p != nil && (p.running || time.Now().Before(p.retryAt)) {
+		p.urgent = urgent
 		return
 	}
 	for _, other := range f.jobs {
-		if other.running && other.Disk == d {
+		if other.running && other.Disk == d && (other.urgent || !urgent) {
 			running++
 		}
 	}
 	if running >= perDisk {
 		return
 	}
-	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), running: true}
+	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), running: true, urgent: urgent}
 	f.jobs[key] = p
 	f.done.Go(func() { f.job(ctx, p, pg) })
 }
@@ -213,10 +180,10 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	}
 }
 
-// pace waits until n more bytes may be brought in. What is urgent does not wait.
-func (f *Filler) pace(ctx context.Context, n int, urgent bool) error {
-	if urgent {
-		return ctx.Err()
-	}
-	return f.limit.WaitN(ctx, min(n, store.MaxBlob))
+// urgent reports whether a job must not be held back. A second failure makes it so while
+// it runs.
+func (f *Filler) urgent(p *Progress) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return p.urgent
 }

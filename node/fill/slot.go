@@ -23,19 +23,22 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 	if err != nil {
 		return err
 	}
-	urgent := placement.Redundancy(topo, *policy, pg) <= 1
-	m := f.openMerge(ctx, topo, pg, int(policy.K))
 	local := f.cfg.Local.ByID()[p.Disk]
 	if local == nil {
 		return store.Errorf(store.KindUnavailable, "fill slot", "disk %d is not open", p.Disk)
 	}
+	cursor, err := local.FillCursor(uint32(pg.ID), p.Gen)
+	if err != nil {
+		return err
+	}
+	m := f.openMerge(ctx, topo, pg, int(policy.K), cursor)
 	stuck := 0
 	for m.next(ctx) {
 		if pg = f.mine(p); pg == nil {
 			return nil // the slot was given to another disk meanwhile
 		}
 		id := disk.ShardID{Blob: m.blob, Index: uint8(p.Slot)}
-		n, err := f.bring(ctx, local, pg.Gen, id, urgent)
+		n, err := f.bring(ctx, local, pg.Gen, id, f.urgent(p))
 		switch {
 		case err == nil:
 			f.note(p, n)
@@ -44,6 +47,11 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 		case !f.passOver(ctx, pg.Gen, id):
 			stuck++
 			f.cfg.Logger.Debug("shard not rebuilt", "blob", id.Blob, "shard", id.Index, "err", err)
+		}
+		if stuck == 0 && m.unsure == nil {
+			if err := local.SetFillCursor(p.Gen, m.blob); err != nil {
+				return err
+			}
 		}
 	}
 	if m.err != nil {
@@ -107,7 +115,7 @@ func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id dis
 	}
 	defer r.Data.Release()
 	n := r.Data.Len()
-	if err := f.pace(ctx, n, urgent); err != nil {
+	if err := f.pacer.wait(ctx, f.cfg.Root.View().Disk(local.Identity().Disk), n, urgent); err != nil {
 		return 0, err
 	}
 	sh := disk.Shard{ShardID: id, K: r.K, M: r.M, BlobLen: uint32(r.BlobLen), Owner: r.Owner}
@@ -157,7 +165,7 @@ const pageSize = 2000
 const fenceTimeout = 5 * time.Second
 
 // openMerge fences the group at all its disks and opens the lists of those that
-// answer. The others' slots are blind if what is silent may come back, that is,
+// answer, behind the cursor. The others' slots are blind if what is silent may come back, that is,
 // if it counts, and lost otherwise; a slot that is being filled is as good as the
 // disk before it.
 //
@@ -165,7 +173,7 @@ const fenceTimeout = 5 * time.Second
 // and lost ones each is in some list. With more, one may be on blind disks only:
 // then what is listed is brought in, but the slot is not complete until they
 // answer or are given up. A blob that is on lost disks only is lost.
-func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *placement.PG, k int) *merge {
+func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *placement.PG, k int, cursor store.BlobID) *merge {
 	m := &merge{f: f, pg: pg.ID}
 	silent := map[placement.DiskID]bool{}
 	var last error
@@ -178,7 +186,7 @@ func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *pl
 			last = err
 			continue
 		}
-		m.sources = append(m.sources, &source{node: node, disk: d, more: true})
+		m.sources = append(m.sources, &source{node: node, disk: d, more: true, last: cursor})
 	}
 	blind, lost := 0, 0
 	for i, d := range pg.Holders {

@@ -75,3 +75,34 @@ func (l *Live) Age(now time.Time) time.Duration {
 	defer l.mu.RUnlock()
 	return now.Sub(l.at)
 }
+
+// Slowdown returns the p99 of the cluster's clients in percent of the usual one; 0 if
+// there are none, or the picture is old.
+func (l *Live) Slowdown() uint32 {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if time.Since(l.at) > downAfter {
+		return 0
+	}
+	return l.reply.GetSlowdown()
+}
+
+// Lacking has a bit for each slot of a group that cannot be relied on now: its disk, or
+// the one it is leaving, is given up or on a node that is down.
+func (c *Client) Lacking(pg *placement.PG) (slots uint16) {
+	for i, d := range pg.Holders {
+		if c.away(d) || c.away(pg.PrevOf(i)) {
+			slots |= 1 << i
+		}
+	}
+	return slots
+}
+
+func (c *Client) away(d placement.DiskID) bool {
+	row := c.view.Disk(d)
+	if row == nil {
+		return false
+	}
+	state, since := c.live.Node(placement.NodeID(row.Node))
+	return !placement.AdminState(row.Admin).Counted() || state == Down || state == Unknown && time.Since(since) > downAfter
+}

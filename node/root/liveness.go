@@ -52,6 +52,7 @@ type nodeBeat struct {
 	since       time.Time // when state was entered
 	state       Liveness
 	oldestRead  int64
+	slowdown    uint32
 	zone        string   // known while unreachable is not empty
 	unreachable []uint32 // peers that the node cannot reach
 	disks       []*pb.DiskBeat
@@ -117,7 +118,7 @@ func (b *beats) take(r *pb.HeartbeatRequest, zone string, term uint64, now time.
 	}
 	n.heard, n.oldestRead, n.disks = now, r.OldestReadMs, r.Disks
 	n.unreachable = r.Unreachable[:min(len(r.Unreachable), maxAccused)]
-	n.zone, n.fallbacks = zone, r.UsedFallbacks
+	n.zone, n.fallbacks, n.slowdown = zone, r.UsedFallbacks, r.Slowdown
 	return b.pictureLocked(now)
 }
 
@@ -147,8 +148,24 @@ func (b *beats) pictureLocked(now time.Time) *pb.HeartbeatReply {
 	if now.Sub(b.began) < downAfter {
 		reply.ReadHorizonMs = 1 // a node that was not heard yet may be reading
 	}
-	reply.BeganMs = b.began.UnixMilli()
+	reply.BeganMs, reply.Slowdown = b.began.UnixMilli(), b.slowdownLocked()
 	return reply
+}
+
+// slowdownLocked returns the median of the nodes that have clients: of many, one always
+// has a bad second.
+func (b *beats) slowdownLocked() uint32 {
+	var known []uint32
+	for _, n := range b.nodes {
+		if n.state == Up && n.slowdown != 0 {
+			known = append(known, n.slowdown)
+		}
+	}
+	if len(known) == 0 {
+		return 0
+	}
+	slices.Sort(known)
+	return known[len(known)/2]
 }
 
 func (b *beats) stateLocked(id placement.NodeID, n *nodeBeat, now time.Time) Liveness {

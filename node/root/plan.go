@@ -10,7 +10,7 @@ import (
 	"cairn/store"
 )
 
-// repairReserve is the part of maxMoving that a plan leaves to repairs.
+// repairReserve is the part of maxMoving that other moves leave to repairs.
 const repairReserve = maxMoving / 4
 
 // Leaves reports whether a plan, which may be nil, wants a disk of a node empty.

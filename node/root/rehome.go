@@ -51,7 +51,7 @@ func (p *Planner) rehome(ctx context.Context, topo *placement.Topology) error {
 		return err
 	}
 	first := firstMoves(plan.Moves)
-	return p.begin(ctx, view, first[:min(len(first), p.room(topo))])
+	return p.begin(ctx, view, first[:min(len(first), max(p.room(topo)-repairReserve, 0))])
 }
 
 // calm is what makes all rows lie as well as they can: the map at an epoch, and which
@@ -96,7 +96,7 @@ func (p *Planner) respread(ctx context.Context, topo *placement.Topology) error 
 		return nil
 	}
 	first := firstMoves(plan.Moves)
-	return p.begin(ctx, view, first[:min(len(first), p.room(topo))])
+	return p.begin(ctx, view, first[:min(len(first), max(p.room(topo)-repairReserve, 0))])
 }
 
 // whole reports whether every disk that should take shards answers. A node that is

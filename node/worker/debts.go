@@ -69,17 +69,26 @@ func (w *Worker) readDebts(g *raftgroup.Group, s *GroupStats) ([]meta.Debt, erro
 		if made := store.TimeOf(store.Epoch2020) + 1000*store.Time(d.Blob.Created()); s.OldestDebt == 0 || made < s.OldestDebt {
 			s.OldestDebt = made
 		}
-		if len(debts) < maxDebts && w.payable(d) {
+		if w.payable(d) {
 			debts = append(debts, d)
 		}
+		if len(debts) == 2*maxDebts {
+			debts = w.mostUrgent(debts)
+		}
 	}
-	w.sortByLeft(debts)
-	return debts, nil
+	return w.mostUrgent(debts), nil
 }
 
-// sortByLeft puts the blobs first that could lose the fewest shards.
-func (w *Worker) sortByLeft(debts []meta.Debt) {
-	slices.SortStableFunc(debts, func(a, b meta.Debt) int { return cmp.Compare(w.left(a), w.left(b)) })
+// mostUrgent sorts debts by redundancy left, then by age, and keeps the first maxDebts.
+func (w *Worker) mostUrgent(debts []meta.Debt) []meta.Debt {
+	left := make(map[store.BlobID]int, len(debts))
+	for _, d := range debts {
+		left[d.Blob] = w.left(d)
+	}
+	slices.SortStableFunc(debts, func(a, b meta.Debt) int {
+		return cmp.Or(cmp.Compare(left[a.Blob], left[b.Blob]), cmp.Compare(a.Blob.Created(), b.Blob.Created()))
+	})
+	return debts[:min(len(debts), maxDebts)]
 }
 
 // left returns how many more shards the blob could lose.
@@ -93,7 +102,7 @@ func (w *Worker) left(d meta.Debt) int {
 	if p == nil {
 		return 0
 	}
-	return int(p.M) - bits.OnesCount16(d.Missing)
+	return int(p.M) - bits.OnesCount16(d.Missing|w.cfg.Root.Lacking(pg))
 }
 
 // payable reports whether a node that should have one of the shards answers.

@@ -40,7 +40,14 @@ func TestLeastRedundancyIsPaidFirst(t *testing.T) {
 		{Blob: blob(1, 1), Missing: 0b1}, {Blob: blob(1, 2), Missing: 0b111}, {Blob: blob(1, 3), Missing: 0b11},
 		{Blob: blob(2, 1), Missing: 0b1}, {Blob: blob(2, 2), Missing: 0b11},
 	}
-	(&Worker{cfg: Config{Root: c}}).sortByLeft(debts)
+	w := &Worker{cfg: Config{Root: c}}
+	debts = w.mostUrgent(debts)
 	require.Equal(t, []store.BlobID{blob(1, 2), blob(2, 2), blob(1, 3), blob(2, 1), blob(1, 1)},
 		[]store.BlobID{debts[0].Blob, debts[1].Blob, debts[2].Blob, debts[3].Blob, debts[4].Blob})
+
+	young, old := meta.Debt{Blob: store.MakeBlobID(1, 9, 1, 1), Missing: 0b11}, meta.Debt{Blob: blob(2, 1), Missing: 0b1}
+	require.Equal(t, []meta.Debt{old, young}, w.mostUrgent([]meta.Debt{young, old}), "among equals the oldest")
+	out := &pb.Row{Key: []byte{'D', 0, 0, 0, 6}, Value: root.EncodeRow(&pb.DiskRow{Id: 6, Admin: uint32(placement.DiskOut)})}
+	require.NoError(t, c.View().Update([]*pb.Row{out}, 2, false))
+	require.Equal(t, []meta.Debt{young, old}, w.mostUrgent([]meta.Debt{old, young}), "a lost disk counts too")
 }

@@ -17,7 +17,7 @@
 //
 // A debt row lists the shards of a blob that were not written in time. The
 // leader asks the nodes that should have them to get them, blobs with the least
-// redundancy left first. A row ends when its shards are there.
+// redundancy left first, among those the oldest. A row ends when its shards are there.
 //
 // # Orphans
 //

@@ -59,6 +59,7 @@
 //	t | pg u32 | blob tail 12            → fmt, deleted u32 (seconds since 2020)
 //	x | deleted u32 | pg u32 | blob tail 12    the tombstones by age
 //	f | pg u32                           → fmt, gen u32
+//	u | pg u32                           → fmt, gen u32, blobID 16: the cursor of a fill
 //	c                                    → fmt, seg u32, off u32: the checkpoint
 //	p                                    → the pass of the scrub; see passRow
 //	d | number u32                       → fmt, found u32, seg u32, off u32, cause u8, finder u8, shard u8, blobID 16

@@ -15,6 +15,7 @@ const (
 	rowCheckpoint = 'c'
 	rowPass       = 'p'
 	rowFinding    = 'd'
+	rowCursor     = 'u'
 
 	rowFormat = 1
 

@@ -1,0 +1,85 @@
+package fill
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// Budgets, in bytes a second, of what is not urgent.
+const (
+	Rate    = 200 << 20 // of a node
+	ssdRate = 100 << 20
+	hddRate = 50 << 20
+)
+
+const (
+	// minCharge is what a small shard counts for: it costs a sync all the same.
+	minCharge = 16 << 10
+	// maxSlowdown is the clients' p99, in percent of the usual one, above which the
+	// budgets are halved each second. Otherwise they grow by minShare.
+	maxSlowdown = 150
+	// minShare is the percentage of the budgets that is always left.
+	minShare = 5
+)
+
+// pacer holds fills to their budgets.
+type pacer struct {
+	node *rate.Limiter
+
+	mu    sync.Mutex
+	disks map[uint32]*rate.Limiter
+	share int // percent of the budgets
+}
+
+func newPacer() *pacer {
+	return &pacer{node: rate.NewLimiter(Rate, store.MaxBlob), disks: map[uint32]*rate.Limiter{}, share: 100}
+}
+
+// adjust is told the clients' slowdown once a second.
+func (p *pacer) adjust(slowdown uint32) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if slowdown > maxSlowdown {
+		p.share = max(p.share/2, minShare)
+	} else {
+		p.share = min(p.share+minShare, 100)
+	}
+	p.node.SetLimit(Rate * rate.Limit(p.share) / 100)
+}
+
+// wait returns when n more bytes may be brought to a disk; at once if they are urgent.
+func (p *pacer) wait(ctx context.Context, d *pb.DiskRow, n int, urgent bool) error {
+	if urgent {
+		return ctx.Err()
+	}
+	now, n := time.Now(), min(max(n, minCharge), store.MaxBlob)
+	select {
+	case <-time.After(max(p.disk(d).ReserveN(now, n).Delay(), p.node.ReserveN(now, n).Delay())):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// disk returns the token bucket of a disk, at the present share.
+func (p *pacer) disk(d *pb.DiskRow) *rate.Limiter {
+	budget := rate.Limit(ssdRate)
+	if placement.DiskClass(d.GetClass()) == placement.DiskHDD {
+		budget = hddRate
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.disks[d.GetId()]
+	if l == nil {
+		l = rate.NewLimiter(budget, store.MaxBlob)
+		p.disks[d.GetId()] = l
+	}
+	l.SetLimit(budget * rate.Limit(p.share) / 100)
+	return l
+}

@@ -1,0 +1,47 @@
+package fill
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/placement"
+	pb "cairn/proto"
+)
+
+func TestBudgetsAndBackOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPacer()
+		speed := func(disks uint32, class placement.DiskClass, urgent bool) float64 {
+			began := time.Now()
+			for i := range uint32(1024) {
+				require.NoError(t, p.wait(t.Context(), &pb.DiskRow{Id: i % disks, Class: uint32(class)}, 1<<20, urgent))
+			}
+			return 1 << 30 / time.Since(began).Seconds()
+		}
+		require.InEpsilon(t, hddRate, speed(1, placement.DiskHDD, false), 0.02)
+		require.InEpsilon(t, Rate, speed(8, placement.DiskSSD, false), 0.02)
+		p.adjust(200)
+		require.InEpsilon(t, ssdRate/2, speed(1, placement.DiskSSD, false), 0.02)
+		for range 20 {
+			p.adjust(200)
+		}
+		require.InEpsilon(t, Rate/20, speed(8, placement.DiskSSD, false), 0.02)
+		require.Greater(t, speed(1, placement.DiskHDD, true), 1e15, "what is urgent never waits")
+		for range 20 {
+			p.adjust(120)
+		}
+		require.InEpsilon(t, ssdRate, speed(1, placement.DiskSSD, false), 0.02)
+	})
+}
+
+func TestQueueOrder(t *testing.T) {
+	want := []incomplete{{left: 1, since: 9}, {left: 2, since: 1}, {left: 2, since: never, crowded: 1}, {left: 2, since: never}}
+	got := slices.Clone(want)
+	slices.Reverse(got)
+	slices.SortStableFunc(got, byUrgency)
+	require.Equal(t, want, got)
+}
