@@ -22,6 +22,12 @@ func (n *Node) serveReport() {
 			}
 			return n.scrubber.Report(d)
 		},
+		Pace: func() *pb.PaceReport {
+			if !n.isReady() {
+				return nil
+			}
+			return n.filler.Pace()
+		},
 		Fills: func() []fill.Progress {
 			if !n.isReady() {
 				return nil

@@ -115,17 +115,18 @@ func followPlan(ctx context.Context, g *global, wait bool) error {
 	if err != nil {
 		return err
 	}
+	pt := newPaint(g.err)
 	for last := (topology.Progress{}); ; {
 		var p topology.Progress
 		if err := api.get(ctx, "/v1/plan", &p); err != nil {
 			return fmt.Errorf(goesOn, err)
 		}
-		switch text := renderProgress(p); {
+		switch text := renderProgress(p, pt); {
 		case last.Plan != 0 && p.Plan != last.Plan:
 			return fmt.Errorf(goesOn, fmt.Errorf("plan %d has replaced plan %d", p.Plan, last.Plan))
 		case p.Complete || !wait:
-			return writeEither(g, p, text)
-		case text != renderProgress(last):
+			return writeEither(g, p, renderProgress(p, newPaint(g.out)))
+		case text != renderProgress(last, pt):
 			fmt.Fprint(g.err, text)
 		}
 		last = p

@@ -34,7 +34,7 @@ func overIdeal(slots, ideal int) string {
 	return fmt.Sprintf(" (the plan: %+.1f %%)", 100*float64(slots-ideal)/float64(ideal))
 }
 
-func renderProgress(p topology.Progress) string {
+func renderProgress(p topology.Progress, pt paint) string {
 	if p.Plan == 0 {
 		return "No plan was applied.\n"
 	}
@@ -43,9 +43,10 @@ func renderProgress(p topology.Progress) string {
 		state = "complete"
 	}
 	fmt.Fprintf(w, "Plan %d is %s: %d of %d slots moved, ideal %d%s\n", p.Plan, state, p.Done, p.Total, p.Ideal, overIdeal(p.Total, p.Ideal))
-	for _, why := range p.Waits {
-		fmt.Fprintf(w, "  waits: %s\n", plain(why))
+	if p.Done < p.Total {
+		fmt.Fprintf(w, "  %s%s\n", pt.bar(p.Done, p.Total), paceWords(p.Pace))
 	}
+	renderWaits(w, p.Waits)
 	for _, d := range p.Drains {
 		if d.Safe {
 			fmt.Fprintf(w, "  %s is safe to switch off: no data, vote or journal depends on it\n", d.Name)

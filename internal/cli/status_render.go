@@ -23,7 +23,7 @@ func renderStatus(s *health.Status, p paint) string {
 	renderTree(&b, s)
 	renderData(&b, s)
 	renderMetadata(&b, s)
-	renderWork(&b, s)
+	renderWork(&b, s, p)
 	return b.String()
 }
 
@@ -139,21 +139,24 @@ func renderMetadata(b *textBuffer, s *health.Status) {
 	})
 }
 
-func renderWork(b *textBuffer, s *health.Status) {
+func renderWork(b *textBuffer, s *health.Status, p paint) {
 	fmt.Fprintf(b, "\nspace    %s of %s used; about %s more can be stored (× %.3g raw)\n",
 		size(s.Space.Used), size(s.Space.Raw), size(s.Space.Usable), s.Space.Overhead)
 	r := s.Repairs
 	if r.Slots+r.Lost == 0 {
-		b.WriteString("repair   nothing is moving")
+		b.WriteString("repair   nothing is moving\n")
 	} else {
-		fmt.Fprintf(b, "repair   %d of %d placement groups are settled; %d shards moving (%s copied), %d waiting for a disk",
+		fmt.Fprintf(b, "repair   %d of %d placement groups are settled; %d shards moving (%s copied), %d waiting for a disk\n",
 			r.Done, r.Total, r.Slots, size(r.Copied), r.Lost)
+		fmt.Fprintf(b, "         %s%s\n", p.bar(r.Done, r.Total), paceWords(r.Pace))
 	}
-	fmt.Fprintf(b, "\ndebts    %d blobs lack shards", s.Debts.Blobs)
+	renderWaits(b, r.Waits)
+	fmt.Fprintf(b, "debts    %d blobs lack shards", s.Debts.Blobs)
 	if len(s.Debts.Unknown) > 0 {
 		fmt.Fprintf(b, ", not counting %d groups whose leader did not tell", len(s.Debts.Unknown))
 	}
 	fmt.Fprintf(b, "\ndeletes  %d waiting, %d overdue, %s\n", s.Deletes.Waiting, s.Deletes.Overdue, size(s.Deletes.Bytes))
+	renderWaits(b, s.Deletes.Waits)
 	fmt.Fprintf(b, "names    %d buckets, %d users\n", s.Names["buckets"], s.Names["users"])
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -32,6 +33,9 @@ import (
 //	skew NODE MS    its clock is off
 //	root-silent     the root's leader has not been heard for 20 s
 //	debt LEFT N     N blobs can lose LEFT more shards
+//	filling NODE    its slots are being filled, held back for clients
+//	deletes         dead blobs wait for all kinds of reasons
+//	work            the last lines of the status
 //	status, doctor  what is printed
 func TestStatusTranscripts(t *testing.T) {
 	datadriven.Walk(t, filepath.Join("testdata", "status"), func(t *testing.T, path string) {
@@ -40,6 +44,10 @@ func TestStatusTranscripts(t *testing.T) {
 			switch d.Cmd {
 			case "status":
 				return renderStatus(health.Compute(f.Facts), false)
+			case "work":
+				var b textBuffer
+				renderWork(&b, health.Compute(f.Facts), false)
+				return b.String()[1:]
 			case "doctor":
 				return renderDoctor(health.Doctor(f.Facts), false)
 			}
@@ -123,6 +131,11 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 		left, n := number(t, args[0]), number(t, args[1])
 		f.Reports[1].Replicas[1].Owed.DebtsByLeft[uint32(left)] = uint64(n)
 		return
+	case "deletes":
+		f.Reports[1].Replicas[1].Owed = &pb.OwedReport{
+			WaitingDeletes: 10, ReadDeletes: 3, OverdueDeletes: 6, HeldDeletes: map[uint32]uint64{4: 5}, DeleteBytes: 88 << 20,
+		}
+		return
 	case "skew":
 		f.Reports[f.id(t, args[0])].Skew = time.Duration(number(t, args[1])) * time.Millisecond
 		return
@@ -144,6 +157,8 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 			beat.Health, beat.Why = uint32(data.Failed), "write shard: input/output error"
 		case "journal-full":
 			beat.Journal.Full = true
+		case "filling":
+			f.fill(id)
 		case "no-journal":
 			beat.Journal = nil
 		case "out":
@@ -153,6 +168,25 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 			require.Fail(t, "unknown command", cmd)
 		}
 	}
+}
+
+func (f *story) fill(id placement.NodeID) {
+	r := f.Reports[id]
+	r.Pace = &pb.PaceReport{RecentBytes: 10 << 20, Bytes: 20 << 20, BacksOff: true}
+	r.Fills, r.Disks[0].ShardBytes = []*pb.FillReport{{}}, 60<<30
+	for i := range f.PGs {
+		pg := &f.PGs[i]
+		if slot := slices.Index(pg.Holders, placement.DiskID(id)); slot >= 0 {
+			pg.Prev = make([]placement.DiskID, len(pg.Holders))
+			pg.Prev[slot] = 99
+			r.UsedPgs = append(r.UsedPgs, uint32(pg.ID))
+		}
+	}
+}
+
+func TestBarOnlyOnATerminal(t *testing.T) {
+	require.Equal(t, "[\x1b[32m#####\x1b[0m---------------] ", paint(true).bar(1, 4))
+	require.Empty(t, paint(false).bar(1, 4))
 }
 
 // elect gives what a silent node led to the next member that answers.

@@ -40,6 +40,7 @@ const perDisk = 2
 type Filler struct {
 	cfg   Config
 	pacer *pacer
+	meter meter
 
 	ended  chan struct{} // a job has ended: its disk is free
 	marked chan struct{} // a shard was marked
@@ -116,6 +117,7 @@ func (f *Filler) run(ctx context.Context) {
 		case <-f.ended:
 		case <-tick.C:
 			f.pacer.adjust(f.cfg.Root.Live().Slowdown())
+			f.meter.tick()
 		case <-ctx.Done():
 		}
 	}
@@ -174,6 +176,7 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	}
 	switch {
 	case err == nil:
+		f.meter.add(work{slots: 1})
 		f.cfg.Logger.Info("slot filled", "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "copied", p.Copied, "bytes", p.Bytes)
 	case ctx.Err() == nil:
 		f.cfg.Logger.Warn("slot not filled yet", "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "err", err)

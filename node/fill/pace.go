@@ -35,7 +35,8 @@ type pacer struct {
 
 	mu    sync.Mutex
 	disks map[uint32]*rate.Limiter
-	share int // percent of the budgets
+	share int       // percent of the budgets
+	held  time.Time // when a shard last had to wait
 }
 
 func newPacer() *pacer {
@@ -60,8 +61,15 @@ func (p *pacer) wait(ctx context.Context, d *pb.DiskRow, n int, urgent bool) err
 		return ctx.Err()
 	}
 	now, n := time.Now(), min(max(n, minCharge), store.MaxBlob)
+	delay := max(p.disk(d).ReserveN(now, n).Delay(), p.node.ReserveN(now, n).Delay())
+	if delay == 0 {
+		return ctx.Err()
+	}
+	p.mu.Lock()
+	p.held = now
+	p.mu.Unlock()
 	select {
-	case <-time.After(max(p.disk(d).ReserveN(now, n).Delay(), p.node.ReserveN(now, n).Delay())):
+	case <-time.After(delay):
 	case <-ctx.Done():
 	}
 	return ctx.Err()
@@ -82,4 +90,11 @@ func (p *pacer) disk(d *pb.DiskRow) *rate.Limiter {
 	}
 	l.SetLimit(budget * rate.Limit(p.share) / 100)
 	return l
+}
+
+// backsOff reports whether shards wait for budgets that are cut.
+func (p *pacer) backsOff() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.share < 100 && time.Since(p.held) < shortWindow*time.Second
 }

@@ -30,6 +30,7 @@ func TestBudgetsAndBackOff(t *testing.T) {
 			p.adjust(200)
 		}
 		require.InEpsilon(t, Rate/20, speed(8, placement.DiskSSD, false), 0.02)
+		require.True(t, p.backsOff())
 		require.Greater(t, speed(1, placement.DiskHDD, true), 1e15, "what is urgent never waits")
 		for range 20 {
 			p.adjust(120)
@@ -44,4 +45,19 @@ func TestQueueOrder(t *testing.T) {
 	slices.Reverse(got)
 	slices.SortStableFunc(got, byUrgency)
 	require.Equal(t, want, got)
+}
+
+func TestRatesLeaveOutTheTimeBeforeTheWork(t *testing.T) {
+	f := &Filler{pacer: newPacer()}
+	run := func(seconds int, bytes float64) []float64 {
+		for range seconds {
+			f.meter.add(work{bytes: bytes})
+			f.meter.tick()
+		}
+		return []float64{f.Pace().RecentBytes, f.Pace().Bytes}
+	}
+	run(100, 0)
+	require.Equal(t, []float64{8, 8}, run(10, 8))
+	require.Equal(t, []float64{0, 4}, run(10, 0))
+	require.Equal(t, []float64{0, 0}, run(50, 0))
 }

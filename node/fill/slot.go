@@ -67,6 +67,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 }
 
 func (f *Filler) note(p *Progress, n int) {
+	f.meter.add(work{bytes: float64(n)})
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	p.Blobs++

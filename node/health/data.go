@@ -142,6 +142,7 @@ func (f *Facts) repairs() Repairs {
 	for _, d := range f.Disks {
 		counted[placement.DiskID(d.Id)] = placement.AdminState(d.Admin).Counted()
 	}
+	sizes, toBegin := f.SlotBytes(), int64(0)
 	for i := range f.PGs {
 		pg := &f.PGs[i]
 		lost := 0
@@ -151,6 +152,7 @@ func (f *Facts) repairs() Repairs {
 			}
 		}
 		r.Lost += lost
+		toBegin += int64(lost) * sizes[pg.ID]
 		r.Slots += pg.Moving()
 		if lost == 0 && pg.Moving() == 0 {
 			r.Done++
@@ -169,5 +171,6 @@ func (f *Facts) repairs() Repairs {
 			})
 		}
 	}
+	r.Pace, r.Waits = f.Pace(r.Lost, toBegin), f.repairWaits(r)
 	return r
 }

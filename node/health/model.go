@@ -165,6 +165,8 @@ type Repairs struct {
 	Lost   int    `json:"slots_lost"` // on disks that do not count, and not yet given to another
 	Copied uint64 `json:"copied_bytes"`
 	Fills  []Fill `json:"fills"`
+	Pace
+	Waits []string `json:"waits"` // each a reason, and what ends the wait
 }
 
 // Fill is a slot that a disk is being given.
@@ -192,7 +194,8 @@ type Debts struct {
 
 // Deletes are dead blobs that still take space.
 type Deletes struct {
-	Waiting uint64 `json:"waiting"` // not due yet
-	Overdue uint64 `json:"overdue"` // due, and a holder does not answer
-	Bytes   uint64 `json:"payload_bytes"`
+	Waiting uint64   `json:"waiting"` // not due yet
+	Overdue uint64   `json:"overdue"` // due, and a holder does not answer
+	Bytes   uint64   `json:"payload_bytes"`
+	Waits   []string `json:"waits"` // each a reason, and what ends the wait
 }

@@ -27,7 +27,7 @@ import (
 const MethodReport fabric.Method = 0x0601
 
 // Source is where a node's report comes from. Its functions may be called from
-// any goroutine; Owed, Fills and Scrub may return nil.
+// any goroutine; Owed, Fills, Pace and Scrub may return nil.
 type Source struct {
 	Node    placement.NodeID
 	Build   string
@@ -38,6 +38,7 @@ type Source struct {
 	Journal func(placement.DiskID) (st holder.Stats, ok bool)
 	Owed    func() map[raftgroup.GroupID]worker.GroupStats
 	Fills   func() []fill.Progress
+	Pace    func() *pb.PaceReport
 	Scrub   func(placement.DiskID) *pb.ScrubReport
 	View    *root.View
 }
@@ -54,7 +55,7 @@ func Serve(f fabric.Fabric, s Source) {
 func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 	r := &pb.ReportReply{
 		Node: uint32(s.Node), Build: s.Build, StartedMs: s.Started.UnixMilli(),
-		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(),
+		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(), Pace: s.Pace(),
 	}
 	r.Process.LogFsyncs, r.Process.LogWritten = s.Host.LogWrites()
 	owed := s.Owed()
@@ -123,6 +124,7 @@ func owedReport(o worker.GroupStats) *pb.OwedReport {
 	r := &pb.OwedReport{
 		DebtsByLeft: map[uint32]uint64{}, OverdueDeletes: uint64(o.Deletions), WaitingDeletes: uint64(o.Waiting),
 		DeleteBytes: o.WaitingBytes, Why: o.Why, OldestDebtMs: int64(o.OldestDebt),
+		ReadDeletes: uint64(o.ForReads), HeldDeletes: o.ForDisks,
 	}
 	for left, n := range o.DebtsByLeft {
 		r.DebtsByLeft[uint32(max(left, 0))] += uint64(n)

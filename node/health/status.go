@@ -28,6 +28,7 @@ func build(f *Facts) *Status {
 	s.Space = f.space(s.Data.Policies)
 	s.Repairs = f.repairs()
 	s.Debts, s.Deletes = f.owed()
+	s.Deletes.Waits = f.deleteWaits(s.Deletes)
 	return s
 }
 

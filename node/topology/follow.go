@@ -21,6 +21,7 @@ type Progress struct {
 	Ideal    int      `json:"ideal"`
 	Waits    []string `json:"waits"` // what keeps slots from moving
 	Drains   []Drain  `json:"drains"`
+	health.Pace
 }
 
 // Drain is a node or a disk that is to hold nothing.
@@ -67,6 +68,7 @@ func (p *Progress) count(f *health.Facts) {
 		return
 	}
 	p.Total += rest.Slots
+	p.Pace = f.Pace(rest.Slots, rest.Bytes)
 }
 
 // obstacles returns what keeps moves from beginning or ending.
@@ -84,13 +86,7 @@ func obstacles(f *health.Facts) (waits []string) {
 			waits = append(waits, fmt.Sprintf("%s is %s: no move to it begins until it is healthy or drained", name, data.Health(beat.Health)))
 		}
 	}
-	for _, n := range f.Nodes {
-		fills := f.ReportOf(n.Id).GetFills()
-		if i := slices.IndexFunc(fills, func(r *pb.FillReport) bool { return r.Waits != "" }); i >= 0 {
-			waits = append(waits, fmt.Sprintf("%s will try group %d again: %s", n.Name, fills[i].Pg, fills[i].Waits))
-		}
-	}
-	return waits
+	return append(waits, f.FillWaits()...)
 }
 
 // diskWaits returns what the chosen disks are still needed for.

@@ -139,7 +139,7 @@ func planShards(f *health.Facts, row *pb.PlanRow) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	sizes := slotBytes(f)
+	sizes := f.SlotBytes()
 	rest, err := root.Remaining(row, topo, f.Policies, f.PGs, placement.Options{SlotBytes: func(pg *placement.PG) int64 { return sizes[pg.ID] }})
 	if e := (*store.Error)(nil); errors.As(err, &e) {
 		// Its own hint offers force, which an operator does not have.
@@ -168,33 +168,6 @@ func planShards(f *health.Facts, row *pb.PlanRow) (*Plan, error) {
 		}
 	}
 	return p, nil
-}
-
-// slotBytes shares out the bytes of the disks that answered among their slots of groups
-// that have shards. To count each group's would read every index whole.
-func slotBytes(f *health.Facts) map[placement.PGID]int64 {
-	sizes, held := map[placement.PGID]int64{}, map[placement.DiskID]int64{}
-	for _, n := range f.Nodes {
-		for _, pg := range f.ReportOf(n.Id).GetUsedPgs() {
-			sizes[placement.PGID(pg)] = 0
-		}
-		for _, d := range f.ReportOf(n.Id).GetDisks() {
-			held[placement.DiskID(d.Disk)] = int64(d.ShardBytes)
-		}
-	}
-	var bytes, slots int64
-	for _, pg := range f.PGs {
-		_, used := sizes[pg.ID]
-		for _, d := range pg.Holders {
-			if b, answered := held[d]; used && answered {
-				bytes, slots, held[d] = bytes+b, slots+1, 0
-			}
-		}
-	}
-	for pg := range sizes {
-		sizes[pg] = bytes / max(slots, 1)
-	}
-	return sizes
 }
 
 func findNode(f *health.Facts, is func(*pb.NodeRow) bool) *pb.NodeRow {

@@ -16,6 +16,8 @@ const countRate = 10_000
 type queueCount struct {
 	at               time.Time
 	overdue, waiting int
+	forReads         int
+	forDisks         map[uint32]uint64
 	bytes            uint64
 }
 
@@ -33,6 +35,7 @@ func (w *Worker) countQueue(_ context.Context, g *raftgroup.Group, s *GroupStats
 		}
 	}
 	s.Deletions, s.Waiting, s.WaitingBytes = c.overdue, c.waiting, c.bytes
+	s.ForReads, s.ForDisks = c.forReads, c.forDisks
 	w.mu.Lock()
 	w.counts[g.ID()] = c
 	w.mu.Unlock()
@@ -45,8 +48,8 @@ func (w *Worker) count(g *raftgroup.Group) (c queueCount, err error) {
 		return c, err
 	}
 	defer snap.Close()
-	c.at = time.Now()
-	due := w.due(g)
+	c.at, c.forDisks = time.Now(), map[uint32]uint64{}
+	now, due := g.Now().CreatedSeconds(), w.due(g)
 	for r, err := range meta.Deletions(snap, ^uint32(0)-1) {
 		if err != nil {
 			return c, err
@@ -54,6 +57,9 @@ func (w *Worker) count(g *raftgroup.Group) (c queueCount, err error) {
 		c.bytes += uint64(r.Bytes)
 		if r.Due > due {
 			c.waiting++
+			if int64(r.Due) <= now {
+				c.forReads++
+			}
 		} else {
 			c.overdue++
 		}
@@ -68,6 +74,7 @@ func (w *Worker) count(g *raftgroup.Group) (c queueCount, err error) {
 				return c, err
 			}
 			c.overdue++
+			c.forDisks[uint32(d)]++
 		}
 	}
 	return c, nil

@@ -55,13 +55,15 @@ type Worker struct {
 // GroupStats is what the last pass over a group that this node leads has found.
 type GroupStats struct {
 	At           time.Time
-	Debts        int         // blobs with owed shards
-	DebtsByLeft  map[int]int // the same by redundancy left
-	Deletions    int         // blobs due for deletion that could not be deleted yet
-	Waiting      int         // blobs in the queue that are not due yet
-	WaitingBytes uint64      // payload bytes of all in the queue
-	Why          string      // why debts or deletions wait, for people
-	OldestDebt   store.Time  // creation of the oldest blob with a debt
+	Debts        int               // blobs with owed shards
+	DebtsByLeft  map[int]int       // the same by redundancy left
+	Deletions    int               // blobs due for deletion that could not be deleted yet
+	Waiting      int               // blobs in the queue that are not due yet
+	ForReads     int               // of Waiting, those that only the read horizon holds
+	ForDisks     map[uint32]uint64 // of Deletions, those that one disk has yet to delete; shared
+	WaitingBytes uint64            // payload bytes of all in the queue
+	Why          string            // why debts or deletions wait, for people
+	OldestDebt   store.Time        // creation of the oldest blob with a debt
 }
 
 // Start begins the work.

@@ -1,0 +1,80 @@
+package health
+
+import (
+	"slices"
+
+	"cairn/placement"
+)
+
+// Pace is how fast slots are filled, and how long the rest may take.
+type Pace struct {
+	Rate uint64 `json:"bytes_per_s"` // over the last ten seconds
+	// Left is the least and the most time expected. It is empty unless something has moved
+	// in the last minute.
+	Left []Seconds `json:"left_s,omitempty"`
+}
+
+// leeway widens the range of the time left, since slots differ in size.
+const leeway = 1.5
+
+// Pace is about the slots that move, and so many more, of so many bytes, that are to begin.
+// The range spans what the recent and the longer rate of bytes and that of slots predict.
+func (f *Facts) Pace(slots int, bytes int64) Pace {
+	sizes := f.SlotBytes()
+	for i := range f.PGs {
+		slots += f.PGs[i].Moving()
+		bytes += int64(f.PGs[i].Moving()) * sizes[f.PGs[i].ID]
+	}
+	if slots == 0 {
+		return Pace{}
+	}
+	var recent, longer, slotRate float64
+	for _, n := range f.Nodes {
+		p := f.ReportOf(n.Id).GetPace()
+		recent, longer, slotRate = recent+p.GetRecentBytes(), longer+p.GetBytes(), slotRate+p.GetSlots()
+		for _, fill := range f.ReportOf(n.Id).GetFills() {
+			bytes -= min(int64(fill.Bytes), sizes[placement.PGID(fill.Pg)])
+		}
+	}
+	var times []Seconds
+	predict := func(rest, rate float64) {
+		if rest > 0 && rate > 0 {
+			times = append(times, Seconds(rest/rate))
+		}
+	}
+	predict(float64(bytes), recent)
+	predict(float64(bytes), longer)
+	predict(float64(slots), slotRate)
+	p := Pace{Rate: uint64(recent)}
+	if len(times) > 0 {
+		p.Left = []Seconds{slices.Min(times) / leeway, slices.Max(times) * leeway}
+	}
+	return p
+}
+
+// SlotBytes shares out the bytes of the disks that answered among their slots of groups
+// that have shards. To count each group's would read every index whole.
+func (f *Facts) SlotBytes() map[placement.PGID]int64 {
+	sizes, held := map[placement.PGID]int64{}, map[placement.DiskID]int64{}
+	for _, n := range f.Nodes {
+		for _, pg := range f.ReportOf(n.Id).GetUsedPgs() {
+			sizes[placement.PGID(pg)] = 0
+		}
+		for _, d := range f.ReportOf(n.Id).GetDisks() {
+			held[placement.DiskID(d.Disk)] = int64(d.ShardBytes)
+		}
+	}
+	var bytes, slots int64
+	for _, pg := range f.PGs {
+		_, used := sizes[pg.ID]
+		for _, d := range pg.Holders {
+			if b, answered := held[d]; used && answered {
+				bytes, slots, held[d] = bytes+b, slots+1, 0
+			}
+		}
+	}
+	for pg := range sizes {
+		sizes[pg] = bytes / max(slots, 1)
+	}
+	return sizes
+}

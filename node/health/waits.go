@@ -1,0 +1,70 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"cairn/placement"
+	pb "cairn/proto"
+)
+
+// FillWaits returns what holds up the slots that move.
+func (f *Facts) FillWaits() (waits []string) {
+	var held []string
+	for _, n := range f.Nodes {
+		fills := f.ReportOf(n.Id).GetFills()
+		if i := slices.IndexFunc(fills, func(r *pb.FillReport) bool { return r.Waits != "" }); i >= 0 {
+			waits = append(waits, fmt.Sprintf("%s tries group %d again until this is over: %s", n.Name, fills[i].Pg, fills[i].Waits))
+		}
+		if len(fills) > 0 && f.ReportOf(n.Id).GetPace().GetBacksOff() {
+			held = append(held, n.Name)
+		}
+	}
+	if len(held) > 0 {
+		waits = append(waits, "held back on "+list(held)+" until the clients' p99 is near its usual value again")
+	}
+	return waits
+}
+
+func (f *Facts) repairWaits(r Repairs) []string {
+	waits := append([]string{}, f.FillWaits()...)
+	var away []string
+	for _, d := range f.Disks {
+		if id := placement.DiskID(d.Id); placement.AdminState(d.Admin).Counted() && !f.live(id) && f.Slots(id) > 0 {
+			away = append(away, fmt.Sprintf("disk %d of %s", d.Id, f.nodeName(d.Node)))
+		}
+	}
+	if len(away) > 0 {
+		waits = append(waits, "for "+list(away)+", until back or given up: after down_out, in one zone and a fifth of the disks at most")
+	}
+	if r.Lost > 0 && r.Slots == 0 {
+		waits = append(waits, "until the root group finds healthy disks that have no shard of the same groups; if this lasts, add or replace disks")
+	}
+	return waits
+}
+
+// deleteWaits says why dead blobs still take space.
+func (f *Facts) deleteWaits(d Deletes) []string {
+	waits := []string{}
+	add := func(n uint64, why string) {
+		if n > 0 {
+			waits = append(waits, counted(int(n), "blob")+" "+why)
+		}
+	}
+	reads, held := uint64(0), map[uint32]uint64{}
+	for _, g := range f.Groups {
+		o := f.owedOf(g)
+		reads += o.GetReadDeletes()
+		for disk, n := range o.GetHeldDeletes() {
+			held[disk] += n
+		}
+	}
+	add(d.Waiting-min(reads, d.Waiting), "until 15 minutes after deletion")
+	add(reads, "until all reads that began before are known to have ended, a day at most")
+	for _, disk := range f.Disks {
+		add(held[disk.Id], fmt.Sprintf("until disk %d of %s confirms or is given up", disk.Id, f.nodeName(disk.Node)))
+		d.Overdue -= min(held[disk.Id], d.Overdue)
+	}
+	add(d.Overdue, "due, until the queue is worked off; that needs the root group")
+	return waits
+}
