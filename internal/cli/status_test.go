@@ -27,6 +27,7 @@ import (
 //	up NODE…
 //	full NODE…      their disks are at the reserve
 //	failed NODE…    their disks have failed
+//	slow NODE…      their disks are slow
 //	out NODE…       their disks were given up
 //	journal-full NODE…, no-journal NODE…
 //	                their disks' journals are full, or not open
@@ -159,6 +160,8 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 			beat.Journal.Full = true
 		case "filling":
 			f.fill(id)
+		case "slow":
+			beat.Slow = true
 		case "no-journal":
 			beat.Journal = nil
 		case "out":

@@ -74,10 +74,13 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		}
 		t.topo, t.policies = topo, c.view.Policies()
 	}
-	writable, prompt := diskSet{}, diskSet{}
+	writable, prompt, slow := diskSet{}, diskSet{}, diskSet{}
 	for _, d := range t.topo.Disks() {
 		writable[d.ID] = c.writable(d, now)
 		prompt[d.ID] = writable[d.ID] && !c.peers.slow(d.Node, now)
+		if c.live.Disk(d.ID).GetSlow() {
+			slow[d.ID] = true
+		}
 		if beat := c.live.Disk(d.ID); beat != nil && data.Health(beat.Health) == data.Full {
 			t.full++
 		}
@@ -91,6 +94,7 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		if ch.empty() {
 			ch = t.choose(p, rows[p.ID], writable) // better slow than not at all
 		}
+		ch.avoid(slow)
 		t.byPolicy[p.ID] = ch
 	}
 	return t, nil
@@ -127,6 +131,18 @@ func (t *table) choose(p placement.Policy, rows []*placement.PG, usable diskSet)
 		}
 	}
 	return ch
+}
+
+// avoid drops the normal groups that have a slow disk, if a quarter remains to share the load.
+// A disk may be slow for weeks: that is no reason to write where data survives less.
+func (ch *choices) avoid(slow diskSet) {
+	if len(slow) == 0 {
+		return
+	}
+	rest := slices.DeleteFunc(slices.Clone(ch.normal), func(pg *placement.PG) bool { return slow.of(pg) != 0 })
+	if 4*len(rest) >= len(ch.normal) {
+		ch.normal = rest
+	}
 }
 
 func (ch *choices) empty() bool { return len(ch.normal)+len(ch.fallback)+len(ch.partial) == 0 }

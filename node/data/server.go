@@ -63,9 +63,10 @@ type Server struct {
 // member is a disk and what the node knows of it.
 type member struct {
 	*disk.Disk
-	path  string
-	class placement.DiskClass
-	id    placement.DiskID // 0 until the root has given it a number
+	path   string
+	device uint64
+	class  placement.DiskClass
+	id     placement.DiskID // 0 until the root has given it a number
 }
 
 // NewServer registers the calls. Disks are added one by one.
@@ -86,7 +87,7 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 // number from an earlier start is served at once.
 func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 	s.mu.Lock()
-	s.disks = append(s.disks, &member{Disk: d, path: path, class: class, id: d.Identity().Disk})
+	s.disks = append(s.disks, &member{Disk: d, path: path, device: deviceOf(path), class: class, id: d.Identity().Disk})
 	s.mu.Unlock()
 	s.done.Go(func() { s.maintain(d, path) })
 }
@@ -181,18 +182,27 @@ func (s *Server) Rows() []*pb.DiskRow {
 // Beats describes the disks for a heartbeat.
 func (s *Server) Beats() []*pb.DiskBeat {
 	var out []*pb.DiskBeat
-	for id, d := range s.ByID() {
-		out = append(out, beat(id, d))
+	s.mu.RLock()
+	var disks []member
+	for _, m := range s.disks {
+		if m.id != 0 {
+			disks = append(disks, *m)
+		}
+	}
+	s.mu.RUnlock()
+	for _, m := range disks {
+		out = append(out, beat(m))
 	}
 	slices.SortFunc(out, func(a, b *pb.DiskBeat) int { return cmp.Compare(a.Disk, b.Disk) })
 	return out
 }
 
-func beat(id placement.DiskID, d *disk.Disk) *pb.DiskBeat {
-	b := &pb.DiskBeat{Disk: uint32(id)}
+func beat(d member) *pb.DiskBeat {
+	b := &pb.DiskBeat{Disk: uint32(d.id), Device: d.device}
 	st, err := d.Stats()
 	if err == nil {
 		b.Used, b.Free = uint64(st.Used), uint64(max(st.Free, 0))
+		b.Syncs, b.Written, b.BusyUs = uint64(st.Fsyncs), uint64(st.BytesWritten), uint64(st.Busy.Microseconds())
 		if st.Full() {
 			b.Health, b.Why = uint32(Full), "the disk is at its reserve"
 		}

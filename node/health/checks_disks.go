@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cairn/node/data"
+	"cairn/node/root"
 	"cairn/placement"
 )
 
@@ -34,6 +35,10 @@ func findDisks(v *view) (out []Condition) {
 	v.eachDisk(func(n Node, d Disk) {
 		c := Condition{Severity: Warning, Affected: []string{diskName(n, d)}}
 		switch {
+		case d.Why == root.SlowReason:
+			c.Name, c.Since, c.Later = "disk-slow", d.Since, true
+			c.What = diskName(n, d) + " is drained: " + d.Why
+			c.Next = "replace it when `cairn plan status` says that it is safe to switch off"
 		case v.drained(n, d):
 			return
 		case d.Health == data.Failed.String():
@@ -51,6 +56,10 @@ func findDisks(v *view) (out []Condition) {
 			c.Name = "disk-missing"
 			c.What = fmt.Sprintf("%s is not open, though the node is up", diskName(n, d))
 			c.Next = "check that it is mounted, then restart the node; its log says why it was left out"
+		case n.State == "up" && v.Beats[d.ID].GetSlow():
+			c.Name, c.Later = "disk-slow", true
+			c.What = diskName(n, d) + " is ten times slower than its peers, and is avoided"
+			c.Next = fmt.Sprintf("check the device; if it stays slow it is drained once that is safe: see `cairn plan --drain %d`", d.ID)
 		default:
 			return
 		}

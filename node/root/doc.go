@@ -18,7 +18,8 @@
 // disks that failed or are silent too long, retires those that were replaced, finds
 // new homes for their shards, and brings fallback groups home that took data while a
 // zone was away (rehome.go). It drains and rebalances only when an operator has
-// applied a plan (plan.go, and package topology).
+// applied a plan (plan.go, and package topology), or to empty a disk that stays ten times
+// slower than its peers (slow.go). A new leader begins to judge that anew.
 //
 // A node that the root hears and the others cannot reach is found by the nodes'
 // own calls to each other (probe.go); two zones must say so before it counts.

@@ -45,6 +45,7 @@ type beats struct {
 	term  uint64
 	began time.Time // when this replica began to lead
 	nodes map[placement.NodeID]*nodeBeat
+	slow  []uint32 // disks, as the planner has found
 }
 
 type nodeBeat struct {
@@ -116,6 +117,9 @@ func (b *beats) take(r *pb.HeartbeatRequest, zone string, term uint64, now time.
 		n = &nodeBeat{since: now}
 		b.nodes[placement.NodeID(r.Node)] = n
 	}
+	for _, d := range r.Disks {
+		d.Slow = slices.Contains(b.slow, d.Disk)
+	}
 	n.heard, n.oldestRead, n.disks = now, r.OldestReadMs, r.Disks
 	n.unreachable = r.Unreachable[:min(len(r.Unreachable), maxAccused)]
 	n.zone, n.fallbacks, n.slowdown = zone, r.UsedFallbacks, r.Slowdown
@@ -128,7 +132,7 @@ func (b *beats) leadLocked(term uint64, now time.Time) {
 	if b.term == term {
 		return
 	}
-	b.term, b.began = term, now
+	b.term, b.began, b.slow = term, now, nil
 	b.nodes = map[placement.NodeID]*nodeBeat{}
 }
 

@@ -34,6 +34,7 @@ type Planner struct {
 	// Owned by run.
 	lostSince map[placement.DiskID]time.Time // when a disk was silent or failed first
 	calm      calm
+	outliers  outliers
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -63,6 +64,7 @@ func (p *Planner) run(ctx context.Context) {
 		pause(ctx, next)
 		if !p.server.leads() {
 			clear(p.lostSince)
+			p.outliers = outliers{}
 			continue
 		}
 		if err := p.step(ctx); err != nil && ctx.Err() == nil {
@@ -83,6 +85,7 @@ func (p *Planner) step(ctx context.Context) error {
 	if p.client.live.Age(time.Now()) > 3*BeatInterval {
 		return nil // a stale picture is no ground to give anything up
 	}
+	p.findSlow()
 	if err := p.setDisks(ctx); err != nil {
 		return err
 	}
@@ -102,7 +105,10 @@ func (p *Planner) step(ctx context.Context) error {
 	if busy, err := p.carryOut(ctx, topo); busy || err != nil {
 		return err
 	}
-	return p.respread(ctx, topo)
+	if err := p.respread(ctx, topo); err != nil {
+		return err
+	}
+	return p.drainSlow(ctx, topo)
 }
 
 // repair gives the slots of lost disks to others. The new holders see it in

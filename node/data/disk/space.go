@@ -2,6 +2,7 @@ package disk
 
 import (
 	"sync/atomic"
+	"time"
 
 	"cairn/store"
 )
@@ -15,6 +16,7 @@ const reservePercent = 5
 type counters struct {
 	shards                atomic.Int64
 	fsyncs, written, read atomic.Int64
+	busy                  atomic.Int64  // nanoseconds
 	journal               atomic.Int64  // bytes that the journal occupies
 	findings              atomic.Uint32 // the number of the newest
 }
@@ -61,11 +63,12 @@ type Stats struct {
 	Segments       int
 
 	// Since the disk was opened:
-	Fsyncs       int64 // of segments
-	BytesWritten int64 // to segments
-	BytesRead    int64 // by readers
-	Recovered    bool  // it had not been closed in order
-	Rebuilt      bool  // its index was damaged and made anew from the segments
+	Fsyncs       int64         // of segments
+	BytesWritten int64         // to segments
+	Busy         time.Duration // writing and syncing those
+	BytesRead    int64         // by readers
+	Recovered    bool          // it had not been closed in order
+	Rebuilt      bool          // its index was damaged and made anew from the segments
 }
 
 // Full reports whether the disk is so near its reserve that the next shard may
@@ -87,6 +90,6 @@ func (d *Disk) Stats() (Stats, error) {
 		Capacity: r.capacity, Free: r.free, Used: used, Live: live, Segments: segments,
 		Shards: d.count.shards.Load(), Bad: d.bad.len(),
 		Fsyncs: d.count.fsyncs.Load(), BytesWritten: d.count.written.Load(), BytesRead: d.count.read.Load(),
-		Recovered: d.recovered, Rebuilt: d.rebuilt,
+		Recovered: d.recovered, Rebuilt: d.rebuilt, Busy: time.Duration(d.count.busy.Load()),
 	}, r.err
 }

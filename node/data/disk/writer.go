@@ -270,6 +270,7 @@ func (w *writer) append() error {
 		w.vec = append(append(append(w.vec, r.hdr), r.body...), r.sums)
 		pos = int64(r.at.off) + r.size()
 	}
+	began := time.Now()
 	err := w.seg.file.WriteVec(w.vec, start)
 	clear(w.vec)
 	if err != nil {
@@ -280,6 +281,7 @@ func (w *writer) append() error {
 	if err := w.seg.file.Sync(); err != nil {
 		return w.d.fail(err)
 	}
+	w.d.count.busy.Add(int64(time.Since(began)))
 	w.d.segs.setSize(w.seg, pos)
 	w.dropBehind()
 	return nil
