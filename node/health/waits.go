@@ -35,7 +35,7 @@ func (f *Facts) repairWaits(r Repairs) []string {
 		}
 	}
 	if len(away) > 0 {
-		waits = append(waits, "for "+list(away)+", until back or given up: after down_out, in one zone and a fifth of the disks at most")
+		waits = append(waits, "for "+list(away)+", until back or given up (failed: after a minute; silent: after down_out, in one zone and a fifth of the disks at most)")
 	}
 	if r.Lost > 0 && r.Slots == 0 {
 		waits = append(waits, "until the root group finds healthy disks that have no shard of the same groups; if this lasts, add or replace disks")
