@@ -3,7 +3,6 @@ package fill
 import (
 	"cmp"
 	"math"
-	"math/bits"
 	"slices"
 
 	"cairn/placement"
@@ -28,11 +27,10 @@ func byUrgency(a, b incomplete) int {
 func (f *Filler) incomplete() (slots []incomplete) {
 	mine, view := f.cfg.Local.ByID(), f.cfg.Root.View()
 	for _, pg := range view.PGs() {
-		policy := view.Policy(pg.Policy)
-		if pg.Moving() == 0 || policy == nil {
+		if pg.Moving() == 0 {
 			continue
 		}
-		left := int(policy.M) - bits.OnesCount16(f.cfg.Root.Lacking(pg))
+		left := f.cfg.Root.Left(pg, 0)
 		for slot, d := range pg.Holders {
 			prev := pg.PrevOf(slot)
 			if mine[d] == nil || prev == 0 {

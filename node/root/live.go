@@ -1,6 +1,7 @@
 package root
 
 import (
+	"math/bits"
 	"sync"
 	"time"
 
@@ -87,9 +88,22 @@ func (l *Live) Slowdown() uint32 {
 	return l.reply.GetSlowdown()
 }
 
-// Lacking has a bit for each slot of a group that cannot be relied on now: its disk, or
+// Left returns how many more shards a blob of the group can lose, given the slots that it
+// misses anyway. It is 0 if the group or its policy is not in the map.
+func (c *Client) Left(pg *placement.PG, missing uint16) int {
+	if pg == nil {
+		return 0
+	}
+	p := c.view.Policy(pg.Policy)
+	if p == nil {
+		return 0
+	}
+	return int(p.M) - bits.OnesCount16(missing|c.lacking(pg))
+}
+
+// lacking has a bit for each slot of a group that cannot be relied on now: its disk, or
 // the one it is leaving, is given up or on a node that is down.
-func (c *Client) Lacking(pg *placement.PG) (slots uint16) {
+func (c *Client) lacking(pg *placement.PG) (slots uint16) {
 	for i, d := range pg.Holders {
 		if c.away(d) || c.away(pg.PrevOf(i)) {
 			slots |= 1 << i

@@ -3,6 +3,7 @@ package root
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -127,10 +128,16 @@ func (p *Planner) repair(ctx context.Context) error {
 	if err != nil || len(moves) == 0 {
 		return err
 	}
-	return p.begin(ctx, view, moves[:min(len(moves), p.room(topo))])
+	room := p.room(topo)
+	if room <= 0 {
+		// The fills that run may be held back for long: the urgent have as much room again.
+		moves = slices.DeleteFunc(moves, func(m placement.Move) bool { return p.client.Left(view.PG(m.PG), 0) > 1 })
+		room = max(room+maxMoving, 0)
+	}
+	return p.begin(ctx, view, moves[:min(len(moves), room)])
 }
 
-// room returns how many more groups may be filled at the same time.
+// room returns how many more groups may be filled at the same time; it may be negative.
 func (p *Planner) room(topo *placement.Topology) int {
 	moving := 0
 	for _, pg := range p.client.view.PGs() {
@@ -138,7 +145,7 @@ func (p *Planner) room(topo *placement.Topology) int {
 			moving++
 		}
 	}
-	return max(maxMoving-moving, 0)
+	return maxMoving - moving
 }
 
 // fills reports whether a slot of the group is on its way to a disk that still

@@ -64,7 +64,7 @@ func (p *Planner) drainPlan(topo *placement.Topology, disk uint32) *pb.PlanRow {
 	}
 	var rows []placement.PG
 	for _, pg := range view.PGs() {
-		if pg.Moving() > 0 || p.client.Lacking(pg) != 0 {
+		if pg.Moving() > 0 || p.client.lacking(pg) != 0 {
 			return nil
 		}
 		rows, slots = append(rows, *pg), slots+int64(len(pg.Holders))

@@ -3,7 +3,6 @@ package worker
 import (
 	"cmp"
 	"context"
-	"math/bits"
 	"slices"
 	"sync"
 	"time"
@@ -25,6 +24,9 @@ const (
 	// repairTimeout how long it may take for them.
 	repairBatch   = 16
 	repairTimeout = time.Minute
+	// passTime is when a pass that gets on ends all the same: debts that are held back must
+	// not hold up more urgent ones, deletions, or the counts in the status.
+	passTime = 10 * time.Second
 )
 
 // payDebts brings in owed shards.
@@ -93,16 +95,7 @@ func (w *Worker) mostUrgent(debts []meta.Debt) []meta.Debt {
 
 // left returns how many more shards the blob could lose.
 func (w *Worker) left(d meta.Debt) int {
-	view := w.cfg.Root.View()
-	pg := view.PG(placement.PGID(d.Blob.PG()))
-	if pg == nil {
-		return 0
-	}
-	p := view.Policy(pg.Policy)
-	if p == nil {
-		return 0
-	}
-	return int(p.M) - bits.OnesCount16(d.Missing|w.cfg.Root.Lacking(pg))
+	return w.cfg.Root.Left(w.cfg.Root.View().PG(placement.PGID(d.Blob.PG())), d.Missing)
 }
 
 // payable reports whether a node that should have one of the shards answers.
@@ -162,6 +155,7 @@ func (w *Worker) assign(debts []meta.Debt) (map[placement.NodeID][]owed, error) 
 // paid. A node that does not answer ends the pass for it; a shard that cannot be
 // had now does not keep the others waiting.
 func (w *Worker) payNode(ctx context.Context, g *raftgroup.Group, node placement.NodeID, all []owed) (failed error) {
+	began := time.Now()
 	for batch := range slices.Chunk(all, repairBatch) {
 		ids := make([]disk.ShardID, len(batch))
 		for i, o := range batch {
@@ -186,6 +180,9 @@ func (w *Worker) payNode(ctx context.Context, g *raftgroup.Group, node placement
 		}
 		if len(paid) < len(ids) {
 			failed = store.Errorf(store.KindUnavailable, "repair shards", "node %d: %s", node, last)
+		}
+		if len(paid) > 0 && time.Since(began) > passTime {
+			break
 		}
 	}
 	return failed

@@ -115,6 +115,7 @@ func (l *rebuildLoad) object(i int) []byte { return l.bytes[i : i+rebuildObject]
 
 // during runs the load as long as f does, and returns its p99.
 func (l *rebuildLoad) during(t *testing.T, phase string, f func()) time.Duration {
+	t.Helper()
 	running, stop := context.WithCancel(t.Context())
 	defer stop()
 	var clients errgroup.Group
