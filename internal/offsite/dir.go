@@ -1,0 +1,51 @@
+package offsite
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"cairn/internal/durable"
+	"cairn/store"
+)
+
+// Dir is a directory that stands in for a [Bucket]. It must exist, so that nothing is
+// written where a disk should be mounted. Keys are NAME or FOLDER/NAME.
+type Dir string
+
+// Put stores an object durably, whole or not at all.
+func (d Dir) Put(_ context.Context, key string, body []byte) error {
+	top, err := os.Open(string(d))
+	if err != nil {
+		return &store.Error{Op: "write", Kind: store.KindNotFound, Err: err, Hint: "make or mount the directory first"}
+	}
+	defer top.Close()
+	if err := os.MkdirAll(filepath.Dir(d.Where(key)), 0o700); err != nil {
+		return err
+	}
+	if err := top.Sync(); err != nil {
+		return err
+	}
+	return durable.WriteFile(d.Where(key), body, 0o600)
+}
+
+// Get returns an object; [store.KindNotFound] if there is none.
+func (d Dir) Get(ctx context.Context, key string, _ []byte) ([]byte, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	f, err := os.Open(d.Where(key))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, &store.Error{Op: "read", Kind: store.KindNotFound, Resource: d.Where(key)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, maxObject))
+}
+
+// Where returns the path of a key.
+func (d Dir) Where(key string) string { return filepath.Join(string(d), key) }

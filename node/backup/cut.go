@@ -1,0 +1,108 @@
+package backup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"cairn/node/fabric"
+	"cairn/node/leader"
+	"cairn/node/raftgroup"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+const (
+	cutTries    = 500
+	callTime    = time.Minute
+	releaseTime = 2 * time.Second
+)
+
+// snapshot is one that a replica has pinned, and how far it was read.
+type snapshot struct {
+	Group
+	fabric fabric.Fabric
+	node   placement.NodeID
+	pin    string
+	from   []byte
+}
+
+// cut pins a snapshot of every group within one epoch of the root.
+func cut(ctx context.Context, f fabric.Fabric, rc *root.Client) ([]*snapshot, error) {
+	finder := leader.New(f)
+	for range cutTries {
+		before, _ := rc.View().Epoch()
+		snaps, err := pinAll(ctx, f, finder, rc.View())
+		if err == nil {
+			err = rc.Sync(ctx)
+		}
+		if after, _ := rc.View().Epoch(); err == nil && after == before {
+			return snaps, nil
+		}
+		release(ctx, snaps)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, &store.Error{
+		Op: "back up", Kind: store.KindUnavailable, Err: errors.New("names or placement change without a pause"), Hint: "try again later",
+	}
+}
+
+// pinAll returns what is to be released, also with an error.
+func pinAll(ctx context.Context, f fabric.Fabric, finder *leader.Finder, view *root.View) (snaps []*snapshot, err error) {
+	groups := view.Groups()
+	errs := make([]error, len(groups))
+	var wg sync.WaitGroup
+	for i, g := range groups {
+		s := &snapshot{Group: Group{ID: g.Id}, fabric: f}
+		snaps = append(snaps, s)
+		locate := func(context.Context) (leader.Target, error) {
+			return leader.Target{Group: raftgroup.GroupID(g.Id), Members: view.GroupNodes(g.Id)}, nil
+		}
+		wg.Go(func() { errs[i] = finder.Call(ctx, locate, s.pinAt) })
+	}
+	wg.Wait()
+	return snaps, cmp.Or(errs...)
+}
+
+func (s *snapshot) pinAt(ctx context.Context, node placement.NodeID) error {
+	var pinned pb.BackupPinned
+	s.node, s.pin = node, rand.Text()
+	err := s.call(ctx, methodPin, &pinned)
+	s.Time = store.Time(pinned.TimeMs)
+	return err
+}
+
+func release(ctx context.Context, snaps []*snapshot) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, s := range snaps {
+		wg.Go(func() { _ = s.call(ctx, methodRelease, &pb.BackupCall{}) }) // else it ends after pinIdle
+	}
+	wg.Wait()
+}
+
+func (s *snapshot) call(ctx context.Context, m fabric.Method, into proto.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, callTime)
+	defer cancel()
+	head, err := proto.Marshal(&pb.BackupCall{Group: s.ID, Pin: s.pin, From: s.from})
+	if err != nil {
+		return err
+	}
+	reply, err := s.fabric.Call(ctx, s.node, m, &fabric.Message{Head: head})
+	if err != nil {
+		return err
+	}
+	defer reply.Release()
+	return proto.Unmarshal(bytes.Join(reply.Body, nil), into)
+}
