@@ -36,4 +36,17 @@
 //
 // [Node.Close] stops in the opposite order and flushes. [Node.Kill] stops like
 // kill -9: what was not synced may be lost, and the next Open recovers.
+//
+// # Restoring
+//
+// [Restore] runs on each node by itself. What all must agree on, incarnations and a new
+// CA, follows from the cluster's key, the backup and the era. The steps:
+//
+//  1. The node and the whole backup are checked. Nothing is written.
+//  2. node.json has the new identity, marked as restoring. Open refuses it.
+//  3. The disks are marked with the era, DIR/meta is emptied, the replicas are seeded.
+//  4. The mark is taken from node.json.
+//
+// After a crash before 4 the incarnation has never spoken, so all may be done again. From
+// 4 on the era is spent on this node.
 package node

@@ -42,6 +42,14 @@ func Found(cfg *config.Config) error {
 		return err
 	}
 	id.CACert, id.CAKey = string(ca.CertPEM), string(ca.KeyPEM)
+	if err := id.certify(ca); err != nil {
+		return err
+	}
+	return id.Save(cfg.Dir)
+}
+
+// certify gives the identity a new key and its certificate.
+func (id *Identity) certify(ca *pki.CA) error {
 	nodeKey, keyPEM, err := pki.NewKey()
 	if err != nil {
 		return err
@@ -55,7 +63,7 @@ func Found(cfg *config.Config) error {
 		return err
 	}
 	id.Cert, id.Key = string(cert), string(keyPEM)
-	return id.Save(cfg.Dir)
+	return nil
 }
 
 // unclaimed refuses a disk that a cluster has adopted.

@@ -34,6 +34,10 @@ type Identity struct {
 	// Founder is set on the node that the cluster began with, in the incarnation
 	// that began it: it alone may start the root group from nothing.
 	Founder bool `json:"founder,omitempty"`
+	// Era is that of the restore that made this identity. Restoring is set until
+	// that is complete.
+	Era       store.Era `json:"era,omitempty"`
+	Restoring bool      `json:"restoring,omitempty"`
 	// Seeds are other nodes to ask for the map, with their addresses.
 	Seeds map[placement.NodeID]string `json:"seeds,omitempty"`
 	// ClusterKey seals secrets; CACert, Cert and Key are PEM.

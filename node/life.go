@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path/filepath"
 
+	"cairn/node/config"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
 	"cairn/placement"
@@ -14,6 +15,12 @@ import (
 // openHost opens the node's Raft log and what belongs to it, in a new incarnation if
 // the log of the present one is gone. See "Lives" in the package's comment.
 func (n *Node) openHost() error {
+	if n.id.Restoring {
+		return &store.Error{
+			Op: "open metadata", Kind: store.KindConflict, Resource: metaDir(n.cfg),
+			Err: errors.New("its restore broke off"), Hint: "run `cairn restore` again",
+		}
+	}
 	err := n.tryHost()
 	if store.Is(err, store.KindNotFound) {
 		if err = n.reincarnate(); err == nil {
@@ -33,28 +40,28 @@ func (n *Node) openHost() error {
 
 func (n *Node) tryHost() (err error) {
 	n.host, err = raftgroup.Open(raftgroup.Options{
-		Dir: n.metaDir(), Fabric: n.fabric, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
+		Dir: metaDir(n.cfg), Fabric: n.fabric, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
 		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock,
 	})
 	return err
 }
 
-func (n *Node) metaDir() string { return filepath.Join(n.cfg.Dir, "meta") }
+func metaDir(cfg *config.Config) string { return filepath.Join(cfg.Dir, "meta") }
 
 // reincarnate makes the node one that Raft has never met.
 func (n *Node) reincarnate() error {
 	if len(n.id.Seeds) == 0 {
 		return &store.Error{
-			Op: "open metadata", Kind: store.KindCorrupt, Resource: n.metaDir(),
+			Op: "open metadata", Kind: store.KindCorrupt, Resource: metaDir(n.cfg),
 			Err:  errors.New("it is gone, and no other node had the cluster's map"),
-			Hint: "check that its disk is mounted, or restore the directory from a backup",
+			Hint: "check that its disk is mounted, or see `cairn restore --help`",
 		}
 	}
 	inc, err := newIncarnation()
 	if err != nil {
 		return err
 	}
-	n.log.Error("the node's metadata is gone; it is filled again from the others and has no vote until then", "dir", n.metaDir())
+	n.log.Error("the node's metadata is gone; it is filled again from the others and has no vote until then", "dir", metaDir(n.cfg))
 	n.id.Incarnation, n.id.Fresh, n.id.Founder = inc, true, false
 	return n.amend(func(id *Identity) { id.Incarnation, id.Fresh, id.Founder = inc, true, false })
 }
@@ -62,12 +69,7 @@ func (n *Node) reincarnate() error {
 // rememberSeeds keeps the addresses of the other root replicas in the identity: a node
 // without a log has no other way to the map.
 func (n *Node) rememberSeeds() {
-	view, seeds := n.root.View(), map[placement.NodeID]string{}
-	for _, id := range view.GroupNodes(uint32(root.Group)) {
-		if id != n.id.Node {
-			seeds[id] = view.Node(id).GetAddr()
-		}
-	}
+	seeds := seedsOf(n.root.View(), n.id.Node)
 	if len(seeds) == 0 || maps.Equal(seeds, n.id.Seeds) {
 		return
 	}
@@ -76,4 +78,14 @@ func (n *Node) rememberSeeds() {
 		return
 	}
 	n.id.Seeds = seeds
+}
+
+func seedsOf(view *root.View, self placement.NodeID) map[placement.NodeID]string {
+	seeds := map[placement.NodeID]string{}
+	for _, id := range view.GroupNodes(uint32(root.Group)) {
+		if id != self {
+			seeds[id] = view.Node(id).GetAddr()
+		}
+	}
+	return seeds
 }

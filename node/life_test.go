@@ -26,14 +26,14 @@ func TestOnlyNodeWithoutMetadataDoesNotStart(t *testing.T) {
 	require.NoError(t, err)
 	await(t, n.Ready())
 	require.NoError(t, n.Close())
-	away := n.metaDir() + ".away"
-	require.NoError(t, os.Rename(n.metaDir(), away))
+	away := metaDir(n.cfg) + ".away"
+	require.NoError(t, os.Rename(metaDir(n.cfg), away))
 	for range 2 {
 		_, err = open()
 		require.Equal(t, store.KindCorrupt, store.KindOf(err), "%v", err)
 	}
-	require.NoError(t, os.RemoveAll(n.metaDir()))
-	require.NoError(t, os.Rename(away, n.metaDir()))
+	require.NoError(t, os.RemoveAll(metaDir(n.cfg)))
+	require.NoError(t, os.Rename(away, metaDir(n.cfg)))
 	n, err = open()
 	require.NoError(t, err)
 	await(t, n.Ready())

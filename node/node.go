@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/node/backup"
 	"cairn/node/blob"
 	"cairn/node/config"
 	"cairn/node/data"
@@ -114,6 +115,7 @@ func (n *Node) open(ctx context.Context) error {
 	if err := n.openDisks(); err != nil {
 		return err
 	}
+	n.onClose(backup.NewServer(n.fabric, n.Groups).Close)
 	n.serveReport()
 	n.serveJoins()
 	n.fabric.Handle(MethodRenew, n.serveRenewal)

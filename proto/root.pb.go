@@ -27,16 +27,18 @@ const (
 
 // ClusterRow: what the cluster is. One row.
 type ClusterRow struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ClusterId     []byte                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`           // 16 bytes
-	Formed        bool                   `protobuf:"varint,2,opt,name=formed,proto3" json:"formed,omitempty"`                                 // placement exists and the services are open
-	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // formats up to this one may be written
-	ExpectNodes   uint32                 `protobuf:"varint,4,opt,name=expect_nodes,json=expectNodes,proto3" json:"expect_nodes,omitempty"`    // nodes that must have joined before it forms
-	MetaGroups    uint32                 `protobuf:"varint,5,opt,name=meta_groups,json=metaGroups,proto3" json:"meta_groups,omitempty"`       // metadata groups to make when it forms
-	CaCert        []byte                 `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`                    // PEM
-	CaKeySealed   []byte                 `protobuf:"bytes,7,opt,name=ca_key_sealed,json=caKeySealed,proto3" json:"ca_key_sealed,omitempty"`   // PEM, sealed under the cluster key
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId      []byte                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                 // 16 bytes
+	Formed         bool                   `protobuf:"varint,2,opt,name=formed,proto3" json:"formed,omitempty"`                                       // placement exists and the services are open
+	FeatureLevel   uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`       // formats up to this one may be written
+	ExpectNodes    uint32                 `protobuf:"varint,4,opt,name=expect_nodes,json=expectNodes,proto3" json:"expect_nodes,omitempty"`          // nodes that must have joined before it forms
+	MetaGroups     uint32                 `protobuf:"varint,5,opt,name=meta_groups,json=metaGroups,proto3" json:"meta_groups,omitempty"`             // metadata groups to make when it forms
+	CaCert         []byte                 `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`                          // PEM
+	CaKeySealed    []byte                 `protobuf:"bytes,7,opt,name=ca_key_sealed,json=caKeySealed,proto3" json:"ca_key_sealed,omitempty"`         // PEM, sealed under the cluster key
+	Era            uint32                 `protobuf:"varint,8,opt,name=era,proto3" json:"era,omitempty"`                                             // store.Era
+	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"` // since a restore, until it is accepted
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ClusterRow) Reset() {
@@ -116,6 +118,20 @@ func (x *ClusterRow) GetCaKeySealed() []byte {
 		return x.CaKeySealed
 	}
 	return nil
+}
+
+func (x *ClusterRow) GetEra() uint32 {
+	if x != nil {
+		return x.Era
+	}
+	return 0
+}
+
+func (x *ClusterRow) GetCollectionHeld() bool {
+	if x != nil {
+		return x.CollectionHeld
+	}
+	return false
 }
 
 // CountersRow hands out numbers that are never reused. One row.
@@ -801,6 +817,7 @@ type RootCommand struct {
 	//	*RootCommand_SetGroup
 	//	*RootCommand_ApplyPlan
 	//	*RootCommand_StepPlan
+	//	*RootCommand_AcceptRestore
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -951,6 +968,15 @@ func (x *RootCommand) GetStepPlan() *StepPlan {
 	return nil
 }
 
+func (x *RootCommand) GetAcceptRestore() *AcceptRestore {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_AcceptRestore); ok {
+			return x.AcceptRestore
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1003,6 +1029,10 @@ type RootCommand_StepPlan struct {
 	StepPlan *StepPlan `protobuf:"bytes,12,opt,name=step_plan,json=stepPlan,proto3,oneof"`
 }
 
+type RootCommand_AcceptRestore struct {
+	AcceptRestore *AcceptRestore `protobuf:"bytes,13,opt,name=accept_restore,json=acceptRestore,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1027,10 +1057,12 @@ func (*RootCommand_ApplyPlan) isRootCommand_Cmd() {}
 
 func (*RootCommand_StepPlan) isRootCommand_Cmd() {}
 
+func (*RootCommand_AcceptRestore) isRootCommand_Cmd() {}
+
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *NodeRow               `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`   // id 0: a new node, or the one of this name
-	Disks         []*DiskRow             `protobuf:"bytes,2,rep,name=disks,proto3" json:"disks,omitempty"` // uuid, bytes, class; ids are given by uuid
+	Disks         []*DiskRow             `protobuf:"bytes,2,rep,name=disks,proto3" json:"disks,omitempty"` // uuid, bytes, class, the id it has; ids are given by uuid
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1139,6 +1171,42 @@ func (x *RegisterReply) GetClusterId() []byte {
 	return nil
 }
 
+type AcceptRestore struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptRestore) Reset() {
+	*x = AcceptRestore{}
+	mi := &file_root_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptRestore) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptRestore) ProtoMessage() {}
+
+func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
+func (*AcceptRestore) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{12}
+}
+
 type NextWriter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1147,7 +1215,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1227,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1240,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{12}
+	return file_root_proto_rawDescGZIP(), []int{13}
 }
 
 type WriterReply struct {
@@ -1184,7 +1252,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1196,7 +1264,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1209,7 +1277,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{13}
+	return file_root_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1231,7 +1299,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1311,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1324,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{14}
+	return file_root_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1290,7 +1358,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1370,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1383,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1342,7 +1410,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1354,7 +1422,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1367,7 +1435,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1394,7 +1462,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1474,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1487,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -1440,7 +1508,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1452,7 +1520,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1465,7 +1533,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -1498,7 +1566,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1578,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1591,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -1544,7 +1612,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1624,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1637,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -1598,7 +1666,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1610,7 +1678,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1691,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -1656,7 +1724,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1736,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1749,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -1702,7 +1770,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1782,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1795,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -1764,7 +1832,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1844,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1857,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -1830,7 +1898,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1842,7 +1910,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,7 +1923,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -1883,7 +1951,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1895,7 +1963,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1908,7 +1976,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -1937,7 +2005,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1949,7 +2017,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1962,7 +2030,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2004,7 +2072,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2084,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2097,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2067,7 +2135,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2147,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2160,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2140,7 +2208,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2152,7 +2220,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2165,7 +2233,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2199,7 +2267,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2279,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2292,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2295,7 +2363,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2375,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2388,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -2411,7 +2479,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2491,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2504,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -2475,7 +2543,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2555,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2568,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -2563,7 +2631,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2643,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2656,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -2625,7 +2693,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2705,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2718,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -2691,7 +2759,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2703,7 +2771,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2716,7 +2784,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -2735,7 +2803,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2747,7 +2815,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2760,7 +2828,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -2783,7 +2851,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2795,7 +2863,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2808,7 +2876,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -2851,7 +2919,7 @@ var File_root_proto protoreflect.FileDescriptor
 const file_root_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"root.proto\x12\x05cairn\"\xe9\x01\n" +
+	"root.proto\x12\x05cairn\"\xa4\x02\n" +
 	"\n" +
 	"ClusterRow\x12\x1d\n" +
 	"\n" +
@@ -2862,7 +2930,9 @@ const file_root_proto_rawDesc = "" +
 	"\vmeta_groups\x18\x05 \x01(\rR\n" +
 	"metaGroups\x12\x17\n" +
 	"\aca_cert\x18\x06 \x01(\fR\x06caCert\x12\"\n" +
-	"\rca_key_sealed\x18\a \x01(\fR\vcaKeySealed\"\x8d\x01\n" +
+	"\rca_key_sealed\x18\a \x01(\fR\vcaKeySealed\x12\x10\n" +
+	"\x03era\x18\b \x01(\rR\x03era\x12'\n" +
+	"\x0fcollection_held\x18\t \x01(\bR\x0ecollectionHeld\"\x8d\x01\n" +
 	"\vCountersRow\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
 	"\x04disk\x18\x02 \x01(\rR\x04disk\x12\x16\n" +
@@ -2920,7 +2990,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05disks\x18\x03 \x03(\rR\x05disks\x12\x14\n" +
 	"\x05ideal\x18\x04 \x01(\x04R\x05ideal\x12\x14\n" +
 	"\x05begun\x18\x05 \x01(\x04R\x05begun\x12\x17\n" +
-	"\adone_ms\x18\x06 \x01(\x03R\x06doneMs\"\xd2\x04\n" +
+	"\adone_ms\x18\x06 \x01(\x03R\x06doneMs\"\x91\x05\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -2939,7 +3009,8 @@ const file_root_proto_rawDesc = "" +
 	" \x01(\v2\x0f.cairn.SetGroupH\x00R\bsetGroup\x121\n" +
 	"\n" +
 	"apply_plan\x18\v \x01(\v2\x10.cairn.ApplyPlanH\x00R\tapplyPlan\x12.\n" +
-	"\tstep_plan\x18\f \x01(\v2\x0f.cairn.StepPlanH\x00R\bstepPlanB\x05\n" +
+	"\tstep_plan\x18\f \x01(\v2\x0f.cairn.StepPlanH\x00R\bstepPlan\x12=\n" +
+	"\x0eaccept_restore\x18\r \x01(\v2\x14.cairn.AcceptRestoreH\x00R\racceptRestoreB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -2948,7 +3019,8 @@ const file_root_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05disks\x18\x02 \x03(\rR\x05disks\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x03 \x01(\fR\tclusterId\"\f\n" +
+	"cluster_id\x18\x03 \x01(\fR\tclusterId\"\x0f\n" +
+	"\rAcceptRestore\"\f\n" +
 	"\n" +
 	"NextWriter\"%\n" +
 	"\vWriterReply\x12\x16\n" +
@@ -3088,7 +3160,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*CountersRow)(nil),      // 1: cairn.CountersRow
@@ -3102,75 +3174,77 @@ var file_root_proto_goTypes = []any{
 	(*RootCommand)(nil),      // 9: cairn.RootCommand
 	(*RegisterNode)(nil),     // 10: cairn.RegisterNode
 	(*RegisterReply)(nil),    // 11: cairn.RegisterReply
-	(*NextWriter)(nil),       // 12: cairn.NextWriter
-	(*WriterReply)(nil),      // 13: cairn.WriterReply
-	(*Form)(nil),             // 14: cairn.Form
-	(*PolicyRow)(nil),        // 15: cairn.PolicyRow
-	(*PGRow)(nil),            // 16: cairn.PGRow
-	(*SetPGs)(nil),           // 17: cairn.SetPGs
-	(*SetDisk)(nil),          // 18: cairn.SetDisk
-	(*SetGroup)(nil),         // 19: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 20: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 21: cairn.StepPlan
-	(*CreateName)(nil),       // 22: cairn.CreateName
-	(*DeleteName)(nil),       // 23: cairn.DeleteName
-	(*ProposeRequest)(nil),   // 24: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 25: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 26: cairn.WatchRequest
-	(*WatchReply)(nil),       // 27: cairn.WatchReply
-	(*Row)(nil),              // 28: cairn.Row
-	(*ReadNamesRequest)(nil), // 29: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 30: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 31: cairn.HeartbeatRequest
-	(*DiskBeat)(nil),         // 32: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 33: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 34: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 35: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 36: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 37: cairn.RenewRequest
-	(*RenewReply)(nil),       // 38: cairn.RenewReply
-	(*JoinReply)(nil),        // 39: cairn.JoinReply
+	(*AcceptRestore)(nil),    // 12: cairn.AcceptRestore
+	(*NextWriter)(nil),       // 13: cairn.NextWriter
+	(*WriterReply)(nil),      // 14: cairn.WriterReply
+	(*Form)(nil),             // 15: cairn.Form
+	(*PolicyRow)(nil),        // 16: cairn.PolicyRow
+	(*PGRow)(nil),            // 17: cairn.PGRow
+	(*SetPGs)(nil),           // 18: cairn.SetPGs
+	(*SetDisk)(nil),          // 19: cairn.SetDisk
+	(*SetGroup)(nil),         // 20: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 21: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 22: cairn.StepPlan
+	(*CreateName)(nil),       // 23: cairn.CreateName
+	(*DeleteName)(nil),       // 24: cairn.DeleteName
+	(*ProposeRequest)(nil),   // 25: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 26: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 27: cairn.WatchRequest
+	(*WatchReply)(nil),       // 28: cairn.WatchReply
+	(*Row)(nil),              // 29: cairn.Row
+	(*ReadNamesRequest)(nil), // 30: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 31: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 32: cairn.HeartbeatRequest
+	(*DiskBeat)(nil),         // 33: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 34: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 35: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 36: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 37: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 38: cairn.RenewRequest
+	(*RenewReply)(nil),       // 39: cairn.RenewReply
+	(*JoinReply)(nil),        // 40: cairn.JoinReply
 }
 var file_root_proto_depIdxs = []int32{
 	5,  // 0: cairn.GroupRow.members:type_name -> cairn.GroupMember
 	0,  // 1: cairn.RootCommand.init:type_name -> cairn.ClusterRow
 	10, // 2: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	12, // 3: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	14, // 4: cairn.RootCommand.form:type_name -> cairn.Form
-	17, // 5: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	18, // 6: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	22, // 7: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	13, // 3: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	15, // 4: cairn.RootCommand.form:type_name -> cairn.Form
+	18, // 5: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	19, // 6: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	23, // 7: cairn.RootCommand.create_name:type_name -> cairn.CreateName
 	7,  // 8: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	23, // 9: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	19, // 10: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	20, // 11: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	21, // 12: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	2,  // 13: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	3,  // 14: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	15, // 15: cairn.Form.policies:type_name -> cairn.PolicyRow
-	16, // 16: cairn.Form.pgs:type_name -> cairn.PGRow
-	4,  // 17: cairn.Form.groups:type_name -> cairn.GroupRow
-	16, // 18: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	4,  // 19: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	8,  // 20: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	4,  // 21: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	16, // 22: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	7,  // 23: cairn.CreateName.name:type_name -> cairn.NameRow
-	28, // 24: cairn.WatchReply.rows:type_name -> cairn.Row
-	7,  // 25: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	32, // 26: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	33, // 27: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	35, // 28: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	32, // 29: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	2,  // 30: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	3,  // 31: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	11, // 32: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	2,  // 33: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	24, // 9: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	20, // 10: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	21, // 11: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	22, // 12: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	12, // 13: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	2,  // 14: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	3,  // 15: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	16, // 16: cairn.Form.policies:type_name -> cairn.PolicyRow
+	17, // 17: cairn.Form.pgs:type_name -> cairn.PGRow
+	4,  // 18: cairn.Form.groups:type_name -> cairn.GroupRow
+	17, // 19: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	4,  // 20: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	8,  // 21: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	4,  // 22: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	17, // 23: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	7,  // 24: cairn.CreateName.name:type_name -> cairn.NameRow
+	29, // 25: cairn.WatchReply.rows:type_name -> cairn.Row
+	7,  // 26: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	33, // 27: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	34, // 28: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	36, // 29: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	33, // 30: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	2,  // 31: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	3,  // 32: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	11, // 33: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	2,  // 34: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	35, // [35:35] is the sub-list for method output_type
+	35, // [35:35] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -3191,6 +3265,7 @@ func file_root_proto_init() {
 		(*RootCommand_SetGroup)(nil),
 		(*RootCommand_ApplyPlan)(nil),
 		(*RootCommand_StepPlan)(nil),
+		(*RootCommand_AcceptRestore)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3198,7 +3273,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

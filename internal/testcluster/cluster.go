@@ -150,6 +150,9 @@ func (c *Cluster) Kill(name string) {
 	}
 }
 
+// Config returns a node's configuration.
+func (c *Cluster) Config(name string) *config.Config { return c.nodes[name].cfg }
+
 // DiskPath returns the directory of a node's disk.
 func (c *Cluster) DiskPath(name string) string { return c.nodes[name].cfg.Disks[0].Path }
 

@@ -15,6 +15,8 @@
 //	POST   /v1/nodes/{name}/start    start it again (dev only)
 //	POST   /v1/zones/{zone}/kill     the same for all nodes of a zone (dev only)
 //	POST   /v1/zones/{zone}/start
+//	POST   /v1/backup                all metadata, sealed (lines of BackupLine)
+//	POST   /v1/restore/accept        let collection go on after a restore
 //	POST   /v1/token                 an invitation for new nodes (Token)
 //	GET    /v1/iam/users             and POST, DELETE /v1/iam/users/{name}
 //	GET    /v1/iam/keys?user=        and POST, DELETE /v1/iam/keys/{id}

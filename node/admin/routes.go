@@ -29,6 +29,8 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("GET /v1/usage", answer(s.usage))
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))
 	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
+	m.HandleFunc("POST /v1/backup", s.backUp)
+	m.HandleFunc("POST /v1/restore/accept", answer(s.acceptRestore))
 	m.HandleFunc("POST /v1/token", answer(s.invite))
 	m.HandleFunc("GET /v1/iam/users", answer(s.users))
 	m.HandleFunc("POST /v1/iam/users", answer(s.addUser))

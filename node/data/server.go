@@ -170,7 +170,7 @@ func (s *Server) Rows() []*pb.DiskRow {
 	var out []*pb.DiskRow
 	for _, m := range s.disks {
 		id := m.Identity()
-		row := &pb.DiskRow{Uuid: id.UUID[:], Class: uint32(m.class)}
+		row := &pb.DiskRow{Id: uint32(id.Disk), Uuid: id.UUID[:], Class: uint32(m.class)}
 		if st, err := m.Stats(); err == nil {
 			row.Bytes = uint64(st.Capacity)
 		}

@@ -105,6 +105,13 @@ func okDeletes(v *view) string {
 }
 
 func findDeletes(v *view) []Condition {
+	if v.Facts.Cluster.GetCollectionHeld() {
+		return []Condition{{
+			Name: "collection-held", Severity: Warning, Affected: []string{},
+			What: "the metadata was restored from a backup: no data is deleted, and no space comes back",
+			Next: "check that it was the right backup, then run `cairn restore accept`",
+		}}
+	}
 	if v.Deletes.Overdue == 0 {
 		return nil
 	}

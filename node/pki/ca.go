@@ -44,10 +44,28 @@ func NewCA(now time.Time) (*CA, error) {
 	if err != nil {
 		return nil, err
 	}
-	tmpl := template("cairn cluster CA", now, caLife)
+	return selfSign(key, template(caName, now, caLife))
+}
+
+const caName = "cairn cluster CA"
+
+// DeriveCA makes the same CA, byte for byte, wherever it is given the same 32 secret bytes
+// and time.
+func DeriveCA(secret []byte, since time.Time) (*CA, error) {
+	key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), secret)
+	if err != nil {
+		return nil, fmt.Errorf("derive cluster CA: %w", err)
+	}
+	tmpl := template(caName, since, caLife)
+	tmpl.SerialNumber = big.NewInt(1)
+	return selfSign(key, tmpl)
+}
+
+// selfSign signs deterministically (RFC 6979).
+func selfSign(key *ecdsa.PrivateKey, tmpl *x509.Certificate) (*CA, error) {
 	tmpl.IsCA, tmpl.BasicConstraintsValid = true, true
 	tmpl.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
-	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
+	der, err := x509.CreateCertificate(nil, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}

@@ -74,6 +74,8 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.applyPlan(c.ApplyPlan)
 	case *pb.RootCommand_StepPlan:
 		return nil, ch.stepPlan(c.StepPlan)
+	case *pb.RootCommand_AcceptRestore:
+		return nil, ch.acceptRestore()
 	case *pb.RootCommand_CreateName:
 		return ch.createName(c.CreateName.GetName())
 	case *pb.RootCommand_UpdateName:

@@ -143,7 +143,7 @@ func (ch *change) registerDisk(node uint32, d *pb.DiskRow) (uint32, error) {
 	row := &pb.DiskRow{Node: node, Uuid: d.Uuid, Bytes: d.Bytes, Class: d.Class, ChangedMs: int64(ch.at)}
 	if old != nil {
 		row.Id, row.Admin, row.ChangedMs, row.Reason = old.Id, old.Admin, old.ChangedMs, old.Reason
-	} else if err := ch.counters(func(c *pb.CountersRow) { c.Disk++; row.Id = c.Disk }); err != nil {
+	} else if row.Id, err = ch.numberDisk(d.Id); err != nil {
 		return 0, err
 	}
 	if old == nil || !proto.Equal(old, row) {

@@ -26,7 +26,7 @@ const (
 // would have to delete is held on to for it, so that it holds up nothing else.
 func (w *Worker) deleteDue(ctx context.Context, g *raftgroup.Group, s *GroupStats) error {
 	rows, err := w.readDue(g)
-	if err != nil || len(rows) == 0 {
+	if err != nil || len(rows) == 0 || w.onHold() {
 		return err
 	}
 	gens := w.gens(rows)

@@ -33,6 +33,11 @@
 // for lost; as it may have been the last to have a blob, each shard that its
 // holder lacks is written there before it is dropped here.
 //
+// # After a restore
+//
+// Rows from a backup are no proof that a blob is dead. Until an operator accepts them,
+// nothing is deleted or dropped; debts are paid, and strays are copied home.
+//
 // # Two leaders, crashes
 //
 // Every step may be done twice: deleting a deleted blob, bringing in a shard

@@ -33,6 +33,9 @@ type heldKey struct {
 // deleteHeld deletes at disks that were away what the others have deleted long
 // since.
 func (w *Worker) deleteHeld(ctx context.Context, g *raftgroup.Group, _ *GroupStats) error {
+	if w.onHold() {
+		return nil
+	}
 	snap, err := g.ReadLocal()
 	if err != nil {
 		return err

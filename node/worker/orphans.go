@@ -38,7 +38,7 @@ func (w *Worker) diskPass(ctx context.Context) {
 			switch {
 			case !pg.Has(id):
 				err = w.evict(ctx, topo, id, d, pg)
-			case w.firstLive(topo, pg) == id:
+			case w.firstLive(topo, pg) == id && !w.onHold():
 				err = w.daily(pg.ID, func() error { return w.collectOrphans(ctx, topo, pg) })
 			}
 			if err != nil && ctx.Err() == nil {

@@ -39,6 +39,9 @@ func (w *Worker) evict(ctx context.Context, topo *placement.Topology, id placeme
 			return nil // it changed meanwhile: the next pass looks again
 		}
 		before = page[len(page)-1].Blob
+		if w.onHold() {
+			return nil
+		}
 		return d.Evict(ctx, uint32(pg.ID), pg.Gen, ids)
 	})
 }

@@ -141,6 +141,9 @@ func (w *Worker) leaderPass(ctx context.Context) {
 	wg.Wait()
 }
 
+// onHold reports whether the rows are those of a restore that nobody has accepted.
+func (w *Worker) onHold() bool { return w.cfg.Root.View().Cluster().CollectionHeld }
+
 func (w *Worker) forget(id raftgroup.GroupID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"cairn/node/backup"
+	"cairn/store"
+)
+
+// BackupLine is a line of a backup's answer: objects to store in this order, and in the
+// end the manifest or an error. An answer that ends with neither broke off.
+type BackupLine struct {
+	Object   *backup.Object   `json:"object,omitempty"`
+	Manifest *backup.Manifest `json:"manifest,omitempty"`
+	Error    *ErrorBody       `json:"error,omitempty"`
+}
+
+func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
+	n, err := s.first()
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	lines := json.NewEncoder(w)
+	m, err := backup.Take(r.Context(), n.Fabric(), n.Root(), n.ClusterKey(), func(o backup.Object) error {
+		return lines.Encode(BackupLine{Object: &o})
+	})
+	last := BackupLine{Manifest: m}
+	if err != nil {
+		last = BackupLine{Error: &ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}}
+	}
+	_ = lines.Encode(last) // the client is gone if this fails
+}
+
+func (s *Server) acceptRestore(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, n.Root().AcceptRestore(r.Context())
+}

@@ -1,0 +1,183 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"cairn/node/backup"
+	"cairn/node/config"
+	"cairn/node/fabric"
+	"cairn/node/meta"
+	"cairn/node/pki"
+	"cairn/node/raftgroup"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// Restored is what [Restore] has done.
+type Restored struct {
+	Node   string    `json:"node"`
+	Era    store.Era `json:"era"`
+	Groups []uint32  `json:"groups"` // of which the node has a replica now
+	Disks  int       `json:"disks"`  // that were found to be the cluster's
+}
+
+// restorer restores one node.
+type restorer struct {
+	root.Restoration
+	cfg      *config.Config
+	from     *backup.Backup
+	machines []store.Machine
+	view     *root.View // as the backup has it
+}
+
+// Restore gives a stopped node without metadata its identity and its replicas from a backup.
+// All nodes must be given the same backup and era; era 0 is the one after the backup's. What
+// is refused changes nothing, and what broke off may be repeated. See "Restoring" in the
+// package's comment.
+func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era store.Era, machines []store.Machine) (*Restored, error) {
+	view, err := viewOf(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	r := &restorer{cfg: cfg, from: from, machines: machines, view: view}
+	r.Era, r.Incarnation = cmp.Or(era, store.Era(view.Cluster().Era+1)), r.incarnation
+	id, err := r.identity()
+	if err != nil {
+		return nil, err
+	}
+	disks, err := checkRestorable(cfg, id)
+	if err != nil {
+		return nil, err
+	}
+	// Other nodes' groups too, so that all nodes refuse a backup or none does.
+	from.Read.Store(0)
+	for _, g := range from.Groups {
+		if err := r.rows(ctx, g, func(_, _ []byte) error { return nil }); err != nil {
+			return nil, err
+		}
+	}
+	if err := beginRestore(cfg, id, disks); err != nil {
+		return nil, err
+	}
+	groups, err := r.seed(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	id.Restoring = false
+	return &Restored{id.Name, r.Era, groups, len(disks)}, id.write(filepath.Join(cfg.Dir, identityFile))
+}
+
+func viewOf(ctx context.Context, b *backup.Backup) (*root.View, error) {
+	i := slices.IndexFunc(b.Groups, func(g backup.Group) bool { return g.ID == uint32(root.Group) })
+	if i < 0 {
+		return nil, store.Errorf(store.KindCorrupt, "restore", "%s lacks the root group", b.ID)
+	}
+	var rows []*pb.Row
+	err := b.Scan(ctx, b.Groups[i], func(key, value []byte) error {
+		rows = append(rows, &pb.Row{Key: key, Value: value})
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	view := root.NewView()
+	return view, view.Update(rows, 1, true)
+}
+
+// derive returns 32 secret bytes that all nodes of this restore come to, and no others.
+func (r *restorer) derive(use string) []byte {
+	mac := hmac.New(sha256.New, r.from.Key[:])
+	fmt.Fprintf(mac, "cairn restore\n%s\n%d\n%s", r.from.ID, r.Era, use)
+	return mac.Sum(nil)
+}
+
+func (r *restorer) incarnation(node placement.NodeID) raftgroup.Incarnation {
+	return raftgroup.Incarnation(r.derive(fmt.Sprint("incarnation ", uint32(node))))
+}
+
+// newCA makes the CA that shuts out all nodes which had no part in this restore.
+func (r *restorer) newCA() (*pki.CA, error) {
+	ca, err := pki.DeriveCA(r.derive("CA"), r.from.Taken)
+	if err != nil {
+		return nil, err
+	}
+	aead, err := sealer(r.from.Key)
+	if err != nil {
+		return nil, err
+	}
+	nonce := r.derive("nonce " + string(ca.KeyPEM))[:aead.NonceSize()]
+	r.CACert, r.CAKeySealed = ca.CertPEM, aead.Seal(nonce, nonce, ca.KeyPEM, []byte(caLabel))
+	return ca, nil
+}
+
+func (r *restorer) identity() (*Identity, error) {
+	row := r.view.NodeNamed(r.cfg.Name)
+	if row == nil || row.Zone != r.cfg.Zone {
+		return nil, &store.Error{
+			Op: "restore", Kind: store.KindNotFound, Err: fmt.Errorf("the backup has no node %s in zone %s", r.cfg.Name, r.cfg.Zone),
+			Hint: "check the configuration; a node that came after the backup joins again when the others run",
+		}
+	}
+	ca, err := r.newCA()
+	if err != nil {
+		return nil, err
+	}
+	id := &Identity{
+		Cluster: r.view.Cluster().ClusterId, Node: nodeID(row), Name: row.Name, Zone: row.Zone,
+		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true,
+		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], CACert: string(ca.CertPEM),
+	}
+	return id, id.certify(ca)
+}
+
+// rows puts those of a group as they are in the new era.
+func (r *restorer) rows(ctx context.Context, g backup.Group, put func(key, value []byte) error) error {
+	return r.from.Scan(ctx, g, func(key, value []byte) (err error) {
+		if g.ID == uint32(root.Group) {
+			value, err = r.Row(key, value)
+		} else {
+			value, err = meta.RestoreRow(r.machines, r.Era, key, value)
+		}
+		if err != nil {
+			return err
+		}
+		return put(key, value)
+	})
+}
+
+// seed makes the node's log and replicas.
+func (r *restorer) seed(ctx context.Context, id *Identity) (groups []uint32, err error) {
+	alone := fabric.NewNetwork().Join(id.Node)
+	defer alone.Close()
+	host, err := raftgroup.Open(raftgroup.Options{Dir: metaDir(r.cfg), Fabric: alone, Incarnation: id.Incarnation})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, host.Close()) }()
+	groups = []uint32{}
+	for _, g := range r.from.Groups {
+		nodes := r.view.GroupNodes(g.ID)
+		if !slices.Contains(nodes, id.Node) {
+			continue
+		}
+		var voters []raftgroup.Member
+		for _, n := range nodes {
+			voters = append(voters, raftgroup.Member{Node: n, Incarnation: r.incarnation(n), Voter: true})
+		}
+		rows := func(put func(key, value []byte) error) error { return r.rows(ctx, g, put) }
+		if err := host.Seed(raftgroup.GroupID(g.ID), voters, g.Time, rows); err != nil {
+			return nil, fmt.Errorf("restore group %d: %w", g.ID, err)
+		}
+		groups = append(groups, g.ID)
+	}
+	return groups, nil
+}

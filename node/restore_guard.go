@@ -1,0 +1,109 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"cairn/internal/durable"
+	"cairn/node/config"
+	"cairn/node/data/disk"
+	"cairn/store"
+)
+
+// eraFile, on a data disk, has the era of the last restore in decimal. It outlives the
+// node's directory, as the numbers do that were used in that era.
+const eraFile = "era"
+
+func notRestorable(what, why, hint string) error {
+	return &store.Error{Op: "restore", Kind: store.KindConflict, Resource: what, Err: errors.New(why), Hint: hint}
+}
+
+// checkRestorable refuses to make id of a node that has metadata, is another one, or has
+// been in id's era. It returns the disks that the cluster has adopted.
+func checkRestorable(cfg *config.Config, id *Identity) (disks []string, err error) {
+	old, err := LoadIdentity(cfg.Dir)
+	switch {
+	case store.Is(err, store.KindNotFound):
+		old = &Identity{}
+	case err != nil:
+		return nil, err
+	case !bytes.Equal(old.Cluster, id.Cluster) || old.Name != id.Name:
+		return nil, notRestorable(cfg.Dir, fmt.Sprintf("it is node %s of cluster %x", old.Name, old.Cluster), "check the configuration and the backup")
+	}
+	files, err := metaFiles(cfg)
+	if err != nil {
+		return nil, err
+	}
+	if len(files) > 0 && !old.Restoring {
+		return nil, notRestorable(metaDir(cfg), "the node has metadata",
+			"to set the whole cluster back to the backup, stop all nodes and move this directory away on each")
+	}
+	disks, seen, err := survivingDisks(cfg, id)
+	if err != nil {
+		return nil, err
+	}
+	seen = max(seen, old.Era)
+	if repeated := old.Restoring && old.Era == id.Era; seen > id.Era || seen == id.Era && !repeated {
+		return nil, notRestorable(cfg.Name, fmt.Sprintf("it was restored before, in era %d", seen),
+			fmt.Sprintf("if the others run, start or join it and they fill it; else restore all nodes with --era %d", int(seen)+1))
+	}
+	return disks, nil
+}
+
+// survivingDisks returns the disks that are the cluster's, and the last era they were in.
+func survivingDisks(cfg *config.Config, id *Identity) (disks []string, seen store.Era, err error) {
+	for _, d := range cfg.Disks {
+		who, err := disk.Identify(d.Path)
+		switch {
+		case err != nil && !store.Is(err, store.KindNotFound):
+			return nil, 0, fmt.Errorf("%s: %w; take a disk that has failed out of the configuration", d.Path, err)
+		case who.Disk == 0:
+			continue
+		case !bytes.Equal(who.Cluster[:], id.Cluster):
+			return nil, 0, notRestorable(d.Path, fmt.Sprintf("the disk belongs to cluster %x", who.Cluster), "use a backup of that cluster")
+		}
+		var era store.Era
+		text, err := os.ReadFile(filepath.Join(d.Path, eraFile))
+		if err == nil {
+			_, err = fmt.Sscan(string(text), &era)
+		}
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			return nil, 0, fmt.Errorf("read the era of %s: %w", d.Path, err)
+		}
+		disks, seen = append(disks, d.Path), max(seen, era)
+	}
+	return disks, seen, nil
+}
+
+// metaFiles lists the metadata's directory, which may be a mount point.
+func metaFiles(cfg *config.Config) ([]os.DirEntry, error) {
+	files, err := os.ReadDir(metaDir(cfg))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == "lost+found" }), err
+}
+
+// beginRestore marks the node and its disks, and removes what an earlier try has left.
+func beginRestore(cfg *config.Config, id *Identity, disks []string) error {
+	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
+		return err
+	}
+	if err := id.write(filepath.Join(cfg.Dir, identityFile)); err != nil {
+		return err
+	}
+	for _, d := range disks {
+		if err := durable.WriteFile(filepath.Join(d, eraFile), fmt.Appendln(nil, id.Era), 0o600); err != nil {
+			return err
+		}
+	}
+	files, err := metaFiles(cfg)
+	for _, f := range files {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(metaDir(cfg), f.Name())))
+	}
+	return err
+}
