@@ -69,6 +69,7 @@ Begin with "cairn dev": six nodes in three zones in one process.`,
 		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
 		newNodeCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newKeyCommand(g), newIAMCommand(g), newBenchCommand(g),
+		newBackupCommand(g), newRestoreCommand(g),
 		newVersionCommand(g),
 		newExitCodesTopic(),
 	)
