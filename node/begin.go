@@ -73,11 +73,14 @@ func (n *Node) openClients(writer uint32) {
 	remote := data.NewClient(n.fabric)
 	n.rows = meta.NewClient(n.fabric, n.root, sessions)
 	n.peers = peers.New(n.fabric, writer, n.nodes)
-	n.blobs = blob.New(blob.Config{Shards: remote, View: view, Live: n.root.Live(), Writer: writer, Clock: n.opts.Clock})
+	n.blobs = blob.New(blob.Config{
+		Shards: remote, View: view, Live: n.root.Live(), Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
+	})
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{
 		Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
+		Killpoint: n.opts.Killpoint,
 	})
 	n.filler.Serve(n.fabric)
 	n.onClose(func() error { n.filler.Close(); return nil })
@@ -89,7 +92,7 @@ func (n *Node) openClients(writer uint32) {
 	n.onClose(func() error { n.scrubber.Close(); return nil })
 	n.worker = worker.Start(worker.Config{
 		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.data,
-		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log,
+		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log, Killpoint: n.opts.Killpoint,
 	})
 	n.onClose(func() error { n.worker.Close(); return nil })
 }

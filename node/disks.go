@@ -21,7 +21,7 @@ func (n *Node) openDisks() error {
 	n.holders = journal.NewServer(n.fabric, n.log)
 	n.onClose(func() error { return n.holders.Close(!n.killed.Load()) })
 	for _, c := range n.cfg.Disks {
-		d, err := openDisk(c.Path, c.Bytes)
+		d, err := n.openDisk(c.Path, c.Bytes)
 		if err != nil {
 			if store.Is(err, store.KindUnknownFormat) || store.Is(err, store.KindConflict) {
 				return err
@@ -49,9 +49,10 @@ func (n *Node) openDisks() error {
 // notice; a device that always lies is found out after 3,000 writes.
 const verifyOneIn = 1000
 
-func openDisk(path string, bytes int64) (*disk.Disk, error) {
-	opts := disk.Options{Capacity: bytes, VerifyOneIn: verifyOneIn}
-	d, err := disk.Open(path, opts)
+func (n *Node) openDisk(path string, bytes int64) (*disk.Disk, error) {
+	opts := disk.Options{Capacity: bytes, VerifyOneIn: verifyOneIn, Killpoint: n.opts.Killpoint}
+	v := n.opts.Volume(path)
+	d, err := v.Open(opts)
 	if !store.Is(err, store.KindNotFound) {
 		return d, err
 	}
@@ -59,10 +60,10 @@ func openDisk(path string, bytes int64) (*disk.Disk, error) {
 	if _, err := rand.Read(id.UUID[:]); err != nil {
 		return nil, err
 	}
-	if err := disk.Format(path, id); err != nil {
+	if err := v.Format(id); err != nil {
 		return nil, err
 	}
-	return disk.Open(path, opts)
+	return v.Open(opts)
 }
 
 func diskClass(s string) placement.DiskClass {

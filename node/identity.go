@@ -9,6 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"cairn/internal/durable"
 	"cairn/node/pki"
 	"cairn/node/raftgroup"
 	"cairn/placement"
@@ -97,7 +100,7 @@ func LoadIdentity(dir string) (*Identity, error) {
 
 // Save writes a new identity durably. It refuses to replace one.
 func (id *Identity) Save(dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(vfs.Default, dir, 0o700); err != nil {
 		return err
 	}
 	path := filepath.Join(dir, identityFile)

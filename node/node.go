@@ -10,10 +10,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"cairn/internal/killpoint"
 	"cairn/node/backup"
 	"cairn/node/blob"
 	"cairn/node/config"
 	"cairn/node/data"
+	"cairn/node/data/disk"
 	"cairn/node/fabric"
 	"cairn/node/fill"
 	"cairn/node/journal"
@@ -81,6 +85,13 @@ type Options struct {
 	// Credentials are what Fabric connects with; the node renews them. nil: the
 	// nodes are in one process and need none.
 	Credentials *pki.Credentials
+
+	// MetaFS has the metadata, and Volume returns where the disk of a path lives; nil
+	// means in the operating system's directories.
+	MetaFS vfs.FS
+	Volume func(path string) disk.Volume
+
+	Killpoint killpoint.Hook // nil but in tests
 }
 
 // Open starts the node whose identity is in cfg.Dir. It returns when the node
@@ -92,6 +103,9 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 	}
 	if opts.Clock == nil {
 		opts.Clock = time.Now
+	}
+	if opts.Volume == nil {
+		opts.Volume = disk.OSVolume
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Node{

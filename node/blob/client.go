@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"cairn/internal/arena"
+	"cairn/internal/killpoint"
 	"cairn/node/data"
 	"cairn/node/data/disk"
 	"cairn/node/root"
@@ -53,6 +54,8 @@ type Client struct {
 	writer uint32
 	clock  func() time.Time
 
+	killpoint killpoint.Hook
+
 	seq     atomic.Uint32
 	room    *semaphore.Weighted // payload bytes of puts
 	hedging *semaphore.Weighted // bytes of reads beyond those asked for
@@ -79,13 +82,15 @@ type Config struct {
 	// Writer is the number the root gave to this process; ids are made of it.
 	Writer uint32
 	Clock  func() time.Time
+
+	Killpoint killpoint.Hook // nil but in tests
 }
 
 // New returns a client. Close it.
 func New(cfg Config) *Client {
 	life, stop := context.WithCancel(context.Background())
 	return &Client{
-		shards: cfg.Shards, view: cfg.View, live: cfg.Live, writer: cfg.Writer, clock: cfg.Clock,
+		shards: cfg.Shards, view: cfg.View, live: cfg.Live, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
 		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
 	}
 }

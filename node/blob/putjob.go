@@ -53,6 +53,7 @@ func (j *putJob) run(ctx context.Context, owner store.Owner, payload []byte) (st
 	}
 	var sums []uint32
 	sums, j.ref.CRC = sum(shards, int(j.policy.K), len(payload))
+	j.c.killpoint.At("put/encoded")
 	results := make(chan result, len(shards)) // room for all: late writers never block
 	held := append([][]byte{payload}, bufs...)
 	for i := range shards {
@@ -106,6 +107,7 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 		case r := <-results:
 			if r.err == nil {
 				j.acked |= 1 << r.shard
+				j.c.killpoint.At("put/shard-acknowledged")
 			} else {
 				j.failed |= 1 << r.shard
 				firstErr = first(firstErr, r.err)
@@ -176,6 +178,7 @@ func (j *putJob) meets(mask uint16) bool {
 
 // placed is the receipt.
 func (j *putJob) placed() store.Placed {
+	j.c.killpoint.At("put/placed")
 	return store.Placed{Ref: j.ref, Gen: j.pg.Gen, Missing: j.policy.All() &^ j.acked}
 }
 

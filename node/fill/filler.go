@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/internal/killpoint"
 	"cairn/node/blob"
 	"cairn/node/data"
 	"cairn/node/root"
@@ -25,6 +26,8 @@ type Config struct {
 	PassOver func(ctx context.Context, owner store.Owner, blob store.BlobID, gen uint32, slot int) (used bool, err error)
 	Used     UsedFunc
 	Logger   *slog.Logger
+
+	Killpoint killpoint.Hook // nil but in tests
 }
 
 // retryAfter is how long a slot that could not be finished rests.

@@ -31,7 +31,9 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 	if err != nil {
 		return err
 	}
+	f.cfg.Killpoint.At("fill/begun")
 	m := f.openMerge(ctx, topo, pg, int(policy.K), cursor)
+	f.cfg.Killpoint.At("fill/fenced")
 	stuck := 0
 	for m.next(ctx) {
 		if pg = f.mine(p); pg == nil {
@@ -97,6 +99,7 @@ func (f *Filler) finish(ctx context.Context, p *Progress) error {
 	if err != nil {
 		return err
 	}
+	f.cfg.Killpoint.At("fill/complete")
 	return f.cfg.Root.SetPG(ctx, &next)
 }
 
@@ -119,8 +122,10 @@ func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id dis
 	if err := f.pacer.wait(ctx, f.cfg.Root.View().Disk(local.Identity().Disk), n, urgent); err != nil {
 		return 0, err
 	}
+	f.cfg.Killpoint.At("fill/shard-rebuilt")
 	sh := disk.Shard{ShardID: id, K: r.K, M: r.M, BlobLen: uint32(r.BlobLen), Owner: r.Owner}
 	err = local.Write(ctx, sh, gen, r.Data.Parts(), disk.CRC(r.Data.Parts()...))
+	f.cfg.Killpoint.At("fill/shard-stored")
 	if store.Is(err, store.KindConflict) && store.ReasonOf(err) == "deleted" {
 		return 0, nil
 	}

@@ -107,9 +107,11 @@ func (f *fsm) applyBatch(logs []*raft.Log, out []any) error {
 	if pos.index == start {
 		return nil
 	}
+	f.h.opts.Killpoint.At("commit/decided")
 	if err := f.commit(b, pos); err != nil {
 		return err
 	}
+	f.h.opts.Killpoint.At("commit/applied")
 	if conf != nil {
 		f.onConf(*conf)
 	}

@@ -103,9 +103,11 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		entries[i] = raftlog.Entry{Index: l.Index, Term: l.Term, Type: uint8(l.Type), Data: l.Data}
 		size += len(l.Data)
 	}
+	s.h.opts.Killpoint.At("commit/received")
 	if err := s.await(s.h.rlog.Append(uint32(s.id), reset, entries)); err != nil {
 		return err
 	}
+	s.h.opts.Killpoint.At("commit/logged")
 	s.stored(first, logs, size)
 	return nil
 }

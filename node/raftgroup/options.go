@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"cairn/internal/killpoint"
 	"cairn/node/fabric"
 )
 
@@ -54,6 +55,8 @@ type Options struct {
 	// in a way after which nothing may be acknowledged any more. The host has
 	// stopped answering by then; close it.
 	OnFatal func(error)
+
+	Killpoint killpoint.Hook // nil but in tests
 }
 
 func (o *Options) setDefaults() {

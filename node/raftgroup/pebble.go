@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 
+	"cairn/internal/durable"
 	"cairn/store"
 )
 
@@ -25,7 +26,7 @@ const (
 // openDB opens the node's rows. They need no log of their own: what a crash takes
 // of them is in the Raft log.
 func openDB(dir string, o *pebble.Options) (*pebble.DB, error) {
-	if err := o.FS.MkdirAll(dir, 0o755); err != nil {
+	if err := durable.MkdirAll(o.FS, dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create %s: %w", dir, err)
 	}
 	db, err := pebble.Open(dir, o)

@@ -187,10 +187,12 @@ func (g *Group) replicate(batch []*proposal) ([]result, error) {
 	for _, p := range batch {
 		entry = appendCommand(entry, &p.cmd)
 	}
+	g.h.opts.Killpoint.At("commit/proposed")
 	f := g.raft.Apply(entry, enqueueTimeout)
 	if err := g.await(f); err != nil {
 		return nil, g.proposeError(err)
 	}
+	g.h.opts.Killpoint.At("commit/unanswered")
 	switch r := f.Response().(type) {
 	case []result:
 		return r, nil

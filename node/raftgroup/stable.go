@@ -48,6 +48,10 @@ func openStableStore(h *Host, id GroupID) *stableStore {
 // Set implements raft.StableStore.
 func (s *stableStore) Set(key, val []byte) error {
 	name := string(key)
+	if name == keyVoteCand {
+		s.h.opts.Killpoint.At("leader/voting")
+		defer s.h.opts.Killpoint.At("leader/voted")
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old, ok := s.values[name]; ok && string(old) == string(val) {
@@ -78,6 +82,7 @@ func (s *stableStore) SetUint64(key []byte, val uint64) error {
 		return err
 	}
 	if string(key) == keyCurrentTerm {
+		s.h.opts.Killpoint.At("leader/term-stored")
 		s.h.marks.update(s.id, func(m *mark) { m.current = val })
 	}
 	return nil

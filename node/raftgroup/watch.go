@@ -81,8 +81,10 @@ func (g *Group) watch(notify <-chan bool) {
 				}
 				continue
 			}
+			g.h.opts.Killpoint.At("leader/elected")
 			g.trans.progress.forget()
 			if term, ok := g.barrier(); ok {
+				g.h.opts.Killpoint.At("leader/caught-up")
 				g.lead.set(term)
 			}
 		}

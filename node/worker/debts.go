@@ -174,6 +174,7 @@ func (w *Worker) payNode(ctx context.Context, g *raftgroup.Group, node placement
 			}
 		}
 		if len(paid) > 0 {
+			w.cfg.Killpoint.At("debt/paid")
 			if err := meta.Repaired(ctx, g, w.cfg.Sessions.With(g.ID()), paid); err != nil {
 				return err
 			}

@@ -30,6 +30,7 @@ func (w *Worker) deleteDue(ctx context.Context, g *raftgroup.Group, s *GroupStat
 		return err
 	}
 	gens := w.gens(rows)
+	w.cfg.Killpoint.At("delete/due")
 	failed, err := w.deleteAt(ctx, rows)
 	if err != nil {
 		return err
@@ -56,6 +57,7 @@ func (w *Worker) deleteDue(ctx context.Context, g *raftgroup.Group, s *GroupStat
 	if len(done) == 0 {
 		return nil
 	}
+	w.cfg.Killpoint.At("delete/at-all-disks")
 	return meta.Collected(ctx, g, w.cfg.Sessions.With(g.ID()), done, held)
 }
 
@@ -130,6 +132,7 @@ func (w *Worker) deleteAt(ctx context.Context, rows []meta.Deletion) (failed map
 	for d, blobs := range byDisk {
 		wg.Go(func() {
 			ok := w.answers(d) && w.deleteAtDisk(ctx, topo, d, blobs) == nil
+			w.cfg.Killpoint.At("delete/at-one-disk")
 			mu.Lock()
 			defer mu.Unlock()
 			failed[d] = !ok

@@ -221,6 +221,7 @@ func (w *Worker) deleteOrphans(ctx context.Context, topo *placement.Topology, pg
 		if d == 0 {
 			continue
 		}
+		w.cfg.Killpoint.At("orphan/dead")
 		if err := w.deleteAtDisk(ctx, topo, d, dead); err != nil {
 			w.cfg.Logger.Warn("orphans kept", "disk", d, "err", err)
 		}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/internal/killpoint"
 	"cairn/node/blob"
 	"cairn/node/data"
 	"cairn/node/fabric"
@@ -28,6 +29,8 @@ type Config struct {
 	Sessions *raftgroup.Sessions
 	Clock    func() time.Time
 	Logger   *slog.Logger
+
+	Killpoint killpoint.Hook // nil but in tests
 }
 
 // How often each kind of work is looked for.

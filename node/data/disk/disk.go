@@ -3,7 +3,6 @@ package disk
 import (
 	"errors"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"cairn/internal/diskfs"
+	"cairn/internal/durable"
+	"cairn/internal/killpoint"
 	"cairn/placement"
 	"cairn/store"
 )
@@ -28,22 +29,29 @@ type Options struct {
 	VerifyOneIn int
 	// Now gives the time of tombstones; nil means time.Now.
 	Now func() time.Time
+
+	Killpoint killpoint.Hook // nil but in tests
 }
 
-// volume is where a disk lives.
-type volume struct {
+// Volume is where a disk lives.
+type Volume struct {
 	fs       diskfs.FS
 	index    vfs.FS
 	indexDir string
 }
 
-func osVolume(dir string) volume {
-	return volume{fs: diskfs.OS(dir), index: vfs.Default, indexDir: filepath.Join(dir, "index")}
+// NewVolume returns the volume that has its segments in fs, and its index below dir in
+// another file system.
+func NewVolume(fs diskfs.FS, index vfs.FS, dir string) Volume {
+	return Volume{fs: fs, index: index, indexDir: filepath.Join(dir, "index")}
 }
+
+// OSVolume returns the volume in a directory of the operating system.
+func OSVolume(dir string) Volume { return NewVolume(diskfs.OS(dir), vfs.Default, dir) }
 
 // Disk is an open disk. Its methods may be called from any goroutine.
 type Disk struct {
-	vol   volume
+	vol   Volume
 	opts  Options
 	salt  salt
 	lock  interface{ Close() error }
@@ -84,14 +92,13 @@ type Disk struct {
 
 // Format makes dir, created if missing, an empty disk. A directory that holds
 // segments or a superblock is refused with [store.KindExists].
-func Format(dir string, id Identity) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+func Format(dir string, id Identity) error { return OSVolume(dir).Format(id) }
+
+// Format is [Format] for any volume.
+func (v Volume) Format(id Identity) error {
+	if err := durable.MkdirAll(v.index, filepath.Dir(v.indexDir), 0o700); err != nil {
 		return err
 	}
-	return formatVolume(osVolume(dir), id)
-}
-
-func formatVolume(v volume, id Identity) error {
 	names, err := v.fs.List()
 	if err != nil {
 		return err
@@ -116,9 +123,10 @@ func formatVolume(v volume, id Identity) error {
 // directory without a superblock ([store.KindNotFound]), a newer format
 // ([store.KindUnknownFormat]), one that another process holds
 // ([store.KindConflict]), and a disk that has failed ([store.KindCorrupt]).
-func Open(dir string, opts Options) (*Disk, error) { return openVolume(osVolume(dir), opts) }
+func Open(dir string, opts Options) (*Disk, error) { return OSVolume(dir).Open(opts) }
 
-func openVolume(v volume, opts Options) (*Disk, error) {
+// Open is [Open] for any volume.
+func (v Volume) Open(opts Options) (*Disk, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}

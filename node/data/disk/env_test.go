@@ -50,16 +50,16 @@ type bench struct {
 func newBench(t tb) *bench {
 	b := &bench{t: t, fs: memfs.New(), index: vfs.NewCrashableMem(), now: store.Epoch2020.AddDate(5, 0, 0)}
 	b.opts = Options{SegmentBytes: 256 << 10, Now: func() time.Time { return b.now }}
-	require.NoError(t, formatVolume(b.volume(), testID))
+	require.NoError(t, b.volume().Format(testID))
 	b.open()
 	return b
 }
 
-func (b *bench) volume() volume { return volume{fs: b.fs, index: b.index, indexDir: "index"} }
+func (b *bench) Volume() Volume { return Volume{fs: b.fs, index: b.index, indexDir: "index"} }
 
 func (b *bench) open() {
 	b.t.Helper()
-	d, err := openVolume(b.volume(), b.opts)
+	d, err := b.volume().Open(b.opts)
 	require.NoError(b.t, err)
 	b.d = d
 }

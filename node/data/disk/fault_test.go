@@ -65,7 +65,7 @@ func runFaulty(t *testing.T, b *bench) (failed bool) {
 	b.snapshot(rand.New(rand.NewPCG(1, 2)), 0.5)
 	_ = b.d.Close()
 	b.fs, b.index = b.image.fs, b.image.index
-	d, err := openVolume(b.volume(), b.opts)
+	d, err := b.volume().Open(b.opts)
 	if err != nil {
 		require.True(t, failed, "a disk that did not fail must open: %v", err)
 		require.Equal(t, "disk-failed", store.ReasonOf(err))
@@ -127,7 +127,7 @@ func newFaultyIndex(t *testing.T, hook func(string) error) (*bench, *atomic.Bool
 		}
 		return err
 	}))
-	d, err := openVolume(v, b.opts)
+	d, err := v.Open(b.opts)
 	require.NoError(t, err)
 	b.d = d
 	armed.Store(true)
@@ -184,7 +184,7 @@ func TestFailedDiskIsNotOpenedAgain(t *testing.T) {
 	}
 	require.Error(t, b.write(ShardID{blob(1, 2), 0}, []byte("lost")))
 	b.close()
-	_, err := openVolume(b.volume(), b.opts)
+	_, err := b.volume().Open(b.opts)
 	require.Equal(t, "disk-failed", store.ReasonOf(err))
 }
 
@@ -545,7 +545,7 @@ func TestVerifyAfterWriteCatchesALyingDevice(t *testing.T) {
 	require.Error(t, b.write(ShardID{blob(1, 101), 0}, []byte("refused")))
 	b.mustRead(ShardID{blob(1, 100), 0}, []byte("fine"))
 	b.close()
-	_, err := openVolume(b.volume(), b.opts)
+	_, err := b.volume().Open(b.opts)
 	require.Equal(t, "disk-failed", store.ReasonOf(err))
 }
 

@@ -97,7 +97,7 @@ func writeSuperblock(fs diskfs.FS, s *superblock) error {
 // Identify returns who the disk in dir is, without opening it; an error of
 // [store.KindNotFound], if there is none.
 func Identify(dir string) (Identity, error) {
-	super, err := readSuperblock(osVolume(dir).fs)
+	super, err := readSuperblock(OSVolume(dir).fs)
 	if err != nil {
 		return Identity{}, err
 	}

@@ -276,12 +276,14 @@ func (w *writer) append() error {
 	if err != nil {
 		return w.takeBack(start, w.writeError(err))
 	}
+	w.d.opts.Killpoint.At("put/shard-written")
 	w.d.count.written.Add(pos - start)
 	w.d.count.fsyncs.Add(1)
 	if err := w.seg.file.Sync(); err != nil {
 		return w.d.fail(err)
 	}
 	w.d.count.busy.Add(int64(time.Since(began)))
+	w.d.opts.Killpoint.At("put/shard-synced")
 	w.d.segs.setSize(w.seg, pos)
 	w.dropBehind()
 	return nil
@@ -324,6 +326,7 @@ func (w *writer) indexRun() error {
 	if err := w.indexBatch(); err != nil {
 		return w.d.fail(err)
 	}
+	w.d.opts.Killpoint.At("put/shard-indexed")
 	w.unsynced += w.seg.size - int64(w.run[0].at.off)
 	if w.unsynced < checkpointBytes {
 		return nil
