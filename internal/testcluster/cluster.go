@@ -52,6 +52,11 @@ type Options struct {
 	DownOut       time.Duration // 10 minutes if zero
 	ScrubInterval time.Duration // 14 days if zero
 	DiskBytes     int64         // 1 GiB if zero
+
+	// Configure, if set, changes the configuration of each node once, and Equip what
+	// a node is given, at each of its starts.
+	Configure func(*config.Config)
+	Equip     func(name string, o *node.Options)
 }
 
 // Start starts a cluster and waits until it serves. It is stopped with the test.
@@ -93,6 +98,9 @@ func (c *Cluster) add(o Options, zone string, i int) {
 	cfg.Listen, cfg.S3, cfg.Admin = cfg.Name+":0", "", ""
 	cfg.ScrubInterval = cmp.Or(o.ScrubInterval, cfg.ScrubInterval)
 	cfg.Complete()
+	if o.Configure != nil {
+		o.Configure(&cfg)
+	}
 	c.names = append(c.names, cfg.Name)
 	c.nodes[cfg.Name] = &running{cfg: &cfg}
 }
@@ -125,11 +133,15 @@ func (c *Cluster) Restart(name string) {
 	id, err := node.LoadIdentity(r.cfg.Dir)
 	require.NoError(c.t, err)
 	f := c.Net.Join(id.Node)
-	n, err := node.Open(r.cfg, node.Options{
+	o := node.Options{
 		Fabric: f, Logger: Logger(c.t), Machines: c.machines(),
 		Clock:   c.Now,
 		OnFatal: func(err error) { c.t.Logf("node %s: fatal: %v", name, err) },
-	})
+	}
+	if c.options.Equip != nil {
+		c.options.Equip(name, &o)
+	}
+	n, err := node.Open(r.cfg, o)
 	require.NoError(c.t, err)
 	c.mu.Lock()
 	defer c.mu.Unlock()

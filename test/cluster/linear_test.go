@@ -5,6 +5,7 @@ import (
 	"crypto/md5"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -191,7 +192,7 @@ func (h *history) get(ctx context.Context, st store.Store, cl *machine.Client, k
 		return "", store.Errorf(store.KindUnavailable, "read blob", "%w", err)
 	}
 	defer b.Release()
-	return string(b.Parts()[0]), nil
+	return string(slices.Concat(b.Parts()...)), nil
 }
 
 // leaderOf returns the node that leads the group of a namespace, or any.

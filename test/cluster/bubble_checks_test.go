@@ -1,0 +1,96 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/node/health"
+	"cairn/objectapi/machine"
+	"cairn/placement"
+	"cairn/store"
+)
+
+// await gives the cluster five minutes of the bubble's time to pass a check.
+func (b *bubble) await(what string, check func() error) {
+	b.t.Helper()
+	deadline := time.Now().Add(5 * time.Minute)
+	for err := check(); err != nil; err = check() {
+		if time.Now().After(deadline) {
+			b.t.Fatalf("waited in vain until %s: %v", what, err)
+		}
+		time.Sleep(2 * time.Second)
+	}
+	b.logf("%s", what)
+}
+
+func (b *bubble) serving() error {
+	for _, name := range b.Names() {
+		if b.send(name, 0, request{key: name, kind: reqPut, value: name}, false).unknown {
+			return fmt.Errorf("a put through %s fails", name)
+		}
+	}
+	return nil
+}
+
+func (b *bubble) healthy() error {
+	n := b.Node("a1")
+	s := health.Compute(health.Collect(b.t.Context(), n.Fabric(), n.Root()))
+	if s.Verdict != health.Healthy || moving(b.Cluster) > 0 {
+		return fmt.Errorf("%s, %d slots move: %+v", s.Verdict, moving(b.Cluster), s.Conditions)
+	}
+	return nil
+}
+
+// readBack reads every key, checks the history with those reads at its end, and returns
+// the blobs that objects refer to.
+func (b *bubble) readBack() map[store.BlobID]bool {
+	h, live := b.history, map[store.BlobID]bool{}
+	for _, ops := range register.Partition(h.ops) {
+		key := ops[0].Input.(request).key
+		b.await(key+" is read", func() error {
+			got := b.send("a1", 0, request{key: key, kind: reqGet}, false)
+			require.Empty(b.t, h.lost)
+			if got.unknown {
+				return fmt.Errorf("a get of %s fails", key)
+			} else if got.refused {
+				return nil
+			}
+			o, err := machine.NewClient(b.Node("a1").Store()).Get(b.t.Context(), h.ns, key, machine.Whole)
+			if err == nil && o.Pieces[0].Data == nil {
+				live[o.Pieces[0].Ref.Blob] = true
+			}
+			return err
+		})
+	}
+	requireLinearizable(b.t, h.ops)
+	b.logf("%d operations are linearizable", len(h.ops))
+	return live
+}
+
+// whole checks that the blobs have all their shards where the map says.
+func (b *bubble) whole(live map[store.BlobID]bool) error {
+	slots, _ := shards(b.t, b.Cluster)
+	for blob := range live {
+		pg := b.Node("a1").Root().View().PG(placement.PGID(blob.PG()))
+		if slots[blob] != 1<<len(pg.Holders)-1 {
+			return fmt.Errorf("%s has the shards %b in %+v", blob, slots[blob], *pg)
+		}
+	}
+	return nil
+}
+
+// noOrphans checks that the disks have nothing else.
+func (b *bubble) noOrphans(live map[store.BlobID]bool) error {
+	slots, strays := shards(b.t, b.Cluster)
+	for blob, have := range slots {
+		if !live[blob] {
+			return fmt.Errorf("nothing refers to %s, which has the shards %b", blob, have)
+		}
+	}
+	if strays > 0 {
+		return fmt.Errorf("%d shards are not at their holders", strays)
+	}
+	return nil
+}

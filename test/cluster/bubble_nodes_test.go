@@ -1,0 +1,181 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
+
+	"cairn/internal/diskfs/memfs"
+	"cairn/internal/testcluster"
+	"cairn/node"
+	"cairn/node/config"
+	"cairn/node/data/disk"
+	"cairn/node/fabric"
+	"cairn/placement"
+	"cairn/store"
+)
+
+// bubble is a cluster in memory. The first node of each zone has a vote in the one
+// metadata group and no disk; the other two have a disk each.
+type bubble struct {
+	*testcluster.Cluster
+	t     *testing.T
+	seed  uint64
+	boots sync.Map // by name, the newest *boot
+	trap  atomic.Pointer[trap]
+
+	history  *history
+	requests *semaphore.Weighted // one for each that is under way
+}
+
+func startBubble(t *testing.T, seed int) *bubble {
+	b := &bubble{t: t, seed: uint64(seed), requests: semaphore.NewWeighted(bubbleClients)}
+	time.Sleep(time.Until(store.Epoch2020.AddDate(5, 0, 0))) // a bubble begins in 2000
+	t.Cleanup(func() { time.Sleep(time.Minute) })            // for calls that wait for an answer that was lost
+	b.Cluster = testcluster.Start(t, testcluster.Options{
+		Zones: 3, Nodes: 3, Machines: objects, DownOut: 8 * time.Second, Equip: b.equip,
+		Configure: func(c *config.Config) {
+			c.MetaGroups = 1
+			if strings.HasSuffix(c.Name, "1") {
+				c.Disks = nil
+			}
+		},
+	})
+	row, err := b.Node("a1").Store().CreateName(t.Context(), store.Name{Kind: store.NameBucket, Name: bucket, Owner: "o"})
+	require.NoError(t, err)
+	b.history = &history{ns: store.MakeNS(store.KindObject, row.ID)}
+	return b
+}
+
+// logf writes a line between those of the nodes.
+func (b *bubble) logf(format string, args ...any) {
+	fmt.Fprintln(b.t.Output(), "##", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+}
+
+// media are what a node stores on.
+type media struct {
+	meta, index *vfs.MemFS
+	segments    *memfs.FS
+}
+
+// boot is a node from a start to the loss of its power. Goroutines cannot be killed, so
+// it runs on for a while after that; but nobody hears it, and what it writes is not on
+// the media of the next boot.
+type boot struct {
+	fabric.Fabric
+	media   media
+	off     atomic.Bool
+	clients atomic.Int32 // that are using it
+
+	mu   sync.Mutex // keeps the segments from changing
+	left media      // by the loss of power
+}
+
+func (b *bubble) boot(name string) *boot {
+	v, _ := b.boots.Load(name)
+	n, _ := v.(*boot)
+	return n
+}
+
+func (b *bubble) equip(name string, o *node.Options) {
+	m := media{vfs.NewCrashableMem(), vfs.NewCrashableMem(), memfs.New()}
+	if last := b.boot(name); last != nil {
+		m = last.powerOff()
+	}
+	n := &boot{Fabric: o.Fabric, media: m}
+	m.segments.Before = func(string) error {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		return nil
+	}
+	o.Fabric, o.MetaFS = n, m.meta
+	o.Volume = func(path string) disk.Volume { return disk.NewVolume(m.segments, m.index, path) }
+	o.OnFatal = func(err error) {
+		if !n.off.Load() {
+			b.t.Errorf("%s gives up: %v", name, err)
+		}
+	}
+	o.Killpoint = func(point string) {
+		if !n.off.Load() {
+			b.pass(name, point)
+		}
+	}
+	b.boots.Store(name, n)
+}
+
+// powerOff cuts the power, if it is on, and returns what was synced by then.
+func (n *boot) powerOff() media {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.off.Swap(true) {
+		n.left = media{
+			n.media.meta.CrashClone(vfs.CrashCloneCfg{}), n.media.index.CrashClone(vfs.CrashCloneCfg{}),
+			n.media.segments.CrashClone(rand.New(rand.NewPCG(0, 0)), 0),
+		}
+	}
+	return n.left
+}
+
+var errNoPower = store.Errorf(store.KindTimeout, "call", "the node has no power")
+
+func (n *boot) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
+	return n.powered(func() (*fabric.Message, error) { return n.Fabric.Call(ctx, to, m, req) })
+}
+
+func (n *boot) Handle(m fabric.Method, h fabric.Handler) {
+	n.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+		return n.powered(func() (*fabric.Message, error) { return h(ctx, from, req) })
+	})
+}
+
+// powered makes a call that needs the node's power from its beginning to its end.
+func (n *boot) powered(call func() (*fabric.Message, error)) (*fabric.Message, error) {
+	if !n.off.Load() {
+		reply, err := call()
+		if !n.off.Load() {
+			return reply, err
+		}
+		reply.Release()
+	}
+	time.Sleep(10 * time.Millisecond) // who tries again at once must not stop the time
+	return nil, errNoPower
+}
+
+// powerOn starts the nodes that have no power, after they were away for a time.
+func (b *bubble) powerOn(after time.Duration) {
+	var off []string
+	for _, name := range b.Names() {
+		if n := b.boot(name); n.off.Load() {
+			for n.clients.Load() > 0 {
+				time.Sleep(50 * time.Millisecond)
+			}
+			b.Kill(name)
+			off = append(off, name)
+		}
+	}
+	time.Sleep(after)
+	for _, name := range off {
+		b.logf("%s starts", name)
+		b.Restart(name)
+	}
+}
+
+// replaceDisk restarts a node with an empty disk.
+func (b *bubble) replaceDisk(name string) {
+	b.logf("%s gets an empty disk", name)
+	n := b.boot(name)
+	n.powerOff()
+	n.mu.Lock()
+	n.left.index, n.left.segments = vfs.NewCrashableMem(), memfs.New()
+	n.mu.Unlock()
+	b.powerOn(0)
+}

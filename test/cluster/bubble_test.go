@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	firstSeed = flag.Int("seed", 0, "the first seed of TestBubble")
+	seeds     = flag.Int("seeds", 100, "how many seeds TestBubble tries")
+)
+
+// pointsVariable hands the kill points to the process of a seed.
+const pointsVariable = "CAIRN_TEST_KILLPOINTS"
+
+// TestBubble runs a cluster of nine nodes in a synctest bubble for each seed; see
+// docs/testing.md. Each has a process of its own: channels that a sync.Pool keeps must
+// not pass from one bubble to another, and a panic or a hang is told with its seed.
+func TestBubble(t *testing.T) {
+	if points := strings.Fields(os.Getenv(pointsVariable)); len(points) > 0 {
+		synctest.Test(t, func(t *testing.T) { runSeed(t, *firstSeed, points) })
+		return
+	}
+	t.Parallel()
+	points, kills := killPoints(t), map[string]int{}
+	killedAt := regexp.MustCompile(`loses its power at (\S+)`)
+	var cpu time.Duration
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			cmd := exec.Command(os.Args[0], "-test.run=^TestBubble$", "-test.v", "-test.timeout=2m", fmt.Sprint("-seed=", seed))
+			cmd.Env = append(os.Environ(), pointsVariable+"="+strings.Join(points, " "), "GOMAXPROCS=1", "GOGC=400")
+			out, err := cmd.CombinedOutput()
+			if err != nil {
+				t.Fatalf("%s\nseed %d: %v\nschedule: %v\nrepeat: go test ./test/cluster -run TestBubble -seed %[2]d -seeds 1 -count 20 -failfast",
+					out, seed, err, schedule(seed, points))
+			}
+			cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+			for _, m := range killedAt.FindAllSubmatch(out, -1) {
+				kills[string(m[1])]++
+			}
+		})
+	}
+	t.Logf("%v of CPU; kills: %v", cpu.Round(time.Second), kills)
+	if *seeds >= 2*len(points) && !t.Failed() {
+		require.Empty(t, slices.DeleteFunc(points, func(p string) bool { return kills[p] > 0 }),
+			"no node was killed at these points: have bubble.provoke lead there")
+	}
+}
+
+// killPoints returns the points that the source of the engine names, in order.
+func killPoints(t *testing.T) (points []string) {
+	call := regexp.MustCompile(`[kK]illpoint\.At\("([^"]+)"\)`)
+	require.NoError(t, filepath.WalkDir("../../node", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".go" {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		for _, m := range call.FindAllSubmatch(source, -1) {
+			points = append(points, string(m[1]))
+		}
+		return err
+	}))
+	require.NotEmpty(t, points)
+	slices.Sort(points)
+	return slices.Compact(points)
+}
+
+func runSeed(t *testing.T, seed int, points []string) {
+	b := startBubble(t, seed)
+	stop := b.startClients()
+	defer stop()
+	for _, f := range schedule(seed, points) {
+		time.Sleep(time.Second)
+		b.inflict(f)
+	}
+	stop()
+	b.await("all nodes serve", b.serving)
+	b.await("the cluster is healthy", b.healthy)
+	live := b.readBack()
+	b.await("all blobs have all their shards", func() error { return b.whole(live) })
+	b.Advance(25 * time.Hour)
+	b.await("no orphan is left", func() error {
+		b.Advance(3 * time.Hour)
+		return b.noOrphans(live)
+	})
+	b.await("the cluster is healthy", b.healthy)
+	b.await("collection has left all shards", func() error { return b.whole(live) })
+	b.readBack()
+}
