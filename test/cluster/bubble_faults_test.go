@@ -32,7 +32,7 @@ const (
 // fault is one step of a schedule.
 type fault struct {
 	point string
-	pass  int32 // the how-manieth, of any node
+	pass  int32 // counted from 1, over all nodes
 	what  mishap
 	lasts time.Duration
 	other string // the data node that suffers to provoke it, if one must
@@ -58,6 +58,9 @@ func schedule(seed int, points []string) []fault {
 	for range 3 {
 		faults = append(faults, draw(cheap[rng.IntN(len(cheap))],
 			powerLoss, powerLoss, blackout, stepStalls, callsStall, nodeCut, zoneCut, requestsCut, repliesCut))
+	}
+	if rng.IntN(8) == 0 {
+		faults[rng.IntN(len(faults))].lasts = 20 * time.Second // its disks are given up, and come back
 	}
 	return faults
 }

@@ -73,6 +73,7 @@ type media struct {
 type boot struct {
 	fabric.Fabric
 	media   media
+	latency time.Duration // of calls, at most
 	off     atomic.Bool
 	clients atomic.Int32 // that are using it
 
@@ -91,7 +92,7 @@ func (b *bubble) equip(name string, o *node.Options) {
 	if last := b.boot(name); last != nil {
 		m = last.powerOff()
 	}
-	n := &boot{Fabric: o.Fabric, media: m}
+	n := &boot{Fabric: o.Fabric, media: m, latency: time.Duration(b.seed%2) * 10 * time.Millisecond}
 	m.segments.Before = func(string) error {
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -128,6 +129,9 @@ func (n *boot) powerOff() media {
 var errNoPower = store.Errorf(store.KindTimeout, "call", "the node has no power")
 
 func (n *boot) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
+	if to != n.Self() {
+		time.Sleep(rand.N(n.latency + 1))
+	}
 	return n.powered(func() (*fabric.Message, error) { return n.Fabric.Call(ctx, to, m, req) })
 }
 
