@@ -28,8 +28,9 @@
 //
 // # Strays
 //
-// A disk that is no holder of a group any more drops its shards of it after a
-// quarter of an hour. Its slot was complete elsewhere before, or it was given up
+// A disk that is no holder of a slot any more drops its shards of it after a
+// quarter of an hour, also if it holds another slot of the group by then.
+// The slot was complete elsewhere before, or it was given up
 // for lost; as it may have been the last to have a blob, each shard that its
 // holder lacks is written there before it is dropped here.
 //

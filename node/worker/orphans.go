@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -34,12 +35,9 @@ func (w *Worker) diskPass(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			var err error
-			switch {
-			case !pg.Has(id):
-				err = w.evict(ctx, topo, id, d, pg)
-			case w.firstLive(topo, pg) == id && !w.onHold():
-				err = w.daily(pg.ID, func() error { return w.collectOrphans(ctx, topo, pg) })
+			err := w.evict(ctx, topo, id, d, pg)
+			if pg.Has(id) && w.firstLive(topo, pg) == id && !w.onHold() {
+				err = errors.Join(err, w.daily(pg.ID, func() error { return w.collectOrphans(ctx, topo, pg) }))
 			}
 			if err != nil && ctx.Err() == nil {
 				w.cfg.Logger.Warn("disk pass", "disk", id, "pg", pg.ID, "err", err)

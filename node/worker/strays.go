@@ -3,6 +3,8 @@ package worker
 import (
 	"bytes"
 	"context"
+	"slices"
+	"time"
 
 	"cairn/internal/arena"
 	"cairn/node/data/disk"
@@ -10,53 +12,69 @@ import (
 	"cairn/store"
 )
 
-// absence is a disk that a generation of a row does not name.
-type absence struct {
+// share is what a disk has of a placement group.
+type share struct {
 	disk placement.DiskID
 	pg   placement.PGID
-	gen  uint32
 }
 
-// evict drops shards of a group that this disk is no holder of any more, a
-// quarter of an hour after it left the row, for the sake of readers that go by an
-// older one. What its holder does not have is brought there first: a disk that
-// was given up while it was away may come back with the last shard of a blob
-// (invariant 17).
+// sweep is how far the eviction from a share is under a generation of the row.
+type sweep struct {
+	gen   uint32
+	since time.Time // when the generation was seen first
+	done  bool
+}
+
+// evict drops the shards of a group's slots that are not this disk's any more, a
+// quarter of an hour after the row changed, for the sake of readers that go by an
+// older one. A disk that is in the row may have had another slot before. Its list is
+// long, so once that had no stray it is not read again for this generation.
 func (w *Worker) evict(ctx context.Context, topo *placement.Topology, id placement.DiskID, d *disk.Disk, pg *placement.PG) error {
-	if !w.leftLongAgo(id, pg) {
+	s := w.sweeps[share{id, pg.ID}]
+	if s == nil || s.gen != pg.Gen {
+		w.sweeps[share{id, pg.ID}] = &sweep{gen: pg.Gen, since: w.cfg.Clock()}
+		return nil
+	}
+	if s.done || w.cfg.Clock().Sub(s.since) <= graceTime {
 		return nil
 	}
 	var before store.BlobID
-	return each(ctx, d, pg.ID, func(page []disk.Entry) error {
-		if err := w.bringHome(ctx, topo, d, pg, before, page); err != nil {
-			return err
-		}
-		ids := make([]disk.ShardID, len(page))
-		for i, e := range page {
-			ids[i] = e.ShardID
-		}
-		if row := w.cfg.Root.View().PG(pg.ID); row == nil || row.Gen != pg.Gen {
-			return nil // it changed meanwhile: the next pass looks again
-		}
+	found := 0
+	err := each(ctx, d, pg.ID, func(page []disk.Entry) error {
+		strays := slices.DeleteFunc(slices.Clone(page), func(e disk.Entry) bool {
+			slot := int(e.Index)
+			return slot < len(pg.Holders) && (pg.Holders[slot] == id || pg.PrevOf(slot) == id)
+		})
+		found += len(strays)
+		err := w.drop(ctx, topo, d, pg, before, strays)
 		before = page[len(page)-1].Blob
-		if w.onHold() {
-			return nil
-		}
-		return d.Evict(ctx, uint32(pg.ID), pg.Gen, ids)
+		return err
 	})
+	s.done = err == nil && found == 0 && pg.Has(id)
+	return err
 }
 
-// leftLongAgo reports whether the disk has been seen outside of this generation
-// of the row for long enough.
-func (w *Worker) leftLongAgo(id placement.DiskID, pg *placement.PG) bool {
-	key := absence{id, pg.ID, pg.Gen}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	since, ok := w.absent[key]
-	if !ok {
-		w.absent[key] = w.cfg.Clock()
+// drop evicts strays, which follow the blob before. What its holder does not have is
+// brought there first: a disk that was given up while it was away may come back with
+// the last shard of a blob (invariant 17).
+func (w *Worker) drop(ctx context.Context, topo *placement.Topology, d *disk.Disk, pg *placement.PG, before store.BlobID, page []disk.Entry) error {
+	if len(page) == 0 {
+		return nil
 	}
-	return ok && w.cfg.Clock().Sub(since) > graceTime
+	if err := w.bringHome(ctx, topo, d, pg, before, page); err != nil {
+		return err
+	}
+	ids := make([]disk.ShardID, len(page))
+	for i, e := range page {
+		ids[i] = e.ShardID
+	}
+	if row := w.cfg.Root.View().PG(pg.ID); row == nil || row.Gen != pg.Gen {
+		return nil // it changed meanwhile: the next pass looks again
+	}
+	if w.onHold() {
+		return nil
+	}
+	return d.Evict(ctx, uint32(pg.ID), pg.Gen, ids)
 }
 
 // bringHome writes those shards of a page to their holders that these do not

@@ -46,10 +46,11 @@ type Worker struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	mu     sync.Mutex
-	stats  map[raftgroup.GroupID]*GroupStats
-	absent map[absence]time.Time        // since when a disk was seen not to be a holder
-	scans  map[placement.PGID]time.Time // when the last scan for orphans began
+	sweeps map[share]*sweep // owned by diskPass
+
+	mu    sync.Mutex
+	stats map[raftgroup.GroupID]*GroupStats
+	scans map[placement.PGID]time.Time // when the last scan for orphans began
 
 	retries map[heldKey]retry
 	counts  map[raftgroup.GroupID]queueCount
@@ -74,7 +75,7 @@ func Start(cfg Config) *Worker {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Worker{
 		cfg: cfg, cancel: cancel, stats: map[raftgroup.GroupID]*GroupStats{},
-		absent: map[absence]time.Time{}, scans: map[placement.PGID]time.Time{},
+		sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{},
 		retries: map[heldKey]retry{}, counts: map[raftgroup.GroupID]queueCount{},
 	}
 	w.done.Go(func() { w.every(ctx, 0, w.leaderPass) })

@@ -153,7 +153,12 @@ func awaitReadKnown(t *testing.T, c *testcluster.Cluster) {
 
 // A disk that was given up and comes back has shards that nobody else has: they
 // are brought to their holders before they are dropped (invariant 17).
-func TestStraysGoHomeBeforeTheyAreDropped(t *testing.T) {
+func TestStraysGoHomeBeforeTheyAreDropped(t *testing.T) { testStrays(t, false) }
+
+// So are those of a disk that has come back to another slot of the group.
+func TestStraysLeaveTheHolderOfAnotherSlot(t *testing.T) { testStrays(t, true) }
+
+func testStrays(t *testing.T, inGroup bool) {
 	t.Parallel()
 	c, _ := start(t, testcluster.Options{})
 	ctx, n := context.Background(), c.Node("a1")
@@ -171,7 +176,7 @@ func TestStraysGoHomeBeforeTheyAreDropped(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, holder.Evict(ctx, uint32(pg.ID), pg.Gen, []disk.ShardID{id}))
 	for d, other := range disks {
-		if !pg.Has(d) {
+		if other != holder && pg.Has(d) == inGroup {
 			require.NoError(t, other.Write(ctx, sh, pg.Gen, [][]byte{data}, crc))
 			break
 		}

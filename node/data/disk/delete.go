@@ -56,7 +56,7 @@ func (d *Disk) Delete(ctx context.Context, blobs []store.BlobID) error {
 // more, and forgets them: the blobs live elsewhere and may come back. A crash may
 // bring an evicted shard back as well. At most 4,096 shards.
 //
-// gen is the generation of the row by which the disk is no holder. If the disk
+// gen is the generation of the row by which they are not its own. If the disk
 // has heard of a newer one, from a write or a fence, it may be a holder again and
 // the error is [store.KindStaleMap].
 func (d *Disk) Evict(ctx context.Context, pg, gen uint32, ids []ShardID) error {
