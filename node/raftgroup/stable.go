@@ -78,11 +78,14 @@ func (s *stableStore) Get(key []byte) ([]byte, error) {
 
 // SetUint64 implements raft.StableStore.
 func (s *stableStore) SetUint64(key []byte, val uint64) error {
+	// Raft also stores the term it has when it starts, under the locks of who starts it.
+	if old, _ := s.GetUint64(key); string(key) == keyCurrentTerm && val > old {
+		defer s.h.opts.Killpoint.At("leader/term-stored")
+	}
 	if err := s.Set(key, binary.BigEndian.AppendUint64(nil, val)); err != nil {
 		return err
 	}
 	if string(key) == keyCurrentTerm {
-		s.h.opts.Killpoint.At("leader/term-stored")
 		s.h.marks.update(s.id, func(m *mark) { m.current = val })
 	}
 	return nil
