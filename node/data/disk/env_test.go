@@ -55,7 +55,7 @@ func newBench(t tb) *bench {
 	return b
 }
 
-func (b *bench) Volume() Volume { return Volume{fs: b.fs, index: b.index, indexDir: "index"} }
+func (b *bench) volume() Volume { return Volume{fs: b.fs, index: b.index, indexDir: "index"} }
 
 func (b *bench) open() {
 	b.t.Helper()
