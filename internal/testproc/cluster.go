@@ -2,6 +2,7 @@ package testproc
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -24,6 +25,9 @@ type Options struct {
 	Settings []string
 	// Power makes a machine of every node, for [Cluster.LosePower]. It needs root.
 	Power bool
+	// Network gives every node a network namespace in place of loopback, for [Node.Cut].
+	// The caller's own becomes their router, so it must not be the host's.
+	Network bool
 }
 
 // Cluster is a cluster of processes. Its nodes are named by zone and number: a1
@@ -87,14 +91,20 @@ func (c *Cluster) prepare() error {
 func (c *Cluster) configure(n *Node, ports []int) error {
 	n.Dir = filepath.Join(c.opts.Dir, n.Name)
 	n.Log, n.config = n.Dir+".log", n.Dir+".yaml"
-	n.listen, n.S3, n.NBD = loopback(ports[0]), "http://"+loopback(ports[1]), loopback(ports[3])
+	n.host = "127.0.0.1"
+	if c.opts.Network {
+		if err := n.plugIn(len(c.nodes)); err != nil {
+			return err
+		}
+	}
+	n.listen, n.S3, n.NBD = n.address(ports[0]), "http://"+n.address(ports[1]), n.address(ports[3])
 	lines := []string{
 		"name: " + n.Name, "zone: " + n.Zone, "dir: " + n.Dir, "listen: " + n.listen,
-		"s3: " + loopback(ports[1]), "admin: " + loopback(ports[2]), "nbd: " + n.NBD, "files: " + loopback(ports[4]),
+		"s3: " + n.address(ports[1]), "admin: " + n.address(ports[2]), "nbd: " + n.NBD, "files: " + n.address(ports[4]),
 		fmt.Sprintf("expect: %d", c.opts.Zones*c.opts.Nodes),
 	}
 	if slices.Contains(c.opts.HTTPS, n.Name) {
-		n.S3 = "https://" + loopback(ports[1])
+		n.S3 = "https://" + n.address(ports[1])
 		lines = append(lines, "s3_tls:", "  cert: "+filepath.Join(c.opts.Dir, certFile), "  key: "+filepath.Join(c.opts.Dir, keyFile))
 	}
 	lines = append(lines, c.opts.Settings...)
@@ -124,6 +134,32 @@ func (c *Cluster) form(ctx context.Context) error {
 		}
 	}
 	return c.WaitReady(ctx)
+}
+
+// Add lets one more node join, and waits until it serves. Nobody else may use the
+// cluster meanwhile.
+func (c *Cluster) Add(ctx context.Context, name, zone string) (*Node, error) {
+	out, err := c.nodes[0].Cairn(ctx, "node", "token", "--json")
+	if err != nil {
+		return nil, err
+	}
+	var invitation event
+	if err := json.Unmarshal(out, &invitation); err != nil {
+		return nil, err
+	}
+	ports, err := freePorts(portsPerNode)
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{Name: name, Zone: zone, bin: c.opts.Binary}
+	if err := c.configure(n, ports); err != nil {
+		return nil, err
+	}
+	c.nodes = append(c.nodes, n)
+	if err := n.run("join", invitation.Token); err != nil {
+		return nil, err
+	}
+	return n, n.WaitReady(ctx)
 }
 
 // WaitReady waits until every node that runs serves S3.
@@ -160,6 +196,9 @@ func (c *Cluster) Close() {
 		n.Kill()
 		if n.machine != nil {
 			_ = n.machine.off() // it may be off already
+		}
+		if n.netns != "" {
+			_ = command("umount", n.netns) // it may be gone already
 		}
 	}
 }

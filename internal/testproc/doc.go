@@ -1,5 +1,5 @@
-// Package testproc runs a cluster of real processes for tests: one `cairn
-// server` per node on loopback, each with its own directory and log, joined by
+// Package testproc runs a cluster of real processes for tests and `cairn chaos`:
+// one `cairn server` per node, each with its own directory and log, joined by
 // invitation over mTLS as machines would be. Tests kill, pause and restart the
 // processes; what they see of them is what an operator sees: the JSON of the
 // command line, S3, and the logs.

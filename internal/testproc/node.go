@@ -17,10 +17,11 @@ type Node struct {
 	// S3 is the address of its gateway, a URL; NBD that of its volumes, host:port.
 	S3, NBD string
 
-	bin, config string
-	listen      string
-	proc        *process
-	machine     *machine // nil: it cannot lose its power
+	bin, config  string
+	host, listen string
+	netns        string // the file of its network namespace; empty: it has ours
+	proc         *process
+	machine      *machine // nil: it cannot lose its power
 }
 
 // stopTime is what a node gets to end by itself before that is a failure.
@@ -37,6 +38,9 @@ func (n *Node) run(args ...string) error {
 	bin, args := n.bin, append(args, "--config", n.config, "--json")
 	if n.machine != nil {
 		bin, args = n.machine.start(bin, args)
+	}
+	if n.netns != "" {
+		bin, args = "nsenter", append([]string{"--net=" + n.netns, bin}, args...)
 	}
 	p, err := run(bin, n.Log, args, environ())
 	if err != nil {

@@ -58,7 +58,7 @@ func bootID() string {
 // file system in which the boot id is the machine's, and keeps its process.
 func (m *machine) start(bin string, args []string) (string, []string) {
 	const script = `mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"`
-	return "unshare", append([]string{"--mount", "sh", "-c", script, m.boot, bin}, args...)
+	return "unshare", append([]string{"--mount", "--propagation", "slave", "sh", "-c", script, m.boot, bin}, args...)
 }
 
 // forget makes the filesystem drop everything that was not synced and answer
@@ -96,6 +96,17 @@ func (c *Cluster) LosePower() error {
 	return errors.Join(err, c.each(func(n *Node) error { return n.machine.off() }))
 }
 
+// PowerCycle takes the power from some machines at once, and switches them on again
+// without starting their nodes. The caller's mounts must be shared ones: else the nodes
+// that still run hold on to the disks.
+func PowerCycle(nodes []*Node) error {
+	some := &Cluster{nodes: nodes}
+	if err := some.LosePower(); err != nil {
+		return err
+	}
+	return some.each(func(n *Node) error { return n.machine.on() })
+}
+
 // PowerOn gives all machines their power back, starts the nodes and waits until
 // all serve.
 func (c *Cluster) PowerOn(ctx context.Context) error {
@@ -118,4 +129,12 @@ func (c *Cluster) each(f func(*Node) error) error {
 	}
 	wg.Wait()
 	return errors.Join(errs...)
+}
+
+// RemoveData removes the node's directory and disk, once its cluster is closed.
+func (n *Node) RemoveData() error {
+	if n.machine == nil {
+		return os.RemoveAll(n.Dir)
+	}
+	return errors.Join(os.Remove(n.machine.image), os.RemoveAll(n.Dir))
 }
