@@ -4,6 +4,7 @@
 //	GET    /v1/status                how the cluster is (health.Status)
 //	GET    /v1/nodes                 its zones, nodes and disks ([]health.Zone)
 //	GET    /v1/doctor                every check and what it found ([]health.CheckResult)
+//	GET    /v1/census                this node's part of a count of orphans (worker.Census); for test clusters
 //	GET    /v1/scrub                 each disk's pass and findings ([]health.Scrub)
 //	POST   /v1/scrub                 begin passes at full speed, or pace them (ScrubSpeed → []ScrubAnswer)
 //	GET    /v1/plan                  how far the applied plan is (topology.Progress)

@@ -20,6 +20,7 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("GET /v1/status", answer(s.status))
 	m.HandleFunc("GET /v1/nodes", answer(s.nodes))
 	m.HandleFunc("GET /v1/doctor", answer(s.doctor))
+	m.HandleFunc("GET /v1/census", answer(s.census))
 	m.HandleFunc("GET /v1/scrub", answer(s.scrubs))
 	m.HandleFunc("POST /v1/scrub", answer(s.setScrubSpeed))
 	m.HandleFunc("GET /v1/plan", answer(s.planProgress))

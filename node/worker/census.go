@@ -1,0 +1,100 @@
+package worker
+
+import (
+	"context"
+
+	"cairn/node/data/disk"
+	"cairn/node/meta"
+	"cairn/node/raftgroup"
+	"cairn/store"
+)
+
+// maxCensus bounds the blobs that a census keeps in memory.
+const maxCensus = 1 << 20
+
+// Census is one node's part of a count of orphans of any age: in a cluster at rest they are
+// the blobs that some node finds unreferenced, and none queued.
+type Census struct {
+	// Unreferenced have a shard on this node, no row that names them, and are not in Queued.
+	Unreferenced []string `json:"unreferenced"`
+	// Queued are in the delete queues of this node's replicas.
+	Queued []string `json:"queued"`
+}
+
+// Census asks the owner of every blob on the node's disks, so it is for test clusters: it
+// fails with KindTooLarge above a million blobs. It changes nothing.
+func (w *Worker) Census(ctx context.Context) (c Census, err error) {
+	stored, queued := blobSet{}, blobSet{}
+	for _, d := range w.cfg.Local.ByID() {
+		for _, pg := range w.cfg.Root.View().PGs() {
+			if err := each(ctx, d, pg.ID, stored.addShards); err != nil {
+				return c, err
+			}
+		}
+	}
+	for _, g := range w.cfg.Meta.Groups() {
+		if err := queued.addQueue(g); err != nil {
+			return c, err
+		}
+	}
+	for blob := range queued {
+		c.Queued = append(c.Queued, blob.String())
+		delete(stored, blob)
+	}
+	for blob := range stored {
+		used, err := w.referenced(ctx, blob)
+		if err != nil {
+			return c, err
+		}
+		if !used {
+			c.Unreferenced = append(c.Unreferenced, blob.String())
+		}
+	}
+	return c, nil
+}
+
+// referenced tells whether a row names a blob. One that tells no owner counts as
+// unreferenced, so that a count errs upwards.
+func (w *Worker) referenced(ctx context.Context, blob store.BlobID) (bool, error) {
+	o, err := w.cfg.Blobs.Owner(ctx, blob)
+	if err != nil {
+		return false, ctx.Err()
+	}
+	used, err := w.cfg.Rows.Used(ctx, o.NS, o.Key, []store.BlobID{blob})
+	return err == nil && used[0], err
+}
+
+type blobSet map[store.BlobID]bool
+
+func (s blobSet) add(blob store.BlobID) error {
+	if s[blob] = true; len(s) > maxCensus {
+		return store.Errorf(store.KindTooLarge, "count orphans", "the node has more than %d blobs", maxCensus)
+	}
+	return nil
+}
+
+func (s blobSet) addShards(page []disk.Entry) error {
+	for _, e := range page {
+		if err := s.add(e.Blob); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s blobSet) addQueue(g *raftgroup.Group) error {
+	snap, err := g.ReadLocal()
+	if err != nil {
+		return err
+	}
+	defer snap.Close()
+	for r, err := range meta.Deletions(snap, ^uint32(0)-1) {
+		if err == nil {
+			err = s.add(r.Blob)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
