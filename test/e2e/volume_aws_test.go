@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/chaos/workload"
 	"cairn/internal/testproc"
 )
 
@@ -22,8 +23,8 @@ func testVolumeAWS(t *testing.T, c *testproc.Cluster) {
 	}
 	var v struct{ VolumeId, State string }
 	call(&v, "ec2", "create-volume", "--size", "2", "--availability-zone", "a", "--volume-type", "gp3")
-	d := newDisk(t.Context(), v.VolumeId, 0, nbdAddresses(c))
-	defer d.close()
+	d := workload.NewDisk(t.Context(), v.VolumeId, 0, nbdAddresses(c))
+	defer d.Close()
 	const changed = 3 << 20 // block 6 of 512 KiB
 	snapshot := func(operation string, args ...string) (id string) {
 		t.Helper()
@@ -36,10 +37,10 @@ func testVolumeAWS(t *testing.T, c *testproc.Cluster) {
 		}, time.Minute, time.Second)
 		return s.SnapshotId
 	}
-	require.NoError(t, d.write(random(1, 4096), 0, false))
+	require.NoError(t, d.Write(random(1, 4096), 0, false))
 	first := snapshot("create-snapshot", "--volume-id", v.VolumeId)
 	data := random(2, 4096)
-	require.NoError(t, d.write(data, changed, false))
+	require.NoError(t, d.Write(data, changed, false))
 	second := snapshot("create-snapshot", "--volume-id", v.VolumeId)
 
 	var blocks struct {
@@ -77,9 +78,9 @@ func testVolumeAWS(t *testing.T, c *testproc.Cluster) {
 	aws.run(t, "ec2", "restore-snapshot-tier", "--permanent-restore", "--snapshot-id", sealed)
 	tier("permanent-restore-completed")
 	call(&v, "ec2", "create-volume", "--availability-zone", "a", "--snapshot-id", sealed)
-	copied := newDisk(t.Context(), v.VolumeId, 0, nbdAddresses(c))
-	defer copied.close()
+	copied := workload.NewDisk(t.Context(), v.VolumeId, 0, nbdAddresses(c))
+	defer copied.Close()
 	again := make([]byte, len(data))
-	require.NoError(t, copied.read(again, changed))
+	require.NoError(t, copied.Read(again, changed))
 	require.Equal(t, data, again)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/chaos/workload"
 	"cairn/internal/testproc"
 )
 
@@ -54,10 +55,11 @@ func TestVolumeExercise(t *testing.T) {
 	for _, x := range copies {
 		checkCopy(t, c, load, x)
 	}
-	d := newDisk(t.Context(), volumeName, 0, nbdAddresses(c))
-	defer d.close()
-	require.NoError(t, d.connect())
-	require.EqualValues(t, size, d.conn.Size()>>30, "a new connection sees the new size")
+	d := workload.NewDisk(t.Context(), volumeName, 0, nbdAddresses(c))
+	defer d.Close()
+	grown, err := d.Size()
+	require.NoError(t, err)
+	require.EqualValues(t, size, grown>>30, "a new connection sees the new size")
 }
 
 // snapshotAndClone takes a snapshot at a moment when nothing is in flight, so that

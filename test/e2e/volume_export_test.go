@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/chaos/workload"
 	"cairn/internal/testproc"
 )
 
@@ -25,11 +26,11 @@ func TestVolumeGoesThroughABucket(t *testing.T) {
 	aws.run(t, "s3", "mb", "s3://backups")
 
 	cairn.run(t, "volume", "create", "db", "--size", "3GiB", "--encrypted")
-	d := newDisk(t.Context(), "db", 0, nbdAddresses(c))
-	defer d.close()
+	d := workload.NewDisk(t.Context(), "db", 0, nbdAddresses(c))
+	defer d.Close()
 	places := []int64{0, 5<<20 - 4096, 1<<30 - 4096, 2 << 30} // some over the border of two chunks
 	write := func(i int, contents byte) {
-		require.NoError(t, d.write(random(contents, 8192), places[i], false))
+		require.NoError(t, d.Write(random(contents, 8192), places[i], false))
 	}
 	export := func() (snapshot string, sent int64) {
 		snapshot = strings.TrimSpace(cairn.run(t, "volume", "snapshot", "db"))
@@ -64,17 +65,17 @@ func TestVolumeGoesThroughABucket(t *testing.T) {
 
 	for name, snapshot := range map[string]string{"old": "/" + first, "new": ""} {
 		cairn.run(t, "volume", "import", "s3://backups/x"+snapshot, name, "--key-file", key)
-		copied := newDisk(t.Context(), name, 2, nbdAddresses(c))
+		copied := workload.NewDisk(t.Context(), name, 2, nbdAddresses(c))
 		for i, place := range places {
 			want := random(byte(i), 8192)
 			if i == 2 && name == "new" {
 				want = random(9, 8192)
 			}
 			got := make([]byte, 16384)
-			require.NoError(t, copied.read(got, place))
+			require.NoError(t, copied.Read(got, place))
 			require.Equal(t, append(want, make([]byte, 8192)...), got, "%s at %d", name, place)
 		}
-		copied.close()
+		copied.Close()
 	}
 	require.NotContains(t, cairn.run(t, "volume", "snapshots"), "import of")
 	cairn.run(t, "volume", "exports", "delete", "s3://backups/x/"+first, "--key-file", key)

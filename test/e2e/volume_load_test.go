@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"cairn/chaos/workload"
 )
 
 // The part of a volume that is exercised: blocks of 4 KiB. In its first half
@@ -43,7 +45,7 @@ type volumeLoad struct {
 type diskWriter struct {
 	load *volumeLoad
 	id   int
-	disk *disk
+	disk *workload.Disk
 	rng  *rand.Rand
 	seq  uint64
 	want map[int]uint64 // by block; 0: zeros
@@ -56,7 +58,7 @@ func newVolumeLoad(ctx context.Context, volume string, addresses []string, seed 
 	l := &volumeLoad{acks: newAcks()}
 	for i := range diskWriters {
 		w := &diskWriter{
-			load: l, id: i, disk: newDisk(ctx, volume, i, addresses),
+			load: l, id: i, disk: workload.NewDisk(ctx, volume, i, addresses),
 			rng: rand.New(rand.NewPCG(seed, uint64(i))), want: map[int]uint64{}, unsynced: map[int][]uint64{},
 		}
 		for b := range volumeBlocks {
@@ -99,11 +101,11 @@ func (w *diskWriter) step() bool {
 	case p < 55:
 		err = w.write(block, n, p < 3)
 	case p < 60:
-		err = w.clear(block, n, w.disk.zero, 0)
+		err = w.clear(block, n, w.disk.Zero, 0)
 	case p < 63:
-		err = w.clear(block, n, w.disk.trim, anything)
+		err = w.clear(block, n, w.disk.Trim, anything)
 	case p < 66:
-		if err = w.disk.flush(); err == nil {
+		if err = w.disk.Flush(); err == nil {
 			clear(w.unsynced)
 		}
 	default:
@@ -145,7 +147,7 @@ func (w *diskWriter) write(block, n int, fua bool) error {
 		data = appendBlock(data, block+i, stamp)
 	}
 	w.send(block, n, stamp)
-	if err := w.disk.write(data, int64(block)*blockSize, fua); err != nil {
+	if err := w.disk.Write(data, int64(block)*blockSize, fua); err != nil {
 		return err
 	}
 	w.set(block, n, stamp)
@@ -196,9 +198,9 @@ func appendBlock(b []byte, block int, stamp uint64) []byte {
 }
 
 // check reads blocks and compares them with what was acknowledged.
-func (w *diskWriter) check(d *disk, want map[int]uint64, block, n int) error {
+func (w *diskWriter) check(d *workload.Disk, want map[int]uint64, block, n int) error {
 	got := make([]byte, n*blockSize)
-	if err := d.read(got, int64(block)*blockSize); err != nil {
+	if err := d.Read(got, int64(block)*blockSize); err != nil {
 		return err
 	}
 	for i := range n {
@@ -235,19 +237,19 @@ func (l *volumeLoad) state() []map[int]uint64 {
 // requireState reads all blocks of an export and compares them with a state.
 func (l *volumeLoad) requireState(t *testing.T, export string, addresses []string, state []map[int]uint64) {
 	t.Helper()
-	l.readAll(t, export, addresses, func(w *diskWriter, d *disk, block, n int) error {
+	l.readAll(t, export, addresses, func(w *diskWriter, d *workload.Disk, block, n int) error {
 		return w.check(d, state[w.id], block, n)
 	})
 }
 
 // readAll calls check for all blocks of an export, in runs of one writer each.
-func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, check func(w *diskWriter, d *disk, block, n int) error) {
+func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, check func(w *diskWriter, d *workload.Disk, block, n int) error) {
 	t.Helper()
 	var wg sync.WaitGroup
 	for i, w := range l.writers {
 		wg.Go(func() {
-			d := newDisk(t.Context(), export, i, addresses)
-			defer d.close()
+			d := workload.NewDisk(t.Context(), export, i, addresses)
+			defer d.Close()
 			for b := 0; b < volumeBlocks; b++ {
 				n := 0
 				for b+n < volumeBlocks && n < runBlocks && blockOwner(b+n) == w.id {
@@ -270,7 +272,7 @@ func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, ch
 // close ends the connections.
 func (l *volumeLoad) close() {
 	for _, w := range l.writers {
-		w.disk.close()
+		w.disk.Close()
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/chaos/workload"
 	"cairn/internal/testproc"
 )
 
@@ -75,9 +76,9 @@ func losePower(t *testing.T, c *testproc.Cluster, volume string, objects *load) 
 func (l *volumeLoad) requireCovered(t *testing.T, volume string, addresses []string) int {
 	t.Helper()
 	var lost atomic.Int64
-	l.readAll(t, volume, addresses, func(w *diskWriter, d *disk, block, n int) error {
+	l.readAll(t, volume, addresses, func(w *diskWriter, d *workload.Disk, block, n int) error {
 		got := make([]byte, n*blockSize)
-		if err := d.read(got, int64(block)*blockSize); err != nil {
+		if err := d.Read(got, int64(block)*blockSize); err != nil {
 			return err
 		}
 		for i := range n {

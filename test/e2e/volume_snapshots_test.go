@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/chaos/workload"
 	"cairn/internal/testproc"
 )
 
@@ -50,7 +51,7 @@ func TestManySnapshots(t *testing.T) {
 		h.delete(t, i)
 	}
 	h.requireStored(t, "every second one deleted")
-	h.disk.close()
+	h.disk.Close()
 
 	require.NoError(t, c.Stop()) // nobody remembers anything that was read
 	require.NoError(t, c.StartAll(t.Context()))
@@ -68,7 +69,7 @@ func TestManySnapshots(t *testing.T) {
 type history struct {
 	c         *testproc.Cluster
 	rng       *rand.Rand
-	disk      *disk
+	disk      *workload.Disk
 	moment    int
 	now       [snapPages]int // when each page was written last
 	snapshots []snapshotOf   // from the oldest
@@ -82,7 +83,7 @@ type snapshotOf struct {
 
 func newHistory(t *testing.T, c *testproc.Cluster) *history {
 	createVolume(t, c, "old")
-	h := &history{c: c, rng: rand.New(rand.NewPCG(*seed, 0)), disk: newDisk(t.Context(), "old", 0, nbdAddresses(c))}
+	h := &history{c: c, rng: rand.New(rand.NewPCG(*seed, 0)), disk: workload.NewDisk(t.Context(), "old", 0, nbdAddresses(c))}
 	h.write(t, 0, snapPages)
 	return h
 }
@@ -97,13 +98,13 @@ func (h *history) write(t *testing.T, page, n int) {
 }
 
 // copy writes to a disk what pages hold now.
-func (h *history) copy(t *testing.T, d *disk, page, n int) {
+func (h *history) copy(t *testing.T, d *workload.Disk, page, n int) {
 	t.Helper()
 	var b []byte
 	for i := page; i < page+n; i++ {
 		b = append(b, pageOf(i, h.now[i])...)
 		if len(b) == 1<<20 || i == page+n-1 {
-			require.NoError(t, d.write(b, int64(i+1)*snapPage-int64(len(b)), false))
+			require.NoError(t, d.Write(b, int64(i+1)*snapPage-int64(len(b)), false))
 			b = nil
 		}
 	}
@@ -113,8 +114,8 @@ func (h *history) copy(t *testing.T, d *disk, page, n int) {
 func (h *history) writePlain(t *testing.T) {
 	t.Helper()
 	createVolume(t, h.c, "plain")
-	d := newDisk(t.Context(), "plain", 0, nbdAddresses(h.c))
-	defer d.close()
+	d := workload.NewDisk(t.Context(), "plain", 0, nbdAddresses(h.c))
+	defer d.Close()
 	h.copy(t, d, 0, snapPages)
 }
 
@@ -193,13 +194,13 @@ type cost struct{ attach, read usage }
 func (h *history) cost(t *testing.T, name string) cost {
 	t.Helper()
 	before := usageOf(t, h.c)
-	d := newDisk(t.Context(), name, 0, nbdAddresses(h.c))
-	defer d.close()
+	d := workload.NewDisk(t.Context(), name, 0, nbdAddresses(h.c))
+	defer d.Close()
 	b := make([]byte, snapPage)
-	require.NoError(t, d.read(b, 0))
+	require.NoError(t, d.Read(b, 0))
 	attached := usageOf(t, h.c)
 	for _, page := range h.rng.Perm(snapPages) {
-		require.NoError(t, d.read(b, int64(page)*snapPage))
+		require.NoError(t, d.Read(b, int64(page)*snapPage))
 		require.True(t, bytes.Equal(pageOf(page, h.now[page]), b), "page %d of %s", page, name)
 	}
 	return cost{attached.minus(before), usageOf(t, h.c).minus(attached)}

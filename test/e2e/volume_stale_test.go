@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"cairn/blockapi/nbd"
+	"cairn/chaos/workload"
 	"cairn/internal/testproc"
 )
 
@@ -33,12 +34,12 @@ func TestStaleOwner(t *testing.T) {
 	require.NoError(t, gone.Close())
 
 	others := slices.DeleteFunc(nbdAddresses(c), func(a string) bool { return a == old.NBD })
-	d := newDisk(t.Context(), volumeName, 0, others)
-	defer d.close()
+	d := workload.NewDisk(t.Context(), volumeName, 0, others)
+	defer d.Close()
 	for i := range staleWrites {
-		require.NoError(t, d.write(staleBlock("gone"), staleAt(0, i), true)) // the same again
-		require.NoError(t, d.write(staleBlock("new"), staleAt(0, i), true))
-		require.NoError(t, d.write(staleBlock("new"), staleAt(1, i), true))
+		require.NoError(t, d.Write(staleBlock("gone"), staleAt(0, i), true)) // the same again
+		require.NoError(t, d.Write(staleBlock("new"), staleAt(0, i), true))
+		require.NoError(t, d.Write(staleBlock("new"), staleAt(1, i), true))
 	}
 	require.NoError(t, old.Resume())
 
@@ -65,9 +66,9 @@ func staleBlock(what string) []byte {
 // staleClients connects two clients to the node that serves the volume.
 func staleClients(t *testing.T, c *testproc.Cluster) (gone, stays *nbd.Client, owner *testproc.Node) {
 	t.Helper()
-	d := newDisk(t.Context(), volumeName, 0, nbdAddresses(c))
-	defer d.close()
-	require.NoError(t, d.write(staleBlock("first"), 0, true))
+	d := workload.NewDisk(t.Context(), volumeName, 0, nbdAddresses(c))
+	defer d.Close()
+	require.NoError(t, d.Write(staleBlock("first"), 0, true))
 	owner = c.Node(volumeOf(t, c, volumeName).Owner)
 	for _, conn := range []**nbd.Client{&gone, &stays} {
 		var err error
@@ -81,11 +82,11 @@ func staleClients(t *testing.T, c *testproc.Cluster) (gone, stays *nbd.Client, o
 // requireStale reads at a node what a client and its rivals wrote.
 func requireStale(t *testing.T, n *testproc.Node, client int, want string) {
 	t.Helper()
-	d := newDisk(t.Context(), volumeName, 0, []string{n.NBD})
-	defer d.close()
+	d := workload.NewDisk(t.Context(), volumeName, 0, []string{n.NBD})
+	defer d.Close()
 	got := make([]byte, blockSize)
 	for i := range staleWrites {
-		require.NoError(t, d.read(got, staleAt(client, i)))
+		require.NoError(t, d.Read(got, staleAt(client, i)))
 		require.True(t, bytes.Equal(staleBlock(want), got), "%s: write %d of client %d reads as %.5q, not %q", n.Name, i, client, got, want)
 	}
 }

@@ -1,4 +1,4 @@
-package e2e
+package workload
 
 import (
 	"context"
@@ -10,31 +10,32 @@ import (
 	"cairn/blockapi/nbd"
 )
 
-// disk is a volume as an operating system uses it: requests that were not
+// Disk is a volume as an operating system uses it: requests that were not
 // answered are sent again over a new connection, to the next node that takes it,
 // until they are answered. What was answered is never sent again.
-type disk struct {
+type Disk struct {
 	ctx       context.Context
 	name      string
 	addresses []string // of NBD listeners; any serves any volume
 	next      int
 	conn      *nbd.Client
-	again     int // requests that were sent more than once
 }
 
 const (
-	// diskPatience is how long a request may take before a test gives up.
+	// diskPatience is how long a request may take before it is given up.
 	diskPatience = 90 * time.Second
 	// redialTime is how long a connection may take to be made.
 	redialTime = 5 * time.Second
 )
 
-func newDisk(ctx context.Context, name string, first int, addresses []string) *disk {
-	return &disk{ctx: ctx, name: name, addresses: addresses, next: first}
+// NewDisk connects when it is used, to addresses[first] at first. It is for one goroutine,
+// and tries nothing again once ctx has ended.
+func NewDisk(ctx context.Context, name string, first int, addresses []string) *Disk {
+	return &Disk{ctx: ctx, name: name, addresses: addresses, next: first}
 }
 
 // do carries out one request.
-func (d *disk) do(what string, op func(*nbd.Client) error) error {
+func (d *Disk) do(what string, op func(*nbd.Client) error) error {
 	deadline := time.Now().Add(diskPatience)
 	for try := 0; ; try++ {
 		err := d.connect()
@@ -47,7 +48,6 @@ func (d *disk) do(what string, op func(*nbd.Client) error) error {
 			}
 			_ = d.conn.Close() // it is lost, or to be left
 			d.conn = nil
-			d.again++
 		}
 		if d.ctx.Err() != nil || time.Now().After(deadline) {
 			return fmt.Errorf("%s, tried %d times: %w", what, try+1, errors.Join(err, d.ctx.Err()))
@@ -57,7 +57,7 @@ func (d *disk) do(what string, op func(*nbd.Client) error) error {
 }
 
 // connect makes sure that there is a connection.
-func (d *disk) connect() (err error) {
+func (d *Disk) connect() (err error) {
 	if d.conn != nil {
 		return nil
 	}
@@ -73,25 +73,37 @@ func (d *disk) connect() (err error) {
 	return nil
 }
 
-func (d *disk) read(p []byte, off int64) error {
+// Size returns the volume's size in bytes when the connection was made.
+func (d *Disk) Size() (size int64, err error) {
+	err = d.do("size", func(c *nbd.Client) error { size = c.Size(); return nil })
+	return size, err
+}
+
+// Read fills p with the bytes at off.
+func (d *Disk) Read(p []byte, off int64) error {
 	return d.do(fmt.Sprintf("read %d at %d", len(p), off), func(c *nbd.Client) error { return c.Read(p, off) })
 }
 
-func (d *disk) write(p []byte, off int64, fua bool) error {
+// Write writes p at off; with fua it is durable on return.
+func (d *Disk) Write(p []byte, off int64, fua bool) error {
 	return d.do(fmt.Sprintf("write %d at %d", len(p), off), func(c *nbd.Client) error { return c.Write(p, off, fua) })
 }
 
-func (d *disk) zero(off int64, n int) error {
+// Zero makes n bytes at off read as zeros.
+func (d *Disk) Zero(off int64, n int) error {
 	return d.do(fmt.Sprintf("zero %d at %d", n, off), func(c *nbd.Client) error { return c.Zero(off, n) })
 }
 
-func (d *disk) trim(off int64, n int) error {
+// Trim says that n bytes at off are no longer needed.
+func (d *Disk) Trim(off int64, n int) error {
 	return d.do(fmt.Sprintf("trim %d at %d", n, off), func(c *nbd.Client) error { return c.Trim(off, n) })
 }
 
-func (d *disk) flush() error { return d.do("flush", (*nbd.Client).Flush) }
+// Flush makes durable what was answered before.
+func (d *Disk) Flush() error { return d.do("flush", (*nbd.Client).Flush) }
 
-func (d *disk) close() {
+// Close ends the connection.
+func (d *Disk) Close() {
 	if d.conn != nil {
 		_ = d.conn.Close()
 		d.conn = nil

@@ -1,0 +1,16 @@
+// Package chaos is `cairn chaos`: it makes a cluster of six processes, lets faults happen
+// to it (package nemesis) while clients work (package workload), and judges what they were
+// told (package history). It touches no cluster but its own, and sees of that what an
+// operator sees.
+//
+// Faults come one at a time. After each, all nodes must run, health must become clean by
+// itself, and every workload must have a change acknowledged. At the end every key is read
+// back. These reads are part of the history, so a lost write is an illegal history.
+//
+// The seed fixes the order of the faults, their victims and their lengths. It does not fix
+// how processes interleave; the history is kept for that.
+//
+// All processes die with this one. Mounts, loop devices and networks are made only in a
+// sandbox (package sandbox), and end with it; outside of one, what needs them is left out
+// and named in the [Report].
+package chaos

@@ -1,0 +1,132 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+const (
+	flips = 16
+	// minSegment is the size in bytes from which a segment surely has shards.
+	minSegment = 32 << 10
+)
+
+func (f *Fault) dataDir() string { return filepath.Join(f.Victim.Dir, "disk") }
+
+// segment opens one of the victim's files of shards; in a young cluster it waits for one.
+func (f *Fault) segment(ctx context.Context) (file *os.File, size int64, err error) {
+	for {
+		var paths []string
+		sizes := map[string]int64{}
+		// Files come and go under a node that runs; those that are gone are passed over.
+		_ = filepath.Walk(f.dataDir(), func(path string, info fs.FileInfo, err error) error {
+			if err == nil && filepath.Ext(path) == ".seg" && info.Size() >= minSegment {
+				paths, sizes[path] = append(paths, path), info.Size()
+			}
+			return nil
+		})
+		if len(paths) > 0 {
+			path := oneOf(f, paths...)
+			if file, err = os.OpenFile(path, os.O_RDWR, 0); !errors.Is(err, fs.ErrNotExist) {
+				return file, sizes[path], err
+			}
+		}
+		if err := f.hold(ctx); err != nil {
+			return nil, 0, fmt.Errorf("%s has no shards to damage: %w", f.Victim.Name, err)
+		}
+	}
+}
+
+func (f *Fault) bitFlip(ctx context.Context) error {
+	file, size, err := f.segment(ctx)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	f.Say("%d bits in %s of %s", flips, filepath.Base(file.Name()), f.Victim.Name)
+	for range flips {
+		b, off := []byte{0}, f.Rand.Int64N(size)
+		if _, err := file.ReadAt(b, off); err != nil {
+			return err
+		}
+		b[0] ^= 1 << f.Rand.IntN(8)
+		if _, err := file.WriteAt(b, off); err != nil {
+			return err
+		}
+	}
+	if err := file.Sync(); err != nil {
+		return err
+	}
+	return f.scrub(ctx)
+}
+
+func (f *Fault) truncate(ctx context.Context) error {
+	file, size, err := f.segment(ctx)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	left := f.Rand.Int64N(size)
+	f.Say("%s of %s from %d to %d bytes", filepath.Base(file.Name()), f.Victim.Name, size, left)
+	if err := f.offline(ctx, func() error { return file.Truncate(left) }); err != nil {
+		return err
+	}
+	return f.scrub(ctx)
+}
+
+func (f *Fault) wipe(ctx context.Context) error {
+	f.Say("%s keeps its identity, and loses data and metadata", f.Victim.Name)
+	return f.offline(ctx, func() error {
+		return errors.Join(os.RemoveAll(f.dataDir()), os.RemoveAll(filepath.Join(f.Victim.Dir, "meta")))
+	})
+}
+
+// staleImage leaves metadata alone: Raft cannot bear a voter that forgets unnoticed.
+func (f *Fault) staleImage(ctx context.Context) error {
+	f.Say("the data disk of %s goes back by %v", f.Victim.Name, f.Hold)
+	image := f.Victim.Dir + ".stale"
+	defer os.RemoveAll(image)
+	if err := f.offline(ctx, func() error { return replaceDir(ctx, image, f.dataDir()) }); err != nil {
+		return err
+	}
+	if err := f.hold(ctx); err != nil {
+		return err
+	}
+	if err := f.offline(ctx, func() error { return replaceDir(ctx, f.dataDir(), image) }); err != nil {
+		return err
+	}
+	return f.scrub(ctx)
+}
+
+// replaceDir copies with holes, and durably: a later loss of power is another fault.
+func replaceDir(ctx context.Context, dir, with string) error {
+	const script = `rm -rf "$0"; cp -a --sparse=always "$1" "$0"; find "$0" -exec sync "$0/.." {} +`
+	if out, err := exec.CommandContext(ctx, "sh", "-ec", script, dir, with).CombinedOutput(); err != nil {
+		return fmt.Errorf("copy %s: %w: %s", with, err, out)
+	}
+	return nil
+}
+
+// offline kills the victim, changes its files, and starts it.
+func (f *Fault) offline(ctx context.Context, change func() error) error {
+	f.Victim.Kill()
+	if err := change(); err != nil {
+		return err
+	}
+	return start(ctx, f.Victim)
+}
+
+// scrub lets clients meet silent damage, and then has it found now and not in 14 days:
+// else faults would add up to more than any code survives.
+func (f *Fault) scrub(ctx context.Context) error {
+	if err := f.hold(ctx); err != nil {
+		return err
+	}
+	_, err := f.Victim.Cairn(ctx, "scrub", "start", "--follow")
+	return err
+}

@@ -1,0 +1,73 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"cairn/internal/testproc"
+)
+
+const spareSuffix = "-spare"
+
+func isSpare(n *testproc.Node) bool { return n.Name == n.Zone+spareSuffix }
+
+// membership moves the victim's shards and votes to its zone's spare node, which joins the
+// first time, and back: later faults find the data where they expect it.
+func (f *Fault) membership(ctx context.Context) error {
+	victim, spare := f.Victim.Name, f.Victim.Zone+spareSuffix
+	var undrain []string
+	if slices.ContainsFunc(f.zone(), isSpare) {
+		undrain = []string{"--cancel", spare}
+	} else if _, err := f.Cluster.Add(ctx, spare, f.Victim.Zone); err != nil {
+		return err
+	}
+	if err := f.replace(ctx, victim, spare, undrain...); err != nil {
+		return err
+	}
+	return f.replace(ctx, spare, victim, "--cancel", victim)
+}
+
+func (f *Fault) replace(ctx context.Context, old, with string, flags ...string) error {
+	if _, err := f.Victim.WaitClean(ctx); err != nil {
+		return err
+	}
+	f.Say("%s is replaced with %s", old, with)
+	if _, err := f.Victim.Cairn(ctx, append([]string{"apply", "--detach", "--replace", old, "--with", with}, flags...)...); err != nil {
+		return err
+	}
+	for {
+		err := f.drained(ctx, old)
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// drained says why a node still has shards or votes. The volume's journal is not waited
+// for: it moves with its next segment, which takes our clients a quarter of an hour.
+func (f *Fault) drained(ctx context.Context, node string) error {
+	var plan struct {
+		Drains []struct {
+			Name  string
+			Waits []string
+		}
+	}
+	if err := f.Victim.Get(ctx, "/v1/plan", &plan); err != nil {
+		return err
+	}
+	counts := func(why string) bool { return !strings.Contains(why, "keep the journal") }
+	for _, d := range plan.Drains {
+		if d.Name == "node "+node && !slices.ContainsFunc(d.Waits, counts) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s is not drained: %v", node, plan.Drains)
+}

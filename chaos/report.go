@@ -1,0 +1,149 @@
+package chaos
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/tabwriter"
+
+	"cairn/chaos/history"
+)
+
+// Report is what came of a run.
+type Report struct {
+	Passed    bool          `json:"passed"`
+	Seed      uint64        `json:"seed"`
+	Dir       string        `json:"dir"`
+	Faults    []FaultRow    `json:"faults"`
+	Workloads []WorkloadRow `json:"workloads"`
+	LeftOut   []LeftOut     `json:"left_out,omitempty"`
+	Failures  []string      `json:"failures,omitempty"`
+	// Orphans counts the blobs that nothing refers to and no delete queue has; nil if the
+	// run failed before. They are no failure: a write that is refused or broken off
+	// leaves one for a day.
+	Orphans *int `json:"orphans"`
+	// Shortest is the shortest illegal history that was found.
+	Shortest []history.Op `json:"shortest_history,omitempty"`
+}
+
+// Counts are of operations. Those with an error or without an answer have failed.
+type Counts struct {
+	Operations int `json:"operations"`
+	Failed     int `json:"failed"`
+}
+
+func (c *Counts) count(op history.Op) {
+	c.Operations++
+	if op.Error != "" {
+		c.Failed++
+	}
+}
+
+// FaultRow sums up the faults of a kind, each from its beginning until the cluster was clean.
+type FaultRow struct {
+	Kind     string `json:"kind"`
+	Injected int    `json:"injected"`
+	Counts
+	Longest float64 `json:"longest_until_clean_s"`
+	// Stalls is, by workload, the longest time without an acknowledged change.
+	Stalls map[string]float64 `json:"longest_stall_s"`
+}
+
+// WorkloadRow sums up the clients of a protocol.
+type WorkloadRow struct {
+	Name string `json:"name"`
+	Counts
+	// Checked is how much of what was acknowledged was read back at the end.
+	Checked int64 `json:"checked_bytes"`
+}
+
+// LeftOut is a nemesis or a workload that the host cannot do.
+type LeftOut struct {
+	Name string `json:"name"`
+	Why  string `json:"why"`
+}
+
+func (l LeftOut) String() string { return "left out: " + l.Name + " " + l.Why }
+
+func (r *Report) fail(err error) {
+	if err != nil {
+		r.Failures = append(r.Failures, err.Error())
+	}
+}
+
+// judge checks the history and gives the verdict.
+func (r *Report) judge(ops []history.Op) {
+	for i := range r.Workloads {
+		for _, op := range ops {
+			if w := &r.Workloads[i]; w.Name == op.Workload {
+				w.count(op)
+			}
+		}
+	}
+	var err error
+	r.Shortest, err = history.Check(ops)
+	r.fail(err)
+	r.Passed = len(r.Failures) == 0
+}
+
+func (r *Report) save(ops []history.Op) error {
+	var lines bytes.Buffer
+	for _, op := range ops {
+		if err := json.NewEncoder(&lines).Encode(op); err != nil {
+			return err
+		}
+	}
+	return errors.Join(
+		os.WriteFile(filepath.Join(r.Dir, "history.jsonl"), lines.Bytes(), 0o600),
+		os.WriteFile(filepath.Join(r.Dir, "report.txt"), []byte(r.String()), 0o600),
+	)
+}
+
+// String is the report for people.
+func (r *Report) String() string {
+	b := &strings.Builder{}
+	r.writeTables(b)
+	if r.Orphans != nil {
+		fmt.Fprintf(b, "orphans: %d (blobs that nothing refers to; they are collected when they are a day old)\n", *r.Orphans)
+	}
+	for _, l := range r.LeftOut {
+		fmt.Fprintln(b, l)
+	}
+	if r.Passed {
+		fmt.Fprintf(b, "Passed with seed %d: nothing is lost, all histories are linearizable, the cluster is clean.\n", r.Seed)
+		return b.String()
+	}
+	fmt.Fprintf(b, "FAILED with seed %d:\n  %s\n", r.Seed, strings.Join(r.Failures, "\n  "))
+	for i, op := range r.Shortest {
+		if i == 0 {
+			fmt.Fprintf(b, "The shortest history that no order explains, of %s key %d:\n", op.Workload, op.Key)
+		}
+		fmt.Fprintf(b, "  %v\n", op)
+	}
+	fmt.Fprintf(b, "History, logs and disks are in %s. The same flags with --seed %d repeat the faults.\n", r.Dir, r.Seed)
+	return b.String()
+}
+
+func (r *Report) writeTables(b *strings.Builder) {
+	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	fmt.Fprint(t, "fault\tinjected\toperations\tfailed\tclean after")
+	for _, w := range r.Workloads {
+		fmt.Fprintf(t, "\tstall %s", w.Name)
+	}
+	for _, f := range r.Faults {
+		fmt.Fprintf(t, "\n%s\t%d\t%d\t%d\t%.1fs", f.Kind, f.Injected, f.Operations, f.Failed, f.Longest)
+		for _, w := range r.Workloads {
+			fmt.Fprintf(t, "\t%.1fs", f.Stalls[w.Name])
+		}
+	}
+	fmt.Fprint(t, "\n\nclients\toperations\tfailed\tacknowledged bytes checked\n")
+	for _, w := range r.Workloads {
+		fmt.Fprintf(t, "%s\t%d\t%d\t%d\n", w.Name, w.Operations, w.Failed, w.Checked)
+	}
+	fmt.Fprintln(t)
+	_ = t.Flush() // a Builder never fails
+}

@@ -1,0 +1,194 @@
+package chaos
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"cairn/chaos/history"
+	"cairn/chaos/nemesis"
+	"cairn/chaos/workload"
+	"cairn/internal/testproc"
+)
+
+// Options describe a run.
+type Options struct {
+	// Binary is cairn, and Dir an empty directory for everything; both are absolute paths.
+	Binary, Dir string
+	Seed        uint64
+	Nemeses     []nemesis.Nemesis
+	// Duration is how long new faults begin; 0: each nemesis comes once.
+	Duration time.Duration
+	// Hold is the mean length of a fault, and Patience how much longer it may take until
+	// the cluster is clean. Both are above 0.
+	Hold, Patience time.Duration
+	// Progress gets a line for each step.
+	Progress io.Writer
+}
+
+// run belongs to the goroutine of [Run]; the workloads share only the log with it.
+type run struct {
+	Options
+	report    Report
+	log       *history.Log
+	cluster   *testproc.Cluster
+	mounts    []*testproc.Mount
+	workloads []*workload.Workload
+}
+
+// Run carries out a run. What the cluster did wrong is in the report; an error means that
+// the run could not begin, or that ctx has ended. Nothing runs or is mounted afterwards.
+// Logs, history and report stay in Options.Dir, the nodes' data only after a failure.
+func Run(ctx context.Context, o Options) (*Report, error) {
+	host, err := probe(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{Options: o, log: history.NewLog(), report: Report{Seed: o.Seed, Dir: o.Dir}}
+	r.Nemeses, r.report.LeftOut = host.sift(o.Nemeses)
+	for _, l := range r.report.LeftOut {
+		r.say("%v", l)
+	}
+	if len(r.Nemeses) == 0 {
+		return nil, errors.New("this host can do none of the nemeses: choose others, or give it what they need")
+	}
+	r.say("seed %d: starting six nodes in %s", o.Seed, o.Dir)
+	r.cluster, err = testproc.Start(ctx, testproc.Options{
+		Binary: o.Binary, Dir: o.Dir, Power: host.needs[nemesis.Disks] == "", Network: host.needs[nemesis.Network] == "",
+		Settings: []string{"down_out: 20s"}, // a wiped disk is waited for that long
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := r.exercise(ctx, host); err != nil {
+		return nil, errors.Join(err, r.removeData())
+	}
+	r.say("checking %d operations", len(r.log.Ops()))
+	r.report.judge(r.log.Ops())
+	if r.report.Passed {
+		err = r.removeData()
+	}
+	return &r.report, errors.Join(err, r.report.save(r.log.Ops()))
+}
+
+func (r *run) say(format string, args ...any) {
+	fmt.Fprintf(r.Progress, "%7.1fs  %s\n", r.log.Now().Seconds(), fmt.Sprintf(format, args...))
+}
+
+// exercise does all that needs the cluster, and ends it.
+func (r *run) exercise(outer context.Context, host lacks) error {
+	ctx, cancel := context.WithCancel(outer)
+	var clients sync.WaitGroup
+	defer func() {
+		cancel()
+		r.shutDown(&clients)
+	}()
+	if err := r.connect(ctx, host); err != nil {
+		return cmp.Or(outer.Err(), err)
+	}
+	load, stop := context.WithCancel(ctx)
+	defer stop()
+	for _, w := range r.workloads {
+		r.report.Workloads = append(r.report.Workloads, WorkloadRow{Name: w.Name})
+		clients.Go(func() { w.Run(load, r.Seed) })
+	}
+	r.report.fail(r.injectAll(ctx))
+	stop()
+	if ctx.Err() == nil {
+		r.report.fail(r.readBack(ctx, &clients))
+	}
+	if len(r.report.Failures) == 0 {
+		r.report.fail(r.countOrphans(ctx))
+	}
+	return outer.Err()
+}
+
+// connect makes the workloads.
+func (r *run) connect(ctx context.Context, host lacks) error {
+	objects, err := workload.Objects(ctx, r.cluster, r.log)
+	if err != nil {
+		return err
+	}
+	blocks, err := workload.Blocks(ctx, r.cluster, r.log)
+	r.workloads = append(r.workloads, objects, blocks)
+	if err != nil || host.fuse != "" {
+		return err
+	}
+	const filesystem = "chaos"
+	if _, err := r.cluster.Nodes()[0].Cairn(ctx, "fs", "create", filesystem); err != nil {
+		return err
+	}
+	dirs := []string{filepath.Join(r.Dir, "mount1"), filepath.Join(r.Dir, "mount2")}
+	for _, dir := range dirs {
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			return err
+		}
+		m, err := r.cluster.Mount(ctx, filesystem, dir)
+		if err != nil {
+			return err
+		}
+		r.mounts = append(r.mounts, m)
+	}
+	r.workloads = append(r.workloads, workload.Files(dirs, r.log))
+	return nil
+}
+
+// readBack waits for the clients to end, and has all keys read.
+func (r *run) readBack(ctx context.Context, clients *sync.WaitGroup) error {
+	if err := r.watch(ctx, clients.Wait); err != nil {
+		return err
+	}
+	r.say("reading everything back")
+	errs := make([]error, len(r.workloads))
+	for i, w := range r.workloads {
+		clients.Go(func() { r.report.Workloads[i].Checked, errs[i] = w.ReadBack(ctx) })
+	}
+	if err := r.watch(ctx, clients.Wait); err != nil {
+		return err
+	}
+	return errors.Join(errs...)
+}
+
+// watch waits for clients as long as they get answers. A system call on a mount cannot be
+// cancelled, so it is the waiting that is given up.
+func (r *run) watch(ctx context.Context, wait func()) error {
+	done := make(chan struct{})
+	go func() { defer close(done); wait() }()
+	for before := -1; before != len(r.log.Ops()); {
+		before = len(r.log.Ops())
+		select {
+		case <-done:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(r.Patience):
+		}
+	}
+	return fmt.Errorf("a client hangs: no answer for %v", r.Patience)
+}
+
+// shutDown kills first, which frees clients that hang, and unmounts last, so that none of
+// them takes the bare directory for the filesystem.
+func (r *run) shutDown(clients *sync.WaitGroup) {
+	for _, m := range r.mounts {
+		m.Kill()
+	}
+	r.cluster.Close()
+	clients.Wait()
+	for _, m := range r.mounts {
+		m.Unmount()
+	}
+}
+
+func (r *run) removeData() (err error) {
+	for _, n := range r.cluster.Nodes() {
+		err = errors.Join(err, n.RemoveData())
+	}
+	return err
+}

@@ -1,0 +1,82 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"syscall"
+
+	"cairn/chaos/history"
+)
+
+// files writes as careful programs do: a new file, fsync, then rename, or link where the
+// name must be free, then fsync of the directory.
+type files struct {
+	mixedSizes
+	mounts []string
+}
+
+// Files returns clients that read, replace, create and remove the same files on several
+// mounts of one filesystem.
+func Files(mounts []string, log *history.Log) *Workload {
+	return &Workload{Name: "fuse", driver: files{mounts: mounts}, log: log}
+}
+
+func (files) adapt(op *history.Op, _ *rand.Rand) { op.Expect = history.Absent }
+
+func (d files) do(_ context.Context, op *history.Op) (err error) {
+	dir := d.mounts[op.Client%len(d.mounts)]
+	name := filepath.Join(dir, strconv.Itoa(op.Key))
+	switch {
+	case op.Kind == history.Read:
+		b, err := os.ReadFile(name)
+		if err == nil {
+			op.Value = identify(d, b)
+		}
+		return unlessAbsent(err)
+	case op.Value == history.Absent:
+		err = unlessAbsent(os.NewSyscallError("unlink", syscall.Unlink(name)))
+	default:
+		err = d.publish(name, op)
+	}
+	if err != nil || op.Refused {
+		return err
+	}
+	return fsync(dir)
+}
+
+func (d files) publish(name string, op *history.Op) error {
+	draft := fmt.Sprintf("%s.%d", name, op.Value)
+	if err := errors.Join(os.WriteFile(draft, content(d, op.Value), 0o600), fsync(draft)); err != nil {
+		return err
+	}
+	if op.Kind == history.Write {
+		return os.Rename(draft, name)
+	}
+	defer os.Remove(draft)
+	err := os.Link(draft, name)
+	if op.Refused = errors.Is(err, fs.ErrExist); op.Refused {
+		return nil
+	}
+	return err
+}
+
+func fsync(name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+func unlessAbsent(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
