@@ -24,6 +24,7 @@ install() {
 	command -v nbdkit >/dev/null || want+=(nbdkit)
 	command -v fusermount3 >/dev/null || want+=(fuse3)
 	command -v mkfs.ext4 >/dev/null || want+=(e2fsprogs)
+	command -v ip >/dev/null || want+=(iproute2)
 	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
 	command -v sqlite3 >/dev/null || want+=(sqlite3)
 	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)

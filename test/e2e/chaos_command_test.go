@@ -1,0 +1,81 @@
+package e2e
+
+import (
+	"bufio"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/chaos"
+)
+
+// A short run passes, accounts for every nemesis and workload, and leaves nothing behind.
+func TestChaosCommand(t *testing.T) {
+	dir := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), cairnBinary, "chaos", dir, "--json", "--seed=1", "--hold=1s", "--patience=2m",
+		"--nemeses=kill,power-loss,one-way-cut")
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
+	require.NoError(t, err, "%s", out)
+	var r chaos.Report
+	require.NoError(t, json.Unmarshal(out, &r))
+	t.Log(&r)
+	require.True(t, r.Passed)
+	require.NotNil(t, r.Orphans)
+	var named []string
+	for _, f := range r.Faults {
+		require.Equal(t, 1, f.Injected, f.Kind)
+		named = append(named, f.Kind)
+	}
+	for _, w := range r.Workloads {
+		require.Positive(t, w.Checked, w.Name)
+		named = append(named, w.Name)
+	}
+	for _, l := range r.LeftOut {
+		named = append(named, l.Name)
+	}
+	require.ElementsMatch(t, []string{"kill", "power-loss", "one-way-cut", "s3", "nbd", "fuse"}, named)
+	requireReleased(t, dir)
+}
+
+// Ctrl-C ends a run in the middle of a fault.
+func TestChaosCommandInterrupted(t *testing.T) {
+	dir := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), cairnBinary, "chaos", dir, "--hold=1h", "--nemeses=pause")
+	progress, err := cmd.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	for lines := bufio.NewScanner(progress); lines.Scan(); {
+		if t.Log(lines.Text()); strings.Contains(lines.Text(), "pause:") {
+			require.NotEmpty(t, usersOf(dir))
+			require.NoError(t, cmd.Process.Signal(os.Interrupt))
+		}
+	}
+	require.EqualError(t, cmd.Wait(), "exit status 130")
+	requireReleased(t, dir)
+}
+
+// requireReleased waits, as the kernel detaches loop devices in its own time.
+func requireReleased(t *testing.T, dir string) {
+	t.Helper()
+	require.Eventually(t, func() bool { return len(usersOf(dir)) == 0 }, time.Minute, 100*time.Millisecond, "%v", usersOf(dir))
+}
+
+// usersOf finds the processes, mounts and loop devices that name a directory.
+func usersOf(dir string) (users []string) {
+	for _, pattern := range []string{"/proc/*/cmdline", "/proc/self/mounts", "/sys/block/loop*/loop/backing_file"} {
+		files, _ := filepath.Glob(pattern)
+		for _, file := range files {
+			if b, _ := os.ReadFile(file); strings.Contains(string(b), dir) {
+				users = append(users, file)
+			}
+		}
+	}
+	return users
+}
