@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/node/data/disk"
+	"cairn/node/root"
 	"cairn/placement"
 	pb "cairn/proto"
 	"cairn/store"
@@ -24,6 +25,20 @@ const (
 
 // UsedFunc asks the owner of a blob, linearizably, whether it refers to it.
 type UsedFunc func(context.Context, store.Owner, store.BlobID) (bool, error)
+
+// Damaged returns the marked shards of a disk, but for strays: their slot is complete on
+// another disk, so nothing is missing and nothing is to be rebuilt here.
+func Damaged(view *root.View, d *disk.Disk) []disk.ShardID {
+	id := d.Identity().Disk
+	return slices.DeleteFunc(d.Damaged(), func(s disk.ShardID) bool {
+		return stray(view.PG(placement.PGID(s.Blob.PG())), id, int(s.Index))
+	})
+}
+
+// stray tells whether a disk is known neither to hold a slot nor to be handing it over.
+func stray(pg *placement.PG, id placement.DiskID, slot int) bool {
+	return pg != nil && slices.Index(pg.Holders, id) != slot && !slices.Contains(pg.Prev, id)
+}
 
 // Mend has the marked shards replaced now. It does not wait for that.
 func (f *Filler) Mend() {
@@ -79,7 +94,7 @@ func (f *Filler) mendAll(ctx context.Context) {
 // rebuilt now.
 func (f *Filler) mendDisk(ctx context.Context, id placement.DiskID, d *disk.Disk) (mended int, rest *pb.MendReport) {
 	rest = &pb.MendReport{}
-	for _, s := range d.Damaged() {
+	for _, s := range Damaged(f.cfg.Root.View(), d) {
 		lost, err := f.mend(ctx, id, d, s)
 		if ctx.Err() != nil {
 			break

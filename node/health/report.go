@@ -67,7 +67,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 		if st, err := d.Stats(); err == nil { // a disk that cannot tell shows by its heartbeat
 			j, _ := s.Journal(d.Identity().Disk)
 			r.Disks = append(r.Disks, &pb.DiskReport{
-				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(st.Bad), Scrub: scrub,
+				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(len(fill.Damaged(s.View, d))), Scrub: scrub,
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
 			})
