@@ -4,7 +4,7 @@
 // operator sees.
 //
 // Faults come one at a time. After each, all nodes must run, health must become clean by
-// itself, and every workload must have a change acknowledged. At the end every key is read
+// itself, and every workload must have a write acknowledged. At the end every key is read
 // back. These reads are part of the history, so a lost write is an illegal history.
 //
 // The seed fixes the order of the faults, their victims and their lengths. It does not fix

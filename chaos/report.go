@@ -49,7 +49,7 @@ type FaultRow struct {
 	Injected int    `json:"injected"`
 	Counts
 	Longest float64 `json:"longest_until_clean_s"`
-	// Stalls is, by workload, the longest time without an acknowledged change.
+	// Stalls is, by workload, the longest time without an acknowledged write.
 	Stalls map[string]float64 `json:"longest_stall_s"`
 }
 

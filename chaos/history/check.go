@@ -21,7 +21,7 @@ var register = porcupine.Model{
 		case op.Kind == Read:
 			return op.Value == has, has
 		case op.Kind == Swap && op.Expect != has:
-			return !op.Acknowledged(), has
+			return op.Refused || op.Error != "", has
 		}
 		return !op.Refused, op.Value
 	},

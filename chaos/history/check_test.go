@@ -64,7 +64,7 @@ func TestShortestHistoryKeepsItsCause(t *testing.T) {
 }
 
 func TestOnlyAcknowledgementsEndAStall(t *testing.T) {
-	h := inTurn(write(1), read(1), failed(write(2)), Op{Workload: "other", Kind: Write}, write(3))
+	h := inTurn(write(1), write(Absent), failed(write(2)), Op{Workload: "other", Kind: Write, Value: 1}, write(3))
 	require.EqualValues(t, 40, Stall(h, "", 0, 50))
 	require.EqualValues(t, 59, Stall(h, "", 0, 100))
 }

@@ -55,8 +55,9 @@ type Op struct {
 	Return   time.Duration `json:"return_ns"`
 }
 
-// Acknowledged tells whether it is a change that is known to have taken effect.
-func (o Op) Acknowledged() bool { return o.changes() && o.Error == "" }
+// Acknowledged tells whether it is known to have stored bytes. Deletions do not count:
+// they go on in a cluster that takes no writes.
+func (o Op) Acknowledged() bool { return o.changes() && o.Error == "" && o.Value != Absent }
 
 func (o Op) changes() bool { return o.Kind != Read && !o.Refused }
 
@@ -108,7 +109,7 @@ func (l *Log) Ops() []Op {
 	return slices.Clip(l.ops)
 }
 
-// Stall returns the longest time between from and to in which no change of a workload was
+// Stall returns the longest time between from and to in which no write of a workload was
 // acknowledged. The operations are in the order of [Log.Ops].
 func Stall(ops []Op, workload string, from, to time.Duration) (longest time.Duration) {
 	for _, op := range ops {

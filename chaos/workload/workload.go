@@ -46,7 +46,7 @@ type Workload struct {
 	values, turns, acknowledged atomic.Int64
 }
 
-// Acknowledged counts the changes that have taken effect.
+// Acknowledged counts the writes that have taken effect.
 func (w *Workload) Acknowledged() int64 { return w.acknowledged.Load() }
 
 // Run works until ctx ends.
@@ -110,7 +110,7 @@ func (w *Workload) ReadBack(ctx context.Context) (int64, error) {
 	for _, op := range w.log.Ops() {
 		if op.Workload == w.Name && op.Kind != history.Read {
 			keys[op.Key] = (op.Client + 1) % clients // not who may remember it
-			acknowledged[op.Value] = op.Acknowledged() && op.Value != history.Absent
+			acknowledged[op.Value] = op.Acknowledged()
 		}
 	}
 	var total atomic.Int64
