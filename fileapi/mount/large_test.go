@@ -53,6 +53,7 @@ func TestListedNamesAreNotLookedUpOneByOne(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		const files = 500
 		dir := e.tree(e.mount(), files)
+		time.Sleep(2 * lull) // else both mounts ask for the directory at one instant, and the loser rests
 		var w wire
 		fs := e.mount(w.faults)
 		page, err := fs.Entries(ctx, dir, 0, 2*files, false)
