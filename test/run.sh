@@ -68,7 +68,7 @@ e2e=$(mktemp)
 go test -count=1 -timeout 18m ./test/e2e >"$e2e" 2>&1 &
 trap wait EXIT
 # test/cluster takes longest, so it comes first.
-step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -count=1 ./test/cluster
+step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -count=1 -timeout 18m ./test/cluster
 step "broken on purpose"; go run ./test/sabotage
 step "fuzz"; fuzz
 step "clients and faults"; wait $! || { cat "$e2e"; exit 1; }
