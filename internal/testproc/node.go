@@ -35,19 +35,25 @@ func (n *Node) run(args ...string) error {
 	if n.Running() {
 		return n.failed("start", errors.New("it runs already"))
 	}
-	bin, args := n.bin, append(args, "--config", n.config, "--json")
-	if n.machine != nil {
-		bin, args = n.machine.start(bin, args)
-	}
-	if n.netns != "" {
-		bin, args = "nsenter", append([]string{"--net=" + n.netns, bin}, args...)
-	}
+	bin, args := n.commandLine(args...)
 	p, err := run(bin, n.Log, args, environ())
 	if err != nil {
 		return n.failed("start", err)
 	}
 	n.proc = p
 	return nil
+}
+
+// commandLine returns what runs a command of cairn on the node's machine.
+func (n *Node) commandLine(command ...string) (bin string, args []string) {
+	bin, args = n.bin, append(command, "--config", n.config, "--json")
+	if n.machine != nil {
+		bin, args = n.machine.start(bin, args)
+	}
+	if n.netns != "" {
+		bin, args = "nsenter", append([]string{"--net=" + n.netns, bin}, args...)
+	}
+	return bin, args
 }
 
 // Running tells whether the process is there, paused or not.

@@ -127,6 +127,10 @@ func (p *process) pause() error {
 	if err := p.signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
+	return p.waitStopped()
+}
+
+func (p *process) waitStopped() error {
 	for {
 		err := unix.Waitid(unix.P_PID, p.cmd.Process.Pid, nil, unix.WSTOPPED|unix.WNOWAIT, nil)
 		if err != unix.EINTR {

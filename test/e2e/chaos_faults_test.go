@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"cairn/internal/testproc"
 )
 
@@ -43,16 +45,10 @@ func nothing(context.Context, *chaosRun) (func() error, error) {
 func (r *chaosRun) kill(nodes ...*testproc.Node) func() error {
 	for _, n := range nodes {
 		r.t.Logf("  kill %s", n.Name)
-		n.Kill()
 	}
-	return func() error {
-		for _, n := range nodes {
-			if err := n.Start(); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+	restart, err := testproc.Crash(nodes...)
+	require.NoError(r.t, err)
+	return restart
 }
 
 // leader returns the node that leads a group.
