@@ -133,7 +133,10 @@ func TestDeletedBlobsAndOrphansGo(t *testing.T) {
 	c.Restart("c1")
 	require.Eventually(t, func() bool { return len(left()) == 1 }, patience, 100*time.Millisecond, "the disk that was away deletes too")
 	c.Advance(25 * time.Hour)
-	require.Eventually(t, func() bool { return len(left()) == 0 }, patience, 100*time.Millisecond)
+	require.Eventually(t, func() bool {
+		c.Advance(10 * time.Minute) // for a pass in which all nodes, c1 too, know that c1 is back
+		return len(left()) == 0
+	}, patience, 100*time.Millisecond)
 }
 
 // awaitReadKnown waits until every node has heard, with a heartbeat, of a read that
