@@ -75,4 +75,8 @@ step "clients and faults"; wait $! || { cat "$e2e"; exit 1; }
 tail -n 1 "$e2e"
 
 echo
-echo "all passed"
+if [ "$(id -u)" = 0 ] && [ -c /dev/fuse ]; then
+	echo "all passed"
+else
+	echo "all that ran passed; tests of mounts were skipped, as they need root and /dev/fuse"
+fi
