@@ -36,4 +36,9 @@
 // disks alone. If the target dies, Begin with another target keeps prev[i].
 // A disk therefore leaves a row only when the slot is complete elsewhere or the
 // disk is out; at every step each shard that existed is still named by the row.
+//
+// # A wider code
+//
+// [Widen] chooses policies anew. [PG.Targeted] names the disks of a group's second
+// [Encoding], and [PG.Switched] makes it the only one.
 package placement

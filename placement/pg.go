@@ -15,6 +15,9 @@ type PG struct {
 	Gen     uint32   // raised by every change of the row; changes are compare-and-swap on it
 	Holders []DiskID // shard i is written to Holders[i]
 	Prev    []DiskID // nil, or Prev[i] is the disk shard i is leaving, 0 for none
+
+	Encoding Encoding // of the shards at Holders and Prev
+	Target   *Target  // nil unless the group is being re-encoded
 }
 
 // Move changes one slot of a placement group.

@@ -6,8 +6,11 @@ import (
 	"cairn/store"
 )
 
-// pgFormat is the first byte of a placement group's row.
-const pgFormat = 1
+// The first byte of a placement group's row.
+const (
+	pgFormat          = 1
+	pgFormatReencoded = 2
+)
 
 // pgFixed is the length of a row without holders and prev.
 const pgFixed = 10
@@ -16,7 +19,11 @@ const pgFixed = 10
 //
 // Format 1: u8 format | u16 policy | u8 state | u8 class | u32 gen | u8 n |
 // n × u32 holders | n × u32 prev (0: none).
+//
+// Format 2, only of groups that are or were re-encoded, goes on: u8 encoding, and with
+// a target u16 policy | u8 encoding | u8 n | n × u32 holders.
 func AppendPG(dst []byte, p *PG) []byte {
+	start := len(dst)
 	dst = append(dst, pgFormat)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(p.Policy))
 	dst = append(dst, byte(p.State), byte(p.Class))
@@ -28,6 +35,17 @@ func AppendPG(dst []byte, p *PG) []byte {
 	for i := range p.Holders {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(p.PrevOf(i)))
 	}
+	if p.Encoding == 0 && p.Target == nil {
+		return dst
+	}
+	dst[start] = pgFormatReencoded
+	dst = append(dst, byte(p.Encoding))
+	if t := p.Target; t != nil {
+		dst = append(binary.BigEndian.AppendUint16(dst, uint16(t.Policy)), byte(t.Encoding), byte(len(t.Holders)))
+		for _, d := range t.Holders {
+			dst = binary.BigEndian.AppendUint32(dst, uint32(d))
+		}
+	}
 	return dst
 }
 
@@ -37,10 +55,10 @@ func DecodePG(id PGID, b []byte) (PG, error) {
 	// The length follows from n, and everything is checked before anything is made
 	// of it: rows come from other nodes.
 	const op = "decode placement group"
-	if len(b) > 0 && b[0] != pgFormat {
+	if len(b) > 0 && b[0] != pgFormat && b[0] != pgFormatReencoded {
 		return PG{}, store.Errorf(store.KindUnknownFormat, op, "group %d has format %d", id, b[0])
 	}
-	if len(b) < pgFixed || b[9] == 0 || b[9] > MaxShards || len(b) != pgFixed+8*int(b[9]) {
+	if len(b) < pgFixed || b[9] == 0 || b[9] > MaxShards || len(b) < pgFixed+8*int(b[9]) {
 		return PG{}, store.Errorf(store.KindCorrupt, op, "group %d has %d bytes", id, len(b))
 	}
 	p := PG{
@@ -56,7 +74,24 @@ func DecodePG(id PGID, b []byte) (PG, error) {
 	if prev := decodeDisks(b[pgFixed+4*n:], n); anyDisk(prev) {
 		p.Prev = prev
 	}
+	if rest := b[pgFixed+8*n:]; b[0] == pgFormat && len(rest) > 0 || b[0] == pgFormatReencoded && !p.decodeEncodings(rest) {
+		return PG{}, store.Errorf(store.KindCorrupt, op, "group %d ends in %d bytes that make no sense", id, len(rest))
+	}
 	return p, nil
+}
+
+// decodeEncodings reads what format 2 adds, and reports whether it is valid.
+func (p *PG) decodeEncodings(b []byte) bool {
+	if len(b) == 1 {
+		p.Encoding = Encoding(b[0])
+		return b[0] > 0 && b[0] < MaxShards
+	}
+	if len(b) < 5 || b[3] < max(b[0], 1) || b[3] >= MaxShards || b[4] < b[3] || b[4] > MaxShards || len(b) != 5+4*int(b[4]) {
+		return false
+	}
+	p.Encoding = Encoding(b[0])
+	p.Target = &Target{Policy: PolicyID(binary.BigEndian.Uint16(b[1:])), Encoding: Encoding(b[3]), Holders: decodeDisks(b[5:], int(b[4]))}
+	return true
 }
 
 func decodeDisks(b []byte, n int) []DiskID {

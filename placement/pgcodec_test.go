@@ -45,7 +45,7 @@ func TestGoldenRows(t *testing.T) {
 func TestDecodeRefuses(t *testing.T) {
 	row := AppendPG(nil, &PG{Holders: []DiskID{1, 2, 3}})
 	require.Len(t, row, 10+8*3)
-	newer := append([]byte{2}, row[1:]...)
+	newer := append([]byte{3}, row[1:]...)
 	_, err := DecodePG(1, newer)
 	require.True(t, store.Is(err, store.KindUnknownFormat), "%v", err)
 	for n := range row {
@@ -60,6 +60,7 @@ func TestDecodeRefuses(t *testing.T) {
 // nothing else does worse than return an error.
 func FuzzDecodePG(f *testing.F) {
 	f.Add(AppendPG(nil, &PG{Gen: 1, Holders: []DiskID{1, 2, 3}, Prev: []DiskID{0, 4, 0}}))
+	f.Add(AppendPG(nil, &PG{Holders: []DiskID{1}, Target: &Target{Encoding: 1, Holders: []DiskID{1, 2}}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if pg, err := DecodePG(1, b); err == nil {
 			require.Equal(t, b, AppendPG(nil, &pg))
