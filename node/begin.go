@@ -74,7 +74,7 @@ func (n *Node) openClients(writer uint32) {
 	n.rows = meta.NewClient(n.fabric, n.root, sessions)
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.blobs = blob.New(blob.Config{
-		Shards: remote, View: view, Live: n.root.Live(), Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
+		Shards: remote, View: view, Live: n.root.Live(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
 	})
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())

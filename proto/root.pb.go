@@ -724,6 +724,7 @@ type PlanRow struct {
 	Ideal         uint64                 `protobuf:"varint,4,opt,name=ideal,proto3" json:"ideal,omitempty"`                 // slots that had to move at least
 	Begun         uint64                 `protobuf:"varint,5,opt,name=begun,proto3" json:"begun,omitempty"`                 // slots that have begun to move
 	DoneMs        int64                  `protobuf:"varint,6,opt,name=done_ms,json=doneMs,proto3" json:"done_ms,omitempty"` // when no slot was left to move, group time; 0: not yet
+	Reencoding    *Reencoding            `protobuf:"bytes,7,opt,name=reencoding,proto3" json:"reencoding,omitempty"`        // also that of an earlier plan, if it was not done
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -800,6 +801,74 @@ func (x *PlanRow) GetDoneMs() int64 {
 	return 0
 }
 
+func (x *PlanRow) GetReencoding() *Reencoding {
+	if x != nil {
+		return x.Reencoding
+	}
+	return nil
+}
+
+// Reencoding is a change of policies.
+type Reencoding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Successors    map[uint32]uint32      `protobuf:"bytes,1,rep,name=successors,proto3" json:"successors,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // policies, by the one that each replaces
+	Groups        uint64                 `protobuf:"varint,2,opt,name=groups,proto3" json:"groups,omitempty"`                                                                                    // placement groups of the replaced ones at the beginning
+	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`                                                                                      // of their new shards, estimated
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reencoding) Reset() {
+	*x = Reencoding{}
+	mi := &file_root_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reencoding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reencoding) ProtoMessage() {}
+
+func (x *Reencoding) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reencoding.ProtoReflect.Descriptor instead.
+func (*Reencoding) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Reencoding) GetSuccessors() map[uint32]uint32 {
+	if x != nil {
+		return x.Successors
+	}
+	return nil
+}
+
+func (x *Reencoding) GetGroups() uint64 {
+	if x != nil {
+		return x.Groups
+	}
+	return 0
+}
+
+func (x *Reencoding) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // RootCommand is an entry of the root group.
 type RootCommand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -825,7 +894,7 @@ type RootCommand struct {
 
 func (x *RootCommand) Reset() {
 	*x = RootCommand{}
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +906,7 @@ func (x *RootCommand) String() string {
 func (*RootCommand) ProtoMessage() {}
 
 func (x *RootCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +919,7 @@ func (x *RootCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootCommand.ProtoReflect.Descriptor instead.
 func (*RootCommand) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{9}
+	return file_root_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RootCommand) GetCmd() isRootCommand_Cmd {
@@ -1069,7 +1138,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1150,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1163,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{10}
+	return file_root_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RegisterNode) GetNode() *NodeRow {
@@ -1122,7 +1191,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1134,7 +1203,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1147,7 +1216,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{11}
+	return file_root_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RegisterReply) GetNode() uint32 {
@@ -1179,7 +1248,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1260,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1273,7 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{12}
+	return file_root_proto_rawDescGZIP(), []int{13}
 }
 
 type NextWriter struct {
@@ -1215,7 +1284,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1296,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1309,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{13}
+	return file_root_proto_rawDescGZIP(), []int{14}
 }
 
 type WriterReply struct {
@@ -1252,7 +1321,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1333,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1346,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{14}
+	return file_root_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1299,7 +1368,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1380,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1393,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1358,7 +1427,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1370,7 +1439,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1383,7 +1452,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1410,7 +1479,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1422,7 +1491,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1435,7 +1504,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1462,7 +1531,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1543,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1556,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -1508,7 +1577,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1589,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1602,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -1566,7 +1635,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1647,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1660,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -1606,13 +1675,15 @@ type ApplyPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Plan          *PlanRow               `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
 	Groups        []*GroupRow            `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	Policies      []*PolicyRow           `protobuf:"bytes,3,rep,name=policies,proto3" json:"policies,omitempty"` // new ones; those that the plan replaces are sealed
+	Pgs           []*PGRow               `protobuf:"bytes,4,rep,name=pgs,proto3" json:"pgs,omitempty"`           // of the new policies
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1695,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1708,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -1654,6 +1725,20 @@ func (x *ApplyPlan) GetGroups() []*GroupRow {
 	return nil
 }
 
+func (x *ApplyPlan) GetPolicies() []*PolicyRow {
+	if x != nil {
+		return x.Policies
+	}
+	return nil
+}
+
+func (x *ApplyPlan) GetPgs() []*PGRow {
+	if x != nil {
+		return x.Pgs
+	}
+	return nil
+}
+
 // StepPlan begins moves of a plan and counts them, or ends it, unless it was replaced.
 type StepPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1666,7 +1751,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1763,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1776,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -1724,7 +1809,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1821,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1834,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -1770,7 +1855,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +1867,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +1880,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -1832,7 +1917,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1844,7 +1929,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1942,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -1898,7 +1983,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +1995,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +2008,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -1951,7 +2036,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2048,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2061,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2005,7 +2090,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2102,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2115,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2072,7 +2157,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2169,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2182,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2135,7 +2220,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2232,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2245,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2208,7 +2293,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2220,7 +2305,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2233,7 +2318,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2267,7 +2352,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2364,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2377,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2363,7 +2448,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2460,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2473,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -2479,7 +2564,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2576,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2589,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -2543,7 +2628,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +2640,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +2653,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -2631,7 +2716,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2728,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2741,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -2693,7 +2778,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2790,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2803,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -2759,7 +2844,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2771,7 +2856,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2784,7 +2869,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -2803,7 +2888,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +2900,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +2913,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -2851,7 +2936,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2863,7 +2948,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2876,7 +2961,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -2983,14 +3068,27 @@ const file_root_proto_rawDesc = "" +
 	"\x03gen\x18\x06 \x01(\x04R\x03gen\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\a \x01(\x03R\tcreatedMs\x12\x14\n" +
-	"\x05attrs\x18\b \x01(\fR\x05attrs\"\x92\x01\n" +
+	"\x05attrs\x18\b \x01(\fR\x05attrs\"\xc5\x01\n" +
 	"\aPlanRow\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\rR\x05nodes\x12\x14\n" +
 	"\x05disks\x18\x03 \x03(\rR\x05disks\x12\x14\n" +
 	"\x05ideal\x18\x04 \x01(\x04R\x05ideal\x12\x14\n" +
 	"\x05begun\x18\x05 \x01(\x04R\x05begun\x12\x17\n" +
-	"\adone_ms\x18\x06 \x01(\x03R\x06doneMs\"\x91\x05\n" +
+	"\adone_ms\x18\x06 \x01(\x03R\x06doneMs\x121\n" +
+	"\n" +
+	"reencoding\x18\a \x01(\v2\x11.cairn.ReencodingR\n" +
+	"reencoding\"\xbc\x01\n" +
+	"\n" +
+	"Reencoding\x12A\n" +
+	"\n" +
+	"successors\x18\x01 \x03(\v2!.cairn.Reencoding.SuccessorsEntryR\n" +
+	"successors\x12\x16\n" +
+	"\x06groups\x18\x02 \x01(\x04R\x06groups\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
+	"\x0fSuccessorsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x91\x05\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -3042,10 +3140,12 @@ const file_root_proto_rawDesc = "" +
 	"\x05admin\x18\x02 \x01(\rR\x05admin\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"1\n" +
 	"\bSetGroup\x12%\n" +
-	"\x05group\x18\x01 \x01(\v2\x0f.cairn.GroupRowR\x05group\"X\n" +
+	"\x05group\x18\x01 \x01(\v2\x0f.cairn.GroupRowR\x05group\"\xa6\x01\n" +
 	"\tApplyPlan\x12\"\n" +
 	"\x04plan\x18\x01 \x01(\v2\x0e.cairn.PlanRowR\x04plan\x12'\n" +
-	"\x06groups\x18\x02 \x03(\v2\x0f.cairn.GroupRowR\x06groups\"V\n" +
+	"\x06groups\x18\x02 \x03(\v2\x0f.cairn.GroupRowR\x06groups\x12,\n" +
+	"\bpolicies\x18\x03 \x03(\v2\x10.cairn.PolicyRowR\bpolicies\x12\x1e\n" +
+	"\x03pgs\x18\x04 \x03(\v2\f.cairn.PGRowR\x03pgs\"V\n" +
 	"\bStepPlan\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1e\n" +
 	"\x03pgs\x18\x02 \x03(\v2\f.cairn.PGRowR\x03pgs\x12\x12\n" +
@@ -3160,7 +3260,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*CountersRow)(nil),      // 1: cairn.CountersRow
@@ -3171,80 +3271,86 @@ var file_root_proto_goTypes = []any{
 	(*RangeRow)(nil),         // 6: cairn.RangeRow
 	(*NameRow)(nil),          // 7: cairn.NameRow
 	(*PlanRow)(nil),          // 8: cairn.PlanRow
-	(*RootCommand)(nil),      // 9: cairn.RootCommand
-	(*RegisterNode)(nil),     // 10: cairn.RegisterNode
-	(*RegisterReply)(nil),    // 11: cairn.RegisterReply
-	(*AcceptRestore)(nil),    // 12: cairn.AcceptRestore
-	(*NextWriter)(nil),       // 13: cairn.NextWriter
-	(*WriterReply)(nil),      // 14: cairn.WriterReply
-	(*Form)(nil),             // 15: cairn.Form
-	(*PolicyRow)(nil),        // 16: cairn.PolicyRow
-	(*PGRow)(nil),            // 17: cairn.PGRow
-	(*SetPGs)(nil),           // 18: cairn.SetPGs
-	(*SetDisk)(nil),          // 19: cairn.SetDisk
-	(*SetGroup)(nil),         // 20: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 21: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 22: cairn.StepPlan
-	(*CreateName)(nil),       // 23: cairn.CreateName
-	(*DeleteName)(nil),       // 24: cairn.DeleteName
-	(*ProposeRequest)(nil),   // 25: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 26: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 27: cairn.WatchRequest
-	(*WatchReply)(nil),       // 28: cairn.WatchReply
-	(*Row)(nil),              // 29: cairn.Row
-	(*ReadNamesRequest)(nil), // 30: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 31: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 32: cairn.HeartbeatRequest
-	(*DiskBeat)(nil),         // 33: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 34: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 35: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 36: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 37: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 38: cairn.RenewRequest
-	(*RenewReply)(nil),       // 39: cairn.RenewReply
-	(*JoinReply)(nil),        // 40: cairn.JoinReply
+	(*Reencoding)(nil),       // 9: cairn.Reencoding
+	(*RootCommand)(nil),      // 10: cairn.RootCommand
+	(*RegisterNode)(nil),     // 11: cairn.RegisterNode
+	(*RegisterReply)(nil),    // 12: cairn.RegisterReply
+	(*AcceptRestore)(nil),    // 13: cairn.AcceptRestore
+	(*NextWriter)(nil),       // 14: cairn.NextWriter
+	(*WriterReply)(nil),      // 15: cairn.WriterReply
+	(*Form)(nil),             // 16: cairn.Form
+	(*PolicyRow)(nil),        // 17: cairn.PolicyRow
+	(*PGRow)(nil),            // 18: cairn.PGRow
+	(*SetPGs)(nil),           // 19: cairn.SetPGs
+	(*SetDisk)(nil),          // 20: cairn.SetDisk
+	(*SetGroup)(nil),         // 21: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 22: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 23: cairn.StepPlan
+	(*CreateName)(nil),       // 24: cairn.CreateName
+	(*DeleteName)(nil),       // 25: cairn.DeleteName
+	(*ProposeRequest)(nil),   // 26: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 27: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 28: cairn.WatchRequest
+	(*WatchReply)(nil),       // 29: cairn.WatchReply
+	(*Row)(nil),              // 30: cairn.Row
+	(*ReadNamesRequest)(nil), // 31: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 32: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 33: cairn.HeartbeatRequest
+	(*DiskBeat)(nil),         // 34: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 35: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 36: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 37: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 38: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 39: cairn.RenewRequest
+	(*RenewReply)(nil),       // 40: cairn.RenewReply
+	(*JoinReply)(nil),        // 41: cairn.JoinReply
+	nil,                      // 42: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
 	5,  // 0: cairn.GroupRow.members:type_name -> cairn.GroupMember
-	0,  // 1: cairn.RootCommand.init:type_name -> cairn.ClusterRow
-	10, // 2: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	13, // 3: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	15, // 4: cairn.RootCommand.form:type_name -> cairn.Form
-	18, // 5: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	19, // 6: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	23, // 7: cairn.RootCommand.create_name:type_name -> cairn.CreateName
-	7,  // 8: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	24, // 9: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	20, // 10: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	21, // 11: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	22, // 12: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	12, // 13: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	2,  // 14: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	3,  // 15: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	16, // 16: cairn.Form.policies:type_name -> cairn.PolicyRow
-	17, // 17: cairn.Form.pgs:type_name -> cairn.PGRow
-	4,  // 18: cairn.Form.groups:type_name -> cairn.GroupRow
-	17, // 19: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	4,  // 20: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	8,  // 21: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	4,  // 22: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	17, // 23: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	7,  // 24: cairn.CreateName.name:type_name -> cairn.NameRow
-	29, // 25: cairn.WatchReply.rows:type_name -> cairn.Row
-	7,  // 26: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	33, // 27: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	34, // 28: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	36, // 29: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	33, // 30: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	2,  // 31: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	3,  // 32: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	11, // 33: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	2,  // 34: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	9,  // 1: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
+	42, // 2: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	0,  // 3: cairn.RootCommand.init:type_name -> cairn.ClusterRow
+	11, // 4: cairn.RootCommand.register:type_name -> cairn.RegisterNode
+	14, // 5: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	16, // 6: cairn.RootCommand.form:type_name -> cairn.Form
+	19, // 7: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	20, // 8: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	24, // 9: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	7,  // 10: cairn.RootCommand.update_name:type_name -> cairn.NameRow
+	25, // 11: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	21, // 12: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	22, // 13: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	23, // 14: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	13, // 15: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	2,  // 16: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	3,  // 17: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	17, // 18: cairn.Form.policies:type_name -> cairn.PolicyRow
+	18, // 19: cairn.Form.pgs:type_name -> cairn.PGRow
+	4,  // 20: cairn.Form.groups:type_name -> cairn.GroupRow
+	18, // 21: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	4,  // 22: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	8,  // 23: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	4,  // 24: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	17, // 25: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	18, // 26: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	18, // 27: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	7,  // 28: cairn.CreateName.name:type_name -> cairn.NameRow
+	30, // 29: cairn.WatchReply.rows:type_name -> cairn.Row
+	7,  // 30: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	34, // 31: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	35, // 32: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	37, // 33: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	34, // 34: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	2,  // 35: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	3,  // 36: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	12, // 37: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	2,  // 38: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -3252,7 +3358,7 @@ func file_root_proto_init() {
 	if File_root_proto != nil {
 		return
 	}
-	file_root_proto_msgTypes[9].OneofWrappers = []any{
+	file_root_proto_msgTypes[10].OneofWrappers = []any{
 		(*RootCommand_Init)(nil),
 		(*RootCommand_Register)(nil),
 		(*RootCommand_NextWriter)(nil),
@@ -3273,7 +3379,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

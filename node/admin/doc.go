@@ -10,6 +10,8 @@
 //	GET    /v1/plan                  how far the applied plan is (topology.Progress)
 //	POST   /v1/plan                  what a change would take (topology.Change → topology.Plan)
 //	POST   /v1/apply                 the same, and have it carried out
+//	POST   /v1/plan/reencode         what the change to wider codes would take (topology.Plan)
+//	POST   /v1/apply/reencode        the same, and have it carried out
 //	GET    /v1/durability            modelled durability of each policy (Durability)
 //	GET    /v1/usage                 CPU, memory, fsyncs and calls so far (Usage)
 //	POST   /v1/nodes/{name}/kill     stop a node like kill -9 (dev only)

@@ -4,14 +4,15 @@ import (
 	"errors"
 	"net/http"
 
+	"cairn/node"
+	"cairn/node/data"
 	"cairn/node/health"
-	"cairn/node/root"
 	"cairn/node/topology"
 )
 
 // currentFacts are facts with all that the root has committed: an old map could call a
 // disk empty that has been given shards again.
-func (s *Server) currentFacts(r *http.Request) (*health.Facts, *root.Client, error) {
+func (s *Server) currentFacts(r *http.Request) (*health.Facts, *node.Node, error) {
 	n, err := s.first()
 	if err != nil {
 		return nil, nil, err
@@ -19,7 +20,7 @@ func (s *Server) currentFacts(r *http.Request) (*health.Facts, *root.Client, err
 	if err := n.Root().Sync(r.Context()); err != nil {
 		return nil, nil, err
 	}
-	return health.Collect(r.Context(), n.Fabric(), n.Root()), n.Root(), nil
+	return health.Collect(r.Context(), n.Fabric(), n.Root()), n, nil
 }
 
 func (s *Server) plan(apply bool) func(*http.Request) (any, error) {
@@ -28,13 +29,27 @@ func (s *Server) plan(apply bool) func(*http.Request) (any, error) {
 		if err := readBody(r, &change); err != nil {
 			return nil, err
 		}
-		f, client, err := s.currentFacts(r)
+		f, n, err := s.currentFacts(r)
 		if err != nil {
 			return nil, err
 		}
 		plan, err := topology.Propose(f, change)
 		if err == nil && apply {
-			err = client.Propose(r.Context(), plan.Command, nil)
+			err = n.Root().Propose(r.Context(), plan.Command, nil)
+		}
+		return plan, err
+	}
+}
+
+func (s *Server) reencode(apply bool) func(*http.Request) (any, error) {
+	return func(r *http.Request) (any, error) {
+		f, n, err := s.currentFacts(r)
+		if err != nil {
+			return nil, err
+		}
+		plan, err := topology.Reencode(r.Context(), f, data.NewClient(n.Fabric()))
+		if err == nil && apply {
+			err = n.Root().Propose(r.Context(), plan.Command, nil)
 		}
 		return plan, err
 	}

@@ -26,6 +26,8 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("GET /v1/plan", answer(s.planProgress))
 	m.HandleFunc("POST /v1/plan", answer(s.plan(false)))
 	m.HandleFunc("POST /v1/apply", answer(s.plan(true)))
+	m.HandleFunc("POST /v1/plan/reencode", answer(s.reencode(false)))
+	m.HandleFunc("POST /v1/apply/reencode", answer(s.reencode(true)))
 	m.HandleFunc("GET /v1/durability", answer(s.durability))
 	m.HandleFunc("GET /v1/usage", answer(s.usage))
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))

@@ -254,7 +254,7 @@ func TestRebuildEqualsTheOriginal(t *testing.T) {
 			id := disk.ShardID{Blob: placed.Blob, Index: uint8(i)}
 			want := b.fake.shards[d][id]
 			delete(b.fake.shards[d], id)
-			r, err := b.Rebuild(context.Background(), placed.Blob, i)
+			r, err := b.Rebuild(context.Background(), placed.Blob, uint8(i))
 			require.NoError(t, err)
 			require.True(t, bytes.Equal(want.data, bytes.Join(r.Data.Parts(), nil)), "shard %d", i)
 			require.Equal(t, n, r.BlobLen)
@@ -308,7 +308,7 @@ func TestRebuildsTakeTurns(t *testing.T) {
 	payload := b.payload(1 << 20)
 	placed, err := b.Put(context.Background(), owner, store.ClassStandard, payload)
 	require.NoError(t, err)
-	g, err := b.newGet(placed.Ref)
+	g, err := b.getIn(b.rowOf(placed.Blob), placed.Ref)
 	require.NoError(t, err)
 	p := piece{shard: 0, off: 0, n: g.size}
 

@@ -51,6 +51,7 @@ type Client struct {
 	shards Shards
 	view   *root.View
 	live   *root.Live
+	sync   func(context.Context) error
 	writer uint32
 	clock  func() time.Time
 
@@ -79,6 +80,8 @@ type Config struct {
 	Shards Shards
 	View   *root.View
 	Live   *root.Live
+	// Sync waits until View has all that the root has committed.
+	Sync func(context.Context) error
 	// Writer is the number the root gave to this process; ids are made of it.
 	Writer uint32
 	Clock  func() time.Time
@@ -90,7 +93,7 @@ type Config struct {
 func New(cfg Config) *Client {
 	life, stop := context.WithCancel(context.Background())
 	return &Client{
-		shards: cfg.Shards, view: cfg.View, live: cfg.Live, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
+		shards: cfg.Shards, view: cfg.View, live: cfg.Live, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
 		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
 	}
 }

@@ -27,7 +27,8 @@
 // A range read asks only the data shards that it needs. A shard that fails its
 // checksum, is not there, or is later than its disk usually is, is rebuilt from
 // k others, for the asked range only. Every byte returned passed a crc32c check
-// in this process (invariant 15).
+// in this process (invariant 15). A get goes by one row, and so by one encoding. If it
+// fails and the row may be from before a change of policy, it is repeated with a new map.
 //
 // # Memory
 //

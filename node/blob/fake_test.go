@@ -146,7 +146,7 @@ func newBench(t *testing.T, perZone int) *bench {
 	}
 	require.NoError(t, view.Update(rows, 2, false))
 	b.setLive()
-	b.Client = New(Config{Shards: b.fake, View: view, Live: live, Writer: 7, Clock: time.Now})
+	b.Client = New(Config{Shards: b.fake, View: view, Live: live, Sync: func(context.Context) error { return nil }, Writer: 7, Clock: time.Now})
 	t.Cleanup(b.Close)
 	return b
 }

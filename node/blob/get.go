@@ -20,14 +20,28 @@ func (c *Client) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Byt
 		return store.NewBytes(nil, nil), nil
 	}
 	defer c.latencies.add(time.Now())
-	g, err := c.newGet(ref)
+	pg := c.rowOf(ref.Blob)
+	b, err := c.get(ctx, pg, ref, off, n)
+	if err != nil && ctx.Err() == nil && c.mayBeStale(pg, err) {
+		c.catchUp(ctx)
+		if now := c.rowOf(ref.Blob); now != pg {
+			return c.get(ctx, now, ref, off, n)
+		}
+	}
+	return b, err
+}
+
+func (c *Client) rowOf(id store.BlobID) *placement.PG { return c.view.PG(placement.PGID(id.PG())) }
+
+func (c *Client) get(ctx context.Context, pg *placement.PG, ref store.Ref, off, n int) (*store.Bytes, error) {
+	g, err := c.getIn(pg, ref)
 	if err != nil {
 		return nil, err
 	}
 	return g.run(ctx, off, n)
 }
 
-// getJob reads one blob.
+// getJob reads one blob by one row, and so from one encoding.
 type getJob struct {
 	c    *Client
 	ref  store.Ref
@@ -37,12 +51,11 @@ type getJob struct {
 	size int // of a shard
 }
 
-func (c *Client) newGet(ref store.Ref) (*getJob, error) {
+func (c *Client) getIn(pg *placement.PG, ref store.Ref) (*getJob, error) {
 	t, err := c.current()
 	if err != nil {
 		return nil, err
 	}
-	pg := c.view.PG(placement.PGID(ref.Blob.PG()))
 	if pg == nil {
 		return nil, store.Errorf(store.KindUnavailable, "get blob", "%s: its placement group is not in this node's map", ref.Blob)
 	}
@@ -73,8 +86,8 @@ func (g *getJob) pieces(off, n int) []piece {
 	return out
 }
 
-// run reads all pieces at once and puts them together.
-func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
+// read reads all pieces at once and puts them together.
+func (g *getJob) read(ctx context.Context, off, n int) (*store.Bytes, error) {
 	ps := g.pieces(off, n)
 	got := make([]*store.Bytes, len(ps))
 	errs := make([]error, len(ps))
@@ -88,7 +101,12 @@ func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
 	}
 	got[0], errs[0] = read(ctx, ps[0])
 	wg.Wait()
-	out, err := join(got, errs)
+	return join(got, errs)
+}
+
+// run is read, with a check of the sum if the whole blob is asked for.
+func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
+	out, err := g.read(ctx, off, n)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ type latencies struct {
 // while no slot moves; 0 if either is not known. Call it about once a second.
 func (c *Client) Slowdown() uint32 {
 	return c.latencies.slowdown(func() bool {
-		return !slices.ContainsFunc(c.view.PGs(), func(pg *placement.PG) bool { return pg.Moving() > 0 })
+		return !slices.ContainsFunc(c.view.PGs(), func(pg *placement.PG) bool { return pg.Moving() > 0 || pg.Target != nil })
 	})
 }
 

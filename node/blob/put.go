@@ -53,6 +53,9 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 		if err == nil || ctx.Err() != nil {
 			return placed, err
 		}
+		if w.fenced {
+			c.catchUp(ctx) // after a change of policy, all groups of the old one are
+		}
 		last = err
 	}
 	return store.Placed{}, last

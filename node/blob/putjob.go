@@ -32,6 +32,7 @@ type putJob struct {
 
 	acked  uint16 // shards that are fsynced
 	failed uint16 // shards that will not be, at first those whose disks are away
+	fenced bool   // a holder knows a newer row
 }
 
 // result is the outcome of one shard write.
@@ -84,7 +85,7 @@ func (j *putJob) write(shard int, owner store.Owner, data []byte, crc uint32, bl
 	ctx, cancel := context.WithTimeout(j.c.life, writeTimeout)
 	defer cancel()
 	sh := disk.Shard{
-		ShardID: disk.ShardID{Blob: j.ref.Blob, Index: uint8(shard)},
+		ShardID: disk.ShardID{Blob: j.ref.Blob, Index: j.pg.Encoding.Index(shard)},
 		K:       j.policy.K, M: j.policy.M, BlobLen: uint32(blobLen), Owner: owner,
 	}
 	err := j.c.shards.Write(ctx, node.ID, j.pg.Holders[shard], sh, j.pg.Gen, data, crc)
@@ -110,6 +111,7 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 				j.c.killpoint.At("put/shard-acknowledged")
 			} else {
 				j.failed |= 1 << r.shard
+				j.fenced = j.fenced || store.Is(r.err, store.KindStaleMap)
 				firstErr = first(firstErr, r.err)
 			}
 		case <-late:

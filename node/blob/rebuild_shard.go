@@ -19,13 +19,14 @@ type Rebuilt struct {
 // Rebuild returns a shard of a blob: read from the disk that it is leaving, or
 // computed from k others. Its own holder is not asked. [store.KindNotFound]
 // means that everybody answered and fewer than k shards exist.
-func (c *Client) Rebuild(ctx context.Context, id store.BlobID, shard int) (*Rebuilt, error) {
+func (c *Client) Rebuild(ctx context.Context, id store.BlobID, index uint8) (*Rebuilt, error) {
 	g, sh, err := c.describe(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	if shard < 0 || shard >= g.n {
-		return nil, store.Errorf(store.KindInvalid, "rebuild shard", "%s has no shard %d", id, shard)
+	shard, ok := g.pg.Slot(index)
+	if !ok {
+		return nil, store.Errorf(store.KindInvalid, "rebuild shard", "%s has no shard %d in its present encoding", id, index)
 	}
 	r := &Rebuilt{K: uint8(g.k), M: uint8(g.n - g.k), BlobLen: int(sh.BlobLen), Owner: sh.Owner}
 	whole := piece{shard, 0, g.size}
@@ -64,15 +65,20 @@ func (c *Client) Owner(ctx context.Context, id store.BlobID) (store.Owner, error
 	return sh.Owner, err
 }
 
+func (c *Client) describe(ctx context.Context, id store.BlobID) (*getJob, disk.Shard, error) {
+	g, err := c.getIn(c.rowOf(id), store.Ref{Blob: id})
+	if err != nil {
+		return nil, disk.Shard{}, err
+	}
+	sh, err := g.describe(ctx)
+	return g, sh, err
+}
+
 // describe asks the holders in turn what a blob is. A disk that left one slot and
 // was given another may have the shard of its old slot still, and that may be all
 // there is of a put that failed: what no holder has in its own slot is looked for
 // in the others'.
-func (c *Client) describe(ctx context.Context, id store.BlobID) (*getJob, disk.Shard, error) {
-	g, err := c.newGet(store.Ref{Blob: id})
-	if err != nil {
-		return nil, disk.Shard{}, err
-	}
+func (g *getJob) describe(ctx context.Context) (disk.Shard, error) {
 	errs, silent := failures{}, map[placement.DiskID]bool{0: true}
 	slots := g.order(g.allShards())
 	for away := range g.n {
@@ -81,18 +87,18 @@ func (c *Client) describe(ctx context.Context, id store.BlobID) (*getJob, disk.S
 				if silent[d] {
 					continue
 				}
-				sh, err := g.describeAt(ctx, d, uint8((s+away)%g.n))
+				sh, err := g.describeAt(ctx, d, g.pg.Encoding.Index((s+away)%g.n))
 				if err == nil {
 					g.ref.Len = sh.BlobLen
 					g.size = shardLen(int(sh.BlobLen), g.k)
-					return g, sh, nil
+					return sh, nil
 				}
 				errs.add(err)
 				silent[d] = !store.Is(err, store.KindNotFound) && !store.Is(err, store.KindCorrupt)
 			}
 		}
 	}
-	return nil, disk.Shard{}, errs.verdict(g)
+	return disk.Shard{}, errs.verdict(g)
 }
 
 // describeAt asks a disk what it has of one shard.

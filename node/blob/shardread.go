@@ -33,7 +33,7 @@ func (g *getJob) readDisk(ctx context.Context, d placement.DiskID, p piece) (*st
 		return nil, store.Errorf(store.KindUnavailable, "get shard", "disk %d is not in the map", d)
 	}
 	start := time.Now()
-	b, err := g.c.shards.Read(ctx, node.ID, d, disk.ShardID{Blob: g.ref.Blob, Index: uint8(p.shard)}, p.off, p.n)
+	b, err := g.c.shards.Read(ctx, node.ID, d, disk.ShardID{Blob: g.ref.Blob, Index: g.pg.Encoding.Index(p.shard)}, p.off, p.n)
 	switch {
 	case err == nil:
 		g.c.peers.readTook(node.ID, time.Since(start))

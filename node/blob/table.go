@@ -119,7 +119,7 @@ func (t *table) choose(p placement.Policy, rows []*placement.PG, usable diskSet)
 	for _, pg := range rows {
 		mask := usable.of(pg)
 		switch {
-		case pg.State != placement.StateOpen:
+		case pg.State != placement.StateOpen, pg.Target != nil:
 		case mask != p.All():
 			if p.AckedAt(placement.LevelNode, pg, t.topo, mask) {
 				ch.partial = append(ch.partial, pg)

@@ -3,6 +3,7 @@ package data
 import (
 	"context"
 	"encoding/binary"
+	"math"
 
 	"google.golang.org/protobuf/proto"
 
@@ -42,7 +43,7 @@ func blobID(b []byte) (store.BlobID, error) {
 
 func shardID(blob []byte, shard uint32) (disk.ShardID, error) {
 	id, err := blobID(blob)
-	if err == nil && shard >= placement.MaxShards {
+	if err == nil && shard > math.MaxUint8 {
 		err = store.Errorf(store.KindInvalid, "data call", "shard %d", shard)
 	}
 	return disk.ShardID{Blob: id, Index: uint8(shard)}, err

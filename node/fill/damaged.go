@@ -31,13 +31,17 @@ type UsedFunc func(context.Context, store.Owner, store.BlobID) (bool, error)
 func Damaged(view *root.View, d *disk.Disk) []disk.ShardID {
 	id := d.Identity().Disk
 	return slices.DeleteFunc(d.Damaged(), func(s disk.ShardID) bool {
-		return stray(view.PG(placement.PGID(s.Blob.PG())), id, int(s.Index))
+		return stray(view.PG(placement.PGID(s.Blob.PG())), id, s.Index)
 	})
 }
 
 // stray tells whether a disk is known neither to hold a slot nor to be handing it over.
-func stray(pg *placement.PG, id placement.DiskID, slot int) bool {
-	return pg != nil && slices.Index(pg.Holders, id) != slot && !slices.Contains(pg.Prev, id)
+func stray(pg *placement.PG, id placement.DiskID, index uint8) bool {
+	if pg == nil {
+		return false
+	}
+	slot, current := pg.Slot(index)
+	return !current || pg.Holders[slot] != id && !slices.Contains(pg.Prev, id)
 }
 
 // Mend has the marked shards replaced now. It does not wait for that.
@@ -118,7 +122,8 @@ func (f *Filler) mendDisk(ctx context.Context, id placement.DiskID, d *disk.Disk
 // good shard, unless its owner says that it does not need it.
 func (f *Filler) mend(ctx context.Context, id placement.DiskID, d *disk.Disk, s disk.ShardID) (lost string, err error) {
 	pg := f.cfg.Root.View().PG(placement.PGID(s.Blob.PG()))
-	if pg == nil || slices.Index(pg.Holders, id) != int(s.Index) {
+	_, slot := placement.SplitIndex(s.Index)
+	if pg == nil || slices.Index(pg.Holders, id) != slot {
 		return "", fmt.Errorf("shard %s belongs to another disk by now, and is not needed here", s)
 	}
 	ctx, cancel := context.WithTimeout(ctx, mendTimeout)

@@ -34,6 +34,14 @@
 // the state is the row. Nothing is ever removed before it is complete elsewhere
 // (invariant 17).
 //
+// # Re-encoding
+//
+// A row with a target is a job for the node of one target disk: it fences all holders,
+// writes each listed blob to the target, behind a cursor and within that disk's budget, and
+// switches the row by compare-and-swap. Until then the old encoding alone is read and
+// repaired; afterwards its shards are strays. A crash repeats writes of the same bytes. See
+// docs/design/2026-12-reencoding.md.
+//
 // # Damage
 //
 // A shard that fails its checksum is marked by its disk when it is read, and the

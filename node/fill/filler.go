@@ -64,7 +64,7 @@ type slotKey struct {
 // Progress describes a slot that is being filled.
 type Progress struct {
 	PG      placement.PGID
-	Slot    int
+	Slot    int // [placement.MaxShards]: the whole group is being re-encoded
 	Disk    placement.DiskID
 	Gen     uint32
 	Started time.Time
@@ -73,9 +73,10 @@ type Progress struct {
 	Bytes   int64  // of those
 	Waits   string // why it does not go on, empty while it does
 
-	retryAt time.Time
-	running bool
-	urgent  bool
+	encoding placement.Encoding
+	retryAt  time.Time
+	running  bool
+	urgent   bool
 }
 
 // Start begins to follow the map.
@@ -132,7 +133,12 @@ func (f *Filler) look(ctx context.Context) {
 	wanted := map[slotKey]bool{}
 	for _, s := range f.incomplete() {
 		wanted[s.slotKey] = true
-		f.begin(ctx, s.slotKey, s.row, s.left <= 1)
+		f.begin(ctx, s.slotKey, s.row, s.row.Holders[s.slot], s.left <= 1)
+	}
+	for _, pg := range f.toReencode() {
+		key := slotKey{pg.ID, wholeGroup}
+		wanted[key] = true
+		f.begin(ctx, key, pg, coordinator(pg), false)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -143,10 +149,10 @@ func (f *Filler) look(ctx context.Context) {
 	}
 }
 
-func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, urgent bool) {
+func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d placement.DiskID, urgent bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	p, d, running := f.jobs[key], pg.Holders[key.slot], 0
+	p, running := f.jobs[key], 0
 	if p != nil && (p.running || time.Now().Before(p.retryAt)) {
 		p.urgent = urgent
 		return
@@ -156,17 +162,21 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, urgen
 			running++
 		}
 	}
-	if running >= perDisk {
+	if running >= perDisk || running > 0 && key.slot == wholeGroup { // a fill always finds room
 		return
 	}
-	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), running: true, urgent: urgent}
+	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), encoding: pg.Encoding, running: true, urgent: urgent}
 	f.jobs[key] = p
 	f.done.Go(func() { f.job(ctx, p, pg) })
 }
 
-// job fills one slot and records how that ended.
+// job fills one slot, or re-encodes a group, and records how that ended.
 func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
-	err := f.fillSlot(ctx, p, pg)
+	run, done, failed := f.fillSlot, "slot filled", "slot not filled yet"
+	if p.Slot == wholeGroup {
+		run, done, failed = f.reencode, "group re-encoded", "group not re-encoded yet"
+	}
+	err := run(ctx, p, pg)
 	f.mu.Lock()
 	p.running = false
 	if err != nil {
@@ -180,9 +190,9 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	switch {
 	case err == nil:
 		f.meter.add(work{slots: 1})
-		f.cfg.Logger.Info("slot filled", "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "copied", p.Copied, "bytes", p.Bytes)
+		f.cfg.Logger.Info(done, "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "copied", p.Copied, "bytes", p.Bytes)
 	case ctx.Err() == nil:
-		f.cfg.Logger.Warn("slot not filled yet", "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "err", err)
+		f.cfg.Logger.Warn(failed, "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "err", err)
 	}
 }
 

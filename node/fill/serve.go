@@ -56,11 +56,11 @@ func (f *Filler) repairOne(ctx context.Context, blob store.BlobID, shard int, ur
 	if local == nil {
 		return false, store.Errorf(store.KindStaleMap, "repair shard", "disk %d is not here", pg.Holders[shard])
 	}
-	_, err := f.bring(ctx, local, pg.Gen, disk.ShardID{Blob: blob, Index: uint8(shard)}, urgent)
+	_, err := f.bring(ctx, local, pg.Gen, disk.ShardID{Blob: blob, Index: pg.Encoding.Index(shard)}, urgent)
 	return err == nil, err
 }
 
-// Ask asks the node to bring in owed shards; done tells which are there now.
+// Ask asks the node to bring in owed shards, each named by its slot; done tells which are there now.
 func Ask(ctx context.Context, fab fabric.Fabric, to placement.NodeID, shards []disk.ShardID, urgent bool) (done []bool, last string, err error) {
 	req := &pb.RepairRequest{Urgent: urgent}
 	for _, s := range shards {

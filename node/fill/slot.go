@@ -39,7 +39,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 		if pg = f.mine(p); pg == nil {
 			return nil // the slot was given to another disk meanwhile
 		}
-		id := disk.ShardID{Blob: m.blob, Index: uint8(p.Slot)}
+		id := disk.ShardID{Blob: m.blob, Index: m.pg.Encoding.Index(p.Slot)}
 		n, err := f.bring(ctx, local, pg.Gen, id, f.urgent(p))
 		switch {
 		case err == nil:
@@ -83,7 +83,7 @@ func (f *Filler) note(p *Progress, n int) {
 // to fill any more.
 func (f *Filler) mine(p *Progress) *placement.PG {
 	row := f.cfg.Root.View().PG(p.PG)
-	if row == nil || row.Holders[p.Slot] != p.Disk || row.PrevOf(p.Slot) == 0 {
+	if row == nil || row.Encoding != p.encoding || row.Holders[p.Slot] != p.Disk || row.PrevOf(p.Slot) == 0 {
 		return nil
 	}
 	return row
@@ -113,7 +113,7 @@ func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id dis
 	if err != nil || states[0] == disk.Present || states[0] == disk.Deleted {
 		return 0, err
 	}
-	r, err := f.cfg.Blobs.Rebuild(ctx, id.Blob, int(id.Index))
+	r, err := f.cfg.Blobs.Rebuild(ctx, id.Blob, id.Index)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", errNotRebuilt, err)
 	}
@@ -140,7 +140,8 @@ func (f *Filler) passOver(ctx context.Context, gen uint32, id disk.ShardID) bool
 	if err != nil {
 		return false
 	}
-	used, err := f.cfg.PassOver(ctx, owner, id.Blob, gen, int(id.Index))
+	_, slot := placement.SplitIndex(id.Index)
+	used, err := f.cfg.PassOver(ctx, owner, id.Blob, gen, slot)
 	return err == nil && !used
 }
 
@@ -148,7 +149,7 @@ func (f *Filler) passOver(ctx context.Context, gen uint32, id disk.ShardID) bool
 // left out.
 type merge struct {
 	f       *Filler
-	pg      placement.PGID
+	pg      *placement.PG
 	sources []*source
 	blob    store.BlobID
 	err     error
@@ -180,7 +181,7 @@ const fenceTimeout = 5 * time.Second
 // then what is listed is brought in, but the slot is not complete until they
 // answer or are given up. A blob that is on lost disks only is lost.
 func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *placement.PG, k int, cursor store.BlobID) *merge {
-	m := &merge{f: f, pg: pg.ID}
+	m := &merge{f: f, pg: pg}
 	silent := map[placement.DiskID]bool{}
 	var last error
 	for _, d := range slices.Concat(pg.Holders, pg.Prev) {
@@ -236,22 +237,26 @@ func (m *merge) next(ctx context.Context) bool {
 			return false
 		}
 		m.blob = *low
-		if !m.take() {
+		if m.take() {
 			return true
 		}
 	}
 	return false
 }
 
-// take drops the entries of the current blob and reports whether it is deleted.
-func (m *merge) take() (deleted bool) {
+// take drops the entries of the current blob and reports whether it has a shard in the
+// row's encoding and is not deleted.
+func (m *merge) take() (live bool) {
+	deleted := false
 	for _, s := range m.sources {
 		for len(s.page) > 0 && s.page[0].Blob == m.blob {
 			deleted = deleted || s.page[0].State == disk.Deleted
+			_, current := m.pg.Slot(s.page[0].Index)
+			live = live || current
 			s.page = s.page[1:]
 		}
 	}
-	return deleted
+	return live && !deleted
 }
 
 // refill fetches the next page of a list. A disk that stops answering ends the
@@ -260,9 +265,9 @@ func (m *merge) refill(ctx context.Context, s *source) error {
 	if len(s.page) > 0 || !s.more {
 		return nil
 	}
-	page, more, err := m.f.cfg.Remote.List(ctx, s.node, s.disk, m.pg, s.last, pageSize)
+	page, more, err := m.f.cfg.Remote.List(ctx, s.node, s.disk, m.pg.ID, s.last, pageSize)
 	if err != nil {
-		return fmt.Errorf("list group %d at disk %d: %w", m.pg, s.disk, err)
+		return fmt.Errorf("list group %d at disk %d: %w", m.pg.ID, s.disk, err)
 	}
 	s.page, s.more = page, more && len(page) > 0
 	if len(page) > 0 {

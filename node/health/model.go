@@ -39,6 +39,8 @@ type Status struct {
 	Debts    Debts          `json:"debts"`
 	Deletes  Deletes        `json:"deletes"`
 	Names    map[string]int `json:"names"`
+
+	Reencoding *Reencoding `json:"reencoding,omitempty"`
 }
 
 // Seconds is a duration that JSON has in seconds.

@@ -24,7 +24,7 @@ func build(f *Facts) *Status {
 	s.From = f.nodeName(uint32(f.Asked))
 	s.Zones = f.zones()
 	s.Metadata = f.metadata()
-	s.Data = f.data()
+	s.Data, s.Reencoding = f.data(), f.Reencoding()
 	s.Space = f.space(s.Data.Policies)
 	s.Repairs = f.repairs()
 	s.Debts, s.Deletes = f.owed()

@@ -58,12 +58,7 @@ func plan(view *View, metaGroups int) (*pb.Form, error) {
 		return nil, err
 	}
 	form := &pb.Form{}
-	for _, pol := range policies {
-		form.Policies = append(form.Policies, &pb.PolicyRow{Policy: uint32(pol.ID), Row: placement.AppendPolicy(nil, pol)})
-	}
-	for i := range rows {
-		form.Pgs = append(form.Pgs, &pb.PGRow{Pg: uint32(rows[i].ID), Row: placement.AppendPG(nil, &rows[i])})
-	}
+	form.Policies, form.Pgs = EncodePlacement(policies, rows)
 	nodes := view.Nodes()
 	form.Groups = append(form.Groups, groupOver(nodes, uint32(Group), rootVoters, 0))
 	for g := range max(metaGroups, 1) {

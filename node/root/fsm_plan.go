@@ -3,6 +3,7 @@ package root
 import (
 	"fmt"
 
+	"cairn/placement"
 	pb "cairn/proto"
 	"cairn/store"
 )
@@ -27,6 +28,9 @@ func (ch *change) applyPlan(a *pb.ApplyPlan) error {
 	if _, err := ch.planNumbered(a.Plan.GetNumber() - 1); err != nil {
 		return err
 	}
+	if err := ch.addPolicies(a); err != nil {
+		return err
+	}
 	ch.put(keyPlan, a.Plan)
 	for _, g := range a.Groups {
 		ch.put(keyU32(colGroup, g.Id), g)
@@ -45,6 +49,9 @@ func (ch *change) stepPlan(s *pb.StepPlan) error {
 	row.Begun += uint64(len(s.Pgs))
 	if s.Done {
 		row.DoneMs = int64(ch.at)
+		if err := ch.setReplaced(row, placement.StateRetired); err != nil {
+			return err
+		}
 	}
 	ch.put(keyPlan, row)
 	return nil

@@ -160,12 +160,8 @@ func (ch *change) form(f *pb.Form) error {
 	}
 	c.Formed = true
 	ch.put(keyCluster, &c)
-	for _, p := range f.Policies {
-		id := placement.PolicyID(p.Policy)
-		if _, err := placement.DecodePolicy(id, p.Row); err != nil {
-			return err
-		}
-		ch.tx.Put(keyPolicy(id), p.Row)
+	if err := ch.putPolicies(f.Policies); err != nil {
+		return err
 	}
 	for _, r := range f.Pgs {
 		if _, err := placement.DecodePG(placement.PGID(r.Pg), r.Row); err != nil {

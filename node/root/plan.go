@@ -59,7 +59,28 @@ func Remaining(plan *pb.PlanRow, t *placement.Topology, policies []placement.Pol
 			Err: fmt.Errorf("no disk can take a shard of %d placement groups", len(rest.Stuck)),
 		}
 	}
+	if err == nil && plan.GetReencoding() != nil {
+		spareReplaced(rest, plan, rows, opt)
+	}
 	return rest, err
+}
+
+// spareReplaced drops the moves that balance groups which get other disks anyway.
+func spareReplaced(rest *placement.Plan, plan *pb.PlanRow, rows []placement.PG, opt placement.Options) {
+	replaced := map[placement.PGID]*placement.PG{}
+	for i := range rows {
+		if Successor(plan, rows[i].Policy) != 0 {
+			replaced[rows[i].ID] = &rows[i]
+		}
+	}
+	rest.Moves = slices.DeleteFunc(rest.Moves, func(m placement.Move) bool {
+		spare := replaced[m.PG] != nil && m.Why == placement.WhyBalance
+		if spare && opt.SlotBytes != nil {
+			rest.Bytes -= opt.SlotBytes(replaced[m.PG])
+		}
+		return spare
+	})
+	rest.Ideal = min(rest.Ideal, len(rest.Moves))
 }
 
 // setDraining brings the disks into the states that the plan wants, also those that
@@ -106,6 +127,13 @@ func (p *Planner) carryOut(ctx context.Context, topo *placement.Topology) (busy 
 	}
 	step := &pb.StepPlan{Number: plan.Number, Done: len(rest.Moves) == 0 && len(resting) == len(rows)}
 	moves, room := due(rest.Moves, p.noTarget), p.room(topo)-repairReserve
+	if slices.ContainsFunc(rows, func(pg placement.PG) bool { return Successor(plan, pg.Policy) != 0 }) {
+		// Balance comes last, when it is known where the re-encoded groups went.
+		step.Done, moves = false, slices.DeleteFunc(moves, func(m placement.Move) bool { return m.Why == placement.WhyBalance })
+		if err := p.setTargets(ctx, topo, plan, rows, moves); err != nil {
+			return false, err
+		}
+	}
 	for _, m := range moves {
 		if pg := resting[m.PG]; pg != nil && len(step.Pgs) < room {
 			next, err := pg.Begin(m)

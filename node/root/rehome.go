@@ -118,7 +118,7 @@ func (p *Planner) release(ctx context.Context, view *View) error {
 	used, pgs := p.server.beats.usedFallbacks(), view.PGs()
 	served := p.served(pgs)
 	for _, pg := range pgs {
-		if pg.Class != placement.PGFallback || pg.State != placement.StateOpen || !used[pg.ID] || !served[pg.Policy] {
+		if pg.Class != placement.PGFallback || pg.State != placement.StateOpen || !used[pg.ID] || !served[pg.Policy] || Successor(view.Plan(), pg.Policy) != 0 {
 			continue
 		}
 		home, next := pg.Released(lastPG(view) + 1)

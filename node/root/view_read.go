@@ -87,13 +87,15 @@ func (v *View) Policy(id placement.PolicyID) *placement.Policy {
 	return v.policies[id]
 }
 
-// Policies returns all policies by id.
+// Policies returns the policies by id, but for retired ones.
 func (v *View) Policies() []placement.Policy {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	out := make([]placement.Policy, 0, len(v.policies))
 	for _, p := range v.policies {
-		out = append(out, *p)
+		if p.State != placement.StateRetired {
+			out = append(out, *p)
+		}
 	}
 	slices.SortFunc(out, func(a, b placement.Policy) int { return cmp.Compare(a.ID, b.ID) })
 	return out

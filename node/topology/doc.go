@@ -13,6 +13,11 @@
 // while a disk that is in is silent, a repair has yet to begin, or the rest of the plan
 // has become unsafe.
 //
+// # Policies
+//
+// A plan of [Reencode] also opens new policies and seals those they replace. It is not done,
+// nor is a plan that takes over from it, until no group is of a sealed one.
+//
 // # Votes
 //
 // The command that stores a plan also puts a successor in the row of each Raft group

@@ -22,6 +22,8 @@ type Progress struct {
 	Waits    []string `json:"waits"` // what keeps slots from moving
 	Drains   []Drain  `json:"drains"`
 	health.Pace
+
+	Reencoding *health.Reencoding `json:"reencoding,omitempty"`
 }
 
 // Drain is a node or a disk that is to hold nothing.
@@ -40,6 +42,7 @@ func Follow(f *health.Facts, journals Journals) *Progress {
 	p.Done, p.Total = int(f.Plan.GetBegun()), int(f.Plan.GetBegun())
 	if p.Complete = f.Plan == nil || f.Plan.DoneMs != 0; !p.Complete {
 		p.count(f)
+		p.Reencoding = f.Reencoding()
 		p.Waits = append(p.Waits, obstacles(f)...)
 	}
 	add := func(name string, waits []string) {

@@ -34,6 +34,10 @@ type Plan struct {
 	Disks      []Share        `json:"disks"`            // those whose share changes
 	Votes      []Vote         `json:"votes"`
 
+	Opens    []string   `json:"opens,omitempty"` // new policies: the code and what it survives
+	Reencode []Recoding `json:"reencode,omitempty"`
+	CanWiden bool       `json:"can_widen,omitempty"` // [Reencode] would change policies
+
 	// Command applies the plan, unless another was applied since the facts were collected.
 	Command *pb.RootCommand `json:"-"`
 }
@@ -50,12 +54,23 @@ type Share struct {
 // would survive less, or a disk would be too full; other kinds are about what it names.
 func Propose(f *health.Facts, c Change) (*Plan, error) {
 	if !f.Cluster.GetFormed() {
-		return nil, store.Errorf(store.KindUnavailable, "plan", "the cluster has not formed yet")
+		return nil, errNotFormed
 	}
+	p, err := propose(f, c, underWay(f.Plan))
+	if err == nil {
+		p.CanWiden = len(c.Drain) == 0 && canWiden(f)
+	}
+	return p, err
+}
+
+var errNotFormed = store.Errorf(store.KindUnavailable, "plan", "the cluster has not formed yet")
+
+func propose(f *health.Facts, c Change, goal *pb.Reencoding) (*Plan, error) {
 	row, err := c.row(f)
 	if err != nil {
 		return nil, err
 	}
+	row.Reencoding = goal
 	if err := c.checkReplacement(f, row); err != nil {
 		return nil, err
 	}
@@ -74,6 +89,15 @@ func Propose(f *health.Facts, c Change) (*Plan, error) {
 
 func refuse(hint, format string, args ...any) error {
 	return &store.Error{Op: "plan", Kind: store.KindConflict, Err: fmt.Errorf(format, args...), Hint: hint}
+}
+
+// refusal makes an error of package placement one for an operator.
+func refusal(err error) error {
+	if e := (*store.Error)(nil); errors.As(err, &e) {
+		// Its own hint offers force, which an operator does not have.
+		return &store.Error{Op: "plan", Kind: store.KindConflict, Resource: e.Resource, Reason: e.Reason, Err: e.Err, Hint: "add nodes or disks first"}
+	}
+	return err
 }
 
 // row returns the row that follows the applied one.
@@ -141,11 +165,8 @@ func planShards(f *health.Facts, row *pb.PlanRow) (*Plan, error) {
 	}
 	sizes := f.SlotBytes()
 	rest, err := root.Remaining(row, topo, f.Policies, f.PGs, placement.Options{SlotBytes: func(pg *placement.PG) int64 { return sizes[pg.ID] }})
-	if e := (*store.Error)(nil); errors.As(err, &e) {
-		// Its own hint offers force, which an operator does not have.
-		return nil, &store.Error{Op: "plan", Kind: store.KindConflict, Resource: e.Resource, Reason: e.Reason, Err: e.Err, Hint: "add nodes or disks first"}
-	} else if err != nil {
-		return nil, err
+	if err != nil {
+		return nil, refusal(err)
 	}
 	p := &Plan{Slots: len(rest.Moves), IdealSlots: rest.Ideal, Bytes: rest.Bytes, Disks: []Share{}, Votes: []Vote{}}
 	p.IdealBytes = int64(float64(p.Bytes) * float64(p.IdealSlots) / float64(max(p.Slots, 1)))

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -101,10 +102,13 @@ func (w *Worker) due(g *raftgroup.Group) uint32 {
 }
 
 // places returns every disk that may have shards of a blob.
-func (w *Worker) places(blob store.BlobID) (holders, leaving []placement.DiskID) {
+func (w *Worker) places(blob store.BlobID) (holders, others []placement.DiskID) {
 	pg := w.cfg.Root.View().PG(placement.PGID(blob.PG()))
 	if pg == nil {
 		return nil, nil
+	}
+	if pg.Target != nil {
+		return pg.Holders, slices.Concat(pg.Prev, pg.Target.Holders)
 	}
 	return pg.Holders, pg.Prev
 }
@@ -117,8 +121,8 @@ func (w *Worker) deleteAt(ctx context.Context, rows []meta.Deletion) (failed map
 	}
 	byDisk := map[placement.DiskID][]store.BlobID{}
 	for _, r := range rows {
-		holders, leaving := w.places(r.Blob)
-		for _, list := range [][]placement.DiskID{holders, leaving} {
+		holders, others := w.places(r.Blob)
+		for _, list := range [][]placement.DiskID{holders, others} {
 			for _, d := range list {
 				if d != 0 {
 					byDisk[d] = append(byDisk[d], r.Blob)

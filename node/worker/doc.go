@@ -32,7 +32,8 @@
 // quarter of an hour, also if it holds another slot of the group by then.
 // The slot was complete elsewhere before, or it was given up
 // for lost; as it may have been the last to have a blob, each shard that its
-// holder lacks is written there before it is dropped here.
+// holder lacks is written there before it is dropped here. After a re-encoding the old
+// shards are strays too; each goes when its successor is listed, or its blob is dead.
 //
 // # After a restore
 //

@@ -41,10 +41,7 @@ func (w *Worker) evict(ctx context.Context, topo *placement.Topology, id placeme
 	var before store.BlobID
 	found := 0
 	err := each(ctx, d, pg.ID, func(page []disk.Entry) error {
-		strays := slices.DeleteFunc(slices.Clone(page), func(e disk.Entry) bool {
-			slot := int(e.Index)
-			return slot < len(pg.Holders) && (pg.Holders[slot] == id || pg.PrevOf(slot) == id)
-		})
+		strays := slices.DeleteFunc(slices.Clone(page), func(e disk.Entry) bool { return pg.Needs(id, e.Index) })
 		found += len(strays)
 		err := w.drop(ctx, topo, d, pg, before, strays)
 		before = page[len(page)-1].Blob
@@ -64,9 +61,9 @@ func (w *Worker) drop(ctx context.Context, topo *placement.Topology, d *disk.Dis
 	if err := w.bringHome(ctx, topo, d, pg, before, page); err != nil {
 		return err
 	}
-	ids := make([]disk.ShardID, len(page))
-	for i, e := range page {
-		ids[i] = e.ShardID
+	ids, err := w.dispensable(ctx, topo, d, pg, before, page)
+	if err != nil {
+		return err
 	}
 	if row := w.cfg.Root.View().PG(pg.ID); row == nil || row.Gen != pg.Gen {
 		return nil // it changed meanwhile: the next pass looks again
@@ -78,12 +75,13 @@ func (w *Worker) drop(ctx context.Context, topo *placement.Topology, d *disk.Dis
 }
 
 // bringHome writes those shards of a page to their holders that these do not
-// have. The page follows the blob before. Deleted and damaged ones stay away.
+// have. The page follows the blob before. Deleted and damaged ones stay away, as do
+// those of an earlier encoding.
 func (w *Worker) bringHome(ctx context.Context, topo *placement.Topology, d *disk.Disk, pg *placement.PG, before store.BlobID, page []disk.Entry) error {
 	has := map[int]map[store.BlobID]bool{} // by slot
 	for _, e := range page {
-		slot := int(e.Index)
-		if e.State != disk.Present || slot >= len(pg.Holders) {
+		slot, current := pg.Slot(e.Index)
+		if e.State != disk.Present || !current {
 			continue
 		}
 		if has[slot] == nil {
@@ -121,7 +119,7 @@ func (w *Worker) listHolder(ctx context.Context, topo *placement.Topology, pg *p
 			return nil, err
 		}
 		for _, e := range page {
-			if e.State == disk.Deleted || e.State == disk.Present && int(e.Index) == slot {
+			if e.State == disk.Deleted || e.State == disk.Present && e.Index == pg.Encoding.Index(slot) {
 				out[e.Blob] = true
 			}
 			after = e.Blob
@@ -141,7 +139,8 @@ func (w *Worker) send(ctx context.Context, topo *placement.Topology, d *disk.Dis
 		return unlessGone(err)
 	}
 	defer arena.Put(data)
-	holder := pg.Holders[id.Index]
+	slot, _ := pg.Slot(id.Index)
+	holder := pg.Holders[slot]
 	node, _ := topo.NodeOf(holder)
 	err = w.cfg.Data.Write(ctx, node.ID, holder, sh, pg.Gen, data, crc)
 	if store.Is(err, store.KindConflict) && store.ReasonOf(err) == "deleted" {

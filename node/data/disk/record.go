@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
+	"cairn/placement"
 	"cairn/store"
 )
 
@@ -28,7 +29,7 @@ const (
 // ShardID names one shard of a blob.
 type ShardID struct {
 	Blob  store.BlobID
-	Index uint8
+	Index uint8 // slot and encoding: see [placement.Encoding.Index]
 }
 
 // Shard describes a shard: what its record's header says.
@@ -44,7 +45,7 @@ func (s *Shard) check() string {
 	switch {
 	case s.K == 0 || int(s.K)+int(s.M) > 255:
 		return "code out of range"
-	case int(s.Index) >= int(s.K)+int(s.M):
+	case !s.inCode():
 		return "shard index outside the code"
 	case s.BlobLen == 0 || s.BlobLen > store.MaxBlob:
 		return "blob length out of range"
@@ -147,4 +148,10 @@ func (s salt) decodeHeader(b []byte, p place) (h header, ok bool) {
 	h.Owner = store.Owner{NS: store.NS(binary.BigEndian.Uint64(b[33:])), Key: b[fixedHeader:end]}
 	valid := h.check() == "" && h.dataLen > 0 && h.dataLen <= MaxShard && byte(h.Owner.NS.Kind()) == b[32]
 	return h, valid
+}
+
+// inCode reports whether the shard's index is one that its code can have.
+func (s *Shard) inCode() bool {
+	e, slot := placement.SplitIndex(s.Index)
+	return slot < int(s.K)+int(s.M) && (e == 0 || e == placement.Encoding(s.K))
 }

@@ -1,0 +1,45 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"cairn/node/root"
+	"cairn/placement"
+)
+
+// Reencoding is how far a change of policies is, by the rows of the placement groups.
+type Reencoding struct {
+	Done  int      `json:"done"` // groups
+	Total int      `json:"total"`
+	Waits []string `json:"waits"`
+	Pace
+}
+
+// Reencoding returns nil if no group is left to be re-encoded.
+func (f *Facts) Reencoding() *Reencoding {
+	left, running := 0, 0
+	for i := range f.PGs {
+		if pg := &f.PGs[i]; root.Successor(f.Plan, pg.Policy) != 0 {
+			left++
+			if pg.Target != nil && pg.Moving() == 0 {
+				running++
+			}
+		}
+	}
+	if left == 0 {
+		return nil
+	}
+	r := &Reencoding{Total: max(int(f.Plan.Reencoding.Groups), left), Waits: append([]string{}, f.FillWaits()...)}
+	r.Done = r.Total - left
+	r.Pace = f.Pace(left, int64(f.Plan.Reencoding.Bytes)/int64(r.Total)*int64(left))
+	for _, d := range f.Disks {
+		if placement.AdminState(d.Admin) == placement.DiskIn && !f.live(placement.DiskID(d.Id)) {
+			r.Waits = slices.Insert(r.Waits, 0, fmt.Sprintf("no group begins until disk %d of %s is back or given up", d.Id, f.nodeName(d.Node)))
+		}
+	}
+	if running == 0 && len(r.Waits) == 0 {
+		r.Waits = append(r.Waits, "until the groups' repairs and moves have ended, and enough disks are in for the new code")
+	}
+	return r
+}

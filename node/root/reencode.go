@@ -1,0 +1,101 @@
+package root
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// Successor returns the policy that a plan, which may be nil, replaces another by; 0: none.
+func Successor(plan *pb.PlanRow, old placement.PolicyID) placement.PolicyID {
+	return placement.PolicyID(plan.GetReencoding().GetSuccessors()[uint32(old)])
+}
+
+// setTargets gives targets to groups that the plan re-encodes, a bounded number at a time,
+// and new ones to those whose disks are leaving. A group with a move to make gets none.
+func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan *pb.PlanRow, rows []placement.PG, moves []placement.Move) error {
+	room, moving := maxMoving-repairReserve, map[placement.PGID]bool{}
+	for _, m := range moves {
+		moving[m.PG] = true
+	}
+	var waiting, next []*placement.PG
+	for i := range rows {
+		switch pg := &rows[i]; {
+		case pg.Target != nil && topo.AllIn(pg.Target.Holders):
+			room--
+		case Successor(plan, pg.Policy) != 0 && pg.Moving() == 0 && !moving[pg.ID]:
+			waiting = append(waiting, pg)
+		}
+	}
+	for _, to := range p.client.view.Policies() {
+		sets := placement.CopysetsOf(topo, to, rows)
+		for _, pg := range waiting {
+			if Successor(plan, pg.Policy) == to.ID && len(sets) > 0 && len(next) < room {
+				next = append(next, new(pg.Targeted(to, sets.For(pg.ID))))
+			}
+		}
+	}
+	if len(next) == 0 {
+		return nil
+	}
+	p.log.Info("placement groups are to be re-encoded", "begun", len(next), "left", len(waiting)-len(next))
+	if err := p.client.setPGs(ctx, next...); !store.Is(err, store.KindConflict) {
+		return err
+	}
+	return nil
+}
+
+// addPolicies opens the policies of a plan, with their groups, and seals those they replace.
+func (ch *change) addPolicies(a *pb.ApplyPlan) error {
+	if err := ch.setPGs(&pb.SetPGs{Pgs: a.Pgs}); err != nil {
+		return err
+	}
+	if err := ch.putPolicies(a.Policies); err != nil {
+		return err
+	}
+	return ch.setReplaced(a.Plan, placement.StateSealed)
+}
+
+func (ch *change) putPolicies(rows []*pb.PolicyRow) error {
+	for _, p := range rows {
+		id := placement.PolicyID(p.Policy)
+		if _, err := placement.DecodePolicy(id, p.Row); err != nil {
+			return err
+		}
+		ch.tx.Put(keyPolicy(id), p.Row)
+	}
+	return nil
+}
+
+// setReplaced sets the state of the policies that a plan replaces.
+func (ch *change) setReplaced(plan *pb.PlanRow, state placement.State) error {
+	for _, old := range slices.Sorted(maps.Keys(plan.GetReencoding().GetSuccessors())) {
+		id := placement.PolicyID(old)
+		raw, _, err := ch.tx.Get(keyPolicy(id))
+		if err != nil {
+			return err
+		}
+		p, err := placement.DecodePolicy(id, raw)
+		if err != nil {
+			return err
+		}
+		p.State = state
+		ch.tx.Put(keyPolicy(id), placement.AppendPolicy(nil, p))
+	}
+	return nil
+}
+
+// EncodePlacement returns policies and groups as commands carry them.
+func EncodePlacement(policies []placement.Policy, rows []placement.PG) (ps []*pb.PolicyRow, pgs []*pb.PGRow) {
+	for _, p := range policies {
+		ps = append(ps, &pb.PolicyRow{Policy: uint32(p.ID), Row: placement.AppendPolicy(nil, p)})
+	}
+	for i := range rows {
+		pgs = append(pgs, &pb.PGRow{Pg: uint32(rows[i].ID), Row: placement.AppendPG(nil, &rows[i])})
+	}
+	return ps, pgs
+}

@@ -1,0 +1,101 @@
+package topology
+
+import (
+	"context"
+	"slices"
+
+	"cairn/node/fill"
+	"cairn/node/health"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+)
+
+// Recoding is a policy that a plan replaces. Bytes are those of shards, from a sample.
+type Recoding struct {
+	From     string `json:"from"` // the code and what it survives
+	To       string `json:"to"`
+	Groups   int    `json:"groups"`
+	Bytes    int64  `json:"bytes"`
+	NewBytes int64  `json:"new_bytes"`
+}
+
+// Reencode plans the change to the policies that suit the cluster as it is now; if it has
+// them, the plan is that of an empty [Change]. Refusals are of [store.KindConflict].
+func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error) {
+	if err := checkCalm(f); err != nil {
+		return nil, err
+	}
+	topo, err := f.Topology()
+	if err != nil {
+		return nil, err
+	}
+	w, err := placement.Widen(topo, f.Policies)
+	if err != nil {
+		return nil, refusal(err)
+	}
+	if len(w.Added) == 0 {
+		return Propose(f, Change{})
+	}
+	counts := placement.Counts(topo, slices.Concat(f.Policies, w.Added))
+	built, err := placement.Build(topo, w.Added, counts, f.PGs[len(f.PGs)-1].ID+1)
+	if err != nil {
+		return nil, refusal(err)
+	}
+	e := estimate{f: f, topo: topo, disks: disks, growth: map[placement.DiskID]int64{}}
+	goal, recodings, err := e.all(ctx, w, built)
+	if err != nil {
+		return nil, err
+	}
+	p, err := propose(f, Change{}, goal)
+	if err != nil {
+		return nil, err
+	}
+	p.Reencode = recodings
+	p.AtLeast += health.Seconds(goal.Bytes) / health.Seconds(len(f.Nodes)) / fill.Rate
+	for _, policy := range w.Added {
+		p.Opens = append(p.Opens, policy.Label)
+	}
+	apply := p.Command.GetApplyPlan()
+	apply.Policies, apply.Pgs = root.EncodePlacement(w.Added, built)
+	return p, nil
+}
+
+// checkCalm refuses to choose codes for nodes that may not stay: it cannot be undone.
+func checkCalm(f *health.Facts) error {
+	switch waits := obstacles(f); {
+	case !f.Cluster.GetFormed():
+		return errNotFormed
+	case f.Cluster.CollectionHeld:
+		return refuse("run `cairn restore accept` first", "old shards cannot be dropped after a restore")
+	case f.Plan != nil && f.Plan.DoneMs == 0:
+		return refuse("wait for `cairn plan status --follow`", "plan %d is under way", f.Plan.Number)
+	case len(waits) > 0:
+		return refuse("re-encode when `cairn status` is healthy", "%s", waits[0])
+	}
+	build := f.ReportOf(uint32(f.Asked)).GetBuild()
+	for _, n := range f.Nodes {
+		if r := f.ReportOf(n.Id); r != nil && r.Build != build {
+			return refuse("upgrade all nodes first", "%s runs version %s, not %s", n.Name, r.Build, build)
+		}
+	}
+	return nil
+}
+
+// underWay returns the re-encoding that the next plan has to go on with, or nil.
+func underWay(plan *pb.PlanRow) *pb.Reencoding {
+	if plan.GetDoneMs() != 0 {
+		return nil
+	}
+	return plan.GetReencoding()
+}
+
+// canWiden reports whether [Reencode] would change policies.
+func canWiden(f *health.Facts) bool {
+	topo, err := f.Topology()
+	if err != nil {
+		return false
+	}
+	w, err := placement.Widen(topo, f.Policies)
+	return err == nil && len(w.Added) > 0
+}
