@@ -13,12 +13,16 @@ import (
 
 const changeHelp = `Every plan gives each disk its share of the data, also those that joined later.
 It can also empty nodes (by name) or disks (by number). It is refused, with exit
-code 5, if data or metadata would survive less, or a disk would be too full.`
+code 5, if data or metadata would survive less, or a disk would be too full.
+
+--reencode gives a cluster that has grown the wider codes that suit it, and
+re-encodes all data in the background. That cannot be undone.`
 
 // changeFlags describe a change of topology.
 type changeFlags struct {
 	topology.Change
-	replace string
+	replace  string
+	reencode bool
 }
 
 func (f *changeFlags) addTo(c *cobra.Command) {
@@ -26,6 +30,7 @@ func (f *changeFlags) addTo(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.Cancel, "cancel", nil, "nodes or disks whose drain is taken back")
 	c.Flags().StringVar(&f.replace, "replace", "", "node to empty in favour of another")
 	c.Flags().StringVar(&f.With, "with", "", "the node that replaces it: it has joined, in the same zone")
+	c.Flags().BoolVar(&f.reencode, "reencode", false, "change to the codes that suit the cluster now")
 }
 
 // send posts the change to a path of the admin API.
@@ -35,6 +40,12 @@ func (f *changeFlags) send(ctx context.Context, g *global, path string) (plan to
 	}
 	if f.replace != "" {
 		f.Drain = append(f.Drain, f.replace)
+	}
+	if f.reencode {
+		if len(f.Drain)+len(f.Cancel) > 0 {
+			return plan, usagef("--reencode goes with no other change: apply that first")
+		}
+		path += "/reencode"
 	}
 	api, err := g.client()
 	if err == nil {
@@ -49,7 +60,7 @@ func newPlanCommand(g *global) *cobra.Command {
 		Use:     "plan",
 		Short:   "Show what it would take to rebalance, drain or replace; change nothing",
 		Long:    changeHelp,
-		Example: "  cairn plan\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4",
+		Example: "  cairn plan\n  cairn plan --reencode\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			plan, err := change.send(c.Context(), g, "/v1/plan")
@@ -80,7 +91,7 @@ func newApplyCommand(g *global) *cobra.Command {
 		Use:     "apply",
 		Short:   "Rebalance, drain or replace, and follow the progress",
 		Long:    changeHelp + "\nThe cluster goes on with it if this command ends or nodes restart.",
-		Example: "  cairn apply\n  cairn apply --drain 7 --detach\n  cairn apply --cancel 7\n  cairn apply --replace c1 --with c4",
+		Example: "  cairn apply\n  cairn apply --reencode\n  cairn apply --drain 7 --detach\n  cairn apply --cancel 7\n  cairn apply --replace c1 --with c4",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			plan, err := change.send(c.Context(), g, "/v1/apply")

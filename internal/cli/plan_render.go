@@ -2,14 +2,17 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
+	"cairn/node/health"
 	"cairn/node/topology"
 )
 
 func renderPlan(p topology.Plan) string {
 	w := &textBuffer{}
+	renderPolicies(w, p)
 	if p.Slots == 0 {
 		fmt.Fprintln(w, "No slot has to move.")
 	} else {
@@ -43,8 +46,12 @@ func renderProgress(p topology.Progress, pt paint) string {
 		state = "complete"
 	}
 	fmt.Fprintf(w, "Plan %d is %s: %d of %d slots moved, ideal %d%s\n", p.Plan, state, p.Done, p.Total, p.Ideal, overIdeal(p.Total, p.Ideal))
-	if p.Done < p.Total {
+	if p.Done < p.Total && p.Reencoding == nil {
 		fmt.Fprintf(w, "  %s%s\n", pt.bar(p.Done, p.Total), paceWords(p.Pace))
+	}
+	if r := p.Reencoding; r != nil {
+		renderReencoding(w, r, pt)
+		p.Waits = slices.DeleteFunc(slices.Clone(p.Waits), func(s string) bool { return slices.Contains(r.Waits, s) })
 	}
 	renderWaits(w, p.Waits)
 	for _, d := range p.Drains {
@@ -55,4 +62,31 @@ func renderProgress(p topology.Progress, pt paint) string {
 		}
 	}
 	return w.String()
+}
+
+func renderPolicies(w *textBuffer, p topology.Plan) {
+	if p.CanWiden {
+		fmt.Fprintln(w, "Other codes suit the cluster now: see `cairn plan --reencode`.")
+	}
+	for _, label := range p.Opens {
+		fmt.Fprintf(w, "New policy: %s\n", plain(label))
+	}
+	for _, r := range p.Reencode {
+		gain := "frees " + size(uint64(max(r.Bytes-r.NewBytes, 0)))
+		if r.NewBytes > r.Bytes {
+			gain = "takes " + size(uint64(r.NewBytes-r.Bytes)) + " more"
+		}
+		fmt.Fprintf(w, "To re-encode: %d placement groups, about %s on disk; that %s\n  from %s\n  to   %s\n",
+			r.Groups, size(uint64(r.Bytes)), gain, plain(r.From), plain(r.To))
+	}
+	if len(p.Reencode) > 0 {
+		fmt.Fprintln(w, "It cannot be undone. A backup does not find data that was re-encoded after it:\ntake backups while it runs, and one at the end.")
+	}
+}
+
+func renderReencoding(w *textBuffer, r *health.Reencoding, pt paint) {
+	if r != nil {
+		fmt.Fprintf(w, "policy   %d of %d placement groups are re-encoded\n         %s%s\n", r.Done, r.Total, pt.bar(r.Done, r.Total), paceWords(r.Pace))
+		renderWaits(w, r.Waits)
+	}
 }

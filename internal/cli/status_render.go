@@ -142,6 +142,7 @@ func renderMetadata(b *textBuffer, s *health.Status) {
 func renderWork(b *textBuffer, s *health.Status, p paint) {
 	fmt.Fprintf(b, "\nspace    %s of %s used; about %s more can be stored (× %.3g raw)\n",
 		size(s.Space.Used), size(s.Space.Raw), size(s.Space.Usable), s.Space.Overhead)
+	renderReencoding(b, s.Reencoding, p)
 	r := s.Repairs
 	if r.Slots+r.Lost == 0 {
 		b.WriteString("repair   nothing is moving\n")
