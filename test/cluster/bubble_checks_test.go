@@ -37,6 +37,9 @@ func (b *bubble) serving() error {
 func (b *bubble) healthy() error {
 	n := b.Node("a1")
 	s := health.Compute(health.Collect(b.t.Context(), n.Fabric(), n.Root()))
+	if plan := n.Root().View().Plan(); plan != nil && plan.DoneMs == 0 {
+		return fmt.Errorf("a plan is under way: %+v", s.Reencoding)
+	}
 	if s.Verdict != health.Healthy || moving(b.Cluster) > 0 {
 		return fmt.Errorf("%s, %d slots move: %+v", s.Verdict, moving(b.Cluster), s.Conditions)
 	}

@@ -43,7 +43,8 @@ func (f fault) String() string {
 }
 
 // schedule draws the faults of a seed. The points take turns to have the first one, which
-// is a loss of power. A fill costs as much as all the rest, so it comes only in its turn.
+// is a loss of power. A fill costs as much as all the rest, so it comes only in its turn,
+// as does a re-encoding.
 func schedule(seed int, points []string) []fault {
 	rng := rand.New(rand.NewPCG(uint64(seed), 0))
 	draw := func(point string, of ...mishap) fault {
@@ -54,7 +55,7 @@ func schedule(seed int, points []string) []fault {
 		}
 	}
 	faults := []fault{draw(points[seed%len(points)], powerLoss, powerLoss, blackout)}
-	cheap := slices.DeleteFunc(slices.Clone(points), func(p string) bool { return path.Dir(p) == "fill" })
+	cheap := slices.DeleteFunc(slices.Clone(points), func(p string) bool { return path.Dir(p) == "fill" || path.Dir(p) == "reencode" })
 	for range 3 {
 		faults = append(faults, draw(cheap[rng.IntN(len(cheap))],
 			powerLoss, powerLoss, blackout, stepStalls, callsStall, nodeCut, zoneCut, requestsCut, repliesCut))
@@ -87,6 +88,9 @@ func (b *bubble) inflict(f fault) {
 	if b.trap.Swap(nil) == nil {
 		<-tr.sprung
 	}
+	if path.Dir(f.point) == "reencode" && f.pass == 2 {
+		b.replaceDisk(f.other) // a target, and perhaps a holder, is lost midway
+	}
 	b.powerOn(f.lasts)
 	b.Net.SetFaults(nil)
 }
@@ -101,6 +105,10 @@ func (b *bubble) provoke(f fault, round int) {
 	case "fill":
 		if round == 0 {
 			b.replaceDisk(f.other)
+		}
+	case "reencode":
+		if round == 0 {
+			b.grow()
 		}
 	case "delete":
 		b.skip(16 * time.Minute)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,7 +38,8 @@ type bubble struct {
 	requests *semaphore.Weighted // one for each that is under way
 }
 
-func startBubble(t *testing.T, seed int) *bubble {
+// startBubble starts it; if it is to grow, only one node of each zone has its disk yet.
+func startBubble(t *testing.T, seed int, grows bool) *bubble {
 	b := &bubble{t: t, seed: uint64(seed), requests: semaphore.NewWeighted(bubbleClients)}
 	time.Sleep(time.Until(store.Epoch2020.AddDate(5, 0, 0))) // a bubble begins in 2000
 	t.Cleanup(func() { time.Sleep(time.Minute) })            // for calls that wait for an answer that was lost
@@ -45,7 +47,7 @@ func startBubble(t *testing.T, seed int) *bubble {
 		Zones: 3, Nodes: 3, Machines: objects, DownOut: 8 * time.Second, Equip: b.equip,
 		Configure: func(c *config.Config) {
 			c.MetaGroups = 1
-			if strings.HasSuffix(c.Name, "1") {
+			if strings.HasSuffix(c.Name, "1") || grows && strings.HasSuffix(c.Name, "3") {
 				c.Disks = nil
 			}
 		},
@@ -182,4 +184,17 @@ func (b *bubble) replaceDisk(name string) {
 	n.left.index, n.left.segments = vfs.NewCrashableMem(), memfs.New()
 	n.mu.Unlock()
 	b.powerOn(0)
+}
+
+// grow gives the third node of each zone its disk, and has the data re-encoded.
+func (b *bubble) grow() {
+	for _, name := range []string{"a3", "b3", "c3"} {
+		b.boot(name).powerOff()
+		cfg := b.Config(name)
+		cfg.Disks = []config.Disk{{Path: filepath.Join(cfg.Dir, "disk"), Bytes: 1 << 30}}
+	}
+	b.powerOn(0)
+	b.await("all nodes serve", b.serving)
+	b.await("the cluster is healthy", b.healthy)
+	b.await("the policy is changed", operator{t: b.t, c: b.Cluster}.reencode)
 }

@@ -78,7 +78,7 @@ func killPoints(t *testing.T) (points []string) {
 }
 
 func runSeed(t *testing.T, seed int, points []string) {
-	b := startBubble(t, seed)
+	b := startBubble(t, seed, strings.HasPrefix(schedule(seed, points)[0].point, "reencode/"))
 	stop := b.startClients()
 	defer stop()
 	for _, f := range schedule(seed, points) {

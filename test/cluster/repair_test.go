@@ -84,8 +84,8 @@ func shards(t *testing.T, c *testcluster.Cluster) (slots map[store.BlobID]uint16
 				entries, _, err := d.List(context.Background(), uint32(pg.ID), store.BlobID{}, disk.MaxList, false)
 				require.NoError(t, err)
 				for _, e := range entries {
-					if pg.Holders[e.Index] == id {
-						slots[e.Blob] |= 1 << e.Index
+					if slot, ok := pg.Slot(e.Index); ok && pg.Holders[slot] == id {
+						slots[e.Blob] |= 1 << slot
 					} else {
 						strays++
 					}
