@@ -172,5 +172,8 @@ func (f *Facts) repairs() Repairs {
 		}
 	}
 	r.Pace, r.Waits = f.Pace(r.Lost, toBegin), f.repairWaits(r)
+	if told := f.Reencoding(); told != nil && r.Slots == 0 {
+		r.Waits = slices.DeleteFunc(r.Waits, func(w string) bool { return slices.Contains(told.Waits, w) })
+	}
 	return r
 }
