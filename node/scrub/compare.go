@@ -26,7 +26,7 @@ const (
 type comparison struct {
 	*comparer
 	pg      *placement.PG
-	index   uint8                    // of the slot's shards
+	slot    uint8
 	settled int64                    // blobs made from this second on are too young
 	seen    map[disk.HourDigest]bool // the slot's own, and those that were listed
 }
@@ -39,10 +39,10 @@ func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[pla
 		return err
 	}
 	x := comparison{
-		comparer: c, pg: pg, index: pg.Encoding.Index(slices.Index(pg.Holders, c.id)), seen: map[disk.HourDigest]bool{},
+		comparer: c, pg: pg, slot: uint8(slices.Index(pg.Holders, c.id)), seen: map[disk.HourDigest]bool{},
 		settled: store.TimeOf(c.cfg.Clock().Add(-settleTime)).CreatedSeconds(),
 	}
-	own, err := c.disk.SlotDigest(ctx, uint32(pg.ID), x.index)
+	own, err := c.disk.SlotDigest(ctx, uint32(pg.ID), pg.Encoding.Index(int(x.slot)))
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (x *comparison) hour(ctx context.Context, node placement.NodeID, other plac
 			case int64(e.Blob.Created()) >= end:
 				return nil
 			case e.State != disk.Deleted:
-				if err := x.check(ctx, disk.ShardID{Blob: e.Blob, Index: x.index}); err != nil {
+				if err := x.check(ctx, disk.ShardID{Blob: e.Blob, Index: x.pg.Encoding.Index(int(x.slot))}); err != nil {
 					return err
 				}
 			}

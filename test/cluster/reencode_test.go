@@ -112,6 +112,31 @@ func TestReencodeFromThreeToSixToNine(t *testing.T) {
 	readBack()
 }
 
+// reencodeGroup has one group re-encoded into the economy code, on the disks it has.
+func reencodeGroup(t *testing.T, n *node.Node, pg *placement.PG) (switched func() bool) {
+	ctx, view := t.Context(), n.Root().View()
+	to, _ := placement.Select(view.Policies(), store.ClassEconomy, store.MaxBlob)
+	plan := &pb.ApplyPlan{Plan: &pb.PlanRow{Number: 1, DoneMs: 1, Reencoding: &pb.Reencoding{}}}
+	require.NoError(t, n.Root().Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: plan}}, nil))
+	require.NoError(t, n.Root().SetPG(ctx, new(pg.Targeted(to, pg.Holders))))
+	return func() bool { return view.PG(pg.ID).Policy == to.ID }
+}
+
+func TestReencodedShardsAreScrubbed(t *testing.T) {
+	t.Parallel()
+	c := startScrubbed(t, 0)
+	blob := c.object("k", 1<<20)
+	want := c.read("k")
+	c.await(reencodeGroup(t, c.Node("a1"), c.group(blob)))
+	c.rot(blob, 0)
+	c.forget(blob, 1)
+	c.Advance(16 * time.Minute)
+	require.Len(t, c.check(), 2)
+	c.forget(blob, 2)
+	c.forget(blob, 3)
+	require.True(t, want == c.read("k"), "decoded from what was mended")
+}
+
 // One group is re-encoded by hand. It has an object of which too few shards are left, and
 // a blob that is not committed yet.
 func TestReencodingLeavesNoBlobBehind(t *testing.T) {
@@ -143,11 +168,7 @@ func TestReencodingLeavesNoBlobBehind(t *testing.T) {
 	}
 	require.NoError(t, write(forged(2), 0))
 
-	to, _ := placement.Select(view.Policies(), store.ClassEconomy, store.MaxBlob)
-	plan := &pb.ApplyPlan{Plan: &pb.PlanRow{Number: 1, DoneMs: 1, Reencoding: &pb.Reencoding{}}}
-	require.NoError(t, n.Root().Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: plan}}, nil))
-	require.NoError(t, n.Root().SetPG(ctx, new(pg.Targeted(to, pg.Holders))))
-	switched := func() bool { return view.PG(pg.ID).Policy == to.ID }
+	switched := reencodeGroup(t, n, pg)
 	require.Eventually(t, func() bool {
 		return switched() || strings.Contains(fmt.Sprint(operator{t: t, c: c}.facts().FillWaits()), `key "lost"`)
 	}, patience, 100*time.Millisecond)

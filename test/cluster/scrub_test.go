@@ -95,7 +95,7 @@ func (c *scrubbed) rot(blob store.BlobID, slots ...int) (disks []string) {
 
 // forget takes a shard out of its disk's index without a trace.
 func (c *scrubbed) forget(blob store.BlobID, slot int) disk.ShardID {
-	id := disk.ShardID{Blob: blob, Index: uint8(slot)}
+	id := disk.ShardID{Blob: blob, Index: c.group(blob).Encoding.Index(slot)}
 	_, d := diskOf(c.Cluster, c.holder(blob, slot))
 	require.NoError(c.t, d.Evict(c.t.Context(), blob.PG(), c.group(blob).Gen, []disk.ShardID{id}))
 	return id
