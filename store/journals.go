@@ -104,6 +104,10 @@ type Journals interface {
 	// Holders returns all holders that there are now, the ones that do not answer
 	// too.
 	Holders() []uint32
+
+	// Leaving returns the holders that are being drained. They serve on, Place proposes
+	// none of them, and the drain ends when no segment names them.
+	Leaving() []uint32
 }
 
 // ReasonFenced marks the refusal of an epoch that a newer one has replaced.

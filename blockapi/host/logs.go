@@ -3,7 +3,9 @@ package host
 import (
 	"context"
 	"errors"
+	"fmt"
 
+	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
 	"cairn/store"
 )
@@ -74,4 +76,24 @@ func (h *Host) dropLeft(ctx context.Context, holder uint32, l store.Log, epoch u
 		return nil
 	}
 	return h.cfg.Journals.Drop(ctx, holder, l, last)
+}
+
+// vacate sees to it that a volume has a living owner if its journal is on a holder that is
+// being drained: only an owner moves a journal.
+func (h *Host) vacate(ctx context.Context, id catalog.VolumeID) {
+	leaving := h.cfg.Journals.Leaving()
+	if len(leaving) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstOpening)
+	defer cancel()
+	segments, err := h.rows.Segments(ctx, id.Family, id.Branch)
+	if err == nil && segments.On(leaving) {
+		p := h.use(id)
+		defer h.unuse(p)
+		_, err = p.find(ctx)
+	}
+	if err != nil {
+		h.later(fmt.Errorf("move the journal of %s off a draining disk: %w", id, err))
+	}
 }

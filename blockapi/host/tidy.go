@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
 	"cairn/blockapi/volume"
 	"cairn/store"
@@ -101,6 +102,7 @@ func (h *Host) tidyFamily(ctx context.Context, ns store.NS) error {
 	}
 	flattened, owned := 0, false
 	err = h.eachVolume(ctx, ns, func(v *machine.Volume) error {
+		h.vacate(ctx, catalog.VolumeID{Family: ns, Branch: v.Branch})
 		owned = owned || v.Owner != ""
 		if v.Depth <= machine.FlattenDepth {
 			return nil

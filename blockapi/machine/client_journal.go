@@ -133,3 +133,9 @@ func (c *Client) Fragmented(ctx context.Context, family store.NS, b Branch, from
 	var p Chunks
 	return &p, c.ask(ctx, family, queryFragmented, &askFragmented{b, from}, &p)
 }
+
+// Segments returns those of a volume's journal, also in the recycle bin; none if it is gone.
+func (c *Client) Segments(ctx context.Context, family store.NS, b Branch) (all Segments, err error) {
+	err = c.ask(ctx, family, querySegments, &askSegments{b}, &all)
+	return all, err
+}

@@ -59,6 +59,7 @@ const (
 	querySparse     opcode = 135
 	queryFragmented opcode = 136
 	queryFamily     opcode = 137
+	querySegments   opcode = 138
 )
 
 // commands are all commands by their number.
@@ -121,5 +122,6 @@ var queries = wire.Table[opcode, query]{
 		querySparse:     {Name: "list sparse blobs", Make: func() query { return &askSparse{} }},
 		queryFragmented: {Name: "list fragmented chunks", Make: func() query { return &askFragmented{} }},
 		queryFamily:     {Name: "read family", Make: func() query { return &askFamily{} }},
+		querySegments:   {Name: "list segments", Make: func() query { return &askSegments{} }},
 	},
 }

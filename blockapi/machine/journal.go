@@ -125,12 +125,7 @@ func (x *Trim) wire(c *wire.Coder) {
 // Trimmed are the segments that were dropped: their holders may forget them.
 type Trimmed struct{ Segments []Segment }
 
-func (x *Trimmed) wire(c *wire.Coder) {
-	wire.List(c, &x.Segments, MaxSegments, func(s *Segment) {
-		wire.U32(c, &s.Number)
-		s.wire(c)
-	})
-}
+func (x *Trimmed) wire(c *wire.Coder) { (*Segments)(&x.Segments).wire(c) }
 
 func (x *Trim) apply(c *change) (wirer, error) {
 	r, err := c.owned(x.Branch, x.Epoch)

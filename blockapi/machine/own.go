@@ -95,10 +95,7 @@ func (t *Takeover) newer() bool { return t.Volume.newer() }
 
 func (t *Takeover) wire(c *wire.Coder) {
 	t.Volume.wire(c)
-	wire.List(c, &t.Segments, MaxSegments, func(s *Segment) {
-		wire.U32(c, &s.Number)
-		s.wire(c)
-	})
+	(*Segments)(&t.Segments).wire(c)
 	wire.List(c, &t.Pending, MaxPending, func(p *Pending) {
 		wire.U32(c, &p.Snapshot)
 		wire.U64(c, &p.LSN)

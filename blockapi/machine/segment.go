@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"slices"
+
 	"cairn/internal/wire"
 	"cairn/store"
 )
@@ -26,6 +28,32 @@ func (s *Segment) wire(c *wire.Coder) {
 	wire.List(c, &s.Holders, MaxHolders, func(n *uint32) { wire.U32(c, n) })
 	c.Bool(&s.Sealed)
 	wire.U64(c, &s.End)
+}
+
+// Segments are some of a volume, in order.
+type Segments []Segment
+
+func (x *Segments) wire(c *wire.Coder) {
+	wire.List(c, (*[]Segment)(x), MaxSegments, func(s *Segment) {
+		wire.U32(c, &s.Number)
+		s.wire(c)
+	})
+}
+
+// On reports whether one of the segments has one of the holders.
+func (x Segments) On(holders []uint32) bool {
+	return slices.ContainsFunc(x, func(s Segment) bool {
+		return slices.ContainsFunc(s.Holders, func(h uint32) bool { return slices.Contains(holders, h) })
+	})
+}
+
+type askSegments struct{ Branch Branch }
+
+func (x *askSegments) wire(c *wire.Coder) { wire.U32(c, &x.Branch) }
+
+func (x *askSegments) read(v view) (wirer, error) {
+	all, err := v.segments(x.Branch)
+	return (*Segments)(&all), err
 }
 
 func segmentSuffix(b Branch, number uint32) []byte { return be32(uint32(b), number) }

@@ -47,6 +47,21 @@ func (c *Client) Holders() []uint32 {
 	return out
 }
 
+// Leaving implements [store.Journals].
+func (c *Client) Leaving() (out []uint32) {
+	plan := c.view.Plan()
+	// To move a journal uses it up, and after a restore a newer backup may need it.
+	if len(plan.GetNodes())+len(plan.GetDisks()) == 0 || c.view.Cluster().CollectionHeld {
+		return nil
+	}
+	for _, d := range c.view.Disks() {
+		if placement.AdminState(d.Admin) != placement.DiskIn && root.Leaves(plan, placement.NodeID(d.Node), placement.DiskID(d.Id)) {
+			out = append(out, d.Id)
+		}
+	}
+	return out
+}
+
 // Place implements [store.Journals].
 func (c *Client) Place(n int) ([][]uint32, error) {
 	all, full := c.candidates()

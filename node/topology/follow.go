@@ -115,7 +115,7 @@ func diskWaits(f *health.Facts, journals Journals, chosen func(*pb.DiskRow) bool
 	if volumes, err := journals(disks); err != nil {
 		waits = append(waits, "the volumes' journals could not be looked up: "+err.Error())
 	} else if len(volumes) > 0 {
-		waits = append(waits, fmt.Sprintf("it may keep the journal of %s: a journal moves as it is written, and goes five minutes after its volume is detached", strings.Join(volumes, ", ")))
+		waits = append(waits, fmt.Sprintf("it keeps the journal of %s until that has moved and is flushed: about a minute, or 20 if no node serves the volume", strings.Join(volumes, ", ")))
 	}
 	return waits
 }

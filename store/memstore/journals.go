@@ -23,6 +23,7 @@ type Journals struct {
 	mu      sync.Mutex
 	last    uint32 // the number given last
 	holders map[uint32]*holder
+	leaving []uint32
 	faults  func(holder uint32, call string) JournalFault
 }
 
@@ -148,6 +149,20 @@ func (j *Journals) Wipe(holder uint32) uint32 {
 	return j.addLocked(h.zone)
 }
 
+// Drain makes a holder one that is leaving.
+func (j *Journals) Drain(holder uint32) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.leaving = append(j.leaving, holder)
+}
+
+// Leaving implements [store.Journals].
+func (j *Journals) Leaving() []uint32 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.leaving)
+}
+
 // Holders implements [store.Journals].
 func (j *Journals) Holders() []uint32 {
 	j.mu.Lock()
@@ -164,7 +179,7 @@ func (j *Journals) Place(n int) ([][]uint32, error) {
 	load := make(map[uint32]int)
 	zones := make(map[int]bool)
 	for id, h := range j.holders {
-		if !h.up {
+		if !h.up || slices.Contains(j.leaving, id) {
 			continue
 		}
 		load[id], zones[h.zone] = 0, true

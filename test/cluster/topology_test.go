@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -96,7 +95,13 @@ func TestGrowDrainAndReplace(t *testing.T) {
 	id, h := newVolume(t, st), volumeHost(t, c, "c1")
 	written := writeVolume(t, h, id, 0, 100, 4096)
 	written.await(t, 50)
-	written.stop() // the host keeps the volume open
+	written.stop()
+	idle, err := h.Open(t.Context(), id)
+	require.NoError(t, err)
+	old, _ := diskOf(c, "c1")
+	journals, err := o.volumes.JournalsOn(t.Context(), []uint32{uint32(old)})
+	require.NoError(t, err)
+	require.Equal(t, []string{id.String()}, journals)
 	require.Eventually(t, func() bool {
 		if n := rootLeader(c); n != "" && n != "c1" {
 			_ = c.Node(n).Groups()[0].TransferLeadership(t.Context(), c.Node("c1").ID()) // tried again
@@ -107,11 +112,10 @@ func TestGrowDrainAndReplace(t *testing.T) {
 	c.WaitReady()
 	plan := o.apply(topology.Change{Drain: []string{"c1"}, With: "c4"})
 	require.Contains(t, plan.Votes, topology.Vote{Group: "root", From: "c1", To: "c4"})
-	o.await(func(p *topology.Progress) bool {
-		return strings.Contains(strings.Join(p.Drains[1].Waits, ""), id.String())
-	})
-	require.NoError(t, h.Close())
 	o.complete("replace")
+	written.check(t, idle)
+	idle.Close()
+	require.NoError(t, h.Close())
 	c.Kill("c1")
 	h = volumeHost(t, c, "a1")
 	d, err := h.Open(t.Context(), id)

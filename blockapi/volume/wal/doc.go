@@ -26,6 +26,9 @@
 // lacks. In the background the ended segment is synced, sealed in the rows, and trimmed
 // when it is flushed.
 //
+// A holder that is being drained is left in the same way, also by a log that nobody writes
+// to: it passes over all segments that name the holder, which go with the next flush.
+//
 // If records are to be durable and too few holders are left that could say so, the volume
 // is asked to flush ([Config.Urge]).
 //

@@ -22,11 +22,17 @@ const (
 // keep does what needs the rows: it registers segments ahead, seals those that
 // have ended, and trims those that are flushed. No write waits for it.
 func (l *Log) keep() {
+	tick := time.NewTicker(vacateEvery)
+	defer tick.Stop()
 	for {
 		select {
 		case <-l.ctx.Done():
 			return
 		case <-l.chores:
+		case <-tick.C:
+			if !l.mustVacate() {
+				continue
+			}
 		}
 		for l.chore(l.ctx) != nil && l.pause(rowsDelay) {
 		}
@@ -36,7 +42,7 @@ func (l *Log) keep() {
 // chore does all there is to do now.
 func (l *Log) chore(ctx context.Context) error {
 	var first error
-	for _, f := range []func(context.Context) error{l.seal, l.trim, l.register} {
+	for _, f := range []func(context.Context) error{l.seal, l.trim, l.register, l.vacate} {
 		err := f(ctx)
 		first = cmp.Or(first, err)
 		switch store.ReasonOf(err) {
@@ -84,11 +90,14 @@ func (l *Log) register(ctx context.Context) error {
 	return nil
 }
 
-// goodSpares counts the spares that are worth as much as one with these holders.
+// goodSpares counts the spares that are worth as much as one with these holders, and
+// that vacate will not pass over.
 func (l *Log) goodSpares(holders []uint32) (n int) {
+	leaving := l.cfg.Journals.Leaving()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, s := range l.mu.spares {
+	first, _ := l.pastLeavingLocked(leaving)
+	for _, s := range l.mu.spares[first:] {
 		if l.worthLocked(s.holders) >= l.worthLocked(holders) {
 			n++
 		}

@@ -177,8 +177,13 @@ func (l *Log) chooseLocked() {
 			least = max(s.worth(), 1)
 		}
 	}
+	l.beginBestLocked(0, least)
+}
+
+// beginBestLocked goes on in the best spare from first on, if that is worth least or more.
+func (l *Log) beginBestLocked(first, least int) {
 	at := -1
-	for i := range l.mu.spares {
+	for i := first; i < len(l.mu.spares); i++ {
 		if n := l.worthLocked(l.mu.spares[i].holders); n >= least {
 			at, least = i, n+1
 		}

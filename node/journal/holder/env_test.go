@@ -146,6 +146,7 @@ func (o *one) Place(n int) ([][]uint32, error) {
 	return out, nil
 }
 
+func (*one) Leaving() []uint32 { return nil }
 func (*one) Holders() []uint32 { return []uint32{1} }
 
 func (o *one) of(id uint32) error {
