@@ -22,6 +22,12 @@ func (n *Node) serveReport() {
 			}
 			return n.scrubber.Report(d)
 		},
+		Orphans: func() *pb.JobReport {
+			if !n.isReady() {
+				return nil
+			}
+			return n.worker.OrphanScan()
+		},
 		Pace: func() *pb.PaceReport {
 			if !n.isReady() {
 				return nil

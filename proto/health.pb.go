@@ -75,6 +75,7 @@ type ReportReply struct {
 	Fills         []*FillReport          `protobuf:"bytes,10,rep,name=fills,proto3" json:"fills,omitempty"`
 	UsedPgs       []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
 	Pace          *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
+	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                        // in placement groups; absent until the node is ready
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,6 +194,13 @@ func (x *ReportReply) GetPace() *PaceReport {
 	return nil
 }
 
+func (x *ReportReply) GetOrphans() *JobReport {
+	if x != nil {
+		return x.Orphans
+	}
+	return nil
+}
+
 // ReplicaReport is one replica of a Raft group.
 type ReplicaReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -305,14 +313,17 @@ func (x *ReplicaReport) GetVoters() []uint32 {
 // OwedReport is what a group has still to do, as its leader's last pass found it.
 type OwedReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	DebtsByLeft    map[uint32]uint64      `protobuf:"bytes,1,rep,name=debts_by_left,json=debtsByLeft,proto3" json:"debts_by_left,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // blobs that lack shards, by how many more they can lose
-	OverdueDeletes uint64                 `protobuf:"varint,2,opt,name=overdue_deletes,json=overdueDeletes,proto3" json:"overdue_deletes,omitempty"`                                                                     // dead blobs that could not be deleted yet
-	WaitingDeletes uint64                 `protobuf:"varint,3,opt,name=waiting_deletes,json=waitingDeletes,proto3" json:"waiting_deletes,omitempty"`                                                                     // dead blobs that are not due yet
-	DeleteBytes    uint64                 `protobuf:"varint,4,opt,name=delete_bytes,json=deleteBytes,proto3" json:"delete_bytes,omitempty"`                                                                              // payload bytes of both
-	Why            string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`                                                                                                                  // why something waits
-	OldestDebtMs   int64                  `protobuf:"varint,6,opt,name=oldest_debt_ms,json=oldestDebtMs,proto3" json:"oldest_debt_ms,omitempty"`                                                                         // creation of the oldest blob with a debt, 0: none
-	ReadDeletes    uint64                 `protobuf:"varint,7,opt,name=read_deletes,json=readDeletes,proto3" json:"read_deletes,omitempty"`                                                                              // of the waiting ones, those that only the read horizon holds
-	HeldDeletes    map[uint32]uint64      `protobuf:"bytes,8,rep,name=held_deletes,json=heldDeletes,proto3" json:"held_deletes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`   // of the overdue ones, those that one disk has yet to delete, by disk
+	DebtsByLeft    map[uint32]uint64      `protobuf:"bytes,1,rep,name=debts_by_left,json=debtsByLeft,proto3" json:"debts_by_left,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`  // blobs that lack shards, by how many more they can lose
+	OverdueDeletes uint64                 `protobuf:"varint,2,opt,name=overdue_deletes,json=overdueDeletes,proto3" json:"overdue_deletes,omitempty"`                                                                      // dead blobs that could not be deleted yet
+	WaitingDeletes uint64                 `protobuf:"varint,3,opt,name=waiting_deletes,json=waitingDeletes,proto3" json:"waiting_deletes,omitempty"`                                                                      // dead blobs that are not due yet
+	DeleteBytes    uint64                 `protobuf:"varint,4,opt,name=delete_bytes,json=deleteBytes,proto3" json:"delete_bytes,omitempty"`                                                                               // payload bytes of both
+	Why            string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`                                                                                                                   // why something waits
+	OldestDebtMs   int64                  `protobuf:"varint,6,opt,name=oldest_debt_ms,json=oldestDebtMs,proto3" json:"oldest_debt_ms,omitempty"`                                                                          // creation of the oldest blob with a debt, 0: none
+	ReadDeletes    uint64                 `protobuf:"varint,7,opt,name=read_deletes,json=readDeletes,proto3" json:"read_deletes,omitempty"`                                                                               // of the waiting ones, those that only the read horizon holds
+	HeldDeletes    map[uint32]uint64      `protobuf:"bytes,8,rep,name=held_deletes,json=heldDeletes,proto3" json:"held_deletes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`    // of the overdue ones, those that one disk has yet to delete, by disk
+	Debts          *JobReport             `protobuf:"bytes,9,opt,name=debts,proto3" json:"debts,omitempty"`                                                                                                               // in shards
+	Deletes        *JobReport             `protobuf:"bytes,10,opt,name=deletes,proto3" json:"deletes,omitempty"`                                                                                                          // in overdue blobs
+	DebtsByDisk    map[uint32]uint64      `protobuf:"bytes,11,rep,name=debts_by_disk,json=debtsByDisk,proto3" json:"debts_by_disk,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // shards, by who should have them
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -399,6 +410,27 @@ func (x *OwedReport) GetReadDeletes() uint64 {
 func (x *OwedReport) GetHeldDeletes() map[uint32]uint64 {
 	if x != nil {
 		return x.HeldDeletes
+	}
+	return nil
+}
+
+func (x *OwedReport) GetDebts() *JobReport {
+	if x != nil {
+		return x.Debts
+	}
+	return nil
+}
+
+func (x *OwedReport) GetDeletes() *JobReport {
+	if x != nil {
+		return x.Deletes
+	}
+	return nil
+}
+
+func (x *OwedReport) GetDebtsByDisk() map[uint32]uint64 {
+	if x != nil {
+		return x.DebtsByDisk
 	}
 	return nil
 }
@@ -587,6 +619,8 @@ type DiskReport struct {
 	JournalWritten uint64                 `protobuf:"varint,9,opt,name=journal_written,json=journalWritten,proto3" json:"journal_written,omitempty"`
 	Scrub          *ScrubReport           `protobuf:"bytes,10,opt,name=scrub,proto3" json:"scrub,omitempty"` // absent until the node is ready
 	ShardBytes     uint64                 `protobuf:"varint,11,opt,name=shard_bytes,json=shardBytes,proto3" json:"shard_bytes,omitempty"`
+	DeadBytes      uint64                 `protobuf:"varint,12,opt,name=dead_bytes,json=deadBytes,proto3" json:"dead_bytes,omitempty"` // in segments, until those are compacted
+	Compaction     *JobReport             `protobuf:"bytes,13,opt,name=compaction,proto3" json:"compaction,omitempty"`                 // in bytes of segments
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -696,6 +730,20 @@ func (x *DiskReport) GetShardBytes() uint64 {
 		return x.ShardBytes
 	}
 	return 0
+}
+
+func (x *DiskReport) GetDeadBytes() uint64 {
+	if x != nil {
+		return x.DeadBytes
+	}
+	return 0
+}
+
+func (x *DiskReport) GetCompaction() *JobReport {
+	if x != nil {
+		return x.Compaction
+	}
+	return nil
 }
 
 // HostReport is what of the machine's settings matters to a node.
@@ -873,8 +921,8 @@ var File_health_proto protoreflect.FileDescriptor
 
 const file_health_proto_rawDesc = "" +
 	"\n" +
-	"\fhealth.proto\x12\x05cairn\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xab\x03\n" +
+	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
+	"\rReportRequest\"\xd7\x03\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -889,7 +937,8 @@ const file_health_proto_rawDesc = "" +
 	"\x05fills\x18\n" +
 	" \x03(\v2\x11.cairn.FillReportR\x05fills\x12\x19\n" +
 	"\bused_pgs\x18\v \x03(\rR\ausedPgs\x12%\n" +
-	"\x04pace\x18\f \x01(\v2\x11.cairn.PaceReportR\x04pace\"\xee\x01\n" +
+	"\x04pace\x18\f \x01(\v2\x11.cairn.PaceReportR\x04pace\x12*\n" +
+	"\aorphans\x18\x0e \x01(\v2\x10.cairn.JobReportR\aorphans\"\xee\x01\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -899,7 +948,7 @@ const file_health_proto_rawDesc = "" +
 	"\x06halted\x18\x06 \x01(\tR\x06halted\x12\x14\n" +
 	"\x05muted\x18\a \x01(\bR\x05muted\x12%\n" +
 	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\x12\x16\n" +
-	"\x06voters\x18\t \x03(\rR\x06voters\"\xeb\x03\n" +
+	"\x06voters\x18\t \x03(\rR\x06voters\"\xc7\x05\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -909,11 +958,18 @@ const file_health_proto_rawDesc = "" +
 	"\x03why\x18\x05 \x01(\tR\x03why\x12$\n" +
 	"\x0eoldest_debt_ms\x18\x06 \x01(\x03R\foldestDebtMs\x12!\n" +
 	"\fread_deletes\x18\a \x01(\x04R\vreadDeletes\x12E\n" +
-	"\fheld_deletes\x18\b \x03(\v2\".cairn.OwedReport.HeldDeletesEntryR\vheldDeletes\x1a>\n" +
+	"\fheld_deletes\x18\b \x03(\v2\".cairn.OwedReport.HeldDeletesEntryR\vheldDeletes\x12&\n" +
+	"\x05debts\x18\t \x01(\v2\x10.cairn.JobReportR\x05debts\x12*\n" +
+	"\adeletes\x18\n" +
+	" \x01(\v2\x10.cairn.JobReportR\adeletes\x12F\n" +
+	"\rdebts_by_disk\x18\v \x03(\v2\".cairn.OwedReport.DebtsByDiskEntryR\vdebtsByDisk\x1a>\n" +
 	"\x10DebtsByLeftEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
 	"\x10HeldDeletesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
+	"\x10DebtsByDiskEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xbd\x01\n" +
 	"\n" +
@@ -932,7 +988,7 @@ const file_health_proto_rawDesc = "" +
 	"\frecent_bytes\x18\x01 \x01(\x01R\vrecentBytes\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x01R\x05bytes\x12\x14\n" +
 	"\x05slots\x18\x03 \x01(\x01R\x05slots\x12\x1b\n" +
-	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\xd4\x02\n" +
+	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\xa5\x03\n" +
 	"\n" +
 	"DiskReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x16\n" +
@@ -947,7 +1003,12 @@ const file_health_proto_rawDesc = "" +
 	"\x05scrub\x18\n" +
 	" \x01(\v2\x12.cairn.ScrubReportR\x05scrub\x12\x1f\n" +
 	"\vshard_bytes\x18\v \x01(\x04R\n" +
-	"shardBytes\"\x9e\x01\n" +
+	"shardBytes\x12\x1d\n" +
+	"\n" +
+	"dead_bytes\x18\f \x01(\x04R\tdeadBytes\x120\n" +
+	"\n" +
+	"compaction\x18\r \x01(\v2\x10.cairn.JobReportR\n" +
+	"compaction\"\x9e\x01\n" +
 	"\n" +
 	"HostReport\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -980,7 +1041,7 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil), // 0: cairn.ReportRequest
 	(*ReportReply)(nil),   // 1: cairn.ReportReply
@@ -993,7 +1054,9 @@ var file_health_proto_goTypes = []any{
 	(*ProcessReport)(nil), // 8: cairn.ProcessReport
 	nil,                   // 9: cairn.OwedReport.DebtsByLeftEntry
 	nil,                   // 10: cairn.OwedReport.HeldDeletesEntry
-	(*ScrubReport)(nil),   // 11: cairn.ScrubReport
+	nil,                   // 11: cairn.OwedReport.DebtsByDiskEntry
+	(*JobReport)(nil),     // 12: cairn.JobReport
+	(*ScrubReport)(nil),   // 13: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
 	2,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
@@ -1002,15 +1065,20 @@ var file_health_proto_depIdxs = []int32{
 	8,  // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
 	4,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
 	5,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	3,  // 6: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	9,  // 7: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	10, // 8: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	11, // 9: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	12, // 6: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	3,  // 7: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	9,  // 8: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	10, // 9: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	12, // 10: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	12, // 11: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	11, // 12: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	13, // 13: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	12, // 14: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1018,6 +1086,7 @@ func file_health_proto_init() {
 	if File_health_proto != nil {
 		return
 	}
+	file_job_proto_init()
 	file_scrub_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1025,7 +1094,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

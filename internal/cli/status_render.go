@@ -142,6 +142,9 @@ func renderMetadata(b *textBuffer, s *health.Status) {
 func renderWork(b *textBuffer, s *health.Status, p paint) {
 	fmt.Fprintf(b, "\nspace    %s of %s used; about %s more can be stored (× %.3g raw)\n",
 		size(s.Space.Used), size(s.Space.Raw), size(s.Space.Usable), s.Space.Overhead)
+	if s.Space.Reclaimable > 0 {
+		fmt.Fprintf(b, "         about %s of the used space waits to come back: see deletes and compact\n", size(s.Space.Reclaimable))
+	}
 	renderReencoding(b, s.Reencoding, p)
 	r := s.Repairs
 	if r.Slots+r.Lost == 0 {
@@ -152,12 +155,12 @@ func renderWork(b *textBuffer, s *health.Status, p paint) {
 		fmt.Fprintf(b, "         %s%s\n", p.bar(r.Done, r.Total), paceWords(r.Pace))
 	}
 	renderWaits(b, r.Waits)
-	fmt.Fprintf(b, "debts    %d blobs lack shards", s.Debts.Blobs)
-	if len(s.Debts.Unknown) > 0 {
-		fmt.Fprintf(b, ", not counting %d groups whose leader did not tell", len(s.Debts.Unknown))
-	}
-	fmt.Fprintf(b, "\ndeletes  %d waiting, %d overdue, %s\n", s.Deletes.Waiting, s.Deletes.Overdue, size(s.Deletes.Bytes))
-	renderWaits(b, s.Deletes.Waits)
+	j, d := s.Jobs, s.Deletes
+	renderJob(b, p, j.Debts, "debts", fmt.Sprintf("%d blobs lack shards", s.Debts.Blobs))
+	renderJob(b, p, j.Deletes, "deletes", fmt.Sprintf("%d waiting, %d overdue, %s", d.Waiting, d.Overdue, size(d.Bytes)))
+	renderJob(b, p, j.Compaction, "compact", size(d.Uncompacted)+" of deleted shards still take space")
+	renderJob(b, p, j.Orphans, "orphans", passWords(j.Orphans))
+	renderJob(b, p, j.Scrub, "scrub", passWords(j.Scrub))
 	fmt.Fprintf(b, "names    %d buckets, %d users\n", s.Names["buckets"], s.Names["users"])
 }
 

@@ -36,11 +36,16 @@ import (
 //	debt LEFT N     N blobs can lose LEFT more shards
 //	filling NODE    its slots are being filled, held back for clients
 //	deletes         dead blobs wait for all kinds of reasons
+//	busy            all other jobs have work
+//	restored        collection is held
 //	work            the last lines of the status
 //	status, doctor  what is printed
 func TestStatusTranscripts(t *testing.T) {
 	datadriven.Walk(t, filepath.Join("testdata", "status"), func(t *testing.T, path string) {
-		f := newStory(t)
+		f, now := newStory(t), storyTime.UnixMilli()
+		for _, r := range f.Reports {
+			r.Disks[0].Scrub = &pb.ScrubReport{BeganMs: now, CompletedMs: now, IntervalMs: 14 * 24 * 3600_000}
+		}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			switch d.Cmd {
 			case "status":
@@ -84,7 +89,8 @@ func newStory(t *testing.T) *story {
 			row.Members = append(row.Members, &pb.GroupMember{Node: n})
 			rep := f.Reports[placement.NodeID(n)]
 			rep.Replicas = append(rep.Replicas, &pb.ReplicaReport{
-				Group: g, Leads: n == row.Members[0].Node, Term: 3, Applied: 100, Owed: &pb.OwedReport{DebtsByLeft: map[uint32]uint64{}},
+				Group: g, Leads: n == row.Members[0].Node, Term: 3, Applied: 100,
+				Owed: &pb.OwedReport{DebtsByLeft: map[uint32]uint64{}, Debts: &pb.JobReport{}, Deletes: &pb.JobReport{}},
 			})
 		}
 		f.Groups = append(f.Groups, row)
@@ -99,7 +105,9 @@ func (f *story) addNode(id uint32, name string) {
 	f.Liveness[placement.NodeID(id)] = health.NodeLive{State: root.Up, Since: storyTime.Add(-3 * time.Hour)}
 	f.Reports[placement.NodeID(id)] = &health.Report{ReportReply: &pb.ReportReply{
 		Node: id, Build: "v1", Host: &pb.HostReport{Host: name, OpenFiles: 1 << 20, HugePages: "madvise"},
-		Process: &pb.ProcessReport{}, Disks: []*pb.DiskReport{{Disk: id, Shards: 1000}},
+		Process: &pb.ProcessReport{}, Disks: []*pb.DiskReport{{
+			Disk: id, Shards: 1000, Compaction: &pb.JobReport{},
+		}},
 	}}
 }
 
@@ -135,7 +143,14 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 	case "deletes":
 		f.Reports[1].Replicas[1].Owed = &pb.OwedReport{
 			WaitingDeletes: 10, ReadDeletes: 3, OverdueDeletes: 6, HeldDeletes: map[uint32]uint64{4: 5}, DeleteBytes: 88 << 20,
+			Debts: &pb.JobReport{}, Deletes: &pb.JobReport{Left: 6},
 		}
+		return
+	case "busy":
+		f.busy()
+		return
+	case "restored":
+		f.Cluster.CollectionHeld = true
 		return
 	case "skew":
 		f.Reports[f.id(t, args[0])].Skew = time.Duration(number(t, args[1])) * time.Millisecond
@@ -185,6 +200,22 @@ func (f *story) fill(id placement.NodeID) {
 			r.UsedPgs = append(r.UsedPgs, uint32(pg.ID))
 		}
 	}
+}
+
+func (f *story) busy() {
+	run := func(done, left uint64, rate float64) *pb.JobReport {
+		return &pb.JobReport{Done: done, Left: left, RecentRate: rate, Rate: rate / 2, SinceMs: 100}
+	}
+	o := f.Reports[1].Replicas[1].Owed
+	o.Debts, o.DebtsByLeft[2], o.DebtsByDisk = run(100, 900, 30), 900, map[uint32]uint64{6: 900}
+	o.Deletes, o.OverdueDeletes, o.DeleteBytes = run(5000, 60_000, 1000), 60_000, 1<<30
+	f.Reports[1].Orphans, f.Reports[2].Orphans = run(2, 6, 0.1), run(4, 4, 1)
+	f.Reports[3].Orphans = &pb.JobReport{Done: 8, SinceMs: 101}
+	f.Reports[4].Orphans = &pb.JobReport{Done: 1000, SinceMs: 99}
+	d := f.Reports[1].Disks[0]
+	d.DeadBytes, d.Compaction = 3<<30, run(1<<30, 4<<30, 50<<20)
+	f.Reports[2].Disks[0].Compaction = &pb.JobReport{Left: 1 << 30, SinceMs: 100, Error: "no room"}
+	d.Scrub.Running, d.Scrub.Done, d.Scrub.Total, d.Scrub.Rate, d.Scrub.MeanRate = true, 10<<30, 40<<30, 35<<10, 35<<10
 }
 
 func TestBarOnlyOnATerminal(t *testing.T) {

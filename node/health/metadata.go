@@ -168,6 +168,9 @@ func (f *Facts) owed() (Debts, Deletes) {
 		del.Overdue += o.OverdueDeletes
 		del.Bytes += o.DeleteBytes
 	}
+	for _, row := range f.Disks {
+		del.Uncompacted += f.diskReport(row).GetDeadBytes()
+	}
 	return d, del
 }
 

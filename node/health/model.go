@@ -38,6 +38,7 @@ type Status struct {
 	Repairs  Repairs        `json:"repairs"`
 	Debts    Debts          `json:"debts"`
 	Deletes  Deletes        `json:"deletes"`
+	Jobs     Jobs           `json:"jobs"`
 	Names    map[string]int `json:"names"`
 
 	Reencoding *Reencoding `json:"reencoding,omitempty"`
@@ -156,6 +157,8 @@ type Space struct {
 	Fullest  float64 `json:"fullest"`  // share used of the fullest disk
 	Usable   uint64  `json:"usable"`   // payload that fits, in the standard code
 	Overhead float64 `json:"overhead"` // raw bytes per byte of payload, standard code
+	// Reclaimable is what is not compacted yet, and the delete queues at that overhead.
+	Reclaimable uint64 `json:"reclaimable"`
 }
 
 // Repairs are placement groups on their way to new disks. Done of Total groups
@@ -196,8 +199,10 @@ type Debts struct {
 
 // Deletes are dead blobs that still take space.
 type Deletes struct {
-	Waiting uint64   `json:"waiting"` // not due yet
-	Overdue uint64   `json:"overdue"` // due, and a holder does not answer
-	Bytes   uint64   `json:"payload_bytes"`
-	Waits   []string `json:"waits"` // each a reason, and what ends the wait
+	Waiting uint64 `json:"waiting"` // not due yet
+	Overdue uint64 `json:"overdue"` // due, and a holder does not answer
+	Bytes   uint64 `json:"payload_bytes"`
+	// Uncompacted are raw bytes of deleted shards, on the disks that report.
+	Uncompacted uint64   `json:"uncompacted_bytes"`
+	Waits       []string `json:"waits"` // each a reason, and what ends the wait
 }

@@ -14,7 +14,7 @@ type Pace struct {
 	Left []Seconds `json:"left_s,omitempty"`
 }
 
-// leeway widens the range of the time left, since slots differ in size.
+// leeway widens the range of the time left, since pieces of work differ in size.
 const leeway = 1.5
 
 // Pace is about the slots that move, and so many more, of so many bytes, that are to begin.
@@ -36,20 +36,29 @@ func (f *Facts) Pace(slots int, bytes int64) Pace {
 			bytes -= min(int64(fill.Bytes), sizes[placement.PGID(fill.Pg)])
 		}
 	}
-	var times []Seconds
-	predict := func(rest, rate float64) {
+	var e estimate
+	e.add(float64(bytes), recent, longer)
+	e.add(float64(slots), slotRate)
+	return Pace{Rate: uint64(recent), Left: e.span()}
+}
+
+// estimate has the times that the rest of some work takes at several rates.
+type estimate []Seconds
+
+func (e *estimate) add(rest float64, rates ...float64) {
+	for _, rate := range rates {
 		if rest > 0 && rate > 0 {
-			times = append(times, Seconds(rest/rate))
+			*e = append(*e, Seconds(rest/rate))
 		}
 	}
-	predict(float64(bytes), recent)
-	predict(float64(bytes), longer)
-	predict(float64(slots), slotRate)
-	p := Pace{Rate: uint64(recent)}
-	if len(times) > 0 {
-		p.Left = []Seconds{slices.Min(times) / leeway, slices.Max(times) * leeway}
+}
+
+// span returns the least and the most time to expect; nil if nothing moves.
+func (e estimate) span() []Seconds {
+	if len(e) == 0 {
+		return nil
 	}
-	return p
+	return []Seconds{slices.Min(e) / leeway, slices.Max(e) * leeway}
 }
 
 // SlotBytes shares out the bytes of the disks that answered among their slots of groups

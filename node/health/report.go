@@ -27,7 +27,7 @@ import (
 const MethodReport fabric.Method = 0x0601
 
 // Source is where a node's report comes from. Its functions may be called from
-// any goroutine; Owed, Fills, Pace and Scrub may return nil.
+// any goroutine; Owed, Fills, Pace, Orphans and Scrub may return nil.
 type Source struct {
 	Node    placement.NodeID
 	Build   string
@@ -39,6 +39,7 @@ type Source struct {
 	Owed    func() map[raftgroup.GroupID]worker.GroupStats
 	Fills   func() []fill.Progress
 	Pace    func() *pb.PaceReport
+	Orphans func() *pb.JobReport
 	Scrub   func(placement.DiskID) *pb.ScrubReport
 	View    *root.View
 }
@@ -55,7 +56,7 @@ func Serve(f fabric.Fabric, s Source) {
 func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 	r := &pb.ReportReply{
 		Node: uint32(s.Node), Build: s.Build, StartedMs: s.Started.UnixMilli(),
-		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(), Pace: s.Pace(),
+		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(), Pace: s.Pace(), Orphans: s.Orphans(),
 	}
 	r.Process.LogFsyncs, r.Process.LogWritten = s.Host.LogWrites()
 	owed := s.Owed()
@@ -70,6 +71,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(len(fill.Damaged(s.View, d))), Scrub: scrub,
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
+				DeadBytes: uint64(st.Dead()), Compaction: d.Compaction(),
 			})
 		}
 	}
@@ -125,6 +127,7 @@ func owedReport(o worker.GroupStats) *pb.OwedReport {
 		DebtsByLeft: map[uint32]uint64{}, OverdueDeletes: uint64(o.Deletions), WaitingDeletes: uint64(o.Waiting),
 		DeleteBytes: o.WaitingBytes, Why: o.Why, OldestDebtMs: int64(o.OldestDebt),
 		ReadDeletes: uint64(o.ForReads), HeldDeletes: o.ForDisks,
+		Debts: o.Jobs.Debts.Report(), Deletes: o.Jobs.Deletes.Report(), DebtsByDisk: o.DebtsByDisk,
 	}
 	for left, n := range o.DebtsByLeft {
 		r.DebtsByLeft[uint32(max(left, 0))] += uint64(n)

@@ -125,11 +125,9 @@ func (s *Scrub) setPass(r *pb.ScrubReport, now time.Time) {
 	default:
 		s.State, s.Waits = ScrubPaced, "keeps its pace; reads on in "+in(r.ResumesMs)
 	}
-	// The range is that of the recent and the mean rate, and a tenth wider each way.
-	if slow, fast := min(r.Rate, r.MeanRate), max(r.Rate, r.MeanRate); slow > 0 {
-		left := float64(s.Total - s.Done)
-		s.Rate, s.Left = r.Rate, []Seconds{Seconds(0.9 * left / fast), Seconds(1.1 * left / slow)}
-	}
+	var e estimate
+	e.add(float64(s.Total-s.Done), r.Rate, r.MeanRate)
+	s.Rate, s.Left = r.Rate, e.span()
 }
 
 func (s *Scrub) setDamage(d *pb.DiskReport) {

@@ -29,6 +29,8 @@ func build(f *Facts) *Status {
 	s.Repairs = f.repairs()
 	s.Debts, s.Deletes = f.owed()
 	s.Deletes.Waits = f.deleteWaits(s.Deletes)
+	s.Space.Reclaimable = s.Deletes.Uncompacted + uint64(float64(s.Deletes.Bytes)*s.Space.Overhead)
+	s.Jobs = f.jobs(s)
 	return s
 }
 

@@ -21,7 +21,38 @@ func (f *Facts) FillWaits() (waits []string) {
 		}
 	}
 	if len(held) > 0 {
-		waits = append(waits, "held back on "+list(held)+" until the clients' p99 is near its usual value again")
+		waits = append(waits, heldBack(held))
+	}
+	return waits
+}
+
+func heldBack(on []string) string {
+	return "held back on " + list(on) + " until the clients' p99 is near its usual value again"
+}
+
+// debtWaits says why owed shards are not brought in, or slowly.
+func (f *Facts) debtWaits() (waits []string) {
+	owed := map[uint32]uint64{}
+	for _, g := range f.Groups {
+		for disk, n := range f.owedOf(g).GetDebtsByDisk() {
+			owed[disk] += n
+		}
+	}
+	var away, held []string
+	for _, d := range f.Disks {
+		switch {
+		case owed[d.Id] == 0:
+		case !f.live(placement.DiskID(d.Id)):
+			away = append(away, f.diskName(d))
+		case f.ReportOf(d.Node).GetPace().GetBacksOff():
+			held = append(held, f.diskName(d))
+		}
+	}
+	if len(away) > 0 {
+		waits = append(waits, "for "+list(away)+", until back or replaced by a repair")
+	}
+	if len(held) > 0 {
+		waits = append(waits, heldBack(held))
 	}
 	return waits
 }
@@ -31,7 +62,7 @@ func (f *Facts) repairWaits(r Repairs) []string {
 	var away []string
 	for _, d := range f.Disks {
 		if id := placement.DiskID(d.Id); placement.AdminState(d.Admin).Counted() && !f.live(id) && f.Slots(id) > 0 {
-			away = append(away, fmt.Sprintf("disk %d of %s", d.Id, f.nodeName(d.Node)))
+			away = append(away, f.diskName(d))
 		}
 	}
 	if len(away) > 0 {
@@ -50,6 +81,10 @@ func (f *Facts) deleteWaits(d Deletes) []string {
 		if n > 0 {
 			waits = append(waits, counted(int(n), "blob")+" "+why)
 		}
+	}
+	if f.Cluster.GetCollectionHeld() {
+		add(d.Waiting+d.Overdue, heldWait)
+		return waits
 	}
 	reads, held := uint64(0), map[uint32]uint64{}
 	for _, g := range f.Groups {

@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"context"
 	"time"
 
 	"cairn/node/meta"
@@ -23,7 +22,7 @@ type queueCount struct {
 
 // countQueue fills in how long the group's delete queue is. A long queue is
 // counted rarely.
-func (w *Worker) countQueue(_ context.Context, g *raftgroup.Group, s *GroupStats) error {
+func (w *Worker) countQueue(g *raftgroup.Group, s *GroupStats) error {
 	w.mu.Lock()
 	c := w.counts[g.ID()]
 	w.mu.Unlock()
@@ -33,6 +32,7 @@ func (w *Worker) countQueue(_ context.Context, g *raftgroup.Group, s *GroupStats
 		if c, err = w.count(g); err != nil {
 			return err
 		}
+		s.Jobs.Deletes.SetLeft(uint64(c.overdue))
 	}
 	s.Deletions, s.Waiting, s.WaitingBytes = c.overdue, c.waiting, c.bytes
 	s.ForReads, s.ForDisks = c.forReads, c.forDisks

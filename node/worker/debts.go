@@ -3,6 +3,7 @@ package worker
 import (
 	"cmp"
 	"context"
+	"math/bits"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"cairn/node/data/disk"
 	"cairn/node/fill"
 	"cairn/node/meta"
+	"cairn/node/progress"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
 	"cairn/placement"
@@ -30,7 +32,8 @@ const (
 )
 
 // payDebts brings in owed shards.
-func (w *Worker) payDebts(ctx context.Context, g *raftgroup.Group, s *GroupStats) error {
+func (w *Worker) payDebts(ctx context.Context, g *raftgroup.Group, s *GroupStats) (err error) {
+	defer func() { s.Jobs.Debts.SetError(err) }()
 	debts, err := w.readDebts(g, s)
 	if err != nil || len(debts) == 0 {
 		return err
@@ -42,7 +45,7 @@ func (w *Worker) payDebts(ctx context.Context, g *raftgroup.Group, s *GroupStats
 	var wg sync.WaitGroup
 	errs := make(chan error, len(byNode))
 	for node, owed := range byNode {
-		wg.Go(func() { errs <- w.payNode(ctx, g, node, owed) })
+		wg.Go(func() { errs <- w.payNode(ctx, g, node, owed, &s.Jobs.Debts) })
 	}
 	wg.Wait()
 	close(errs)
@@ -62,11 +65,14 @@ func (w *Worker) readDebts(g *raftgroup.Group, s *GroupStats) ([]meta.Debt, erro
 	}
 	defer snap.Close()
 	var debts []meta.Debt
+	shards := 0
 	for d, err := range meta.Debts(snap, store.BlobID{}) {
 		if err != nil {
 			return nil, err
 		}
 		s.Debts++
+		shards += bits.OnesCount16(d.Missing)
+		w.countByDisk(d, s.DebtsByDisk)
 		s.DebtsByLeft[w.left(d)]++
 		if made := store.TimeOf(store.Epoch2020) + 1000*store.Time(d.Blob.Created()); s.OldestDebt == 0 || made < s.OldestDebt {
 			s.OldestDebt = made
@@ -78,7 +84,17 @@ func (w *Worker) readDebts(g *raftgroup.Group, s *GroupStats) ([]meta.Debt, erro
 			debts = w.mostUrgent(debts)
 		}
 	}
+	s.Jobs.Debts.SetLeft(uint64(shards))
 	return w.mostUrgent(debts), nil
+}
+
+func (w *Worker) countByDisk(d meta.Debt, shards map[uint32]uint64) {
+	holders, _ := w.places(d.Blob)
+	for i, holder := range holders {
+		if d.Missing&(1<<i) != 0 {
+			shards[uint32(holder)]++
+		}
+	}
 }
 
 // mostUrgent sorts debts by redundancy left, then by age, and keeps the first maxDebts.
@@ -154,7 +170,7 @@ func (w *Worker) assign(debts []meta.Debt) (map[placement.NodeID][]owed, error) 
 // payNode asks one node for its owed shards, batch by batch, and ends what is
 // paid. A node that does not answer ends the pass for it; a shard that cannot be
 // had now does not keep the others waiting.
-func (w *Worker) payNode(ctx context.Context, g *raftgroup.Group, node placement.NodeID, all []owed) (failed error) {
+func (w *Worker) payNode(ctx context.Context, g *raftgroup.Group, node placement.NodeID, all []owed, job *progress.Job) (failed error) {
 	began := time.Now()
 	for batch := range slices.Chunk(all, repairBatch) {
 		ids := make([]disk.ShardID, len(batch))
@@ -178,6 +194,7 @@ func (w *Worker) payNode(ctx context.Context, g *raftgroup.Group, node placement
 			if err := meta.Repaired(ctx, g, w.cfg.Sessions.With(g.ID()), paid); err != nil {
 				return err
 			}
+			job.Did(uint64(len(paid)))
 		}
 		if len(paid) < len(ids) {
 			failed = store.Errorf(store.KindUnavailable, "repair shards", "node %d: %s", node, last)

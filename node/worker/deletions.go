@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -22,6 +23,13 @@ const (
 	// deleteTimeout bounds one disk's deletion of a batch.
 	deleteTimeout = 30 * time.Second
 )
+
+// deleteQueued takes one step through the group's delete queue, and counts the rest.
+func (w *Worker) deleteQueued(ctx context.Context, g *raftgroup.Group, s *GroupStats) error {
+	err := cmp.Or(w.deleteDue(ctx, g, s), w.deleteHeld(ctx, g, s), w.countQueue(g, s))
+	s.Jobs.Deletes.SetError(err)
+	return err
+}
 
 // deleteDue deletes blobs whose rows have fallen due. What a disk that is away
 // would have to delete is held on to for it, so that it holds up nothing else.
@@ -59,7 +67,11 @@ func (w *Worker) deleteDue(ctx context.Context, g *raftgroup.Group, s *GroupStat
 		return nil
 	}
 	w.cfg.Killpoint.At("delete/at-all-disks")
-	return meta.Collected(ctx, g, w.cfg.Sessions.With(g.ID()), done, held)
+	if err := meta.Collected(ctx, g, w.cfg.Sessions.With(g.ID()), done, held); err != nil {
+		return err
+	}
+	s.Jobs.Deletes.Did(uint64(len(done)))
+	return nil
 }
 
 // gens returns the generations of the placement groups of some rows, as this

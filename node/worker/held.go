@@ -32,7 +32,7 @@ type heldKey struct {
 
 // deleteHeld deletes at disks that were away what the others have deleted long
 // since.
-func (w *Worker) deleteHeld(ctx context.Context, g *raftgroup.Group, _ *GroupStats) error {
+func (w *Worker) deleteHeld(ctx context.Context, g *raftgroup.Group, s *GroupStats) error {
 	if w.onHold() {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (w *Worker) deleteHeld(ctx context.Context, g *raftgroup.Group, _ *GroupSta
 			last = store.Errorf(store.KindUnavailable, "delete blobs", "disk %d is away or refuses", d)
 			continue
 		}
-		err := w.deleteHeldAt(ctx, g, snap, d)
+		err := w.deleteHeldAt(ctx, g, snap, d, s)
 		w.tried(key, err == nil)
 		if err != nil {
 			last = fmt.Errorf("disk %d: %w", d, err)
@@ -63,7 +63,7 @@ func (w *Worker) deleteHeld(ctx context.Context, g *raftgroup.Group, _ *GroupSta
 
 // deleteHeldAt deletes a batch of what is held on to for a disk. A disk whose
 // contents do not count any more, or that left the blob's group, is let off.
-func (w *Worker) deleteHeldAt(ctx context.Context, g *raftgroup.Group, rows raftgroup.Rows, d placement.DiskID) error {
+func (w *Worker) deleteHeldAt(ctx context.Context, g *raftgroup.Group, rows raftgroup.Rows, d placement.DiskID, s *GroupStats) error {
 	var batch []meta.Deletion
 	var blobs []store.BlobID
 	counts := w.counted(d)
@@ -88,7 +88,11 @@ func (w *Worker) deleteHeldAt(ctx context.Context, g *raftgroup.Group, rows raft
 			return err
 		}
 	}
-	return meta.Released(ctx, g, w.cfg.Sessions.With(g.ID()), d, batch)
+	if err := meta.Released(ctx, g, w.cfg.Sessions.With(g.ID()), d, batch); err != nil {
+		return err
+	}
+	s.Jobs.Deletes.Did(uint64(len(batch)))
+	return nil
 }
 
 func (w *Worker) mayTry(k heldKey) bool {

@@ -23,6 +23,7 @@ const scanInterval = 24 * time.Hour
 // this node is the first live holder, and for shards that belong elsewhere.
 func (w *Worker) diskPass(ctx context.Context) {
 	if err := w.cfg.Root.Sync(ctx); err != nil {
+		w.orphanScan.SetError(err)
 		return // an old map is no ground to delete anything
 	}
 	topo, err := w.cfg.Root.View().Topology()
@@ -30,6 +31,7 @@ func (w *Worker) diskPass(ctx context.Context) {
 		return
 	}
 	local := w.cfg.Local.ByID()
+	w.countScans(topo, local)
 	for _, pg := range w.cfg.Root.View().PGs() {
 		for id, d := range local {
 			if ctx.Err() != nil {
@@ -37,7 +39,7 @@ func (w *Worker) diskPass(ctx context.Context) {
 			}
 			err := w.evict(ctx, topo, id, d, pg)
 			if pg.Has(id) && w.firstLive(topo, pg) == id && !w.onHold() {
-				err = errors.Join(err, w.daily(pg.ID, func() error { return w.collectOrphans(ctx, topo, pg) }))
+				err = errors.Join(err, w.daily(pg.ID, func() error { return w.scanned(w.collectOrphans(ctx, topo, pg)) }))
 			}
 			if err != nil && ctx.Err() == nil {
 				w.cfg.Logger.Warn("disk pass", "disk", id, "pg", pg.ID, "err", err)

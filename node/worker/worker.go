@@ -11,6 +11,7 @@ import (
 	"cairn/node/data"
 	"cairn/node/fabric"
 	"cairn/node/meta"
+	"cairn/node/progress"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
 	"cairn/placement"
@@ -46,6 +47,8 @@ type Worker struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
+	orphanScan progress.Job
+
 	sweeps map[share]*sweep // owned by diskPass
 
 	mu    sync.Mutex
@@ -68,6 +71,8 @@ type GroupStats struct {
 	WaitingBytes uint64            // payload bytes of all in the queue
 	Why          string            // why debts or deletions wait, for people
 	OldestDebt   store.Time        // creation of the oldest blob with a debt
+	DebtsByDisk  map[uint32]uint64 // owed shards, by who should have them; shared
+	Jobs         *GroupJobs
 }
 
 // Start begins the work.
@@ -128,9 +133,9 @@ func (w *Worker) leaderPass(ctx context.Context) {
 			continue
 		}
 		wg.Go(func() {
-			s := &GroupStats{At: time.Now(), DebtsByLeft: map[int]int{}}
+			s := &GroupStats{At: time.Now(), DebtsByLeft: map[int]int{}, DebtsByDisk: map[uint32]uint64{}, Jobs: w.jobsOf(g.ID())}
 			for _, pass := range []func(context.Context, *raftgroup.Group, *GroupStats) error{
-				w.payDebts, w.deleteDue, w.deleteHeld, w.countQueue,
+				w.payDebts, w.deleteQueued,
 			} {
 				if err := pass(ctx, g, s); err != nil && ctx.Err() == nil {
 					s.Why = err.Error()

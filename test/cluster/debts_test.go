@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"cairn/internal/testcluster"
+	"cairn/node/health"
 	"cairn/node/meta"
 	"cairn/node/raftgroup"
 	"cairn/store"
@@ -42,12 +45,27 @@ func TestDebtsArePaidOverALeaderChange(t *testing.T) {
 		delete(l.sums, key)
 	}
 	require.Equal(t, len(l.sums), owed(c))
+	awaitJobs(t, c, func(t *assert.CollectT, j health.Jobs) {
+		require.EqualValues(t, len(l.sums), j.Debts.Total-j.Debts.Done)
+		require.Contains(t, fmt.Sprint(j.Debts.Waits), "of "+away+", until back")
+		require.Contains(t, fmt.Sprint(j.Deletes.Waits), "6 blobs until 15 minutes")
+	})
 	c.Kill(leader)
 	c.Restart(leader)
 	c.Restart(away)
 	c.WaitReady()
 	waitPaid(t, c)
 	requireWhole(t, c, l)
+	awaitJobs(t, c, func(t *assert.CollectT, j health.Jobs) {
+		require.Zero(t, j.Debts.Total)
+		require.Empty(t, j.Debts.Waits)
+	})
+}
+
+func awaitJobs(t *testing.T, c *testcluster.Cluster, check func(*assert.CollectT, health.Jobs)) {
+	t.Helper()
+	o := operator{t: t, c: c}
+	require.EventuallyWithT(t, func(t *assert.CollectT) { check(t, health.Compute(o.facts()).Jobs) }, patience, 200*time.Millisecond)
 }
 
 // withoutVote returns a node that is no voter of the group of a namespace.

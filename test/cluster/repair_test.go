@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"sync"
 	"testing"
@@ -9,11 +10,13 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"cairn/internal/arena"
 	"cairn/internal/testcluster"
 	"cairn/node/data/disk"
+	"cairn/node/health"
 	"cairn/placement"
 	"cairn/store"
 )
@@ -129,6 +132,10 @@ func TestDeletedBlobsAndOrphansGo(t *testing.T) {
 	left := func() map[store.BlobID]uint16 { s, _ := shards(t, c); return s }
 	require.Eventually(t, func() bool { return len(left()) == 1 }, patience, 100*time.Millisecond)
 	require.Contains(t, left(), orphan.Blob, "an orphan of minutes may still be committed")
+	awaitJobs(t, c, func(t *assert.CollectT, j health.Jobs) {
+		require.Less(t, j.Deletes.Done, j.Deletes.Total)
+		require.Contains(t, fmt.Sprint(j.Deletes.Waits), "of c1 confirms")
+	})
 
 	c.Restart("c1")
 	require.Eventually(t, func() bool { return len(left()) == 1 }, patience, 100*time.Millisecond, "the disk that was away deletes too")
@@ -137,6 +144,10 @@ func TestDeletedBlobsAndOrphansGo(t *testing.T) {
 		c.Advance(10 * time.Minute) // for a pass in which all nodes, c1 too, know that c1 is back
 		return len(left()) == 0
 	}, patience, 100*time.Millisecond)
+	awaitJobs(t, c, func(t *assert.CollectT, j health.Jobs) {
+		c.Advance(10 * time.Minute)
+		require.Zero(t, j.Deletes.Total+j.Orphans.Total)
+	})
 }
 
 // awaitReadKnown waits until every node has heard, with a heartbeat, of a read that

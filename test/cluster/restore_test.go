@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"cairn/blockapi/catalog"
@@ -20,6 +21,7 @@ import (
 	"cairn/node"
 	"cairn/node/backup"
 	"cairn/node/data/disk"
+	"cairn/node/health"
 	"cairn/objectapi/machine"
 	"cairn/store"
 )
@@ -242,6 +244,10 @@ func TestRestoreDrill(t *testing.T) {
 	require.Contains(t, slots, late)
 	require.Contains(t, slots, replaced)
 	require.Equal(t, 1, strays)
+	awaitJobs(t, d.Cluster, func(t *assert.CollectT, j health.Jobs) {
+		require.Less(t, j.Orphans.Done, j.Orphans.Total)
+		require.Contains(t, j.Orphans.Waits, "after a restore, until `cairn restore accept`")
+	})
 	require.NoError(t, d.Node("a1").Root().AcceptRestore(ctx))
 	daysUntil(func() bool { return slots[late] == 0 && slots[replaced] == 0 && strays == 0 })
 	require.Equal(t, want["kept"], d.read("kept"))

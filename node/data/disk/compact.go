@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cairn/internal/arena"
+	pb "cairn/proto"
 )
 
 // Maintain forgets old tombstones, compacts segments that are mostly dead, and
@@ -38,19 +39,44 @@ func (d *Disk) Maintain(ctx context.Context) error {
 // compactAll compacts what is worth it, as long as it is, and returns the first
 // error.
 func (d *Disk) compactAll(ctx context.Context) (first error) {
-	for _, seg := range d.closed() {
+	due, bytes := d.dueSegments()
+	d.compaction.SetLeft(bytes)
+	var cramped error
+	for _, seg := range due {
 		if ctx.Err() != nil || d.Failed() != nil {
 			break
 		}
-		if !d.worthCompacting(seg) {
+		worth, fits := d.worthCompacting(seg)
+		if worth && !fits {
+			cramped = errCramped
 			continue
 		}
-		if err := d.compact(ctx, seg); err != nil && first == nil {
-			first = fmt.Errorf("compact %s: %w", segmentName(seg.num), err)
+		if worth {
+			if err := d.compact(ctx, seg); err != nil {
+				first = cmp.Or(first, fmt.Errorf("compact %s: %w", segmentName(seg.num), err))
+				continue
+			}
 		}
+		d.compaction.Did(uint64(seg.size))
 	}
+	d.compaction.SetError(cmp.Or(first, d.Failed(), cramped))
 	return first
 }
+
+var errCramped = errors.New("no room for the live shards of a segment; delete something")
+
+// dueSegments returns those that are worth compacting now, and their size.
+func (d *Disk) dueSegments() (due []*segment, bytes uint64) {
+	for _, seg := range d.closed() {
+		if worth, _ := d.worthCompacting(seg); worth {
+			due, bytes = append(due, seg), bytes+uint64(seg.size)
+		}
+	}
+	return due, bytes
+}
+
+// Compaction tells how far compaction is, in bytes of segments.
+func (d *Disk) Compaction() *pb.JobReport { return d.compaction.Report() }
 
 // closed returns the closed segments, the emptiest first. The last segment is the
 // writer's.
@@ -82,16 +108,17 @@ const (
 //
 // A segment whose live bytes do not fit is not begun: that would free nothing and eat
 // up what the index needs, which fails the disk when it cannot write.
-func (d *Disk) worthCompacting(seg *segment) bool {
+func (d *Disk) worthCompacting(seg *segment) (worth, fits bool) {
 	r := d.measure()
 	d.segs.mu.Lock()
 	defer d.segs.mu.Unlock()
-	if r.err != nil || seg.live > max(r.free-r.capacity/100, 0) {
-		return false
+	if r.err != nil {
+		return false, false
 	}
 	short := min(max(roomyPercent-100*r.free/max(r.capacity, 1), 0), roomyPercent-reservePercent)
 	below := compactBelow + (compactBelowFull-compactBelow)*short/(roomyPercent-reservePercent)
-	return seg.badHeader.Load() || 100*seg.live < compactBelow*seg.size || 100*seg.live < below*(seg.size-seg.punched)
+	worth = seg.badHeader.Load() || 100*seg.live < compactBelow*seg.size || 100*seg.live < below*(seg.size-seg.punched)
+	return worth, seg.live <= max(r.free-r.capacity/100, 0)
 }
 
 // compact moves what lives in seg and removes it; see the package comment.

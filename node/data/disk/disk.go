@@ -13,6 +13,7 @@ import (
 	"cairn/internal/diskfs"
 	"cairn/internal/durable"
 	"cairn/internal/killpoint"
+	"cairn/node/progress"
 	"cairn/placement"
 	"cairn/store"
 )
@@ -59,6 +60,8 @@ type Disk struct {
 	segs  *segments
 	count counters
 	bad   badShards
+
+	compaction progress.Job
 
 	super struct {
 		sync.Mutex // held while the superblock is written

@@ -239,10 +239,16 @@ func TestFullDiskOfSmallShardsComesBack(t *testing.T) {
 		for part := range slices.Chunk(dead, maxBatch) {
 			require.NoError(t, b.d.Delete(bg, part))
 		}
+		before, err := b.d.Stats()
+		require.NoError(t, err)
+		require.InEpsilon(t, before.Live, before.Dead(), 0.05)
 		require.NoError(t, b.d.Maintain(bg))
 		st, err := b.d.Stats()
 		require.NoError(t, err)
 		require.Greater(t, st.Free, st.Capacity*15/100)
+		require.InEpsilon(t, st.Free-before.Free, before.Dead()-st.Dead(), 0.05)
+		require.NotZero(t, b.d.Compaction().Done)
+		require.Zero(t, b.d.Compaction().Left)
 		require.NoError(t, b.write(ShardID{blob(1, 1<<20), 0}, content(ids[0], size, 0)))
 		for i := 1; i < len(ids); i += 2 {
 			b.mustRead(ids[i], content(ids[i], size, 0))

@@ -71,6 +71,9 @@ type Stats struct {
 	Rebuilt      bool          // its index was damaged and made anew from the segments
 }
 
+// Dead returns the bytes that hold no shard and come back when their segments are compacted.
+func (s Stats) Dead() int64 { return max(s.Used-s.Live-int64(s.Segments)*segmentHeader, 0) }
+
 // Full reports whether the disk is so near its reserve that the next shard may
 // be refused.
 func (s Stats) Full() bool {

@@ -1,0 +1,172 @@
+package health
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"cairn/placement"
+	pb "cairn/proto"
+)
+
+// Job is how far one kind of background work is in the whole cluster.
+type Job struct {
+	Unit  string    `json:"unit"`
+	Done  uint64    `json:"done"`
+	Total uint64    `json:"total"` // 0: nothing is known to be due
+	Rate  float64   `json:"per_s"`
+	Left  []Seconds `json:"left_s,omitempty"` // least and most; empty while any part stands still
+	Waits []string  `json:"waits"`            // each a reason, and what ends the wait
+}
+
+// UnitBytes is the unit of a job that counts bytes.
+const UnitBytes = "bytes"
+
+// Jobs is the work beside repairs and plans.
+type Jobs struct {
+	Debts      Job `json:"debts"`
+	Deletes    Job `json:"deletes"`
+	Orphans    Job `json:"orphans"`
+	Scrub      Job `json:"scrub"`
+	Compaction Job `json:"compaction"`
+}
+
+const heldWait = "after a restore, until `cairn restore accept`"
+
+// part is what a group, node or disk tells of a job; nil if it does not.
+type part struct {
+	who string
+	*pb.JobReport
+}
+
+// sum adds up parts that work side by side, so the time left is the slowest one's. A part
+// that ended before all running ones began is history.
+func sum(unit, retry string, parts []part) Job {
+	j, began := Job{Unit: unit, Waits: []string{}}, int64(math.MaxInt64)
+	var unknown, failing []string
+	var why string
+	left, stalls := []Seconds{0, 0}, false
+	for _, p := range parts {
+		if p.JobReport == nil {
+			unknown = append(unknown, p.who)
+			continue
+		}
+		if p.Error != "" {
+			failing, why = append(failing, p.who), p.Error
+		}
+		if p.Left == 0 {
+			continue
+		}
+		began, j.Rate = min(began, p.SinceMs), j.Rate+p.RecentRate
+		var e estimate
+		e.add(float64(p.Left), p.RecentRate, p.Rate)
+		stalls = stalls || len(e) == 0
+		for i, t := range e.span() {
+			left[i] = max(left[i], t)
+		}
+	}
+	for _, p := range parts {
+		if p.GetSinceMs() >= began {
+			j.Done, j.Total = j.Done+p.GetDone(), j.Total+p.GetDone()+p.GetLeft()
+		}
+	}
+	if j.Total > 0 && !stalls && len(unknown) == 0 {
+		j.Left = left
+	}
+	j.wait(len(failing) > 0, fmt.Sprintf("on %s, tried again %s until this is over: %s", list(failing), retry, why))
+	j.wait(len(unknown) > 0, "unknown, until there is a report, for "+list(unknown))
+	return j
+}
+
+func (j *Job) wait(holds bool, why string) {
+	if holds {
+		j.Waits = append(j.Waits, why)
+	}
+}
+
+func (f *Facts) jobs(s *Status) Jobs {
+	j := Jobs{
+		Debts:   sum("shards", "each second", f.groupParts((*pb.OwedReport).GetDebts)),
+		Deletes: sum("blobs", "within a minute", f.groupParts((*pb.OwedReport).GetDeletes)),
+		Orphans: f.orphanJob(), Scrub: f.scrubJob(),
+		Compaction: sum(UnitBytes, "twice a minute", f.diskParts((*pb.DiskReport).GetCompaction)),
+	}
+	j.Debts.Waits = append(j.Debts.Waits, f.debtWaits()...)
+	j.Deletes.Waits = append(j.Deletes.Waits, s.Deletes.Waits...)
+	j.Compaction.wait(j.Compaction.Total == 0 && s.Deletes.Uncompacted > 0,
+		"until a segment is closed and 60 % dead, or down to 10 % as its disk fills")
+	return j
+}
+
+func (f *Facts) groupParts(of func(*pb.OwedReport) *pb.JobReport) (parts []part) {
+	for _, g := range f.Groups {
+		if g.Id != 0 { // the root has no blobs
+			parts = append(parts, part{GroupName(g.Id), of(f.owedOf(g))})
+		}
+	}
+	return parts
+}
+
+// diskParts calls of with nil for a disk that counts and does not report.
+func (f *Facts) diskParts(of func(*pb.DiskReport) *pb.JobReport) (parts []part) {
+	for _, d := range f.Disks {
+		if placement.AdminState(d.Admin).Counted() && !f.switchedOff(d) {
+			parts = append(parts, part{f.diskName(d), of(f.diskReport(d))})
+		}
+	}
+	return parts
+}
+
+// switchedOff reports whether a disk was drained and need not report any more.
+func (f *Facts) switchedOff(d *pb.DiskRow) bool {
+	return f.diskReport(d) == nil && f.drained(Node{ID: placement.NodeID(d.Node)}, Disk{ID: placement.DiskID(d.Id)})
+}
+
+func (f *Facts) diskName(d *pb.DiskRow) string {
+	return fmt.Sprintf("disk %d of %s", d.Id, f.nodeName(d.Node))
+}
+
+func (f *Facts) diskReport(d *pb.DiskRow) *pb.DiskReport {
+	all := f.ReportOf(d.Node).GetDisks()
+	if i := slices.IndexFunc(all, func(r *pb.DiskReport) bool { return r.Disk == d.Id }); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// orphanJob leaves silent nodes out: others scan their groups.
+func (f *Facts) orphanJob() Job {
+	var parts []part
+	for _, n := range f.Nodes {
+		if r := f.ReportOf(n.Id).GetOrphans(); r != nil {
+			parts = append(parts, part{n.Name, r})
+		}
+	}
+	j, held := sum("placement groups", "within ten minutes", parts), f.Cluster.GetCollectionHeld()
+	j.wait(held, heldWait)
+	j.wait(!held && j.Total == 0, "until a day after the last scan, or ten minutes after a node's start")
+	return j
+}
+
+func (f *Facts) scrubJob() Job {
+	next, paced := int64(math.MaxInt64), false
+	j := sum(UnitBytes, "after a pause", f.diskParts(func(d *pb.DiskReport) *pb.JobReport {
+		r := d.GetScrub()
+		if r == nil {
+			return nil
+		}
+		done := min(r.Done, r.Total)
+		if !r.Running {
+			next = min(next, r.BeganMs+r.IntervalMs)
+			return &pb.JobReport{Done: done, SinceMs: r.CompletedMs, Error: r.Error}
+		}
+		p := &pb.JobReport{Done: done, Left: r.Total - done, SinceMs: r.BeganMs, Error: r.Error}
+		if r.Error == "" {
+			paced, p.RecentRate, p.Rate = paced || !r.FullSpeed, r.Rate, r.MeanRate
+		}
+		return p
+	}))
+	j.wait(paced, "between steps, to spread the pass over scrub_interval, until `cairn scrub start`")
+	j.wait(j.Total == 0 && next != math.MaxInt64, "until the next pass is due, in "+Seconds((next-f.Now.UnixMilli())/1000).Rough())
+	return j
+}
