@@ -7,8 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
 
+	"cairn/internal/durable"
 	"cairn/store"
 )
 
@@ -18,7 +20,7 @@ type dirLock struct{ f *os.File }
 
 // lockDir takes DIR/lock and writes the process's number into it.
 func lockDir(dir string) (*dirLock, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(vfs.Default, dir, 0o700); err != nil {
 		return nil, err
 	}
 	path := filepath.Join(dir, "lock")
