@@ -129,7 +129,7 @@ func (n *Node) open(ctx context.Context) error {
 	if err := n.openDisks(); err != nil {
 		return err
 	}
-	n.onClose(backup.NewServer(n.fabric, n.Groups).Close)
+	n.onClose(backup.NewServer(n.fabric, n.Groups, n.opts.Killpoint).Close)
 	n.serveReport()
 	n.serveJoins()
 	n.fabric.Handle(MethodRenew, n.serveRenewal)

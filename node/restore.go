@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"cairn/node/backup"
 	"cairn/node/config"
 	"cairn/node/fabric"
@@ -21,6 +23,13 @@ import (
 	pb "cairn/proto"
 	"cairn/store"
 )
+
+// Backups returns what backs up and checks the cluster of a node that is ready.
+func (n *Node) Backups() backup.Cluster {
+	return backup.Cluster{
+		Fabric: n.fabric, Root: n.root, Key: n.ClusterKey(), Blobs: n.Store(), Machines: n.opts.Machines, Killpoint: n.opts.Killpoint,
+	}
+}
 
 // Restored is what [Restore] has done.
 type Restored struct {
@@ -36,25 +45,26 @@ type restorer struct {
 	cfg      *config.Config
 	from     *backup.Backup
 	machines []store.Machine
+	fs       vfs.FS     // of the metadata
 	view     *root.View // as the backup has it
 }
 
 // Restore gives a stopped node without metadata its identity and its replicas from a backup.
 // All nodes must be given the same backup and era; era 0 is the one after the backup's. What
 // is refused changes nothing, and what broke off may be repeated. See "Restoring" in the
-// package's comment.
-func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era store.Era, machines []store.Machine) (*Restored, error) {
+// package's comment. Of the options, Machines and MetaFS count.
+func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era store.Era, o Options) (*Restored, error) {
 	view, err := viewOf(ctx, from)
 	if err != nil {
 		return nil, err
 	}
-	r := &restorer{cfg: cfg, from: from, machines: machines, view: view}
+	r := &restorer{cfg: cfg, from: from, machines: o.Machines, fs: cmp.Or(o.MetaFS, vfs.Default), view: view}
 	r.Era, r.Incarnation = cmp.Or(era, store.Era(view.Cluster().Era+1)), r.incarnation
 	id, err := r.identity()
 	if err != nil {
 		return nil, err
 	}
-	disks, err := checkRestorable(cfg, id)
+	disks, err := checkRestorable(r.fs, cfg, id)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +75,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 			return nil, err
 		}
 	}
-	if err := beginRestore(cfg, id, disks); err != nil {
+	if err := beginRestore(r.fs, cfg, id, disks); err != nil {
 		return nil, err
 	}
 	groups, err := r.seed(ctx, id)
@@ -158,7 +168,7 @@ func (r *restorer) rows(ctx context.Context, g backup.Group, put func(key, value
 func (r *restorer) seed(ctx context.Context, id *Identity) (groups []uint32, err error) {
 	alone := fabric.NewNetwork().Join(id.Node)
 	defer alone.Close()
-	host, err := raftgroup.Open(raftgroup.Options{Dir: metaDir(r.cfg), Fabric: alone, Incarnation: id.Incarnation})
+	host, err := raftgroup.Open(raftgroup.Options{Dir: metaDir(r.cfg), FS: r.fs, Fabric: alone, Incarnation: id.Incarnation})
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"cairn/internal/durable"
 	"cairn/node/config"
 	"cairn/node/data/disk"
@@ -24,7 +26,7 @@ func notRestorable(what, why, hint string) error {
 
 // checkRestorable refuses to make id of a node that has metadata, is another one, or has
 // been in id's era. It returns the disks that the cluster has adopted.
-func checkRestorable(cfg *config.Config, id *Identity) (disks []string, err error) {
+func checkRestorable(fs vfs.FS, cfg *config.Config, id *Identity) (disks []string, err error) {
 	old, err := LoadIdentity(cfg.Dir)
 	switch {
 	case store.Is(err, store.KindNotFound):
@@ -34,7 +36,7 @@ func checkRestorable(cfg *config.Config, id *Identity) (disks []string, err erro
 	case !bytes.Equal(old.Cluster, id.Cluster) || old.Name != id.Name:
 		return nil, notRestorable(cfg.Dir, fmt.Sprintf("it is node %s of cluster %x", old.Name, old.Cluster), "check the configuration and the backup")
 	}
-	files, err := metaFiles(cfg)
+	files, err := metaFiles(fs, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -80,17 +82,17 @@ func survivingDisks(cfg *config.Config, id *Identity) (disks []string, seen stor
 }
 
 // metaFiles lists the metadata's directory, which may be a mount point.
-func metaFiles(cfg *config.Config) ([]os.DirEntry, error) {
-	files, err := os.ReadDir(metaDir(cfg))
+func metaFiles(fs vfs.FS, cfg *config.Config) ([]string, error) {
+	files, err := fs.List(metaDir(cfg))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	return slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == "lost+found" }), err
+	return slices.DeleteFunc(files, func(f string) bool { return f == "lost+found" }), err
 }
 
 // beginRestore marks the node and its disks, and removes what an earlier try has left.
-func beginRestore(cfg *config.Config, id *Identity, disks []string) error {
-	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
+func beginRestore(fs vfs.FS, cfg *config.Config, id *Identity, disks []string) error {
+	if err := durable.MkdirAll(vfs.Default, cfg.Dir, 0o700); err != nil {
 		return err
 	}
 	if err := id.write(filepath.Join(cfg.Dir, identityFile)); err != nil {
@@ -101,9 +103,9 @@ func beginRestore(cfg *config.Config, id *Identity, disks []string) error {
 			return err
 		}
 	}
-	files, err := metaFiles(cfg)
+	files, err := metaFiles(fs, cfg)
 	for _, f := range files {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(metaDir(cfg), f.Name())))
+		err = errors.Join(err, fs.RemoveAll(filepath.Join(metaDir(cfg), f)))
 	}
 	return err
 }

@@ -24,8 +24,26 @@ func Advance[T ~uint32 | ~uint64](e Era, counter *T) error {
 	return nil
 }
 
+// EraOf returns the era in which a counter that [Advance] moves had a value.
+func EraOf(counter uint64) Era { return Era(counter / eraNumbers) }
+
 // Restorer is a [Machine] whose rows count something that outlives them on the disks.
 type Restorer interface {
 	// Restore returns what a row of a backup is in a new era. It is deterministic.
 	Restore(e Era, col Col, value []byte) ([]byte, error)
+}
+
+// Row is one of a machine, with its address.
+type Row struct {
+	NS                 NS
+	Col                Col
+	Key, Suffix, Value []byte
+}
+
+// Referrer is a [Machine] that tells what its rows refer to, so that a restored cluster
+// can find out what it lacks.
+type Referrer interface {
+	// Refs returns the blobs of a row and says, for people, whose data they are. Each
+	// blob that the machine refers to is told of one row at least.
+	Refs(row Row) (what string, refs []Ref, err error)
 }

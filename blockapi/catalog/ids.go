@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -24,18 +23,16 @@ type SnapshotID struct {
 }
 
 const (
-	volumePrefix   = "vol-"
+	volumePrefix   = machine.VolumePrefix
 	snapshotPrefix = "snap-"
 )
 
 // String returns the id as text.
-func (v VolumeID) String() string { return format(volumePrefix, v.Family, uint32(v.Branch)) }
+func (v VolumeID) String() string { return machine.FormatID(volumePrefix, v.Family, uint32(v.Branch)) }
 
 // String returns the id as text.
-func (s SnapshotID) String() string { return format(snapshotPrefix, s.Family, uint32(s.Number)) }
-
-func format(prefix string, family store.NS, n uint32) string {
-	return fmt.Sprintf("%s%09x%08x", prefix, family.ID(), n)
+func (s SnapshotID) String() string {
+	return machine.FormatID(snapshotPrefix, s.Family, uint32(s.Number))
 }
 
 // ParseVolumeID reads what [VolumeID.String] wrote; all else is

@@ -2,16 +2,20 @@ package machine
 
 import (
 	"cmp"
+	"fmt"
 
 	"cairn/store"
 )
 
-var _ store.Restorer = (*Machine)(nil)
+var (
+	_ store.Restorer = (*Machine)(nil)
+	_ store.Referrer = (*Machine)(nil)
+)
 
 // Restore implements [store.Restorer]. The journals' holders know later volumes, epochs
 // and segments than a backup does, and exports later snapshots. Segments that the rows
-// name are replayed as far as they are still there; one that was trimmed looks like one
-// that was never begun, so every volume is impaired.
+// name are replayed as far as they are still there; they keep their epochs, by which a
+// recovery knows them.
 func (*Machine) Restore(e store.Era, col store.Col, value []byte) ([]byte, error) {
 	edit := func(row wirer, change func() error) ([]byte, error) {
 		err := decode(value, row, store.KindCorrupt, "row of a backup")
@@ -35,9 +39,21 @@ func (*Machine) Restore(e store.Era, col store.Col, value []byte) ([]byte, error
 			}
 			return cmp.Or(store.Advance(e, &r.epoch), store.Advance(e, &r.segment))
 		})
-	case colVolume:
-		v := &volumeRec{}
-		return edit(v, func() error { v.impaired = true; return nil })
 	}
 	return value, nil
+}
+
+// Refs implements [store.Referrer].
+func (*Machine) Refs(row store.Row) (string, []store.Ref, error) {
+	if row.Col != colChunk {
+		return "", nil, nil
+	}
+	if len(row.Suffix) != len(chunkSuffix(0, 0, 0)) {
+		return "", nil, store.Errorf(store.KindCorrupt, "decode chunk row", "suffix %x", row.Suffix)
+	}
+	var c content
+	err := decode(row.Value, &c, store.KindCorrupt, "chunk row")
+	const mib = ChunkSize >> 20
+	at, volume := int64(suffix32(row.Suffix, 0))*mib, FormatID(VolumePrefix, row.NS, suffix32(row.Suffix, 1))
+	return fmt.Sprintf("MiB %d to %d of %s, or of its snapshots and clones", at, at+mib, volume), c.refs, err
 }

@@ -1,6 +1,10 @@
 package machine
 
-import "fmt"
+import (
+	"fmt"
+
+	"cairn/store"
+)
 
 // Branch numbers a volume within its family, from 1. It is never reused.
 type Branch uint32
@@ -23,3 +27,11 @@ func (s SnapshotID) String() string { return fmt.Sprintf("snapshot %d", uint32(s
 
 func (b Branch) suffix() []byte     { return be32(uint32(b)) }
 func (s SnapshotID) suffix() []byte { return be32(uint32(s)) }
+
+// VolumePrefix is how the id of a volume begins.
+const VolumePrefix = "vol-"
+
+// FormatID returns the id in the cluster of what has number n in a family.
+func FormatID(prefix string, family store.NS, n uint32) string {
+	return fmt.Sprintf("%s%09x%08x", prefix, family.ID(), n)
+}

@@ -110,7 +110,7 @@ func newEnv(t tester, zones ...int) *env {
 	if len(zones) == 0 {
 		zones = []int{2, 2, 2}
 	}
-	mem := memstore.New(new(machine.Machine))
+	mem := memstore.New(new(restorable))
 	e := &env{t: t, mem: mem, store: &faulty{Store: mem}, journals: memstore.NewJournals(zones...), cache: NewCache(64 << 20), ns: store.MakeNS(store.KindBlock, 7)}
 	e.rows, e.keys = machine.NewClient(mem), kms.New(mem, [32]byte{1})
 	mem.SetClock(clock)

@@ -20,14 +20,17 @@ func (v *Volume) recover(ctx context.Context, t *machine.Takeover) (gap bool, er
 	if err != nil {
 		return false, err
 	}
-	if gap = r.End > r.Lost; gap {
-		v.cfg.Logger.Error("the end of a volume's journal was on retired disks only: its last writes are lost",
-			"family", v.family.ID(), "volume", v.branch, "writes", r.End-r.Lost)
-	}
 	v.flush.done = t.Volume.Flushed
-	v.mu.layers = []*layer{{Layer: overlay.New()}}
-	if err := v.replay(ctx, r, t.Pending); err != nil {
+	replay, why := v.replay, "was on retired disks only"
+	if r.Restored() {
+		replay, why = v.replayRestored, "needs what was deleted after the backup"
+	}
+	if err := replay(ctx, r, t.Pending); err != nil {
 		return false, err
+	}
+	if gap = r.End > r.Lost; gap {
+		v.cfg.Logger.Error("the end of a volume's journal "+why+": its last writes are lost",
+			"family", v.family.ID(), "volume", v.branch, "writes", r.End-r.Lost)
 	}
 	if len(t.Pending) > 0 {
 		x := &machine.Recovered{Branch: v.branch, Epoch: v.epoch, End: r.Lost}
@@ -42,6 +45,7 @@ func (v *Volume) recover(ctx context.Context, t *machine.Takeover) (gap bool, er
 // replay puts the records into layers, which end where snapshots wait for a flush;
 // at the end of the log, if they wait for more.
 func (v *Volume) replay(ctx context.Context, r *wal.Recovered, pending []machine.Pending) error {
+	v.mu.layers = []*layer{{Layer: overlay.New()}}
 	last := v.flush.done
 	err := r.Replay(ctx, v.freed, func(x *wal.Record) error {
 		for len(pending) > 0 && pending[0].LSN < x.LSN {

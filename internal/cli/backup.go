@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"path"
 	"strings"
 	"sync/atomic"
@@ -76,21 +75,16 @@ func runBackup(ctx context.Context, g *global, f *backupFlags, url string) error
 	if err != nil {
 		return err
 	}
-	cl, err := g.client()
+	body, err := g.stream(ctx, "/v1/backup")
 	if err != nil {
 		return err
 	}
-	cl.http.Timeout = 0 // the answer is as long as the metadata
-	resp, err := cl.send(ctx, http.MethodPost, "/v1/backup", nil, nil)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
+	defer body.Close()
 	var done, groups, written atomic.Uint64
 	stop := showProgress(g.err, func() string {
 		return fmt.Sprintf("backup: %d of %d groups, %s written", done.Load(), groups.Load(), size(written.Load()))
 	})
-	m, err := receiveBackup(resp.Body, func(o *backup.Object) error {
+	m, err := receiveBackup(body, func(o *backup.Object) error {
 		groups.Store(uint64(o.Groups))
 		if err := to.Put(ctx, path.Join(folder, o.Name), o.Data); err != nil {
 			return err

@@ -42,7 +42,7 @@ A single node that lost its metadata needs no restore: the others fill it.`,
 	o.bind(c)
 	o.add(c)
 	c.Flags().Uint8Var(&o.era, "era", 0, "number of this restore, the same on all nodes (default one more than the backup's)")
-	c.AddCommand(newRestoreAcceptCommand(g))
+	c.AddCommand(newRestoreCheckCommand(g), newRestoreAcceptCommand(g))
 	return c
 }
 
@@ -60,7 +60,7 @@ func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) e
 		return err
 	}
 	stop := followBackup(g.err, b)
-	r, err := node.Restore(ctx, cfg, b, store.Era(o.era), machines())
+	r, err := node.Restore(ctx, cfg, b, store.Era(o.era), node.Options{Machines: machines()})
 	stop()
 	if err := errors.Join(err, lock.release()); err != nil {
 		return err

@@ -19,6 +19,7 @@
 //	POST   /v1/zones/{zone}/kill     the same for all nodes of a zone (dev only)
 //	POST   /v1/zones/{zone}/start
 //	POST   /v1/backup                all metadata, sealed (lines of BackupLine)
+//	POST   /v1/restore/check         what refers to blobs that are gone (lines of CheckLine)
 //	POST   /v1/restore/accept        let collection go on after a restore
 //	POST   /v1/token                 an invitation for new nodes (Token)
 //	GET    /v1/iam/users             and POST, DELETE /v1/iam/users/{name}

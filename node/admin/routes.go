@@ -33,6 +33,7 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))
 	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
 	m.HandleFunc("POST /v1/backup", s.backUp)
+	m.HandleFunc("POST /v1/restore/check", s.checkRestore)
 	m.HandleFunc("POST /v1/restore/accept", answer(s.acceptRestore))
 	m.HandleFunc("POST /v1/token", answer(s.invite))
 	m.HandleFunc("GET /v1/iam/users", answer(s.users))

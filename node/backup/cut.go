@@ -40,7 +40,7 @@ func cut(ctx context.Context, f fabric.Fabric, rc *root.Client) ([]*snapshot, er
 	finder := leader.New(f)
 	for range cutTries {
 		before, _ := rc.View().Epoch()
-		snaps, err := pinAll(ctx, f, finder, rc.View())
+		snaps, err := pinAll(ctx, f, finder, rc.View(), rc.View().Groups()...)
 		if err == nil {
 			err = rc.Sync(ctx)
 		}
@@ -58,8 +58,7 @@ func cut(ctx context.Context, f fabric.Fabric, rc *root.Client) ([]*snapshot, er
 }
 
 // pinAll returns what is to be released, also with an error.
-func pinAll(ctx context.Context, f fabric.Fabric, finder *leader.Finder, view *root.View) (snaps []*snapshot, err error) {
-	groups := view.Groups()
+func pinAll(ctx context.Context, f fabric.Fabric, finder *leader.Finder, view *root.View, groups ...*pb.GroupRow) (snaps []*snapshot, err error) {
 	errs := make([]error, len(groups))
 	var wg sync.WaitGroup
 	for i, g := range groups {

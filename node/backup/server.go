@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/killpoint"
 	"cairn/node/fabric"
 	"cairn/node/raftgroup"
 	pb "cairn/proto"
@@ -27,7 +28,8 @@ const (
 
 // Server keeps snapshots of a node's replicas while backups read them.
 type Server struct {
-	groups func() []*raftgroup.Group
+	groups    func() []*raftgroup.Group
+	killpoint killpoint.Hook
 
 	mu   sync.RWMutex    // held for reading while a snapshot is read
 	pins map[string]*pin // nil when closed
@@ -39,8 +41,8 @@ type pin struct {
 }
 
 // NewServer registers the calls. It must be closed before the groups are.
-func NewServer(f fabric.Fabric, groups func() []*raftgroup.Group) *Server {
-	s := &Server{groups: groups, pins: map[string]*pin{}}
+func NewServer(f fabric.Fabric, groups func() []*raftgroup.Group, hook killpoint.Hook) *Server {
+	s := &Server{groups: groups, killpoint: hook, pins: map[string]*pin{}}
 	f.Handle(methodPin, handler(s.pin))
 	f.Handle(methodRead, handler(s.read))
 	f.Handle(methodRelease, handler(func(_ context.Context, c *pb.BackupCall) (proto.Message, error) {
@@ -74,6 +76,7 @@ func (s *Server) pin(ctx context.Context, c *pb.BackupCall) (proto.Message, erro
 		if err != nil {
 			return nil, err
 		}
+		defer s.killpoint.At("backup/pinned")
 		return &pb.BackupPinned{TimeMs: int64(g.Now())}, s.keep(c.Pin, rows)
 	}
 	return nil, store.Errorf(store.KindMoved, "pin snapshot", "group %d is not on this node", c.Group)
@@ -91,6 +94,7 @@ func (s *Server) keep(name string, rows *raftgroup.Snapshot) error {
 }
 
 func (s *Server) read(_ context.Context, c *pb.BackupCall) (proto.Message, error) {
+	defer s.killpoint.At("backup/page-read")
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	p := s.pins[c.Pin]

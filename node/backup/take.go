@@ -10,11 +10,24 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/killpoint"
 	"cairn/node/fabric"
 	"cairn/node/pki"
 	"cairn/node/root"
 	pb "cairn/proto"
+	"cairn/store"
 )
+
+// Cluster is how a node that is ready reaches its cluster.
+type Cluster struct {
+	Fabric   fabric.Fabric
+	Root     *root.Client
+	Key      pki.ClusterKey
+	Blobs    store.Blobs
+	Machines []store.Machine
+
+	Killpoint killpoint.Hook // nil but in tests
+}
 
 // Object is a part of a backup, and how far the backup is with it.
 type Object struct {
@@ -26,50 +39,57 @@ type Object struct {
 
 // Take makes a backup of a formed cluster; every group needs a quorum. It hands put one
 // object after the other, which must become durable in that order.
-func Take(ctx context.Context, f fabric.Fabric, rc *root.Client, key pki.ClusterKey, put func(Object) error) (*Manifest, error) {
-	m := &Manifest{Taken: time.Now().UTC().Truncate(time.Second), Cluster: hex.EncodeToString(rc.View().Cluster().ClusterId)}
+func (c Cluster) Take(ctx context.Context, put func(Object) error) (*Manifest, error) {
+	m := &Manifest{Taken: time.Now().UTC().Truncate(time.Second), Cluster: hex.EncodeToString(c.Root.View().Cluster().ClusterId)}
 	m.ID = Prefix + m.Taken.Format("20060102-150405-") + rand.Text()[:8]
-	snaps, err := cut(ctx, f, rc)
+	snaps, err := cut(ctx, c.Fabric, c.Root)
 	if err != nil {
 		return nil, err
 	}
 	defer release(ctx, snaps)
-	seal := sealingKey(key)
+	c.Killpoint.At("backup/cut")
+	seal := sealingKey(c.Key)
 	// Groups take turns, so that no snapshot is idle while a large one is read.
 	for queue := slices.Clone(snaps); len(queue) > 0; queue = queue[1:] {
 		s := queue[0]
 		name := m.ID + "/" + pageName(s.ID, s.Pages)
-		page, more, err := s.next(ctx)
+		page, err := s.next(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("back up group %d: %w; take another backup", s.ID, err)
 		}
-		if more {
+		plain, err := proto.Marshal(page)
+		if err != nil {
+			return nil, err
+		}
+		if page.More {
 			queue = append(queue, s)
 		} else {
 			m.Groups = append(m.Groups, s.Group)
 		}
-		if err := put(Object{name, seal.Pack(nil, page, name), len(m.Groups), len(snaps)}); err != nil {
+		if err := put(Object{name, seal.Pack(nil, plain, name), len(m.Groups), len(snaps)}); err != nil {
 			return nil, err
 		}
+		c.Killpoint.At("backup/page-stored")
 	}
 	data, err := m.encode(seal)
 	if err != nil {
 		return nil, err
 	}
+	c.Killpoint.At("backup/before-manifest")
+	defer c.Killpoint.At("backup/before-release")
 	return m, put(Object{m.ID + "/" + manifestName, data, len(snaps), len(snaps)})
 }
 
 // next reads a page.
-func (s *snapshot) next(ctx context.Context) (encoded []byte, more bool, err error) {
+func (s *snapshot) next(ctx context.Context) (*pb.BackupPage, error) {
 	var page pb.BackupPage
 	if err := s.call(ctx, methodRead, &page); err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	s.Pages++
 	if n := len(page.Rows); n > 0 {
 		s.Rows += int64(n)
 		s.from = append(page.Rows[n-1].Key, 0)
 	}
-	encoded, err = proto.Marshal(&page)
-	return encoded, page.More, err
+	return &page, nil
 }

@@ -117,14 +117,15 @@ func TestBackupPinsAnewWhenTheRootChanges(t *testing.T) {
 	n, before := d.Node("a1"), d.backUp(func(backup.Object) {})
 	var mu sync.Mutex
 	pins := len(before.Groups)
-	f := interrupted{n.Fabric(), func() {
+	c := n.Backups()
+	c.Fabric = interrupted{n.Fabric(), func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if pins--; pins == 0 {
 			d.name(store.NameUser, "meanwhile")
 		}
 	}}
-	m, err := backup.Take(t.Context(), f, n.Root(), n.ClusterKey(), func(backup.Object) error { return nil })
+	m, err := c.Take(t.Context(), func(backup.Object) error { return nil })
 	require.NoError(t, err)
 	require.Equal(t, before.Rows()+1, m.Rows())
 }

@@ -93,6 +93,7 @@ func (b *bubble) inflict(f fault) {
 	}
 	b.powerOn(f.lasts)
 	b.Net.SetFaults(nil)
+	b.backups.Wait()
 }
 
 // provoke makes the protocol of a point run. The clients see to put and commit.
@@ -100,6 +101,8 @@ func (b *bubble) provoke(f fault, round int) {
 	switch path.Dir(f.point) {
 	case "leader":
 		b.reboot(leaderOf(b.Cluster, b.history.ns))
+	case "backup":
+		b.startBackup(f.other)
 	case "debt":
 		b.reboot(f.other)
 	case "fill":

@@ -34,6 +34,7 @@ type bubble struct {
 	boots sync.Map // by name, the newest *boot
 	trap  atomic.Pointer[trap]
 
+	backups  sync.WaitGroup
 	history  *history
 	requests *semaphore.Weighted // one for each that is under way
 }

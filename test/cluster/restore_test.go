@@ -3,8 +3,11 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,7 +39,12 @@ type drill struct {
 }
 
 func startDrill(t *testing.T, zones int) *drill {
-	c := testcluster.Start(t, testcluster.Options{Zones: zones, Nodes: 1, Machines: allMachines})
+	return startDrillWith(t, testcluster.Options{Zones: zones})
+}
+
+func startDrillWith(t *testing.T, o testcluster.Options) *drill {
+	o.Nodes, o.Machines = 1, allMachines
+	c := testcluster.Start(t, o)
 	d := &drill{scrubbed: scrubbed{Cluster: c, t: t, st: c.Node("a1").Store()}, dir: offsite.Dir(t.TempDir())}
 	d.ns = store.MakeNS(store.KindObject, d.name(store.NameBucket, bucket))
 	return d
@@ -51,7 +59,7 @@ func (d *drill) name(kind store.NameKind, name string) uint64 {
 // backUp calls meanwhile before each object is stored.
 func (d *drill) backUp(meanwhile func(backup.Object)) *backup.Backup {
 	ctx, n := d.t.Context(), d.Node("a1")
-	m, err := backup.Take(ctx, n.Fabric(), n.Root(), n.ClusterKey(), func(o backup.Object) error {
+	m, err := n.Backups().Take(ctx, func(o backup.Object) error {
 		meanwhile(o)
 		return d.dir.Put(ctx, o.Name, o.Data)
 	})
@@ -69,7 +77,7 @@ func (d *drill) lose(name string) {
 }
 
 func (d *drill) restore(name string, b *backup.Backup, era store.Era) error {
-	_, err := node.Restore(d.t.Context(), d.Config(name), b, era, allMachines())
+	_, err := node.Restore(d.t.Context(), d.Config(name), b, era, node.Options{Machines: allMachines()})
 	return err
 }
 
@@ -220,11 +228,11 @@ func TestRestoreDrill(t *testing.T) {
 	require.Equal(t, d.read("never written"), d.read("late"))
 	require.Contains(t, d.read("collected"), "blob: ", "an error, not bytes")
 	require.Greater(t, d.name(store.NameBucket, "late"), lateName)
+	d.useVolume(volume, []int64{1}, 5, idle)
 	restored, err := blocks.NewClient(d.st).Volume(ctx, volume.Family, volume.Branch)
 	require.NoError(t, err)
 	require.Greater(t, restored.Volume.Epoch, lost.Volume.Epoch)
 	require.True(t, restored.Volume.Impaired)
-	d.useVolume(volume, []int64{1}, 5, idle)
 	d.useVolume(volume, []int64{1, 5}, 6, idle)
 	checkFile()
 	d.file(fs, top.Ino, "new")()
@@ -241,6 +249,7 @@ func TestRestoreDrill(t *testing.T) {
 	}
 	daysUntil(func() bool { return slots[moved] != 0 })
 	require.Equal(t, want["moved"], d.read("moved"))
+	require.Equal(t, []string{`key "collected"`}, d.dangling())
 	require.Contains(t, slots, late)
 	require.Contains(t, slots, replaced)
 	require.Equal(t, 1, strays)
@@ -252,6 +261,29 @@ func TestRestoreDrill(t *testing.T) {
 	daysUntil(func() bool { return slots[late] == 0 && slots[replaced] == 0 && strays == 0 })
 	require.Equal(t, want["kept"], d.read("kept"))
 	checkFile()
+
+	for _, name := range d.Names() {
+		_, dk := diskOf(d.Cluster, name)
+		require.NoError(t, dk.Delete(ctx, slices.Collect(maps.Keys(slots))))
+	}
+	all := d.dangling()
+	require.Subset(t, all, []string{`key "kept"`, "MiB 0 to 4 of " + volume.String() + ", or of its snapshots and clones"})
+	require.Equal(t, 2, strings.Count(strings.Join(all, ""), "inode "))
+}
+
+// dangling returns what refers to blobs that are gone, once all disks answer in time.
+func (d *drill) dangling() (what []string) {
+	require.EventuallyWithT(d.t, func(t *assert.CollectT) {
+		what = nil
+		require.NoError(t, d.Node("a1").Backups().Check(d.t.Context(), func(c backup.Checked) error {
+			for _, x := range c.Dangling {
+				assert.True(t, x.Gone, x.Error)
+				what = append(what, x.What)
+			}
+			return nil
+		}))
+	}, patience, 100*time.Millisecond)
+	return what
 }
 
 // A write that only the journals had at the backup is there after a restore; and a node that

@@ -15,7 +15,7 @@ const readBytes = 4 << 20
 // Recovered is the log that earlier owners left.
 type Recovered struct {
 	// End is the last LSN. Behind Lost records are missing, which were on retired
-	// disks only; the volume must be flushed up to End before it takes a write, or
+	// disks only or were truncated; the volume must be flushed up to End before it takes a write, or
 	// the next recovery would stop there.
 	End, Lost machine.LSN
 
@@ -47,7 +47,8 @@ type source struct {
 // makes sure that it stays there, and seals all its segments. Any number of
 // recoveries may break off; the next one comes to an end that has all the
 // acknowledged records too. If some may be lost, because too many holders lost their power
-// or were retired, the volume is impaired from then on, until a user says otherwise.
+// or were retired, or the rows were restored, the volume is impaired from then on,
+// until a user says otherwise.
 func Recover(ctx context.Context, cfg *Config, t *machine.Takeover) (*Recovered, error) {
 	r := &Recovered{cfg: cfg, flushed: t.Volume.Flushed, sealed: t.Volume.Sealed, segments: t.Segments}
 	if n := len(t.Segments); n > 0 {
@@ -57,7 +58,8 @@ func Recover(ctx context.Context, cfg *Config, t *machine.Takeover) (*Recovered,
 	if err := s.run(ctx); err != nil {
 		return nil, err
 	}
-	if !s.sure() { // the next recovery would not notice: it finds what this one seals
+	// The next recovery would not notice: it finds what this one seals.
+	if !s.sure() || slices.ContainsFunc(s.segments, cfg.restored) {
 		if err := impair(ctx, cfg); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,69 @@
+package volume
+
+import (
+	"context"
+
+	"cairn/blockapi/machine"
+	"cairn/blockapi/nbd"
+	"cairn/blockapi/volume/wal"
+	"cairn/internal/arena"
+	"cairn/store"
+)
+
+// replayRestored replays a journal over rows from a backup. Blobs that it needs may have
+// been deleted since: one that a record names, or that has the rest of a page which a record
+// patches. Unless later records make up for all of them, the journal ends before the first
+// such record, as after a loss of power.
+func (v *Volume) replayRestored(ctx context.Context, r *wal.Recovered, pending []machine.Pending) error {
+	err := v.replay(ctx, r, pending)
+	if err == nil {
+		err = v.probePatched(ctx)
+	}
+	if !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	for _, l := range v.mu.layers {
+		v.lag.give(l.bytes)
+	}
+	v.dropLayers()
+	if err := r.Truncate(ctx, func(x *wal.Record) error { return v.probeRecord(ctx, x) }); err != nil {
+		return err
+	}
+	return v.replay(ctx, r, pending)
+}
+
+// probePatched reads the pages that a flush of the layers would read.
+func (v *Volume) probePatched(ctx context.Context) error {
+	for _, l := range v.mu.layers {
+		for _, s := range plan(l.Layer, false) {
+			for i := int64(0); s.how == patched && i < s.pages; i++ {
+				if err := v.probePage(ctx, s.page+i); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// probeRecord reads what a record needs beside the journal.
+func (v *Volume) probeRecord(ctx context.Context, x *wal.Record) error {
+	if x.Placed.Len > 0 {
+		return v.loadRecord(ctx, x)
+	}
+	for _, edge := range []int64{x.Off, x.Off + x.Len} {
+		if edge%machine.PageSize != 0 {
+			if err := v.probePage(ctx, edge/machine.PageSize); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (v *Volume) probePage(ctx context.Context, page int64) error {
+	p := arena.Get(machine.PageSize)
+	defer arena.Put(p)
+	_, err := v.read(ctx, p, page*machine.PageSize, &nbd.Holes{}, true)
+	return err
+}

@@ -1,0 +1,109 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/node/leader"
+	"cairn/node/meta"
+	"cairn/node/root"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// probes is how many blobs are looked for at a time.
+const probes = 16
+
+// Dangling is something that refers to a blob which cannot be read.
+type Dangling struct {
+	In   string `json:"in"`   // a bucket, a filesystem or a family of volumes
+	What string `json:"what"` // in there
+	Blob string `json:"blob"` // the first such
+	// Gone says that all disks which should have the blob answer, and lack it.
+	Gone  bool   `json:"gone"`
+	Error string `json:"error"`
+}
+
+// Checked is how far a check is, and what it has found since it last told.
+type Checked struct {
+	Done     int        `json:"groups_done"`
+	Groups   int        `json:"groups"`
+	Refs     int64      `json:"refs"`
+	Dangling []Dangling `json:"dangling"`
+}
+
+// Check reads the first byte of every blob that a row refers to, and calls tell after each
+// page of rows. It changes nothing, and clients may go on.
+func (c Cluster) Check(ctx context.Context, tell func(Checked) error) error {
+	defer c.Blobs.Reading()()
+	groups := slices.DeleteFunc(slices.Clone(c.Root.View().Groups()), func(g *pb.GroupRow) bool { return g.Id == uint32(root.Group) })
+	state := Checked{Groups: len(groups)}
+	for _, g := range groups {
+		if err := c.checkGroup(ctx, g, &state, tell); err != nil {
+			return fmt.Errorf("check group %d: %w", g.Id, err)
+		}
+	}
+	return nil
+}
+
+func (c Cluster) checkGroup(ctx context.Context, group *pb.GroupRow, state *Checked, tell func(Checked) error) error {
+	snaps, err := pinAll(ctx, c.Fabric, leader.New(c.Fabric), c.Root.View(), group)
+	defer release(ctx, snaps)
+	if err != nil {
+		return err
+	}
+	for {
+		page, err := snaps[0].next(ctx)
+		if err == nil {
+			err = c.checkRows(ctx, page.Rows, state)
+		}
+		if err != nil {
+			return err
+		}
+		if !page.More {
+			state.Done++
+		}
+		if err := tell(*state); err != nil || !page.More {
+			return err
+		}
+	}
+}
+
+func (c Cluster) checkRows(ctx context.Context, rows []*pb.Row, state *Checked) error {
+	found := make([]Dangling, len(rows))
+	var refs atomic.Int64
+	var g errgroup.Group
+	g.SetLimit(probes)
+	for i, row := range rows {
+		g.Go(func() error {
+			ns, what, all, err := meta.RefsOfRow(c.Machines, row.Key, row.Value)
+			if err == nil {
+				refs.Add(int64(len(all)))
+				found[i] = c.probe(ctx, ns, what, all)
+			}
+			return err
+		})
+	}
+	err := g.Wait()
+	found = slices.DeleteFunc(found, func(d Dangling) bool { return d.Blob == "" })
+	state.Refs += refs.Load()
+	state.Dangling = slices.CompactFunc(found, func(a, b Dangling) bool { return a.In == b.In && a.What == b.What && a.Gone == b.Gone })
+	return cmp.Or(err, ctx.Err())
+}
+
+// probe returns the zero value if all blobs are there.
+func (c Cluster) probe(ctx context.Context, ns store.NS, what string, refs []store.Ref) Dangling {
+	for _, ref := range refs {
+		b, err := c.Blobs.Get(ctx, ref, 0, 1)
+		if err != nil {
+			return Dangling{c.Root.View().Describe(ns), what, ref.Blob.String(), store.Is(err, store.KindNotFound), err.Error()}
+		}
+		b.Release()
+	}
+	return Dangling{}
+}
