@@ -152,16 +152,12 @@ func (f *Filler) look(ctx context.Context) {
 func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d placement.DiskID, urgent bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	p, running := f.jobs[key], 0
+	p := f.jobs[key]
 	if p != nil && (p.running || time.Now().Before(p.retryAt)) {
 		p.urgent = urgent
 		return
 	}
-	for _, other := range f.jobs {
-		if other.running && other.Disk == d && (other.urgent || !urgent) {
-			running++
-		}
-	}
+	running := f.runningLocked(d, urgent)
 	if running >= perDisk || running > 0 && key.slot == wholeGroup { // a fill always finds room
 		return
 	}

@@ -61,3 +61,15 @@ func TestRatesLeaveOutTheTimeBeforeTheWork(t *testing.T) {
 	require.Equal(t, []float64{0, 4}, run(10, 0))
 	require.Equal(t, []float64{0, 0}, run(50, 0))
 }
+
+func TestUrgentFillsDoNotWaitForOthers(t *testing.T) {
+	f := &Filler{jobs: map[slotKey]*Progress{}}
+	for _, urgent := range []bool{false, true} {
+		for n := range perDisk {
+			require.Equal(t, n, f.runningLocked(1, urgent))
+			f.jobs[slotKey{slot: len(f.jobs)}] = &Progress{Disk: 1, running: true, urgent: urgent}
+		}
+	}
+	require.Equal(t, 2*perDisk, f.runningLocked(1, false))
+	require.Zero(t, f.runningLocked(2, false))
+}

@@ -58,3 +58,13 @@ func (f *Filler) beside(pg *placement.PG, slot int, d placement.DiskID) (n int) 
 	}
 	return n
 }
+
+// runningLocked counts the fills of a disk that another one must make way for; see perDisk.
+func (f *Filler) runningLocked(d placement.DiskID, urgent bool) (running int) {
+	for _, other := range f.jobs {
+		if other.running && other.Disk == d && (other.urgent || !urgent) {
+			running++
+		}
+	}
+	return running
+}

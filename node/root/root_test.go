@@ -1,4 +1,4 @@
-package root_test
+package root
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 
 	"cairn/node/fabric"
 	"cairn/node/raftgroup"
-	"cairn/node/root"
 	"cairn/placement"
 	pb "cairn/proto"
 	"cairn/store"
@@ -18,11 +17,11 @@ import (
 
 // single is a root group of one replica with a client.
 type single struct {
-	*root.Client
+	*Client
 	t    *testing.T
 	net  *fabric.Network
 	host *raftgroup.Host
-	srv  *root.Server
+	srv  *Server
 }
 
 func start(t *testing.T) *single {
@@ -32,7 +31,7 @@ func start(t *testing.T) *single {
 	inc := raftgroup.Incarnation{1}
 	host, err := raftgroup.Open(raftgroup.Options{Dir: t.TempDir(), Fabric: f, Incarnation: inc, HeartbeatTimeout: 50 * time.Millisecond})
 	require.NoError(t, err)
-	srv := root.NewServer(host, f)
+	srv := NewServer(host, f)
 	require.NoError(t, srv.Open([]raftgroup.Member{{Node: 1, Incarnation: inc, Voter: true}}))
 	s := &single{t: t, net: net, host: host, srv: srv, Client: client(f, 1<<63|1)}
 	t.Cleanup(func() { s.Close(); srv.Close(); f.Close(); host.Close() })
@@ -40,8 +39,8 @@ func start(t *testing.T) *single {
 	return s
 }
 
-func client(f fabric.Fabric, id uint64) *root.Client {
-	return root.StartClient(root.ClientConfig{
+func client(f fabric.Fabric, id uint64) *Client {
+	return StartClient(ClientConfig{
 		Fabric: f, Logger: slog.New(slog.DiscardHandler), Seeds: []placement.NodeID{1},
 		Session: raftgroup.NewSession(id), Beat: func() *pb.HeartbeatRequest { return nil },
 	})
@@ -125,7 +124,7 @@ func TestViewsAgree(t *testing.T) {
 	fresh := client(s.net.Join(3), 1<<63|3) // several pages of rows
 	defer fresh.Close()
 	require.NoError(t, fresh.Sync(context.Background()))
-	for _, c := range []*root.Client{late, fresh} {
+	for _, c := range []*Client{late, fresh} {
 		require.Equal(t, s.View().NameCount(store.NameUser), c.View().NameCount(store.NameUser))
 	}
 }
