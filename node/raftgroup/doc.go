@@ -96,7 +96,11 @@
 // host mute for good ([Options.OnFatal]): see guardFS. Nothing that was not
 // synced is ever acknowledged, and a failed fsync is not tried again.
 //
-// Full: see [Options.MinFree].
+// Full ([Options.MinFree]): followers say so in their replies. While a majority of the
+// voters has room the group goes on: a full leader hands over to one of them, also if it
+// has just been elected, and as a follower takes entries until its disk fails. Otherwise
+// the leader stays, full or not, and takes only commands that free space: more would use
+// up the room that a majority needs to delete anything.
 //
 // Forgetful: damage to the log is refused when it is opened, unless it is in the
 // frame that was written last, where it looks like a write that a crash broke

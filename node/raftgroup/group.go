@@ -33,6 +33,8 @@ type Group struct {
 	mutedAt atomic.Uint64 // while muted: what was lost lies at or below this index
 	wasOut  atomic.Bool   // while muted: a later configuration without its vote was applied
 
+	yielding atomic.Bool // it hands over because its disk is full
+
 	ctx     context.Context // ends when the group stops
 	cancel  context.CancelFunc
 	tasks   tasks

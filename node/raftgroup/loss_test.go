@@ -274,8 +274,7 @@ func TestFullDisk(t *testing.T) {
 	require.Error(t, err, "the reserve was given back")
 
 	free(1000)
-	_, err = c.do(cmd)
-	require.NoError(t, err)
+	eventually(t, "the leader hears of the room", func() bool { _, err := c.do(cmd); return err == nil })
 	_, err = c.nodes[0].mem.Stat(reserve)
 	require.NoError(t, err)
 }

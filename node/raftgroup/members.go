@@ -56,9 +56,12 @@ func (g *Group) Remove(ctx context.Context, m Member) error {
 }
 
 // TransferLeadership hands the leadership to the voter on a node, or, with node
-// 0, to the one that is furthest. It returns when this replica does not lead any
-// more.
+// 0, to the one that is furthest. One whose disk is full is passed over if another
+// has room. It returns when this replica does not lead any more.
 func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) error {
+	if m, ok := memberOn(g.Members(), to); to == 0 || ok && g.isFull(m) {
+		to = cmp.Or(g.successor(), to)
+	}
 	if to == 0 {
 		return g.change(ctx, func(time.Duration) raft.Future { return g.raft.LeadershipTransfer() })
 	}

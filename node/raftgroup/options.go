@@ -44,8 +44,8 @@ type Options struct {
 	// failed and the leader steps down. Default: 3 s.
 	WriteTimeout time.Duration
 
-	// MinFree is the free space, in bytes, below which only commands that free
-	// space are taken. Default: 64 MiB.
+	// MinFree is the free space, in bytes, below which the disk counts as full.
+	// Default: 64 MiB.
 	MinFree uint64
 
 	// segmentBytes is the size of the log's files; see raftlog.Options.

@@ -14,12 +14,13 @@ type progress struct {
 }
 
 type peerProgress struct {
+	condition
 	matched     uint64    // the follower's log is the leader's up to here
 	matchedTerm uint64    // of the entry at matched
 	term        uint64    // of the leadership in which it said so
 	told        uint64    // what it has and knows to be committed
 	flying      int       // appends to it that are under way
-	muted       bool      // it lost a part of its log
+	heard       time.Time // when it last replied
 	since       time.Time // it keeps up with the leader since then; zero: it does not
 }
 
@@ -47,11 +48,11 @@ func (p *progress) peerLocked(id raft.ServerID) *peerProgress {
 }
 
 // note records a reply.
-func (p *progress) note(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, muted bool) {
+func (p *progress) note(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, c condition) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peerLocked(id)
-	s.muted = muted
+	s.condition, s.heard = c, time.Now()
 	if !resp.Success {
 		s.since = time.Time{}
 		return
@@ -62,6 +63,18 @@ func (p *progress) note(id raft.ServerID, req *raft.AppendEntriesRequest, resp *
 	}
 	s.term = req.Term
 	s.told = max(s.told, min(req.LeaderCommitIndex, s.matched))
+}
+
+// anyFull reports whether the disk of some follower is full.
+func (p *progress) anyFull() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.peers {
+		if s.full {
+			return true
+		}
+	}
+	return false
 }
 
 // matched returns the last entry that a follower is known to have.

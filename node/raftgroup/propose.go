@@ -115,8 +115,8 @@ func (q *queue) idleLocked() {
 //   - [store.KindMoved]: this replica does not lead, nothing happened; see
 //     [LeaderHint].
 //   - [store.KindUnavailable]: nothing happened; try again, here or elsewhere.
-//   - [store.KindNoSpace]: the disk is at its reserve and the command is not
-//     Freeing; nothing happened.
+//   - [store.KindNoSpace]: no majority of the voters has room and the command is
+//     not Freeing; nothing happened.
 //   - [store.KindTooLarge]: beyond [MaxCommand]; nothing happened.
 //   - [store.KindTimeout], [store.KindCanceled]: the outcome is unknown. The same
 //     Command may be sent again, to any replica.
@@ -152,12 +152,8 @@ func (g *Group) admit(cmd *Command) error {
 		return store.Errorf(store.KindTooLarge, "propose", "a command of %d bytes; the limit is %d", len(cmd.Data), MaxCommand)
 	case g.raft.State() != raft.Leader:
 		return g.notLeader()
-	case g.h.space.full.Load() && !cmd.Freeing:
-		return &store.Error{
-			Op: "propose", Kind: store.KindNoSpace, Resource: g.h.opts.Dir,
-			Err:  fmt.Errorf("less than %d MiB are free", g.h.opts.MinFree>>20),
-			Hint: "free space on the metadata disk, or delete data; deletes are still taken",
-		}
+	case !cmd.Freeing:
+		return g.checkRoom()
 	}
 	return nil
 }

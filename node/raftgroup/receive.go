@@ -87,7 +87,7 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 		return nil, err
 	}
 	r := resp.(*raft.AppendEntriesResponse)
-	return &fabric.Message{Head: encodeAppendReply(r, t.g.muted.Load())}, nil
+	return &fabric.Message{Head: encodeAppendReply(r, condition{muted: t.g.muted.Load(), full: t.h.space.full.Load()})}, nil
 }
 
 func (t *transport) serveVote(ctx context.Context, from raft.ServerID, d *decoder, _ *fabric.Message) (*fabric.Message, error) {

@@ -39,6 +39,7 @@ func (h *Host) tend() {
 		}
 		h.flushDue()
 		for _, g := range h.running() {
+			g.yieldIfFull()
 			g.cutLog(false)
 		}
 	}

@@ -144,12 +144,12 @@ func (t *transport) persist(id raft.ServerID, req *raft.AppendEntriesRequest, re
 func (t *transport) sendAppend(id raft.ServerID, c appendCall, resp *raft.AppendEntriesResponse) error {
 	t.progress.begin(id)
 	b, err := t.call(t.h.opts.WriteTimeout+t.h.opts.HeartbeatTimeout, id, methodAppend, c.encode)
-	var muted bool
+	var cond condition
 	if err == nil {
-		muted, err = decodeAppendReply(b, resp)
+		cond, err = decodeAppendReply(b, resp)
 	}
 	if err == nil {
-		t.progress.note(id, c.req, resp, muted)
+		t.progress.note(id, c.req, resp, cond)
 	}
 	t.progress.end(id)
 	if err == nil && resp.Success {

@@ -151,9 +151,16 @@ const (
 	flagSuccess   = 1
 	flagNoBackoff = 2
 	flagMuted     = 4
+	flagFull      = 8
 )
 
-func encodeAppendReply(r *raft.AppendEntriesResponse, muted bool) []byte {
+// condition is what a follower says of itself in such a reply.
+type condition struct {
+	muted bool // it lost a part of its log
+	full  bool // its disk has less than Options.MinFree
+}
+
+func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
 	var flags byte
 	if r.Success {
 		flags |= flagSuccess
@@ -161,19 +168,22 @@ func encodeAppendReply(r *raft.AppendEntriesResponse, muted bool) []byte {
 	if r.NoRetryBackoff {
 		flags |= flagNoBackoff
 	}
-	if muted {
+	if c.full {
+		flags |= flagFull
+	}
+	if c.muted {
 		flags |= flagMuted
 	}
 	b := binary.AppendUvarint([]byte{flags}, r.Term)
 	return binary.AppendUvarint(b, r.LastLog)
 }
 
-func decodeAppendReply(b []byte, r *raft.AppendEntriesResponse) (muted bool, err error) {
+func decodeAppendReply(b []byte, r *raft.AppendEntriesResponse) (condition, error) {
 	d := decoder{b: b}
 	flags := d.u8()
 	r.Success, r.NoRetryBackoff = flags&flagSuccess != 0, flags&flagNoBackoff != 0
 	r.Term, r.LastLog = d.uvarint(), d.uvarint()
-	return flags&flagMuted != 0, malformed(&d)
+	return condition{muted: flags&flagMuted != 0, full: flags&flagFull != 0}, malformed(&d)
 }
 
 // voteCall is RequestVote or RequestPreVote; they have the same fields.

@@ -1,0 +1,85 @@
+package raftgroup
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"cairn/placement"
+	"cairn/store"
+)
+
+// checkRoom returns why this leader takes no command that needs space, or nil. If only
+// its own disk is in the way, it begins to hand over.
+func (g *Group) checkRoom() error {
+	full := g.h.space.full.Load()
+	switch {
+	case !full && !g.trans.progress.anyFull():
+	case !g.majorityHasRoom():
+		return &store.Error{
+			Op: "propose", Kind: store.KindNoSpace, Resource: fmt.Sprintf("group %d", g.id),
+			Err:  fmt.Errorf("no majority of its voters has %d MiB free", g.h.opts.MinFree>>20),
+			Hint: "free space on the metadata disks, or delete data; deletes are still taken",
+		}
+	case full:
+		g.yieldIfFull()
+		return g.unavailable("the leader's metadata disk is full, and it hands over")
+	}
+	return nil
+}
+
+// isFull reports whether a member's disk was full when this leader last heard of it.
+func (g *Group) isFull(m Member) bool {
+	if m.Node == g.self.Node {
+		return g.h.space.full.Load()
+	}
+	return g.trans.progress.get(m.serverID(), g.raft.LastIndex()).full
+}
+
+func (g *Group) majorityHasRoom() bool {
+	margin := 0
+	for _, m := range g.Members() {
+		if m.Voter && g.isFull(m) {
+			margin--
+		} else if m.Voter {
+			margin++
+		}
+	}
+	return margin > 0
+}
+
+// successor returns the furthest of the other voters that answer and have room, or 0.
+func (g *Group) successor() (node placement.NodeID) {
+	var furthest uint64
+	for _, m := range g.Members() {
+		p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
+		answers := time.Since(p.heard) < 3*g.h.opts.HeartbeatTimeout // an idle leader sends an append within two
+		if m.Voter && answers && !p.full && !p.muted && p.matched > furthest {
+			node, furthest = m.Node, p.matched
+		}
+	}
+	return node
+}
+
+// yieldIfFull hands the leadership over, in the background, if this disk is full and
+// another leader would take commands.
+func (g *Group) yieldIfFull() {
+	if !g.h.space.full.Load() || g.raft.State() != raft.Leader || !g.majorityHasRoom() {
+		return
+	}
+	to := g.successor()
+	if to == 0 || g.yielding.Swap(true) {
+		return
+	}
+	g.tasks.run(func() {
+		defer g.yielding.Store(false)
+		err := g.TransferLeadership(g.ctx, to)
+		g.log.Warn("the metadata disk is full: handing over", "to", to, "err", err)
+		// Raft takes no command during a transfer: between two, deletes get their turn.
+		select {
+		case <-time.After(g.h.opts.HeartbeatTimeout):
+		case <-g.ctx.Done():
+		}
+	})
+}
