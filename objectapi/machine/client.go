@@ -16,6 +16,7 @@ import (
 // After an error of [store.KindTimeout], or the context's own, a command may
 // have taken effect. Blobs that were given to it must then not be given to
 // another command: they are either referred to, or orphans that are collected.
+// Nor after [store.KindPrecondition] or [store.KindNotFound]: they are discarded.
 type Client struct{ rows store.Rows }
 
 // NewClient returns a client of rows.
@@ -55,7 +56,7 @@ func (c *Client) Put(ctx context.Context, ns store.NS, key string, p *Put) (*Inf
 		key: []byte(key), cond: p.Cond, nonce: rand.Uint32(), Meta: p.Meta, size: p.Size, md5: p.MD5,
 		content: p.content(), alg: p.Algorithm, sum: p.Sum, override: p.Override,
 	}
-	reply, err := c.rows.Do(ctx, ns, cmd.key, cmd.encode(), p.Placed...)
+	reply, err := c.commit(ctx, ns, cmd.key, cmd.encode(), &p.Body)
 	if err != nil {
 		return nil, err
 	}

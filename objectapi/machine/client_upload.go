@@ -57,7 +57,7 @@ func (c *Client) PutPart(ctx context.Context, ns store.NS, key string, id Upload
 		key: []byte(key), upload: id, number: p.Number, size: p.Size, md5: p.MD5,
 		content: p.content(), alg: p.Algorithm, sum: p.Sum,
 	}
-	reply, err := c.rows.Do(ctx, ns, cmd.key, cmd.encode(), p.Placed...)
+	reply, err := c.commit(ctx, ns, cmd.key, cmd.encode(), &p.Body)
 	if err != nil {
 		return 0, err
 	}

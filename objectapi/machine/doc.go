@@ -36,6 +36,9 @@
 // row is gone it refers to its blobs, so nothing is freed twice or lost however
 // often a drain is interrupted; [Client.Sweep] finds what was left.
 //
+// A command that is refused has no effect, so a second one discards its blobs. It looks
+// at the rows of one key, as the scan for orphans does: no blob is shared between keys.
+//
 // # When something dies in between
 //
 // A gateway that dies after its blobs and before its command leaves orphans,

@@ -155,6 +155,9 @@ func plainCommands(t *testing.T) (out []format) {
 		{"command drain", func() error { return c.Drain(ctx, 7, string(testKey)) }},
 		{"command seal", func() error { return c.Seal(ctx, 7) }},
 		{"command unseal", func() error { _, err := c.walkSeal(ctx, 7, opUnseal); return err }},
+		{"command discard", func() error {
+			return c.discard(ctx, 7, testKey, &Body{Placed: []store.Placed{{Ref: store.Ref{Blob: store.MakeBlobID(1, 2, 3, 4), Len: 5, CRC: 6}}}})
+		}},
 	} {
 		name = call.name
 		require.ErrorIs(t, call.run(), errCaptured)

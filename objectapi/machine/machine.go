@@ -17,6 +17,7 @@ const (
 	opDrain    opcode = 8
 	opSeal     opcode = 9
 	opUnseal   opcode = 10
+	opDiscard  opcode = 11
 )
 
 // The queries.
@@ -58,10 +59,10 @@ func (m *Machine) Inspect(cmd []byte) (frees bool, err error) {
 	switch {
 	case err != nil:
 		return false, err
-	case op < opPut || op > opUnseal:
+	case op < opPut || op > opDiscard:
 		return false, unknownFormat("command number", uint8(op))
 	}
-	return op == opDelete || op == opAbort || op == opDrain || op == opSeal, nil
+	return op == opDelete || op == opAbort || op == opDrain || op == opSeal || op == opDiscard, nil
 }
 
 // Apply implements [store.Machine]. Seal, Unseal and Drain work on a sealed
@@ -98,6 +99,8 @@ func (m *Machine) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error)
 		return m.applyComplete(tx, at, d)
 	case opAbort:
 		return applyAbort(tx, d)
+	case opDiscard:
+		return m.applyDiscard(tx, d)
 	}
 	return nil, unknownFormat("command number", uint8(op))
 }
