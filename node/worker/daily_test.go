@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -26,4 +27,15 @@ func TestScanCountsFromItsBeginning(t *testing.T) {
 	now = now.Add(23 * time.Hour)
 	scan(0, nil)
 	require.Equal(t, 3, scans, "a day has not passed")
+}
+
+func TestFailedPassIsRepeatedSooner(t *testing.T) {
+	var second int64
+	var ran []int64
+	w := &Worker{cfg: Config{Clock: func() time.Time { return time.Unix(second, 0) }}}
+	tick := w.paced(func(context.Context) bool { ran = append(ran, second); return len(ran) == 3 })
+	for second = range int64(1250) {
+		tick(t.Context())
+	}
+	require.Equal(t, []int64{600, 610, 630, 1230, 1240}, ran)
 }

@@ -1,8 +1,10 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -21,21 +23,22 @@ const scanInterval = 24 * time.Hour
 
 // diskPass looks through the shards on this node's disks: for orphans where
 // this node is the first live holder, and for shards that belong elsewhere.
-func (w *Worker) diskPass(ctx context.Context) {
+func (w *Worker) diskPass(ctx context.Context) (complete bool) {
 	if err := w.cfg.Root.Sync(ctx); err != nil {
 		w.orphanScan.SetError(err)
-		return // an old map is no ground to delete anything
+		return false // an old map is no ground to delete anything
 	}
 	topo, err := w.cfg.Root.View().Topology()
 	if err != nil {
-		return
+		return false
 	}
+	complete = true
 	local := w.cfg.Local.ByID()
 	w.countScans(topo, local)
 	for _, pg := range w.cfg.Root.View().PGs() {
 		for id, d := range local {
 			if ctx.Err() != nil {
-				return
+				return false
 			}
 			err := w.evict(ctx, topo, id, d, pg)
 			if pg.Has(id) && w.firstLive(topo, pg) == id && !w.onHold() {
@@ -43,9 +46,11 @@ func (w *Worker) diskPass(ctx context.Context) {
 			}
 			if err != nil && ctx.Err() == nil {
 				w.cfg.Logger.Warn("disk pass", "disk", id, "pg", pg.ID, "err", err)
+				complete = false
 			}
 		}
 	}
+	return complete
 }
 
 // daily looks a group through for orphans if the last scan that succeeded began
@@ -98,28 +103,21 @@ func each(ctx context.Context, d *disk.Disk, pg placement.PGID, f func([]disk.En
 // collectOrphans looks at all that is listed for a group. What one disk has and
 // another has deleted came back with a disk that was away, and goes. Of the old
 // rest the owners are asked: without an entry in the log first, as nearly all are
-// referred to, and then, before anything is deleted, with one.
+// referred to, and then, before anything is deleted, with one. What is proven dead goes
+// also if the scan is not complete, which is an error.
 func (w *Worker) collectOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG) error {
-	old, deleted, err := w.listGroup(ctx, topo, pg)
-	if err != nil {
-		return err
-	}
+	old, deleted, unlisted := w.listGroup(ctx, topo, pg)
 	dead, err := w.deadOf(ctx, old, deleted)
-	if err != nil {
-		return err
-	}
 	for batch := range slices.Chunk(dead, deleteBatch) {
-		if err := w.deleteOrphans(ctx, topo, pg, batch); err != nil {
-			return err
-		}
+		err = cmp.Or(err, w.deleteOrphans(ctx, topo, pg, batch))
 	}
-	return nil
+	return errors.Join(unlisted, err)
 }
 
 // listGroup returns the blobs of which a shard is listed and that are old enough
 // to be orphans, or deleted elsewhere, and those of which there is a tombstone.
-// Disks that do not answer are left out: their turn comes with a later scan.
-func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *placement.PG) (old, deleted map[store.BlobID]bool, err error) {
+// Disks that do not answer are left out; that is an error if they should.
+func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *placement.PG) (old, deleted map[store.BlobID]bool, failed error) {
 	limit := store.TimeOf(w.cfg.Clock().Add(-orphanAge)).CreatedSeconds()
 	old, deleted = map[store.BlobID]bool{}, map[store.BlobID]bool{}
 	var young []store.BlobID
@@ -128,8 +126,10 @@ func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *pl
 		var after store.BlobID
 		for more := ok; more && ctx.Err() == nil; {
 			var page []disk.Entry
+			var err error
 			page, more, err = w.cfg.Data.List(ctx, node.ID, d, pg.ID, after, listPage)
 			if err != nil || len(page) == 0 {
+				failed = cmp.Or(failed, w.unlessAway(d, err))
 				break
 			}
 			for _, e := range page {
@@ -150,7 +150,16 @@ func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *pl
 			old[blob] = true
 		}
 	}
-	return old, deleted, ctx.Err()
+	return old, deleted, cmp.Or(ctx.Err(), failed)
+}
+
+// unlessAway drops the error of a disk that is known to be away: its turn comes with a
+// later scan.
+func (w *Worker) unlessAway(d placement.DiskID, err error) error {
+	if err == nil || !w.counted(d) || !w.answers(d) {
+		return nil
+	}
+	return fmt.Errorf("disk %d: %w", d, err)
 }
 
 // listPage is how many shards are asked of a disk at a time.
@@ -158,8 +167,8 @@ const listPage = 2000
 
 // deadOf returns those of the old blobs that are deleted elsewhere, or of which
 // their owner says that they are dead. A blob that tells no owner is kept: repair
-// replaces its damaged shards first.
-func (w *Worker) deadOf(ctx context.Context, old, deleted map[store.BlobID]bool) (dead []store.BlobID, err error) {
+// replaces its damaged shards first. Those that it returns with an error are dead too.
+func (w *Worker) deadOf(ctx context.Context, old, deleted map[store.BlobID]bool) (dead []store.BlobID, failed error) {
 	type owner struct {
 		ns  store.NS
 		key string
@@ -177,18 +186,20 @@ func (w *Worker) deadOf(ctx context.Context, old, deleted map[store.BlobID]bool)
 		if err == nil {
 			key := owner{o.NS, string(o.Key)}
 			byOwner[key] = append(byOwner[key], blob)
+		} else if !store.Is(err, store.KindNotFound) && !store.Is(err, store.KindCorrupt) {
+			failed = err
 		}
 	}
 	for o, blobs := range byOwner {
 		for batch := range slices.Chunk(blobs, deleteBatch) {
 			more, err := w.deadAmong(ctx, o.ns, []byte(o.key), batch)
 			if err != nil {
-				return nil, err
+				return dead, err
 			}
 			dead = append(dead, more...)
 		}
 	}
-	return dead, nil
+	return dead, failed
 }
 
 // deadAmong asks the owner of some blobs which of them it does not refer to, and
@@ -215,7 +226,7 @@ func (w *Worker) deadAmong(ctx context.Context, ns store.NS, key []byte, blobs [
 
 // deleteOrphans deletes dead blobs at every disk of their group. A disk that is
 // away keeps its shards until a scan finds them beside the others' tombstones.
-func (w *Worker) deleteOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG, dead []store.BlobID) error {
+func (w *Worker) deleteOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG, dead []store.BlobID) (failed error) {
 	w.cfg.Logger.Info("orphans deleted", "pg", pg.ID, "blobs", len(dead))
 	for _, d := range slices.Concat(pg.Holders, pg.Prev) {
 		if d == 0 {
@@ -224,7 +235,8 @@ func (w *Worker) deleteOrphans(ctx context.Context, topo *placement.Topology, pg
 		w.cfg.Killpoint.At("orphan/dead")
 		if err := w.deleteAtDisk(ctx, topo, d, dead); err != nil {
 			w.cfg.Logger.Warn("orphans kept", "disk", d, "err", err)
+			failed = cmp.Or(failed, w.unlessAway(d, err))
 		}
 	}
-	return ctx.Err()
+	return cmp.Or(ctx.Err(), failed)
 }

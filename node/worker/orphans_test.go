@@ -8,7 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"cairn/internal/testcluster"
+	"cairn/node/blob"
+	"cairn/node/data"
 	"cairn/node/data/disk"
+	"cairn/node/fabric"
+	"cairn/node/worker"
 	"cairn/objectapi/machine"
 	"cairn/store"
 )
@@ -88,4 +92,27 @@ func TestOnlyDeadBlobsAreCollected(t *testing.T) {
 		return !now[orphans[0].Blob] && !now[orphans[1].Blob] && !now[orphans[2].Blob]
 	}, time.Minute, 20*time.Millisecond)
 	require.Equal(t, map[store.BlobID]bool{kept.Blob: true, young.Blob: true}, o.stored())
+}
+
+// A scan that cannot list a live disk, or read an owner, does not count for the day.
+func TestIncompleteScanFails(t *testing.T) {
+	t.Parallel()
+	o := startOne(t)
+	o.blob(o.ns, "never")
+	alone := fabric.NewNetwork().Join(99)
+	defer alone.Close()
+	n, unreachable := o.Node("a1"), data.NewClient(alone)
+	blind := blob.New(blob.Config{Shards: unreachable, View: n.Root().View(), Live: n.Root().Live(), Clock: time.Now})
+	defer blind.Close()
+	passes := func(complete bool, change func(*worker.Config)) {
+		require.Eventually(t, func() bool { // a node that is suspect for a moment scans nothing
+			return complete == n.Worker().DiskPassWith(t.Context(), func(c *worker.Config) {
+				c.Clock = func() time.Time { return time.Now().Add(25 * time.Hour) }
+				change(c)
+			})
+		}, time.Minute, 20*time.Millisecond)
+	}
+	passes(false, func(c *worker.Config) { c.Data = unreachable })
+	passes(false, func(c *worker.Config) { c.Blobs = blind })
+	passes(true, func(*worker.Config) {})
 }

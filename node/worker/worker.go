@@ -38,6 +38,7 @@ type Config struct {
 const (
 	leaderInterval = time.Second
 	diskInterval   = 10 * time.Minute
+	diskRetry      = 10 * time.Second // after a pass that failed; it doubles up to diskInterval
 )
 
 // Worker runs the background work of one node. It owns two goroutines, and
@@ -83,8 +84,8 @@ func Start(cfg Config) *Worker {
 		sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{},
 		retries: map[heldKey]retry{}, counts: map[raftgroup.GroupID]queueCount{},
 	}
-	w.done.Go(func() { w.every(ctx, 0, w.leaderPass) })
-	w.done.Go(func() { w.every(ctx, diskInterval, w.diskPass) })
+	w.done.Go(func() { w.every(ctx, w.leaderPass) })
+	w.done.Go(func() { w.every(ctx, w.paced(w.diskPass)) })
 	return w
 }
 
@@ -105,20 +106,30 @@ func (w *Worker) Stats() map[raftgroup.GroupID]GroupStats {
 	return out
 }
 
-// every runs pass each d of the node's clock, looked at once a second.
-func (w *Worker) every(ctx context.Context, d time.Duration, pass func(context.Context)) {
+// every runs pass once a second.
+func (w *Worker) every(ctx context.Context, pass func(context.Context)) {
 	tick := time.NewTicker(leaderInterval)
 	defer tick.Stop()
-	last := w.cfg.Clock()
 	for {
 		select {
 		case <-tick.C:
-			if now := w.cfg.Clock(); now.Sub(last) >= d {
-				pass(ctx)
-				last = now
-			}
+			pass(ctx)
 		case <-ctx.Done():
 			return
+		}
+	}
+}
+
+// paced lets pass run each diskInterval of the node's clock, and sooner after a failure.
+func (w *Worker) paced(pass func(context.Context) (complete bool)) func(context.Context) {
+	due, backoff := w.cfg.Clock().Add(diskInterval), diskRetry
+	return func(ctx context.Context) {
+		switch now := w.cfg.Clock(); {
+		case now.Before(due):
+		case pass(ctx):
+			due, backoff = now.Add(diskInterval), diskRetry
+		default:
+			due, backoff = now.Add(backoff), min(2*backoff, diskInterval)
 		}
 	}
 }
