@@ -36,8 +36,8 @@
 //	group u32 | 0x03 client seq   replies kept for clients that may ask again
 //	group u32 | col u8 | …        the applier's rows, columns from 0x02 on
 //
-// Beside it: MARKS, the high-water marks; RESERVE, space held back; install/,
-// tables of snapshots that are being received.
+// Beside it: RESERVE, space held back; install/, tables of snapshots that are being
+// received. Outside of the directory: DIR.marks, the high-water marks.
 //
 // # What is durable when
 //
@@ -106,7 +106,7 @@
 // frame that was written last, where it looks like a write that a crash broke
 // off. Then, as when the tail of the log is lost, the log looks like one that was
 // never longer. So each group's last synced index and term, and its current term,
-// are also kept in MARKS, which is written and synced at most every 200 ms and
+// are also kept in DIR.marks, which is written and synced at most every 200 ms and
 // when the host closes. A replica whose log ends before its mark is muted: see
 // mute.go. What was acknowledged within the last 200 ms before a crash is not
 // covered; a crash of the machine that also loses synced data of this very window
@@ -118,9 +118,10 @@
 // names another. A node that lost its log comes back as an unknown server and
 // receives nothing until the leader adds it as a learner ([Group.Reconcile]).
 //
-// Put back: an older image of the whole directory looks like one that was never
-// newer, marks and LIFE included. Nothing here can tell; such images must not be
-// restored while the other voters have the group.
+// Put back: an older image of the directory ends before the marks, which is why they lie
+// outside of it, and its replicas are muted. A new log clears the marks before it gets its
+// LIFE. An image that includes the marks looks like a node that was never newer. Nothing
+// here can tell; it must not be restored while the other voters have the group.
 //
 // # Who owns what
 //

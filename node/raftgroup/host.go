@@ -95,6 +95,9 @@ func (h *Host) openDisk() (err error) {
 	if err := h.guard.MkdirAll(h.guard.PathJoin(h.opts.Dir, installDir), 0o755); err != nil {
 		return fmt.Errorf("create %s: %w", installDir, err)
 	}
+	if err := syncDir(h.guard, h.opts.Dir); err != nil {
+		return err
+	}
 	h.space = newSpace(h.opts)
 	if h.marks, err = openMarks(h.guard, h.opts.Dir); err != nil {
 		return err

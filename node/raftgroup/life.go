@@ -57,6 +57,10 @@ func (h *Host) claim() error {
 		}
 	case h.opts.Begun && !used:
 		return &store.Error{Op: "open metadata", Kind: store.KindNotFound, Resource: dir, Err: errors.New("the log is gone")}
+	case !used:
+		if err := clearMarks(h.guard, h.opts.Dir); err != nil {
+			return err
+		}
 	}
 	// The log is new, or older than this file.
 	return writeLife(h.guard, dir, h.opts.Incarnation)
@@ -93,6 +97,10 @@ func writeLife(fs vfs.FS, dir string, inc Incarnation) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", lifeName, err)
 	}
+	return syncDir(fs, dir)
+}
+
+func syncDir(fs vfs.FS, dir string) error {
 	d, err := fs.OpenDir(dir)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", dir, err)

@@ -84,9 +84,36 @@ func TestFlippedBitIsRefused(t *testing.T) {
 // A replica whose database lost the tail of its log has no say until it was a
 // learner: it does not vote, and alone with an empty replica it elects nobody.
 func TestLostTailMutes(t *testing.T) {
+	requireMuted(t, func(now, _ *vfs.MemFS) {
+		rewrite(t, now, logFile(t, now), func(b []byte) []byte { return b[:len(b)/2] })
+	})
+}
+
+// So has one whose directory was put back to an older image.
+func TestStaleImageMutes(t *testing.T) {
+	requireMuted(t, func(now, old *vfs.MemFS) {
+		require.NoError(t, now.RemoveAll("data"))
+		_, err := vfs.Clone(old, now, "data", "data", vfs.CloneSync)
+		require.NoError(t, err)
+	})
+}
+
+func TestMarksOfEarlierVersionsCount(t *testing.T) {
+	requireMuted(t, func(now, _ *vfs.MemFS) {
+		require.NoError(t, now.Rename("data.marks", "data/MARKS"))
+		rewrite(t, now, logFile(t, now), func(b []byte) []byte { return b[:len(b)/2] })
+	})
+}
+
+// requireMuted has forget change the disk of a follower, of which old is an earlier image.
+func requireMuted(t *testing.T, forget func(now, old *vfs.MemFS)) {
 	c := newCluster(t, 3)
 	defer c.close()
 	c.startAll()
+	images := map[*testNode]*vfs.MemFS{}
+	for _, n := range c.nodes {
+		images[n] = n.mem.CrashClone(vfs.CrashCloneCfg{})
+	}
 	s := NewSession(1)
 	for range 50 {
 		c.add1(s, "a")
@@ -98,7 +125,7 @@ func TestLostTailMutes(t *testing.T) {
 	}
 	require.NoError(t, forgetful.marks.flush())
 	c.crash(forgetful)
-	rewrite(t, forgetful.mem, logFile(t, forgetful.mem), func(b []byte) []byte { return b[:len(b)/2] })
+	forget(forgetful.mem, images[forgetful])
 	for _, n := range c.nodes {
 		if n != forgetful && n != leader {
 			c.stop(n) // without the forgetful one the leader has no majority

@@ -2,9 +2,12 @@ package raftgroup
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -29,12 +32,13 @@ func (m mark) behind(index, term uint64) bool {
 // are written in turn, so that a torn write leaves the other one. A record:
 // u8 format | 3 zero | u32 group | u64 seq | u64 index | u64 term | u64 current | u32 crc32c.
 const (
-	marksName   = "MARKS"
-	marksFormat = 1
-	recordSize  = 64
-	recordUsed  = 44
-	slotSize    = 2 * recordSize
-	maxSlots    = 1 << 16
+	marksSuffix  = ".marks"
+	oldMarksName = "MARKS" // in the directory, where earlier versions kept it
+	marksFormat  = 1
+	recordSize   = 64
+	recordUsed   = 44
+	slotSize     = 2 * recordSize
+	maxSlots     = 1 << 16
 
 	// marksInterval bounds how often the file is synced, and with it how old a
 	// mark can be after a crash.
@@ -67,26 +71,44 @@ type markSlot struct {
 	dirty bool
 }
 
-// openMarks reads or creates the file in dir.
-func openMarks(fs vfs.FS, dir string) (*marks, error) {
-	f, err := fs.OpenReadWrite(fs.PathJoin(dir, marksName), vfs.WriteCategoryUnspecified)
+// marksPath is beside a host's directory, so that an older image of that brings no older marks.
+func marksPath(dir string) string { return filepath.Clean(dir) + marksSuffix }
+
+// clearMarks durably drops the marks of an earlier incarnation.
+func clearMarks(fs vfs.FS, hostDir string) error {
+	f, err := fs.Create(marksPath(hostDir), vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return fmt.Errorf("clear the high-water marks: %w", err)
+	}
+	return errors.Join(f.Sync(), f.Close(), syncDir(fs, fs.PathDir(marksPath(hostDir))))
+}
+
+// adoptMarks copies the file of an earlier version, unless there is a newer one.
+func adoptMarks(fs vfs.FS, hostDir string) error {
+	_, err := fs.Stat(marksPath(hostDir))
+	if errors.Is(err, os.ErrNotExist) {
+		err = vfs.Copy(fs, fs.PathJoin(hostDir, oldMarksName), marksPath(hostDir))
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("copy the high-water marks: %w", err)
+	}
+	return nil
+}
+
+// openMarks reads or creates the marks of a host.
+func openMarks(fs vfs.FS, hostDir string) (*marks, error) {
+	if err := adoptMarks(fs, hostDir); err != nil {
+		return nil, err
+	}
+	path := marksPath(hostDir)
+	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, fmt.Errorf("open the high-water marks: %w", err)
 	}
 	m := &marks{f: f, slots: map[GroupID]*markSlot{}}
-	if err := m.load(); err != nil {
+	if err := errors.Join(m.load(), syncDir(fs, fs.PathDir(path))); err != nil {
 		f.Close()
 		return nil, err
-	}
-	d, err := fs.OpenDir(dir)
-	if err != nil {
-		f.Close()
-		return nil, fmt.Errorf("open %s: %w", dir, err)
-	}
-	defer d.Close()
-	if err := d.Sync(); err != nil {
-		f.Close()
-		return nil, fmt.Errorf("sync %s: %w", dir, err)
 	}
 	return m, nil
 }

@@ -115,7 +115,7 @@ func (g *Group) mute(m mark, index, term uint64) error {
 	if onlyVoter(conf, g.self) {
 		return &store.Error{
 			Op: "start", Kind: store.KindCorrupt, Err: lost,
-			Hint: "the only voter of the group lost acknowledged commands: restore the metadata directory from a backup",
+			Hint: "the only voter of the group lost acknowledged commands: put back the newest metadata directory, or see `cairn restore --help`",
 		}
 	}
 	g.log.Error("the replica lost a part of its log; it rejoins as a learner", "err", lost)

@@ -14,7 +14,7 @@ import (
 // Options configure a [Host]. Zero values take the defaults given.
 type Options struct {
 	// Dir holds the node's rows, its Raft log and what belongs to them. Only
-	// one Host may have it open.
+	// one Host may have it open. The file Dir.marks is the host's too.
 	Dir string
 
 	// Fabric carries the groups' calls. The host registers methods 0x0101 to
