@@ -86,7 +86,7 @@ func (n *Node) openClients(writer uint32) {
 	n.onClose(func() error { n.filler.Close(); return nil })
 	n.scrubber = scrub.Start(scrub.Config{
 		Interval: n.cfg.ScrubInterval, Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root,
-		Filler: n.filler, Used: n.used, Clock: n.opts.Clock,
+		Filler: n.filler, Rows: n.rows,
 	})
 	n.scrubber.Serve(n.fabric)
 	n.onClose(func() error { n.scrubber.Close(); return nil })

@@ -17,9 +17,10 @@ import (
 
 // Methods of the metadata service.
 const (
-	MethodDo   fabric.Method = 0x0301
-	MethodAsk  fabric.Method = 0x0302
-	MethodUsed fabric.Method = 0x0303
+	MethodDo       fabric.Method = 0x0301
+	MethodAsk      fabric.Method = 0x0302
+	MethodUsed     fabric.Method = 0x0303
+	MethodExpected fabric.Method = 0x0304
 )
 
 // reasonNamespace marks a namespace that the root does not know.

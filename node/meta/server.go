@@ -54,6 +54,7 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	f.Handle(MethodDo, s.do)
 	f.Handle(MethodAsk, s.ask)
 	f.Handle(MethodUsed, s.used)
+	f.Handle(MethodExpected, s.expected)
 	return s
 }
 

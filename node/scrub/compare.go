@@ -8,27 +8,21 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"cairn/node/data/disk"
 	"cairn/placement"
 	"cairn/store"
 )
 
-const (
-	// settleTime is the age from which a blob is expected to have all its shards.
-	settleTime = 15 * time.Minute
-	// listPage is how many shards are asked of a disk at a time.
-	listPage = 2000
-)
+// listPage is how many shards are asked of a disk at a time.
+const listPage = 2000
 
 // comparison is that of one slot with the others of its placement group.
 type comparison struct {
 	*comparer
-	pg      *placement.PG
-	slot    uint8
-	settled int64                    // blobs made from this second on are too young
-	seen    map[disk.HourDigest]bool // the slot's own, and those that were listed
+	pg   *placement.PG
+	slot uint8
+	seen map[disk.HourDigest]bool // the slot's own, and those that were listed
 }
 
 // compare marks the shards of a group that the disk lacks. Holders that do not answer
@@ -40,7 +34,6 @@ func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[pla
 	}
 	x := comparison{
 		comparer: c, pg: pg, slot: uint8(slices.Index(pg.Holders, c.id)), seen: map[disk.HourDigest]bool{},
-		settled: store.TimeOf(c.cfg.Clock().Add(-settleTime)).CreatedSeconds(),
 	}
 	own, err := c.disk.SlotDigest(ctx, uint32(pg.ID), pg.Encoding.Index(int(x.slot)))
 	if err != nil {
@@ -79,9 +72,9 @@ func (x *comparison) with(ctx context.Context, node placement.NodeID, other plac
 
 // hour checks the blobs that another holder has of the hour from second begin on.
 func (x *comparison) hour(ctx context.Context, node placement.NodeID, other placement.DiskID, begin int64) error {
-	end := min(begin+3600, x.settled)
+	end := begin + 3600
 	after := store.MakeBlobID(uint32(x.pg.ID), uint32(max(begin-1, 0)), math.MaxUint32, math.MaxUint32)
-	for begin < end {
+	for {
 		call, cancel := context.WithTimeout(ctx, callTimeout)
 		page, more, err := x.cfg.Remote.List(call, node, other, x.pg.ID, after, listPage)
 		cancel()
@@ -101,14 +94,13 @@ func (x *comparison) hour(ctx context.Context, node placement.NodeID, other plac
 			}
 		}
 		if !more {
-			break
+			return nil
 		}
 		after = page[len(page)-1].Blob
 	}
-	return nil
 }
 
-// check marks a shard if it is absent and its blob is referred to.
+// check marks a shard if it is absent, its blob is referred to, and it is not owed.
 func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	states, err := x.disk.Has(ctx, []disk.ShardID{id})
 	if err != nil || states[0] != disk.Absent {
@@ -123,7 +115,7 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	if err != nil {
 		return err
 	}
-	if used, err := x.cfg.Used(ctx, owner, id.Blob); err != nil || !used {
+	if expected, err := x.cfg.Rows.Expected(ctx, owner, id.Blob, id.Index); err != nil || !expected {
 		return err
 	}
 	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {

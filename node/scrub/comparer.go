@@ -17,6 +17,8 @@ const (
 	CompareInterval = 24 * time.Hour
 	// lookInterval is how often it looks for groups that are due.
 	lookInterval = time.Hour
+	// firstLook is when it does after a start, by when the other holders are back too.
+	firstLook = time.Minute
 	// callTimeout bounds a question to another node.
 	callTimeout = time.Minute
 )
@@ -54,7 +56,7 @@ func (c *comparer) ask() {
 }
 
 func (c *comparer) run(ctx context.Context) {
-	for c.wake.sleep(ctx, lookInterval) {
+	for rest := firstLook; c.wake.sleep(ctx, rest); {
 		c.locked(func() {
 			if c.asked {
 				clear(c.compared)
@@ -62,6 +64,9 @@ func (c *comparer) run(ctx context.Context) {
 			c.asked, c.running = false, true
 		})
 		oldest, err := c.round(ctx)
+		if rest = min(2*rest, lookInterval); err == nil {
+			rest = lookInterval
+		}
 		c.locked(func() {
 			if c.running, c.err = false, err; err == nil {
 				c.completed = oldest

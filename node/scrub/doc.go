@@ -16,18 +16,18 @@
 //
 //  1. asks the other holders for their digests, 24 bytes for each hour in which blobs
 //     were made, and lists the hours that differ from its own;
-//  2. takes the blobs of which it has neither its shard nor a tombstone, and that are
-//     older than 15 minutes: shards of younger ones may be on their way;
-//  3. asks each one's owner, linearizably, whether it refers to it. That leaves out puts
-//     that are in flight or failed, and blobs that were deleted, however long ago;
-//  4. marks its shard as missing, if the group's row is still the same.
+//  2. takes the blobs of which it has neither its shard nor a tombstone;
+//  3. asks each one's owner, linearizably, whether it refers to it and the shard is not
+//     owed. That leaves out puts that are in flight or failed, shards that are on their
+//     way, and blobs that were deleted, however long ago;
+//  4. marks its shard as missing, if it is still absent and the group's row the same.
 //
 // A deletion after step 3 reaches this disk as it does every holder: before the mark,
 // its tombstone refuses the mark; afterwards, it removes the mark and refuses the repair.
 // A slot that is being filled is left to the fill, which merges the same lists. Nobody
 // concludes anything about another's disk, and nothing is ever deleted here.
 //
-// A group whose comparison was not complete is tried again each hour. Nothing but the
-// marks is stored: all groups are compared an hour after a restart, by when what the
-// node missed while it was down has usually been paid as debts.
+// A group whose comparison was not complete is tried again within an hour. Nothing but the
+// marks is stored: all groups are compared a minute after a restart, as the disk may have
+// come back as an older image of itself.
 package scrub

@@ -13,6 +13,7 @@ import (
 	"cairn/node/data"
 	"cairn/node/fabric"
 	"cairn/node/fill"
+	"cairn/node/meta"
 	"cairn/node/root"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -27,8 +28,7 @@ type Config struct {
 	Blobs    *blob.Client
 	Root     *root.Client
 	Filler   *fill.Filler
-	Used     fill.UsedFunc
-	Clock    func() time.Time // by which blobs are made
+	Rows     *meta.Client
 }
 
 // Scrubber scrubs the disks of a node. It owns two goroutines for each.

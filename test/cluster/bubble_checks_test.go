@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/node/data/disk"
 	"cairn/node/health"
 	"cairn/objectapi/machine"
 	"cairn/placement"
@@ -79,6 +81,15 @@ func (b *bubble) whole(live map[store.BlobID]bool) error {
 		pg := b.Node("a1").Root().View().PG(placement.PGID(blob.PG()))
 		if slots[blob] != 1<<len(pg.Holders)-1 {
 			return fmt.Errorf("%s has the shards %b in %+v", blob, slots[blob], *pg)
+		}
+	}
+	// No disk forgets here, so a shard that only a comparison has brought was lost by a bug.
+	for _, name := range b.Names() {
+		for _, d := range b.Node(name).Data().ByID() {
+			found, _, err := d.Findings(0)
+			if err != nil || slices.ContainsFunc(found, func(f disk.Finding) bool { return f.By == disk.ByComparison }) {
+				return fmt.Errorf("%s lacked shards that were not owed: %v, %v", name, found, err)
+			}
 		}
 	}
 	return nil

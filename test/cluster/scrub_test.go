@@ -179,8 +179,8 @@ func TestRotInMShardsAndInOneMore(t *testing.T) {
 	c.awaitNamed("data-lost", nil)
 }
 
-// Shards that an index has forgotten come back. Not so those of a put that is not
-// committed, of one that has just been, of an object that was deleted and has left no
+// Shards that an index has forgotten come back, however young. Not so those of a put that
+// is not committed, of an object that was deleted and has left no
 // tombstone, or of a slot that is being filled.
 func TestComparisonFindsMissingShards(t *testing.T) {
 	t.Parallel()
@@ -190,11 +190,12 @@ func TestComparisonFindsMissingShards(t *testing.T) {
 	c.Advance(2 * time.Hour)
 	_, err := machine.NewClient(c.st).Delete(t.Context(), c.ns, "deleted", machine.Cond{})
 	require.NoError(t, err)
-	left := []store.BlobID{deleted, uncommitted, c.object("young", 1<<20)}
+	left := []store.BlobID{deleted, uncommitted}
 	for _, blob := range left {
 		c.forget(blob, 2)
 	}
 	want := []string{c.forget(coded, 0).String(), c.forget(coded, 5).String(), c.forget(copied, 1).String()}
+	want = append(want, c.forget(c.object("young", 1<<20), 2).String())
 	c.beginStuckMove(copied, 0)
 
 	var got []string
