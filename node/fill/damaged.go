@@ -107,6 +107,9 @@ func (f *Filler) mendDisk(ctx context.Context, id placement.DiskID, d *disk.Disk
 			mended++
 			continue
 		}
+		if f.unmarkRemnant(ctx, d, s) {
+			continue
+		}
 		rest.Left, rest.Why = rest.Left+1, err.Error()
 		if lost != "" {
 			rest.LostBlobs = append(rest.LostBlobs, lost)

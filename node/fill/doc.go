@@ -49,6 +49,12 @@
 // every 15 seconds, and when package scrub has made one, and replaces those shards.
 // A blob with too few good shards is reported as lost, and tried again all the same.
 //
+// Not so a remnant. An acknowledged blob has shards or marks in k+1 slots at least, and no
+// fill ends without it. One that has them in fewer, silent disks counted in, is of a put
+// that failed or was deleted, unless a header is left and its owner refers to it. Its marks
+// are dropped, never a shard that can be read: else they would call for repair, and without
+// a header stop every fill of the group, for ever.
+//
 // # Pace
 //
 // Each disk fills two slots at a time: first of the groups that can lose fewest more

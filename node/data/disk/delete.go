@@ -91,6 +91,22 @@ func (d *Disk) Evict(ctx context.Context, pg, gen uint32, ids []ShardID) error {
 	})
 }
 
+// Unmark makes a shard that is marked bad absent; its finding stays. A shard that can be
+// read is left alone.
+func (d *Disk) Unmark(id ShardID) error {
+	if err := d.begin(); err != nil {
+		return err
+	}
+	defer d.end()
+	return d.removeRows(func(b *pebble.Batch) ([]heldShard, error) {
+		row, exists, err := d.index.shard(id)
+		if err != nil || !exists || !row.bad() {
+			return nil, err
+		}
+		return []heldShard{{id, row}}, b.Delete(shardKey(id), nil)
+	})
+}
+
 // distinct returns the ids sorted, each once: what is named twice would be
 // accounted for twice.
 func distinct[T comparable](ids []T, key func(T) string) []T {

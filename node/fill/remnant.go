@@ -1,0 +1,53 @@
+package fill
+
+import (
+	"context"
+
+	"cairn/node/data/disk"
+	"cairn/placement"
+	"cairn/store"
+)
+
+// unmarkRemnant forgets a marked shard if it is of a remnant, and reports whether it did.
+func (f *Filler) unmarkRemnant(ctx context.Context, d *disk.Disk, s disk.ShardID) bool {
+	ctx, cancel := context.WithTimeout(ctx, mendTimeout)
+	defer cancel()
+	pg := f.cfg.Root.View().PG(placement.PGID(s.Blob.PG()))
+	if pg == nil || !f.remnant(ctx, pg, s.Blob) || d.Unmark(s) != nil {
+		return false
+	}
+	f.cfg.Logger.Info("a damaged shard of a failed put or a deleted blob is not rebuilt", "shard", s)
+	return true
+}
+
+// remnant reports whether a blob is what a failed put or a deletion has left; see "Damage"
+// in the package's comment. In doubt it is not.
+func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
+	view := f.cfg.Root.View()
+	policy := view.Policy(pg.Policy)
+	if policy == nil || policy.M == 0 || view.Cluster().CollectionHeld {
+		return false
+	}
+	slots := 0
+	for i, d := range pg.Holders {
+		s := disk.ShardID{Blob: blob, Index: uint8(i)}
+		if f.mayHave(ctx, d, s) || pg.PrevOf(i) != 0 && f.mayHave(ctx, pg.PrevOf(i), s) {
+			slots++
+		}
+	}
+	if slots > int(policy.K) {
+		return false
+	}
+	owner, err := f.cfg.Blobs.Owner(ctx, blob)
+	if err != nil {
+		return store.Is(err, store.KindCorrupt) // no header is left to tell
+	}
+	used, err := f.cfg.Used(ctx, owner, blob)
+	return err == nil && !used
+}
+
+// mayHave is false if a disk says that it has neither a shard nor a mark of it.
+func (f *Filler) mayHave(ctx context.Context, d placement.DiskID, s disk.ShardID) bool {
+	_, err := f.cfg.Remote.Describe(ctx, placement.NodeID(f.cfg.Root.View().Disk(d).GetNode()), d, s)
+	return !store.Is(err, store.KindNotFound) || store.ReasonOf(err) != "shard"
+}

@@ -1,0 +1,71 @@
+package cluster
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/node/data"
+	"cairn/node/fabric"
+	"cairn/node/fill"
+	"cairn/objectapi/machine"
+	"cairn/placement"
+	"cairn/store"
+)
+
+// What a failed put left is damaged, with its header or without: that calls for no repair.
+// What is referred to, or may have been acknowledged, is reported as lost.
+func TestDamagedRemnantsAreNotLosses(t *testing.T) {
+	t.Parallel()
+	c := startScrubbed(t, 0)
+	damaging, damaged := context.WithCancel(t.Context())
+	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
+		if m == data.MethodDescribe {
+			<-damaging.Done() // no repair sees half of the damage
+		}
+		return fabric.Fault{}
+	})
+	marked := func(blob store.BlobID, marks, absent int) store.BlobID {
+		for slot := range marks + absent {
+			if id := c.forget(blob, slot); slot < marks {
+				_, d := diskOf(c.Cluster, c.holder(blob, slot))
+				require.NoError(t, d.MarkMissing(id))
+			}
+		}
+		return blob
+	}
+	blob := func() store.BlobID { return c.blob("never", 1<<20).Blob }
+	headless, partial := marked(blob(), 3, 3), marked(blob(), 1, 3)
+	enough, referred := marked(blob(), 4, 2), marked(c.object("k", 1<<20), 1, 3)
+	damaged()
+	lost := func(blob store.BlobID) bool {
+		left := c.Node(c.holder(blob, 0)).Filler().Unmended(c.group(blob).Holders[0])
+		return strings.Contains(strings.Join(left.GetLostBlobs(), " "), blob.String())
+	}
+	c.await(func() bool {
+		for _, name := range c.Names() {
+			c.Node(name).Filler().Mend()
+		}
+		return c.slots(headless) == 0 && c.slots(partial) == 0b110000 && lost(enough) && lost(referred)
+	})
+}
+
+// A comparison does not blame a disk for a shard that is on its way.
+func TestOwedShardsAreNotFindings(t *testing.T) {
+	t.Parallel()
+	c := startScrubbed(t, 0)
+	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
+		return fabric.Fault{DropRequest: m == fill.MethodRepair}
+	})
+	p := c.blob("k", 1<<20)
+	c.forget(p.Blob, 1)
+	p.Missing = 1 << 1
+	_, err := machine.NewClient(c.st).Put(t.Context(), c.ns, "k", &machine.Put{Body: machine.Body{Placed: []store.Placed{p}}, Size: 1 << 20})
+	require.NoError(t, err)
+	lost := c.forget(p.Blob, 2)
+	found := c.check()
+	require.Len(t, found, 1)
+	require.Equal(t, lost.String(), found[0].Shard)
+}
