@@ -84,6 +84,10 @@ func (r *run) heal(ctx context.Context) error {
 			}
 		}
 	}
+	return r.awaitClean(ctx)
+}
+
+func (r *run) awaitClean(ctx context.Context) error {
 	if _, err := r.cluster.Nodes()[0].WaitClean(ctx); err != nil {
 		return fmt.Errorf("the cluster is not clean %w", err)
 	}

@@ -22,12 +22,18 @@ type Report struct {
 	Workloads []WorkloadRow `json:"workloads"`
 	LeftOut   []LeftOut     `json:"left_out,omitempty"`
 	Failures  []string      `json:"failures,omitempty"`
-	// Orphans counts the blobs that nothing refers to and no delete queue has; nil if the
-	// run failed before. They are no failure: a write that is refused or broken off
-	// leaves one for a day.
-	Orphans *int `json:"orphans"`
+	// Orphans is nil if the run failed before they were counted.
+	Orphans *Orphans `json:"orphans"`
 	// Shortest is the shortest illegal history that was found.
 	Shortest []history.Op `json:"shortest_history,omitempty"`
+}
+
+// Orphans counts the blobs that nothing refers to and no delete queue has: when the faults
+// were over, and when the cluster's clocks had gone on by some days.
+type Orphans struct {
+	Before int `json:"before"`
+	After  int `json:"after"`
+	Days   int `json:"days"`
 }
 
 // Counts are of operations. Those with an error or without an answer have failed.
@@ -107,8 +113,8 @@ func (r *Report) save(ops []history.Op) error {
 func (r *Report) String() string {
 	b := &strings.Builder{}
 	r.writeTables(b)
-	if r.Orphans != nil {
-		fmt.Fprintf(b, "orphans: %d (blobs that nothing refers to; they are collected when they are a day old)\n", *r.Orphans)
+	if o := r.Orphans; o != nil {
+		fmt.Fprintf(b, "orphans: %d (%d after the faults; counted again on day %d of the cluster's clocks)\n", o.After, o.Before, o.Days)
 	}
 	for _, l := range r.LeftOut {
 		fmt.Fprintln(b, l)

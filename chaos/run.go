@@ -61,6 +61,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r.say("seed %d: starting six nodes in %s", o.Seed, o.Dir)
 	r.cluster, err = testproc.Start(ctx, testproc.Options{
 		Binary: o.Binary, Dir: o.Dir, Power: host.needs[nemesis.Disks] == "", Network: host.needs[nemesis.Network] == "",
+		Clock:    true,
 		Settings: []string{"down_out: 20s"}, // a wiped disk is waited for that long
 	})
 	if err != nil {
@@ -104,10 +105,46 @@ func (r *run) exercise(outer context.Context, host lacks) error {
 		r.report.fail(r.readBack(ctx, &clients))
 	}
 	if len(r.report.Failures) == 0 {
-		r.report.fail(r.countOrphans(ctx))
+		r.report.fail(r.collectAndReread(ctx, &clients))
 	}
 	return outer.Err()
 }
+
+// collectAndReread shows that the collector takes all orphans and nothing else. Nodes and
+// mounts start anew in between, so that no cache answers for a blob that is gone.
+func (r *run) collectAndReread(ctx context.Context, clients *sync.WaitGroup) error {
+	var dirs []string
+	for _, m := range r.mounts {
+		m.Unmount()
+		dirs = append(dirs, m.Dir)
+	}
+	r.mounts = nil
+	if err := r.collect(ctx); err != nil {
+		return err
+	}
+	if err := r.restart(ctx, dirs); err != nil {
+		return fmt.Errorf("after the collection: %w", err)
+	}
+	return r.readBack(ctx, clients)
+}
+
+func (r *run) restart(ctx context.Context, mounts []string) error {
+	r.say("restarting all nodes")
+	ctx, cancel := context.WithTimeout(ctx, r.Patience)
+	defer cancel()
+	if err := r.cluster.Stop(); err != nil {
+		return err
+	}
+	if err := r.cluster.StartAll(ctx); err != nil {
+		return err
+	}
+	if err := r.awaitClean(ctx); err != nil {
+		return err
+	}
+	return r.mount(ctx, mounts)
+}
+
+const filesystem = "chaos"
 
 // connect makes the workloads.
 func (r *run) connect(ctx context.Context, host lacks) error {
@@ -120,13 +157,21 @@ func (r *run) connect(ctx context.Context, host lacks) error {
 	if err != nil || host.fuse != "" {
 		return err
 	}
-	const filesystem = "chaos"
 	if _, err := r.cluster.Nodes()[0].Cairn(ctx, "fs", "create", filesystem); err != nil {
 		return err
 	}
 	dirs := []string{filepath.Join(r.Dir, "mount1"), filepath.Join(r.Dir, "mount2")}
+	files, err := workload.Files(ctx, dirs, r.log)
+	if err != nil {
+		return err
+	}
+	r.workloads = append(r.workloads, files)
+	return r.mount(ctx, dirs)
+}
+
+func (r *run) mount(ctx context.Context, dirs []string) error {
 	for _, dir := range dirs {
-		if err := os.Mkdir(dir, 0o700); err != nil {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
 		m, err := r.cluster.Mount(ctx, filesystem, dir)
@@ -135,7 +180,6 @@ func (r *run) connect(ctx context.Context, host lacks) error {
 		}
 		r.mounts = append(r.mounts, m)
 	}
-	r.workloads = append(r.workloads, workload.Files(dirs, r.log))
 	return nil
 }
 

@@ -17,6 +17,7 @@ const (
 )
 
 func (f *Fault) dataDir() string { return filepath.Join(f.Victim.Dir, "disk") }
+func (f *Fault) metaDir() string { return filepath.Join(f.Victim.Dir, "meta") }
 
 // segment opens one of the victim's files of shards; in a young cluster it waits for one.
 func (f *Fault) segment(ctx context.Context) (file *os.File, size int64, err error) {
@@ -82,22 +83,23 @@ func (f *Fault) truncate(ctx context.Context) error {
 func (f *Fault) wipe(ctx context.Context) error {
 	f.Say("%s keeps its identity, and loses data and metadata", f.Victim.Name)
 	return f.offline(ctx, func() error {
-		return errors.Join(os.RemoveAll(f.dataDir()), os.RemoveAll(filepath.Join(f.Victim.Dir, "meta")))
+		return errors.Join(os.RemoveAll(f.dataDir()), os.RemoveAll(f.metaDir()))
 	})
 }
 
-// staleImage leaves metadata alone: Raft cannot bear a voter that forgets unnoticed.
+// staleImage puts back data or metadata. Not the whole node: nothing would be left to tell.
 func (f *Fault) staleImage(ctx context.Context) error {
-	f.Say("the data disk of %s goes back by %v", f.Victim.Name, f.Hold)
+	dir := oneOf(f, f.dataDir(), f.metaDir())
+	f.Say("%s/%s goes back by %v", f.Victim.Name, filepath.Base(dir), f.Hold)
 	image := f.Victim.Dir + ".stale"
 	defer os.RemoveAll(image)
-	if err := f.offline(ctx, func() error { return replaceDir(ctx, image, f.dataDir()) }); err != nil {
+	if err := f.offline(ctx, func() error { return replaceDir(ctx, image, dir) }); err != nil {
 		return err
 	}
 	if err := f.hold(ctx); err != nil {
 		return err
 	}
-	if err := f.offline(ctx, func() error { return replaceDir(ctx, f.dataDir(), image) }); err != nil {
+	if err := f.offline(ctx, func() error { return replaceDir(ctx, dir, image) }); err != nil {
 		return err
 	}
 	return f.scrub(ctx)

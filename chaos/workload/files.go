@@ -18,18 +18,29 @@ import (
 // name must be free, then fsync of the directory.
 type files struct {
 	mixedSizes
-	mounts []string
+	mounts  []string
+	threads [clients]thread
 }
 
 // Files returns clients that read, replace, create and remove the same files on several
-// mounts of one filesystem.
-func Files(mounts []string, log *history.Log) *Workload {
-	return &Workload{Name: "fuse", driver: files{mounts: mounts}, log: log}
+// mounts of one filesystem. They end with ctx. No command may be started during the call.
+func Files(ctx context.Context, mounts []string, log *history.Log) (w *Workload, err error) {
+	d := files{mounts: mounts}
+	for i := range d.threads {
+		if d.threads[i], err = startThread(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return &Workload{Name: "fuse", driver: d, log: log}, nil
 }
 
 func (files) adapt(op *history.Op, _ *rand.Rand) { op.Expect = history.Absent }
 
-func (d files) do(_ context.Context, op *history.Op) (err error) {
+func (d files) do(_ context.Context, op *history.Op) error {
+	return d.threads[op.Client].do(func() error { return d.call(op) })
+}
+
+func (d files) call(op *history.Op) (err error) {
 	dir := d.mounts[op.Client%len(d.mounts)]
 	name := filepath.Join(dir, strconv.Itoa(op.Key))
 	switch {

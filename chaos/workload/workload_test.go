@@ -29,7 +29,8 @@ func TestDamagedBytesAreGarbled(t *testing.T) {
 
 // work runs the clients of files on local directories.
 func work(t *testing.T, dirs ...string) *Workload {
-	w := Files(dirs, history.NewLog())
+	w, err := Files(t.Context(), dirs, history.NewLog())
+	requireThread(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	w.Run(ctx, 1)

@@ -28,7 +28,8 @@ while S3, NBD and FUSE clients work. Then read everything back and check the
 histories. No other cluster is touched, nor the host's network or mounts. What
 the host cannot do (some of it needs root) is named as left out.
 
-The exit code is 1 if something was lost or wrong, or the cluster did not heal.`,
+The exit code is 1 if something was lost or wrong, the cluster did not heal, or
+orphans were not collected.`,
 		Example: "  cairn chaos /var/tmp/chaos\n  cairn chaos /var/tmp/long --duration 1h --seed 7 --nemeses power-loss,cut",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {

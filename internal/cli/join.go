@@ -45,7 +45,7 @@ command can be given again.`,
 			if err != nil {
 				return err
 			}
-			return runJoin(c.Context(), g, cfg, args[0], o.once)
+			return runJoin(c.Context(), g, cfg, args[0], o)
 		},
 	}
 	o.bind(c)
@@ -53,7 +53,7 @@ command can be given again.`,
 	return c
 }
 
-func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, once bool) error {
+func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o joinOptions) error {
 	cfg.Found = false
 	_, err := node.LoadIdentity(cfg.Dir)
 	if err != nil && !store.Is(err, store.KindNotFound) {
@@ -66,8 +66,8 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 			return fmt.Errorf("join: %w", err)
 		}
 	}
-	if !once {
-		return runServer(ctx, g, cfg)
+	if !o.once {
+		return runServer(ctx, g, cfg, o.testClock)
 	}
 	id, err := node.LoadIdentity(cfg.Dir)
 	if err != nil {

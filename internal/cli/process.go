@@ -30,6 +30,8 @@ type process struct {
 	founded bool // just now: there is no one else yet
 	fatal   chan error
 
+	testClock string // see testClockFlag
+
 	node    *node.Node
 	fabric  *fabric.GRPC
 	stops   []func() error // in the order of starting
@@ -106,7 +108,7 @@ func (p *process) startNode(ctx context.Context) error {
 	p.fabric = fabric.NewGRPC(id.Node, creds.TLS())
 	p.node, err = node.Open(p.cfg, node.Options{
 		Fabric: p.fabric, Logger: p.log, Machines: machines(), OnFatal: p.giveUp,
-		Credentials: creds,
+		Credentials: creds, Clock: p.clock(ctx),
 	})
 	if err != nil {
 		p.fabric.Close()

@@ -20,6 +20,8 @@ import (
 type serverOptions struct {
 	file  string
 	flags map[string]string // settings by their path in the file
+
+	testClock string
 }
 
 func newServerCommand(g *global) *cobra.Command {
@@ -45,7 +47,7 @@ and filesystems and stops.`,
 			if err != nil {
 				return err
 			}
-			return runServer(c.Context(), g, cfg)
+			return runServer(c.Context(), g, cfg, o.testClock)
 		},
 	}
 	o.bind(c)
@@ -56,6 +58,8 @@ and filesystems and stops.`,
 func (o *serverOptions) bind(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.file, "config", "", "the configuration file (YAML)")
+	f.StringVar(&o.testClock, testClockFlag, "", "")
+	f.Lookup(testClockFlag).Hidden = true
 	for _, k := range config.Keys() {
 		v := &settingFlag{path: k.Path, into: o.flags, isBool: k.Bool}
 		flag := f.VarPF(v, k.Flag, "", "setting "+k.Path+", or $"+k.Env)
@@ -95,7 +99,7 @@ func (o *serverOptions) load() (*config.Config, error) {
 }
 
 // runServer runs the node of cfg.Dir, founding it first if that is asked for.
-func runServer(ctx context.Context, g *global, cfg *config.Config) error {
+func runServer(ctx context.Context, g *global, cfg *config.Config, testClock string) error {
 	founded, err := foundIfAsked(ctx, cfg)
 	if err != nil {
 		return err
@@ -108,7 +112,7 @@ func runServer(ctx context.Context, g *global, cfg *config.Config) error {
 	if err != nil {
 		return errors.Join(err, lock.release())
 	}
-	p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1)}
+	p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), testClock: testClock}
 	return errors.Join(p.run(ctx), lock.release())
 }
 

@@ -28,6 +28,8 @@ type Options struct {
 	// Network gives every node a network namespace in place of loopback, for [Node.Cut].
 	// The caller's own becomes their router, so it must not be the host's.
 	Network bool
+	// Clock lets [Cluster.SetClockAhead] move the clocks of the nodes.
+	Clock bool
 }
 
 // Cluster is a cluster of processes. Its nodes are named by zone and number: a1
@@ -92,6 +94,9 @@ func (c *Cluster) configure(n *Node, ports []int) error {
 	n.Dir = filepath.Join(c.opts.Dir, n.Name)
 	n.Log, n.config = n.Dir+".log", n.Dir+".yaml"
 	n.host = "127.0.0.1"
+	if c.opts.Clock {
+		n.flags = []string{"--unsafe-test-clock", c.clockFile()}
+	}
 	if c.opts.Network {
 		if err := n.plugIn(len(c.nodes)); err != nil {
 			return err
@@ -189,6 +194,14 @@ func (c *Cluster) Node(name string) *Node {
 
 // CertFile is the certificate of the gateways that speak https.
 func (c *Cluster) CertFile() string { return filepath.Join(c.opts.Dir, certFile) }
+
+func (c *Cluster) clockFile() string { return filepath.Join(c.opts.Dir, "clock") }
+
+// SetClockAhead puts the clock by which blobs age ahead of the host's. Each node follows a
+// moment later, and keeps it over restarts. The cluster needs Options.Clock.
+func (c *Cluster) SetClockAhead(d time.Duration) error {
+	return os.WriteFile(c.clockFile(), []byte(d.String()), 0o600)
+}
 
 // Close kills what still runs and switches off the machines.
 func (c *Cluster) Close() {

@@ -19,6 +19,7 @@ type Node struct {
 
 	bin, config  string
 	host, listen string
+	flags        []string
 	netns        string // the file of its network namespace; empty: it has ours
 	proc         *process
 	machine      *machine // nil: it cannot lose its power
@@ -47,6 +48,7 @@ func (n *Node) run(args ...string) error {
 // commandLine returns what runs a command of cairn on the node's machine.
 func (n *Node) commandLine(command ...string) (bin string, args []string) {
 	bin, args = n.bin, append(command, "--config", n.config, "--json")
+	args = append(args, n.flags...)
 	if n.machine != nil {
 		bin, args = n.machine.start(bin, args)
 	}

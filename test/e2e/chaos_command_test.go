@@ -27,7 +27,7 @@ func TestChaosCommand(t *testing.T) {
 	require.NoError(t, json.Unmarshal(out, &r))
 	t.Log(&r)
 	require.True(t, r.Passed)
-	require.NotNil(t, r.Orphans)
+	require.Zero(t, r.Orphans.After)
 	var named []string
 	for _, f := range r.Faults {
 		require.Equal(t, 1, f.Injected, f.Kind)

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"sync/atomic"
+	"time"
+)
+
+// testClockFlag names a file with a duration by which the node's clock is ahead. Group time
+// never runs backwards, so that cannot be undone: it is for the clusters of `cairn chaos`,
+// hidden, and no setting, so that no configuration file or environment can bring it.
+const testClockFlag = "unsafe-test-clock"
+
+// clock returns the node's clock. It follows the file of testClockFlag until ctx ends.
+func (p *process) clock(ctx context.Context) func() time.Time {
+	if p.testClock == "" {
+		return time.Now
+	}
+	p.log.Warn("a test moves this node's clock: keep no data in this cluster", "file", p.testClock)
+	var ahead atomic.Int64
+	read := func() {
+		b, _ := os.ReadFile(p.testClock) // while it is absent or empty the clock stays
+		if d, err := time.ParseDuration(string(b)); err == nil {
+			ahead.Store(int64(d))
+		}
+	}
+	read()
+	p.running.Go(func() {
+		for tick := time.Tick(200 * time.Millisecond); ; read() {
+			select {
+			case <-tick:
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+}
