@@ -124,11 +124,17 @@ func (f *Fault) offline(ctx context.Context, change func() error) error {
 }
 
 // scrub lets clients meet silent damage, and then has it found now and not in 14 days:
-// else faults would add up to more than any code survives.
+// else faults would add up to more than any code survives. A scrub that meets a node
+// which is slow to answer is not complete, and is repeated.
 func (f *Fault) scrub(ctx context.Context) error {
 	if err := f.hold(ctx); err != nil {
 		return err
 	}
-	_, err := f.Victim.Cairn(ctx, "scrub", "start", "--follow")
-	return err
+	for {
+		_, err := f.Victim.Cairn(ctx, "scrub", "start", "--follow")
+		if err == nil || f.hold(ctx) != nil {
+			return err
+		}
+		f.Say("the scrub is repeated: %.100v", err)
+	}
 }
