@@ -55,7 +55,7 @@ func (r *run) awaitCollector(ctx context.Context, rest time.Duration) (queued in
 			return 0, err
 		}
 		o.After = left
-		r.say("day %d: %d orphans of %d are left, %d blobs are queued for deletion", o.Days, left, o.Before, queued)
+		r.say("day %d: %d orphans, %d blobs are queued for deletion", o.Days, left, queued)
 		if left+queued == 0 || left+queued >= before {
 			return queued, nil
 		}

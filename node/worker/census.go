@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"slices"
 
 	"cairn/node/data/disk"
 	"cairn/node/meta"
@@ -33,6 +34,9 @@ func (w *Worker) Census(ctx context.Context) (c Census, err error) {
 		}
 	}
 	for _, g := range w.cfg.Meta.Groups() {
+		if !slices.Contains(w.cfg.Root.View().GroupNodes(uint32(g.ID())), w.cfg.Fabric.Self()) {
+			continue // the rows of a replica that was removed stand still
+		}
 		if err := queued.addQueue(g); err != nil {
 			return c, err
 		}
