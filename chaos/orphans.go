@@ -26,7 +26,7 @@ func (r *run) collect(ctx context.Context) error {
 	}
 	o := &Orphans{Before: left, After: left}
 	r.report.Orphans = o
-	end := r.log.Now() + r.Patience
+	least, end := math.MaxInt, time.Duration(0)
 	for rest := 2 * time.Second; ; rest += time.Second {
 		o.Days++
 		if err := r.cluster.SetClockAhead(time.Duration(o.Days) * day); err != nil {
@@ -36,7 +36,9 @@ func (r *run) collect(ctx context.Context) error {
 		if err != nil || o.After+queued == 0 {
 			return err
 		}
-		if r.log.Now() > end {
+		if o.After+queued < least {
+			least, end = o.After+queued, r.log.Now()+r.Patience
+		} else if r.log.Now() > end {
 			return fmt.Errorf("%d days later, %d orphans and %d queued blobs are not deleted", o.Days, o.After, queued)
 		}
 	}
