@@ -13,14 +13,18 @@ import (
 )
 
 // diskFull takes all free space from data and metadata. A node ends when it cannot write
-// its log; it is started again, as its service manager would.
+// its log, and gives up a disk whose index it cannot write; then it is started again.
 func (f *Fault) diskFull(ctx context.Context) error {
 	f.Say("%s for %v", f.Victim.Name, f.Hold)
 	ballast := filepath.Join(f.Victim.Dir, "ballast")
-	if err := errors.Join(fill(ballast), f.hold(ctx), os.Remove(ballast), f.hold(ctx)); err != nil || f.Victim.Running() {
+	if err := errors.Join(fill(ballast), f.hold(ctx), os.Remove(ballast), f.hold(ctx)); err != nil {
 		return err
 	}
-	f.Say("%s has ended, and is started again", f.Victim.Name)
+	if s, err := f.Victim.Status(ctx); err == nil && !strings.Contains(s.Dirt(), "disk-failed") {
+		return nil
+	}
+	f.Victim.Kill()
+	f.Say("%s has ended or given up its disk, and is started again", f.Victim.Name)
 	return f.Victim.Start()
 }
 

@@ -35,7 +35,7 @@ func (h *Host) tend() {
 		was := h.space.full.Load()
 		h.space.check()
 		if now := h.space.full.Load(); now != was {
-			h.log.Warn("free space of the metadata disk", "commands_refused", now, "min_free", h.opts.MinFree)
+			h.log.Warn("free space of the metadata disk", "full", now, "min_free", h.opts.MinFree)
 		}
 		h.flushDue()
 		for _, g := range h.running() {
