@@ -214,7 +214,10 @@ func (r *run) watch(ctx context.Context, wait func()) error {
 		case <-time.After(r.Patience):
 		}
 	}
-	return fmt.Errorf("a client hangs: no answer for %v", r.Patience)
+	for _, m := range r.mounts {
+		m.Quit()
+	}
+	return fmt.Errorf("a client hangs: no answer for %v; the logs of the mounts have their stacks", r.Patience)
 }
 
 // shutDown kills first, which frees clients that hang, and unmounts last, so that none of

@@ -62,3 +62,10 @@ func (m *Mount) Kill() {
 		<-m.proc.exited
 	}
 }
+
+// Quit is Kill that leaves the stacks of all goroutines in the log.
+func (m *Mount) Quit() {
+	if m.proc.signal(syscall.SIGQUIT) == nil {
+		<-m.proc.exited
+	}
+}
