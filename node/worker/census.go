@@ -3,6 +3,9 @@ package worker
 import (
 	"context"
 	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"cairn/node/data/disk"
 	"cairn/node/meta"
@@ -45,16 +48,30 @@ func (w *Worker) Census(ctx context.Context) (c Census, err error) {
 		c.Queued = append(c.Queued, blob.String())
 		delete(stored, blob)
 	}
-	for blob := range stored {
-		used, err := w.referenced(ctx, blob)
-		if err != nil {
-			return c, err
-		}
-		if !used {
-			c.Unreferenced = append(c.Unreferenced, blob.String())
-		}
+	c.Unreferenced, err = w.unreferenced(ctx, stored)
+	return c, err
+}
+
+// censusCalls is how many blobs are asked about at a time.
+const censusCalls = 16
+
+func (w *Worker) unreferenced(ctx context.Context, blobs blobSet) (names []string, err error) {
+	var mu sync.Mutex
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(censusCalls)
+	for blob := range blobs {
+		g.Go(func() error {
+			used, err := w.referenced(ctx, blob)
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil && !used {
+				names = append(names, blob.String())
+			}
+			return err
+		})
 	}
-	return c, nil
+	err = g.Wait()
+	return names, err
 }
 
 // referenced tells whether a row names a blob. One that tells no owner counts as
