@@ -73,11 +73,12 @@ func (w *Worker) daily(pg placement.PGID, scan func() error) error {
 	return nil
 }
 
-// firstLive returns the first holder of a group whose node answers.
+// firstLive returns the first holder of a group whose node answers. This node does,
+// whatever it last heard of itself: the others may know already that it is back.
 func (w *Worker) firstLive(topo *placement.Topology, pg *placement.PG) placement.DiskID {
 	for _, d := range pg.Holders {
 		if node, ok := topo.NodeOf(d); ok {
-			if state, _ := w.cfg.Root.Live().Node(node.ID); state == root.Up {
+			if state, _ := w.cfg.Root.Live().Node(node.ID); state == root.Up || node.ID == w.cfg.Fabric.Self() {
 				return d
 			}
 		}
