@@ -30,7 +30,7 @@ func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobI
 	}
 	slots := 0
 	for i, d := range pg.Holders {
-		s := disk.ShardID{Blob: blob, Index: uint8(i)}
+		s := disk.ShardID{Blob: blob, Index: pg.Encoding.Index(i)}
 		if f.mayHave(ctx, d, s) || pg.PrevOf(i) != 0 && f.mayHave(ctx, pg.PrevOf(i), s) {
 			slots++
 		}

@@ -115,7 +115,7 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	if err != nil {
 		return err
 	}
-	if expected, err := x.cfg.Rows.Expected(ctx, owner, id.Blob, id.Index); err != nil || !expected {
+	if expected, err := x.cfg.Rows.Expected(ctx, owner, id.Blob, x.slot); err != nil || !expected {
 		return err
 	}
 	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {

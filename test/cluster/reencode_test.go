@@ -130,7 +130,6 @@ func TestReencodedShardsAreScrubbed(t *testing.T) {
 	c.await(reencodeGroup(t, c.Node("a1"), c.group(blob)))
 	c.rot(blob, 0)
 	c.forget(blob, 1)
-	c.Advance(16 * time.Minute)
 	require.Len(t, c.check(), 2)
 	c.forget(blob, 2)
 	c.forget(blob, 3)
