@@ -69,3 +69,9 @@ func (m *Mount) Quit() {
 		<-m.proc.exited
 	}
 }
+
+// Pause stops the process, as if its machine were suspended.
+func (m *Mount) Pause() error { return m.proc.pause() }
+
+// Resume ends a pause.
+func (m *Mount) Resume() error { return m.proc.signal(syscall.SIGCONT) }

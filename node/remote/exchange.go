@@ -57,10 +57,10 @@ func (c *Client) call(ctx context.Context, q *request) error {
 		if err == nil || !elsewhere(err, tried <= nodes) {
 			return err
 		}
-		if store.ReasonOf(err) != reasonSession {
+		if !badToken(err) {
 			c.at.CompareAndSwap(at, (at+1)%nodes)
 		}
-		unknown = unknown || !store.Is(err, store.KindUnavailable) && store.ReasonOf(err) != reasonSession
+		unknown = unknown || !store.Is(err, store.KindUnavailable) && !badToken(err)
 		if tried%nodes == 0 && !sleep(patient, pause/2+rand.N(pause)) || patient.Err() != nil {
 			return gaveUp(ctx, unknown, err)
 		}
@@ -77,7 +77,7 @@ func elsewhere(err error, firstRound bool) bool {
 	case store.KindCorrupt:
 		return firstRound
 	}
-	return store.ReasonOf(err) == reasonSession
+	return badToken(err)
 }
 
 func gaveUp(ctx context.Context, unknown bool, last error) error {
@@ -116,7 +116,7 @@ func (c *Client) attempt(ctx context.Context, node string, q *request) error {
 	if err == nil && q.check != nil {
 		err = q.check()
 	}
-	if errors.As(err, new(*brokenError)) || store.ReasonOf(err) == reasonSession {
+	if errors.As(err, new(*brokenError)) || badToken(err) {
 		c.entry.drop(token)
 	}
 	return err

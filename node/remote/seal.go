@@ -69,6 +69,12 @@ func (s seals) token(v *session) string {
 // reasonSession marks a refusal that signing in again may mend.
 const reasonSession = "session"
 
+// badToken reports whether err is such a refusal. The reason alone does not tell: a filesystem
+// gives the same when the session of a mount is over, and that the mount must hear.
+func badToken(err error) bool {
+	return store.Is(err, store.KindDenied) && store.ReasonOf(err) == reasonSession
+}
+
 // open returns the session of a token.
 func (s seals) open(token string, now time.Time) (*session, error) {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(token)

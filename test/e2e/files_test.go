@@ -31,6 +31,7 @@ func TestFiles(t *testing.T) {
 	}{
 		{"NodesDie", testFilesOutliveNodes},
 		{"MountDies", testFilesOutliveMount},
+		{"MountSleeps", testMountOutlivesSession},
 		{"WhatOneWritesTheOtherReads", testFilesShared},
 		{"ChangesAreSeen", testFilesSeen},
 		{"Snapshots", testFilesSnapshots},
