@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/fileapi/machine"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -210,4 +211,25 @@ func TestReadingIsAnnounced(t *testing.T) {
 	gone, err = st.Collect()
 	require.NoError(t, err)
 	require.Equal(t, 1, gone)
+}
+
+// sessionOver refuses the first command as a filesystem does that has ended its session.
+type sessionOver struct {
+	store.Relay
+	refused atomic.Bool
+}
+
+func (s *sessionOver) DoNamed(context.Context, store.CommandName, store.NS, []byte, []byte, ...store.Placed) ([]byte, error) {
+	if s.refused.Swap(true) {
+		return nil, nil
+	}
+	return nil, &store.Error{Op: "renew", Kind: store.KindPrecondition, Reason: machine.ReasonSession}
+}
+
+func TestEndOfASessionIsNotRetried(t *testing.T) {
+	c, st := inMemory(t)
+	c.filesystem("fs", "somebody")
+	cl := c.open(c.root, "fs", c.node(&sessionOver{Relay: st}).Addr())
+	_, err := cl.Do(t.Context(), cl.NS(), []byte("k"), add("k"))
+	require.Equal(t, machine.ReasonSession, store.ReasonOf(err))
 }
