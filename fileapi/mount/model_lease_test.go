@@ -189,14 +189,30 @@ func (m *shared) checkOnce(t *rapid.T) {
 		fs.leases.Lock()
 		clear(fs.leases.rests)
 		fs.leases.Unlock()
-		limited, cancel := context.WithTimeout(ctx, time.Second)
+		limited, cancel := context.WithTimeout(ctx, m.patience(i))
 		err := m.compare(limited, t, fs)
 		cancel()
 		// Without commands too: a file that is just being announced as closed is not opened before that is done.
-		if w := &m.wires[i]; err != nil && !((w.noCommands.Load() || w.noQueries.Load()) && errors.Is(err, context.DeadlineExceeded)) {
+		if err != nil && !(m.isCut(i) && errors.Is(err, context.DeadlineExceeded)) {
 			t.Fatalf("mount %d: %v", i, err)
 		}
 	}
+}
+
+func (m *shared) isCut(i int) bool {
+	return m.wires[i].noCommands.Load() || m.wires[i].noQueries.Load()
+}
+
+// patience is how long a mount may take to look at everything. A directory may be lent to
+// another that is cut off, and comes back only when that one's lease has run out.
+func (m *shared) patience(i int) time.Duration {
+	d := time.Second
+	for other, fs := range m.mounts {
+		if m.isCut(other) && !m.isCut(i) {
+			d += fs.cfg.Lease
+		}
+	}
+	return d
 }
 
 func (m *shared) compare(ctx context.Context, t *rapid.T, fs *FS) error {
