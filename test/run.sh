@@ -64,11 +64,12 @@ step "form"; form
 
 # Clients and faults keep half of the machine waiting, so all else runs beside them.
 # Nothing is taken from the cache: test/e2e builds the product, and go does not know.
+# The time limits are for hangs, and leave room for a slow machine.
 e2e=$(mktemp)
-go test -count=1 -timeout 18m ./test/e2e >"$e2e" 2>&1 &
+go test -count=1 -timeout 30m ./test/e2e >"$e2e" 2>&1 &
 trap wait EXIT
 # test/cluster takes longest, so it comes first.
-step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -count=1 -timeout 18m ./test/cluster
+step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -count=1 -timeout 30m ./test/cluster
 step "broken on purpose"; go run ./test/sabotage
 step "fuzz"; fuzz
 step "clients and faults"; wait $! || { cat "$e2e"; exit 1; }
