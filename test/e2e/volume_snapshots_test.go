@@ -62,7 +62,17 @@ func TestManySnapshots(t *testing.T) {
 	require.InDelta(t, plain.read.Read, old.read.Read, float64(plain.read.Read)/10, "bytes read from disks")
 	// A page takes one call, or none if it is on the node that serves the volume, and a second one
 	// if the machine is too busy for the first.
-	require.LessOrEqual(t, old.read.Calls, max(snapPages, plain.read.Calls)*11/10, "a page takes more calls with snapshots")
+	rate := idleCalls(t, c)
+	without, with := plain.readCalls(rate), old.readCalls(rate)
+	t.Logf("less %.0f calls a second at rest: %.0f without, %.0f with", rate, without, with)
+	require.LessOrEqual(t, with, max(snapPages, without)*1.1, "a page takes more calls with snapshots")
+}
+
+// idleCalls returns how many calls a second the nodes make without clients.
+func idleCalls(t *testing.T, c *testproc.Cluster) float64 {
+	before, began := usageOf(t, c), time.Now()
+	time.Sleep(4 * time.Second)
+	return float64(usageOf(t, c).Calls-before.Calls) / time.Since(began).Seconds()
 }
 
 // history is a volume with snapshots, and what they hold.
@@ -187,7 +197,15 @@ func (h *history) requireStored(t *testing.T, when string) {
 }
 
 // cost is the work that the cluster had.
-type cost struct{ attach, read usage }
+type cost struct {
+	attach, read usage
+	reading      time.Duration
+}
+
+// readCalls leaves out heartbeats and the like, of which a busy machine fits more into a read.
+func (c cost) readCalls(idleRate float64) float64 {
+	return float64(c.read.Calls) - idleRate*c.reading.Seconds()
+}
 
 // cost attaches a volume that nobody has used since the nodes were started, and
 // reads it page by page.
@@ -198,12 +216,12 @@ func (h *history) cost(t *testing.T, name string) cost {
 	defer d.Close()
 	b := make([]byte, snapPage)
 	require.NoError(t, d.Read(b, 0))
-	attached := usageOf(t, h.c)
+	attached, began := usageOf(t, h.c), time.Now()
 	for _, page := range h.rng.Perm(snapPages) {
 		require.NoError(t, d.Read(b, int64(page)*snapPage))
 		require.True(t, bytes.Equal(pageOf(page, h.now[page]), b), "page %d of %s", page, name)
 	}
-	return cost{attached.minus(before), usageOf(t, h.c).minus(attached)}
+	return cost{attached.minus(before), usageOf(t, h.c).minus(attached), time.Since(began)}
 }
 
 // usage is what tests read of the admin API's account of work done.
