@@ -20,6 +20,7 @@ import (
 	"cairn/fileapi/mount"
 	"cairn/filebucket"
 	"cairn/iam"
+	"cairn/internal/testsdk"
 	"cairn/objectapi"
 	objects "cairn/objectapi/machine"
 	"cairn/store"
@@ -93,9 +94,9 @@ func (e *env) user(name string) *s3.Client {
 	key, err := e.iam.CreateKey(e.t.Context(), name)
 	require.NoError(e.t, err)
 	return s3.New(s3.Options{
-		BaseEndpoint: &e.url, Region: "us-east-1", UsePathStyle: true, RetryMaxAttempts: 1,
+		BaseEndpoint: &e.url, Region: "us-east-1", UsePathStyle: true,
 		Credentials: credentials.NewStaticCredentialsProvider(key.ID, key.Secret, ""),
-	})
+	}, testsdk.Once)
 }
 
 func (e *env) expose(bucket string, dir machine.Ino, by machine.By) {

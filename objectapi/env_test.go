@@ -23,6 +23,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/iam"
+	"cairn/internal/testsdk"
 	"cairn/internal/uri"
 	"cairn/objectapi/machine"
 	"cairn/store"
@@ -160,14 +161,13 @@ func (e *env) user(name string) iam.Key {
 func (e *env) client(key iam.Key, change ...func(*s3.Options)) *s3.Client {
 	o := s3.Options{
 		BaseEndpoint: aws.String(e.server.URL), Region: "us-east-1", UsePathStyle: true,
-		Credentials:      credentials.NewStaticCredentialsProvider(key.ID, key.Secret, ""),
-		RetryMaxAttempts: 1,
-		HTTPClient:       e.server.Client(),
+		Credentials: credentials.NewStaticCredentialsProvider(key.ID, key.Secret, ""),
+		HTTPClient:  e.server.Client(),
 	}
 	for _, f := range change {
 		f(&o)
 	}
-	return s3.New(o)
+	return s3.New(o, testsdk.Once)
 }
 
 func (e *env) alice(change ...func(*s3.Options)) *s3.Client { return e.client(e.key, change...) }

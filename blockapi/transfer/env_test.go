@@ -28,6 +28,7 @@ import (
 	"cairn/iam"
 	"cairn/internal/arena"
 	"cairn/internal/offsite"
+	"cairn/internal/testsdk"
 	"cairn/objectapi"
 	"cairn/objectapi/machine"
 	"cairn/store/memstore"
@@ -72,11 +73,11 @@ func newEnv(t testing.TB) *env {
 		gateway.Close()
 	})
 	e.client = s3.New(s3.Options{
-		BaseEndpoint: &e.server.URL, Region: "us-east-1", UsePathStyle: true, RetryMaxAttempts: 1, HTTPClient: e.server.Client(),
+		BaseEndpoint: &e.server.URL, Region: "us-east-1", UsePathStyle: true, HTTPClient: e.server.Client(),
 		Credentials:                credentials.NewStaticCredentialsProvider(key.ID, key.Secret, ""),
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 		HTTPSignerV4:               signer{v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })},
-	})
+	}, testsdk.Once)
 	e.bucket("backups")
 	return e
 }

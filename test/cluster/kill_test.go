@@ -19,6 +19,7 @@ import (
 
 	"cairn/iam"
 	"cairn/internal/testcluster"
+	"cairn/internal/testsdk"
 	"cairn/objectapi"
 	"cairn/objectapi/machine"
 	"cairn/store"
@@ -41,9 +42,8 @@ func gateway(t *testing.T, c *testcluster.Cluster, name string) *s3.Client {
 	t.Cleanup(srv.Close)
 	return s3.New(s3.Options{
 		BaseEndpoint: aws.String(srv.URL), Region: "us-east-1", UsePathStyle: true,
-		Credentials:      credentials.NewStaticCredentialsProvider(accessKey, secretKey, ""),
-		RetryMaxAttempts: 1,
-	})
+		Credentials: credentials.NewStaticCredentialsProvider(accessKey, secretKey, ""),
+	}, testsdk.Once)
 }
 
 // load writes objects of many sizes and remembers the sum of each that was

@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-
 	"cairn/internal/testproc"
+	"cairn/internal/testsdk"
 )
 
 // A gateway that does not answer a check within checkPatience gets no requests
@@ -32,8 +31,7 @@ type backend struct {
 
 // newBackend begins to check a gateway, until the test ends.
 func newBackend(t testing.TB, c *testproc.Cluster, n *testproc.Node) *backend {
-	once := func(o *s3.Options) { o.RetryMaxAttempts = 1 }
-	b := &backend{sdk: newSDK(t, c, n.Name, once), name: n.Name}
+	b := &backend{sdk: newSDK(t, c, n.Name, testsdk.Once), name: n.Name}
 	b.life, b.end = context.WithCancel(context.Background())
 	client := httpClient(t, c)
 	var done sync.WaitGroup
