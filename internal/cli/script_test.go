@@ -19,9 +19,14 @@ func TestMain(m *testing.M) {
 
 // TestScripts runs testdata/script: the command line as people use it, with the
 // real servers behind it.
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "script") }
+
+// TestOffsiteScripts has another S3 store besides.
+func TestOffsiteScripts(t *testing.T) { runScripts(t, "offsite", serveS3(t)...) }
+
+func runScripts(t *testing.T, folder string, env ...string) {
 	testscript.Run(t, testscript.Params{
-		Dir:                 filepath.Join("testdata", "script"),
+		Dir:                 filepath.Join("testdata", folder),
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
@@ -29,6 +34,7 @@ func TestScripts(t *testing.T) {
 		},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("NO_COLOR", "1")
+			e.Vars = append(e.Vars, env...)
 			return nil
 		},
 	})
