@@ -2,33 +2,21 @@ package e2e
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"flag"
-	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sync/errgroup"
 
 	"cairn/internal/testproc"
 )
 
 var rebuildMiB = flag.Int("rebuild", 0, "MiB that the cluster of TestRebuild holds; 0 skips it")
 
-const (
-	rebuildBucket = "rebuild"
-	rebuildObject = 8 << 20
-	// rebuildRequest is the size of the load's requests, enough to be erasure-coded.
-	rebuildRequest = 512 << 10
-)
+const rebuildObject = 8 << 20
 
 // TestRebuild wipes the data of one node of six under load. No request fails, and the
 // cluster becomes whole by itself. Times are printed, not judged.
@@ -39,15 +27,7 @@ func TestRebuild(t *testing.T) {
 	c := startCluster(t, testproc.Options{Settings: []string{"down_out: 10s"}})
 	a1, victim := c.Node("a1"), c.Node("b1")
 	speed := diskSpeed(t, victim.Dir)
-	l := &rebuildLoad{
-		gateways: []sdk{newSDK(t, c, "a1"), newSDK(t, c, "a2"), newSDK(t, c, "b2"), newSDK(t, c, "c2")},
-		objects:  max(*rebuildMiB<<20/rebuildObject, 1),
-	}
-	l.bytes = random(1, rebuildObject+l.objects)
-	l.gateways[0].createBucket(t, rebuildBucket)
-	for i := range l.objects {
-		l.gateways[i%len(l.gateways)].put(t, rebuildBucket, fmt.Sprint(i), l.object(i))
-	}
+	l := newSteadyLoad(t, c, *rebuildMiB, rebuildObject)
 	waitClean(t, a1, 10*time.Minute)
 	calm := func() { time.Sleep(min(10*time.Second+time.Duration(l.objects)*100*time.Millisecond, time.Minute)) }
 	l.during(t, "warming up", calm)
@@ -80,9 +60,7 @@ func TestRebuild(t *testing.T) {
 	require.NoError(t, c.StartAll(t.Context()))
 	_, err := a1.WaitSettled(t.Context())
 	require.NoError(t, err)
-	for i := range l.objects {
-		require.True(t, bytes.Equal(l.object(i), l.gateways[0].get(t, rebuildBucket, fmt.Sprint(i))), "object %d", i)
-	}
+	l.check(t)
 }
 
 // awaitRepair polls the status until done, and logs the progress now and then.
@@ -101,66 +79,6 @@ func awaitRepair(t *testing.T, at *testproc.Node, done func(*testproc.Status) bo
 		}
 		time.Sleep(time.Second)
 	}
-}
-
-// rebuildLoad is a client at each gateway that reads parts of the objects, and writes once
-// in ten times.
-type rebuildLoad struct {
-	gateways []sdk
-	objects  int
-	bytes    []byte
-}
-
-func (l *rebuildLoad) object(i int) []byte { return l.bytes[i : i+rebuildObject] }
-
-// during runs the load as long as f does, and returns its p99.
-func (l *rebuildLoad) during(t *testing.T, phase string, f func()) time.Duration {
-	t.Helper()
-	running, stop := context.WithCancel(t.Context())
-	defer stop()
-	var clients errgroup.Group
-	times := make([][]time.Duration, len(l.gateways))
-	for i, s := range l.gateways {
-		clients.Go(func() error {
-			for tick := time.Tick(50 * time.Millisecond); ; <-tick {
-				began := time.Now()
-				err := l.request(t.Context(), s)
-				times[i] = append(times[i], time.Since(began))
-				if err != nil || running.Err() != nil {
-					return err
-				}
-			}
-		})
-	}
-	f()
-	stop()
-	require.NoError(t, clients.Wait(), phase)
-	all := slices.Concat(times...)
-	slices.Sort(all)
-	p99 := all[len(all)*99/100]
-	t.Logf("%s: %d requests, p50 %v, p99 %v", phase, len(all), all[len(all)/2].Round(time.Microsecond), p99.Round(time.Microsecond))
-	return p99
-}
-
-func (l *rebuildLoad) request(ctx context.Context, s sdk) error {
-	i, off := rand.N(l.objects), rand.N(rebuildObject-rebuildRequest)
-	part, bucket := l.object(i)[off:off+rebuildRequest], aws.String(rebuildBucket)
-	if rand.N(10) == 0 {
-		_, err := s.PutObject(ctx, &s3.PutObjectInput{Bucket: bucket, Key: aws.String(fmt.Sprint("load/", off)), Body: bytes.NewReader(part)})
-		return err
-	}
-	out, err := s.GetObject(ctx, &s3.GetObjectInput{
-		Bucket: bucket, Key: aws.String(fmt.Sprint(i)), Range: aws.String(fmt.Sprintf("bytes=%d-%d", off, off+len(part)-1)),
-	})
-	if err != nil {
-		return err
-	}
-	defer out.Body.Close()
-	got := bytes.NewBuffer(make([]byte, 0, len(part)+bytes.MinRead))
-	if _, err = got.ReadFrom(out.Body); err == nil && !bytes.Equal(got.Bytes(), part) {
-		return fmt.Errorf("object %d has other bytes from %d", i, off)
-	}
-	return err
 }
 
 // segmentBytes returns what the disks of a node hold.
