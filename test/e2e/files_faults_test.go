@@ -40,14 +40,21 @@ func testFilesOutliveNodes(t *testing.T, c *testproc.Cluster, here, there string
 
 // oneServer returns the flags of a mount that is told of one node only.
 func oneServer(t *testing.T, c *testproc.Cluster) []string {
+	fs := locateFilesystem(t, c)
+	return []string{"--server", fs.Addresses[0], "--fingerprint", fs.Fingerprint, "--region", fs.Region}
+}
+
+// location is what a mount on another machine is told.
+type location struct {
+	Addresses           []string
+	Fingerprint, Region string
+}
+
+func locateFilesystem(t *testing.T, c *testproc.Cluster) (fs location) {
 	out, err := c.Node("a1").Cairn(t.Context(), "fs", "show", filesystem, "--json")
 	require.NoError(t, err)
-	var fs struct {
-		Addresses           []string
-		Fingerprint, Region string
-	}
 	require.NoError(t, json.Unmarshal(out, &fs))
-	return []string{"--server", fs.Addresses[0], "--fingerprint", fs.Fingerprint, "--region", fs.Region}
+	return fs
 }
 
 // The process of a mount dies. What was synced is there for others at once, and the directory

@@ -36,14 +36,14 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// startCluster starts six nodes, which end with the test.
+// startCluster starts a cluster, of six nodes by default, which ends with the test.
 func startCluster(t *testing.T, o testproc.Options) *testproc.Cluster {
 	t.Helper()
 	o.Binary, o.Dir = cairnBinary, t.TempDir()
 	began := time.Now()
 	c, err := testproc.Start(t.Context(), o)
 	require.NoError(t, err)
-	t.Logf("six nodes serve after %v", time.Since(began).Round(10*time.Millisecond))
+	t.Logf("%d nodes serve after %v", len(c.Nodes()), time.Since(began).Round(10*time.Millisecond))
 	t.Cleanup(func() {
 		c.Close()
 		if t.Failed() {
