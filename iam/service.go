@@ -38,12 +38,14 @@ func New(names store.Names, clusterKey [32]byte) *Service {
 	return &Service{names: names, sealed: aead}
 }
 
-// Identity is who an access key belongs to.
+// Identity is who an access key belongs to, or a service of the cluster.
 type Identity struct {
 	CanonicalID string // 64 hex digits, the owner of what the user makes
 	DisplayName string // the user's name
 	AccessKey   string
 	Secret      string
+
+	Service *ServiceCall // nil for a user
 }
 
 // Root reports whether the identity is the cluster's root user.
