@@ -110,6 +110,9 @@ func codeOf(kind store.ErrKind, reason string) s3err.Code {
 
 // errorDoc returns the body of an error.
 func (q *request) errorDoc(e *s3err.Error) *s3xml.Writer {
+	if q.endpoint == controlEndpoint {
+		return q.controlErrorDoc(e)
+	}
 	w := s3xml.NewBareWriter("Error")
 	q.errorElements(w, e)
 	return w

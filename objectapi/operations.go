@@ -131,6 +131,9 @@ var unoffered = &operation{name: "NotOffered"}
 // findOperation returns the operation that the request asks for, with an error
 // also unoffered.
 func (q *request) findOperation() (*operation, error) {
+	if q.isControl() {
+		return q.findControlOperation()
+	}
 	r := route{method: q.r.Method, level: q.level(), sub: q.subresource()}
 	if op := operations[r]; op != nil {
 		return op, nil

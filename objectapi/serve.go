@@ -58,6 +58,9 @@ func (q *request) run() error {
 	if err := q.authenticate(); err != nil {
 		return q.fail(err)
 	}
+	if err := q.checkAccount(); err != nil {
+		return q.fail(err)
+	}
 	if err := q.authorize(); err != nil {
 		return q.fail(err)
 	}

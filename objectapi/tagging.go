@@ -91,14 +91,20 @@ func validTagText(s string, least, most int) bool {
 
 func (q *request) replyTags(tags []machine.Pair) error {
 	w := s3xml.NewWriter("Tagging")
-	w.Open("TagSet")
+	writeTags(w, "TagSet", tags)
+	return q.replyXML(w)
+}
+
+// writeTags writes an element of that name with the tags in it.
+func writeTags(w *s3xml.Writer, name string, tags []machine.Pair) {
+	w.Open(name)
 	for _, t := range tags {
 		w.Open("Tag")
 		w.Text("Key", t.Name)
 		w.Text("Value", t.Value)
 		w.Close()
 	}
-	return q.replyXML(w)
+	w.Close()
 }
 
 // getObjectTagging answers GetObjectTagging.

@@ -16,7 +16,18 @@ type target struct {
 	bucket string // empty: the service
 	key    string // empty: the bucket
 	query  uri.Query
+
+	endpoint endpoint
+	resource string // of S3 Control: what the path names, a job or an ARN
 }
+
+// endpoint is one of the faces that the gateway shows at its one address.
+type endpoint uint8
+
+const (
+	restEndpoint endpoint = iota
+	controlEndpoint
+)
 
 // parseTarget takes a request's host and target apart. domains are base domains
 // of virtual-hosted addressing.

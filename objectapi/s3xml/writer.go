@@ -23,11 +23,14 @@ type Writer struct {
 var released = sync.Pool{New: func() any { return &Writer{b: make([]byte, 0, 1024)} }}
 
 // NewWriter begins a document whose root element is in the S3 namespace.
-func NewWriter(root string) *Writer {
+func NewWriter(root string) *Writer { return NewWriterIn(Namespace, root) }
+
+// NewWriterIn begins a document whose root element is in another namespace.
+func NewWriterIn(namespace, root string) *Writer {
 	w := released.Get().(*Writer)
 	w.b, w.open = w.b[:0], w.open[:0]
 	w.b = append(w.b, header...)
-	w.b = append(w.b, "<"+root+` xmlns="`+Namespace+`">`...)
+	w.b = append(w.b, "<"+root+` xmlns="`+namespace+`">`...)
 	w.open = append(w.open, root)
 	return w
 }
