@@ -1,6 +1,7 @@
 package objectapi
 
 import (
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/s3err"
 	"cairn/store"
 )
@@ -44,48 +45,44 @@ func (q *request) requireUser() error {
 // openBucket looks up the request's bucket and checks that the caller may use
 // it.
 func (q *request) openBucket(write bool) error {
-	entry, err := q.lookupBucket(q.bucket)
+	b, err := q.lookupBucket(q.bucket)
 	if err != nil {
 		return err
 	}
-	if err := q.checkOwner("x-amz-expected-bucket-owner", entry); err != nil {
+	if err := q.checkOwner("x-amz-expected-bucket-owner", b); err != nil {
 		return err
 	}
-	if write && entry.State == store.NameDeleting {
+	if write && b.Deleting {
 		return s3err.Msg(s3err.OperationAborted, "The bucket is being deleted.")
 	}
-	q.entry = entry
-	q.contents, err = q.g.contentsOf(entry)
+	q.contents, err = q.g.contentsOf(b)
 	return err
 }
 
 // checkOwner refuses a bucket that is not of the owner the header names.
-func (q *request) checkOwner(header string, entry store.Name) error {
-	if want := q.header(header); want != "" && want != entry.Owner {
+func (q *request) checkOwner(header string, b *bucket.Bucket) error {
+	if want := q.header(header); want != "" && want != b.Owner {
 		return s3err.New(s3err.AccessDenied)
 	}
 	return nil
 }
 
 // lookupBucket returns a bucket that the caller owns.
-func (q *request) lookupBucket(name string) (store.Name, error) {
-	entry, err := q.g.store.Lookup(q.ctx(), store.NameBucket, name)
-	if store.Is(err, store.KindNotFound) {
-		return entry, s3err.New(s3err.NoSuchBucket)
-	}
+func (q *request) lookupBucket(name string) (*bucket.Bucket, error) {
+	b, err := q.g.buckets.Lookup(q.ctx(), name)
 	if err != nil {
-		return entry, err
+		return nil, err
 	}
-	if !q.owns(entry) {
-		return entry, s3err.New(s3err.AccessDenied).WithHeader("x-amz-bucket-region", q.g.region)
+	if !q.owns(b) {
+		return nil, s3err.New(s3err.AccessDenied).WithHeader("x-amz-bucket-region", q.g.region)
 	}
-	return entry, nil
+	return b, nil
 }
 
 // owns reports whether the caller may use a bucket: it is his, or he is root, who may mount
 // every filesystem, and it is a directory of one.
-func (q *request) owns(entry store.Name) bool {
-	return q.who != nil && (entry.Owner == q.owner() || isDirectory(entry.Attrs) && q.who.Root())
+func (q *request) owns(b *bucket.Bucket) bool {
+	return q.who != nil && (b.Owner == q.owner() || b.Has(bucket.FieldDirectory) && q.who.Root())
 }
 
 // bucketNS returns the namespace of a bucket.

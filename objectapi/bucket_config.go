@@ -3,6 +3,7 @@ package objectapi
 import (
 	"net/http"
 
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
 )
@@ -52,18 +53,18 @@ func ownership(w *s3xml.Writer) {
 
 // getBucketTagging answers GetBucketTagging.
 func (q *request) getBucketTagging() error {
-	entry, err := q.g.store.ReadName(q.ctx(), q.entry.Kind, q.bucket)
-	if err != nil {
-		return bucketGone(err)
-	}
-	attrs, err := decodeAttrs(entry.Attrs)
+	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
 	if err != nil {
 		return err
 	}
-	if len(attrs.tags) == 0 {
+	tags, err := b.Tags()
+	if err != nil {
+		return err
+	}
+	if tags == nil {
 		return s3err.New(s3err.NoSuchTagSet)
 	}
-	return q.replyTags(attrs.tags)
+	return q.replyTags(tags)
 }
 
 // putBucketTagging answers PutBucketTagging.
@@ -76,33 +77,10 @@ func (q *request) putBucketTagging() error {
 	if err != nil {
 		return err
 	}
-	if err := q.updateAttrs(func(a *bucketAttrs) { a.tags = tags }); err != nil {
-		return err
-	}
-	return q.reply(http.StatusOK)
+	return q.setDoc(http.StatusOK, bucket.FieldTags, bucket.EncodeTags(tags))
 }
 
 // deleteBucketTagging answers DeleteBucketTagging.
 func (q *request) deleteBucketTagging() error {
-	if err := q.updateAttrs(func(a *bucketAttrs) { a.tags = nil }); err != nil {
-		return err
-	}
-	return q.reply(http.StatusNoContent)
-}
-
-// updateAttrs changes the bucket's settings. A change by another in the meantime
-// is OperationAborted.
-func (q *request) updateAttrs(change func(*bucketAttrs)) error {
-	entry, err := q.g.store.ReadName(q.ctx(), q.entry.Kind, q.bucket)
-	if err != nil {
-		return bucketGone(err)
-	}
-	attrs, err := decodeAttrs(entry.Attrs)
-	if err != nil {
-		return err
-	}
-	change(&attrs)
-	entry.Attrs = attrs.encode()
-	_, err = q.g.store.UpdateName(q.ctx(), entry)
-	return bucketGone(err)
+	return q.setDoc(http.StatusNoContent, bucket.FieldTags, nil)
 }

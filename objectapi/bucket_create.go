@@ -3,6 +3,7 @@ package objectapi
 import (
 	"net/http"
 
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
 	"cairn/store"
@@ -19,12 +20,12 @@ func (q *request) createBucket() error {
 	if err := q.checkBucketHeaders(); err != nil {
 		return err
 	}
-	attrs, err := q.readConfiguration()
+	docs, err := q.readConfiguration()
 	if err != nil {
 		return err
 	}
 	entry, err := q.g.store.CreateName(q.ctx(), store.Name{
-		Kind: store.NameBucket, Name: q.bucket, Owner: q.owner(), Attrs: attrs.encode(),
+		Kind: store.NameBucket, Name: q.bucket, Owner: q.owner(), Attrs: docs.Encode(),
 	})
 	switch {
 	case store.Is(err, store.KindExists) && entry.Owner != q.owner():
@@ -60,29 +61,31 @@ func (q *request) checkBucketHeaders() error {
 
 // readConfiguration reads the document of a creation. It accepts a location
 // that is the gateway's region, and tags.
-func (q *request) readConfiguration() (attrs bucketAttrs, err error) {
+func (q *request) readConfiguration() (docs bucket.Docs, err error) {
 	doc, err := q.readDocument(false)
 	if err != nil || len(doc) == 0 {
-		return attrs, err
+		return docs, err
 	}
 	root, err := s3xml.Parse(doc)
 	if err != nil || root.Name != "CreateBucketConfiguration" {
-		return attrs, s3err.New(s3err.MalformedXML).Because(err)
+		return docs, s3err.New(s3err.MalformedXML).Because(err)
 	}
 	for _, n := range root.Children {
 		switch at := root.Trimmed("LocationConstraint"); {
 		case n.Name == "LocationConstraint" && at != "" && at != q.g.region:
-			return attrs, s3err.New(s3err.InvalidLocationConstraint).With("LocationConstraint", at)
+			return docs, s3err.New(s3err.InvalidLocationConstraint).With("LocationConstraint", at)
 		case n.Name == "LocationConstraint":
 		case n.Name == "Tags":
-			if attrs.tags, err = parseTags(n, maxBucketTags, "Bucket"); err != nil {
-				return attrs, err
+			tags, err := parseTags(n, maxBucketTags, "Bucket")
+			if err != nil {
+				return docs, err
 			}
+			docs[bucket.FieldTags] = bucket.EncodeTags(tags)
 		default:
-			return attrs, notImplemented("A bucket's " + n.Name)
+			return docs, notImplemented("A bucket's " + n.Name)
 		}
 	}
-	return attrs, nil
+	return docs, nil
 }
 
 // headBucket answers HeadBucket.

@@ -27,8 +27,8 @@ func (q *request) deleteBucket() error {
 	if err != nil {
 		return bucketGone(err)
 	}
-	if !q.owns(entry) {
-		return s3err.New(s3err.AccessDenied)
+	if entry.ID != q.b.ID {
+		return s3err.New(s3err.NoSuchBucket)
 	}
 	if err := q.g.removeBucket(ctx, entry); err != nil {
 		return err

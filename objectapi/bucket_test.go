@@ -12,7 +12,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/machine"
 	"cairn/store"
 )
 
@@ -224,23 +223,6 @@ func TestProbes(t *testing.T) {
 	resp, body := e.raw("PATCH", "/probes/k", nil)
 	require.Equal(t, 405, resp.StatusCode)
 	require.Equal(t, "MethodNotAllowed", element(body, "Code"))
-}
-
-func TestBucketAttrs(t *testing.T) {
-	_, err := decodeAttrs([]byte{9})
-	require.True(t, store.Is(err, store.KindUnknownFormat))
-	_, err = decodeAttrs([]byte{attrsFormat, 77, 0})
-	require.True(t, store.Is(err, store.KindUnknownFormat))
-	for _, b := range [][]byte{{attrsFormat, fieldTags}, {attrsFormat, fieldTags, 5, 1}, {attrsFormat, fieldTags, 1, 9}} {
-		_, err = decodeAttrs(b)
-		require.True(t, store.Is(err, store.KindCorrupt), b)
-	}
-	golden := []byte{1, 1, 5, 1, 'a', 2, 'b', 'c'}
-	a := bucketAttrs{tags: []machine.Pair{{Name: "a", Value: "bc"}}}
-	require.Equal(t, golden, a.encode())
-	back, err := decodeAttrs(golden)
-	require.NoError(t, err)
-	require.Equal(t, a, back)
 }
 
 func TestConfigReportsAllProblems(t *testing.T) {

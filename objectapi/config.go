@@ -29,6 +29,9 @@ type Config struct {
 	// other host is addressed by path.
 	Domains []string
 
+	// Day is how long a day lasts for rules that count days; 24 hours if zero.
+	Day time.Duration
+
 	Limits Limits
 
 	// Logger gets one line for each request; nil: none.
@@ -54,6 +57,9 @@ const minMemory = 32 << 20
 func (c *Config) setDefaults() {
 	if c.Region == "" {
 		c.Region = "us-east-1"
+	}
+	if c.Day == 0 {
+		c.Day = 24 * time.Hour
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
@@ -12,16 +13,16 @@ import (
 // listTagsForResource answers ListTagsForResource. Unlike GetBucketTagging it takes no tags
 // for an answer.
 func (q *request) listTagsForResource() error {
-	entry, err := q.g.store.ReadName(q.ctx(), q.entry.Kind, q.bucket)
+	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
 	if err != nil {
-		return bucketGone(err)
+		return err
 	}
-	attrs, err := decodeAttrs(entry.Attrs)
+	tags, err := b.Tags()
 	if err != nil {
 		return err
 	}
 	w := s3xml.NewWriterIn(controlNamespace, "ListTagsForResourceResult")
-	writeTags(w, "Tags", attrs.tags)
+	writeTags(w, "Tags", tags)
 	return q.replyXML(w)
 }
 
@@ -60,19 +61,15 @@ func (q *request) changeBucketTags(added []machine.Pair, removed []string) error
 	for _, t := range added {
 		removed = append(removed, t.Name)
 	}
-	var refused error
-	err := q.updateAttrs(func(a *bucketAttrs) {
-		tags := slices.DeleteFunc(slices.Clone(a.tags), func(t machine.Pair) bool { return slices.Contains(removed, t.Name) })
-		tags = append(tags, added...)
-		if refused = checkTags(tags, maxBucketTags, "Bucket"); refused == nil {
-			a.tags = tags
+	return q.changeBucket(http.StatusNoContent, func(now *bucket.Bucket, docs *bucket.Docs) error {
+		tags, err := now.Tags()
+		if err != nil {
+			return err
 		}
-	})
-	if err != nil {
+		tags = slices.DeleteFunc(slices.Clone(tags), func(t machine.Pair) bool { return slices.Contains(removed, t.Name) })
+		tags = append(tags, added...)
+		err = checkTags(tags, maxBucketTags, "Bucket")
+		docs[bucket.FieldTags] = bucket.EncodeTags(tags)
 		return err
-	}
-	if refused != nil {
-		return refused
-	}
-	return q.reply(http.StatusNoContent)
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/store"
@@ -40,28 +41,33 @@ type Directories interface {
 	OpenDirectory(directory []byte) (Objects, store.Owner, error)
 }
 
-// contents is where the objects of a bucket are.
+// contents is a bucket and where its objects are.
 type contents struct {
+	b       *bucket.Bucket
 	ns      store.NS // of the bucket
 	objects Objects
 	home    *store.Owner // whom all data is stored for; nil: each object
 }
 
-func (g *Gateway) contentsOf(entry store.Name) (contents, error) {
-	c := contents{ns: bucketNS(entry), objects: g.objects}
-	if !isDirectory(entry.Attrs) {
+func (g *Gateway) contentsOf(b *bucket.Bucket) (c contents, err error) {
+	c = contents{b: b, ns: b.NS(), objects: g.objects}
+	if !b.Has(bucket.FieldDirectory) {
 		return c, nil
-	}
-	attrs, err := decodeAttrs(entry.Attrs)
-	if err != nil {
-		return c, err
 	}
 	if g.dirs == nil {
 		return c, notImplemented("A bucket that is a directory")
 	}
 	c.home = new(store.Owner)
-	c.objects, *c.home, err = g.dirs.OpenDirectory(attrs.directory)
+	c.objects, *c.home, err = g.dirs.OpenDirectory(b.Doc(bucket.FieldDirectory))
 	return c, err
+}
+
+// refuseInDirectory refuses what a bucket cannot have whose objects are files.
+func (c *contents) refuseInDirectory(what string) error {
+	if c.home != nil {
+		return s3err.Msg(s3err.NotImplemented, what+" is not offered in a bucket that is a directory of a filesystem.")
+	}
+	return nil
 }
 
 // DirectoryBucket is a bucket that is a directory of a shared filesystem. To delete it
@@ -81,8 +87,8 @@ func CreateDirectory(ctx context.Context, names store.Names, b *DirectoryBucket)
 			Hint: "use 3 to 63 lower-case letters, digits, dots and hyphens, beginning and ending with a letter or digit",
 		}
 	}
-	attrs := bucketAttrs{directory: b.Directory}
-	n, err := names.CreateName(ctx, store.Name{Kind: store.NameBucket, Name: b.Name, Owner: b.Owner, Attrs: attrs.encode()})
+	docs := bucket.Docs{bucket.FieldDirectory: b.Directory}
+	n, err := names.CreateName(ctx, store.Name{Kind: store.NameBucket, Name: b.Name, Owner: b.Owner, Attrs: docs.Encode()})
 	if store.Is(err, store.KindExists) {
 		return &store.Error{Op: "make bucket", Kind: store.KindExists, Resource: b.Name, Hint: "choose another name"}
 	}
@@ -92,37 +98,24 @@ func CreateDirectory(ctx context.Context, names store.Names, b *DirectoryBucket)
 
 // ListDirectories returns the buckets that are directories.
 func ListDirectories(ctx context.Context, names store.Names) (all []DirectoryBucket, err error) {
-	for after := ""; ; {
-		page, err := names.ListNames(ctx, store.NameBucket, "", after, namesPage)
-		if err != nil {
-			return nil, err
+	err = bucket.NewRegistry(names).Each(ctx, "", func(b *bucket.Bucket) error {
+		if b.Has(bucket.FieldDirectory) {
+			all = append(all, DirectoryBucket{b.Name, b.Owner, b.Created, b.Doc(bucket.FieldDirectory)})
 		}
-		for _, n := range page {
-			after = n.Name
-			if !isDirectory(n.Attrs) {
-				continue
-			}
-			attrs, err := decodeAttrs(n.Attrs)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, DirectoryBucket{n.Name, n.Owner, n.Created, attrs.directory})
-		}
-		if len(page) < namesPage {
-			return all, nil
-		}
-	}
+		return nil
+	})
+	return all, err
 }
 
 // DeleteDirectory removes a bucket that is a directory, and nothing that is in it. Another is
 // not found.
 func DeleteDirectory(ctx context.Context, names store.Names, name string) error {
-	n, err := names.ReadName(ctx, store.NameBucket, name)
-	if store.Is(err, store.KindNotFound) || err == nil && !isDirectory(n.Attrs) {
+	b, err := bucket.NewRegistry(names).Read(ctx, name)
+	if store.Is(err, store.KindNotFound) || err == nil && !b.Has(bucket.FieldDirectory) {
 		return &store.Error{Op: "remove bucket", Kind: store.KindNotFound, Resource: name, Hint: "`cairn fs buckets` lists those that are directories"}
 	}
 	if err != nil {
 		return err
 	}
-	return names.DeleteName(ctx, store.NameBucket, name, n.Gen)
+	return names.DeleteName(ctx, store.NameBucket, name, b.Gen)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"cairn/iam/sigv4"
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
@@ -44,6 +45,7 @@ var rules = []rule{
 	{store.KindTooLarge, machine.ReasonKey, s3err.KeyTooLong},
 	{store.KindTooLarge, machine.ReasonMetadata, s3err.MetadataTooLarge},
 	{store.KindTooLarge, machine.ReasonObject, s3err.EntityTooLarge},
+	{store.KindTooLarge, bucket.ReasonSettings, s3err.InvalidRequest},
 	{store.KindDenied, "", s3err.AccessDenied},
 	{store.KindUnavailable, "", s3err.SlowDown},
 	{store.KindNoSpace, "", s3err.ServiceUnavailable},

@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/iam/sigv4"
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
 	"cairn/store"
@@ -22,11 +23,13 @@ const service = "s3"
 // concurrently.
 type Gateway struct {
 	store   store.Store
+	buckets *bucket.Registry
 	objects *machine.Client
 	dirs    Directories
 	auth    *sigv4.Authenticator
 	region  string
 	domains []string
+	day     time.Duration
 	limits  Limits
 	hasher  *checksum.Hasher
 	now     func() time.Time
@@ -64,11 +67,13 @@ func New(cfg Config) (*Gateway, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	g := &Gateway{
 		store:   cfg.Store,
+		buckets: bucket.NewRegistry(cfg.Store),
 		objects: machine.NewClient(present{cfg.Store}),
 		dirs:    cfg.Directories,
 		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
 		region:  cfg.Region,
 		domains: cfg.Domains,
+		day:     cfg.Day,
 		limits:  cfg.Limits,
 		hasher:  checksum.NewHasher(),
 		now:     time.Now,

@@ -43,14 +43,14 @@ func (q *request) copySource() (s copySource, err error) {
 	if id, ok := params.Lookup("versionId"); ok && id != "null" {
 		return s, s3err.New(s3err.NoSuchVersion).With("VersionId", id)
 	}
-	entry, err := q.lookupBucket(s.bucket)
+	b, err := q.lookupBucket(s.bucket)
 	if err != nil {
 		return s, err
 	}
-	if err := q.checkOwner("x-amz-source-expected-bucket-owner", entry); err != nil {
+	if err := q.checkOwner("x-amz-source-expected-bucket-owner", b); err != nil {
 		return s, err
 	}
-	s.contents, err = q.g.contentsOf(entry)
+	s.contents, err = q.g.contentsOf(b)
 	return s, err
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"cairn/iam/sigv4"
 	"cairn/objectapi/s3err"
-	"cairn/store"
 )
 
 // request is one request on its way through the gateway. Its fields are filled
@@ -29,8 +28,7 @@ type request struct {
 
 	who *sigv4.Caller // nil: anonymous
 
-	entry store.Name // the bucket
-	contents
+	contents // of the bucket
 
 	sendArmed time.Time // when the write deadline was last set
 	late      error     // what failed behind an answer of 200; see slowly

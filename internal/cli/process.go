@@ -184,7 +184,7 @@ func (p *process) startServices(ctx context.Context) error {
 			return err
 		}
 		err = p.service.startS3(gateway.Config{
-			Addr: p.cfg.S3, Cert: cert, Store: p.node.Store(), Region: p.cfg.Region, Domains: p.cfg.Domains, Logger: p.log,
+			Addr: p.cfg.S3, Cert: cert, Store: p.node.Store(), Region: p.cfg.Region, Domains: p.cfg.Domains, Day: p.cfg.LifecycleDay, Logger: p.log,
 		})
 		if err != nil {
 			return err

@@ -36,6 +36,7 @@ type Config struct {
 	IAM        *iam.Service
 	Region     string
 	Domains    []string
+	Day        time.Duration           // of rules that count days; 24 hours if zero
 	Services   map[string]http.Handler // beside S3, by their names in a credential's scope
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
@@ -61,6 +62,7 @@ func Start(cfg Config) (*Server, error) {
 	}
 	g, err := objectapi.New(objectapi.Config{
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
+		Day:    cfg.Day,
 		Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
 	if err != nil {

@@ -69,6 +69,7 @@ const (
 	ServiceUnavailable                Code = "ServiceUnavailable"
 	SignatureDoesNotMatch             Code = "SignatureDoesNotMatch"
 	SlowDown                          Code = "SlowDown"
+	TooManyConfigurations             Code = "TooManyConfigurations"
 	XAmzContentSHA256Mismatch         Code = "XAmzContentSHA256Mismatch"
 )
 
@@ -144,5 +145,6 @@ var table = map[Code]row{
 	ServiceUnavailable:                {503, "Service is unable to handle the request. Retry later."},
 	SignatureDoesNotMatch:             {403, "The request signature that the server calculated does not match the signature that you provided. Check your secret access key and signing method."},
 	SlowDown:                          {503, "Reduce your request rate."},
+	TooManyConfigurations:             {400, "You are attempting to create a new configuration but have already reached the 1,000-configuration limit."},
 	XAmzContentSHA256Mismatch:         {400, "The provided 'x-amz-content-sha256' header does not match what was computed."},
 }

@@ -184,3 +184,6 @@ func appendReference(dst []byte, r rune) []byte {
 	dst = strconv.AppendInt(dst, int64(r), 16)
 	return append(dst, ';')
 }
+
+// Element adds what [Marshal] wrote.
+func (w *Writer) Element(element []byte) { w.b = append(w.b, element...) }

@@ -1,0 +1,150 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"sync"
+
+	"cairn/objectapi/machine"
+	"cairn/store"
+)
+
+const (
+	// ReasonSettings refines [store.KindTooLarge]: the settings would exceed their room.
+	ReasonSettings = "settings"
+
+	maxAttrs = 256 << 10
+	// maxOpen bounds the buckets that are remembered: nobody tells of those deleted elsewhere.
+	maxOpen = 1 << 14
+	// tries is how often a change is made anew because another came in between.
+	tries = 32
+	page  = 1000
+)
+
+// Registry finds and changes buckets. Its methods may be called concurrently. A bucket that is
+// not there is [store.KindNotFound], [machine.ReasonBucket].
+type Registry struct {
+	names store.Names
+
+	mu   sync.RWMutex
+	open map[uint64]*Bucket // the newest generation seen, by id
+}
+
+// NewRegistry returns the buckets among names.
+func NewRegistry(names store.Names) *Registry {
+	return &Registry{names: names, open: map[uint64]*Bucket{}}
+}
+
+// Lookup answers from this node's copy of the names.
+func (r *Registry) Lookup(ctx context.Context, name string) (*Bucket, error) {
+	return r.remember(r.names.Lookup(ctx, store.NameBucket, name))
+}
+
+// Read answers linearizably.
+func (r *Registry) Read(ctx context.Context, name string) (*Bucket, error) {
+	return r.remember(r.names.ReadName(ctx, store.NameBucket, name))
+}
+
+// Each calls f for every bucket of an owner ("": anyone) in the order of their names, until
+// it returns an error.
+func (r *Registry) Each(ctx context.Context, owner string, f func(*Bucket) error) error {
+	for after := ""; ; {
+		names, err := r.names.ListNames(ctx, store.NameBucket, owner, after, page)
+		if err != nil {
+			return err
+		}
+		for _, n := range names {
+			b, err := r.remember(n, nil)
+			if err == nil {
+				err = f(b)
+			}
+			if err != nil {
+				return err
+			}
+			after = n.Name
+		}
+		if len(names) < page {
+			return nil
+		}
+	}
+}
+
+// Update changes the documents of a bucket and returns its new generation. change gets the
+// newest one and a copy of its documents, in which it replaces some; it is called again if
+// another change comes in between, and its error ends the update. A bucket that is being
+// deleted is [store.KindConflict].
+func (r *Registry) Update(ctx context.Context, b *Bucket, change func(now *Bucket, docs *Docs) error) (*Bucket, error) {
+	for try := 1; ; try++ {
+		n, err := r.changed(ctx, b, change)
+		if err != nil {
+			return nil, err
+		}
+		if n.Attrs == nil {
+			return r.Read(ctx, b.Name)
+		}
+		if n, err = r.names.UpdateName(ctx, n); !store.Is(err, store.KindConflict) || try == tries {
+			return r.remember(n, err)
+		}
+	}
+}
+
+// changed returns the name of b as change wants it, without attributes if they stay as they are.
+func (r *Registry) changed(ctx context.Context, b *Bucket, change func(*Bucket, *Docs) error) (store.Name, error) {
+	const op = "change bucket settings"
+	n, err := r.names.ReadName(ctx, store.NameBucket, b.Name)
+	now, err := r.remember(n, err)
+	switch {
+	case err != nil:
+		return n, err
+	case now.ID != b.ID:
+		return n, gone(nil)
+	case now.Deleting:
+		return n, &store.Error{Op: op, Kind: store.KindConflict, Resource: b.Name, Hint: "it is being deleted"}
+	}
+	docs := now.docs
+	if err := change(now, &docs); err != nil {
+		return n, err
+	}
+	switch attrs := docs.Encode(); {
+	case len(attrs) > maxAttrs:
+		return n, &store.Error{
+			Op: op, Kind: store.KindTooLarge, Reason: ReasonSettings, Resource: b.Name,
+			Hint: "All settings of a bucket together may have 256 KiB. Use fewer or shorter rules.",
+		}
+	case bytes.Equal(attrs, n.Attrs):
+		n.Attrs = nil
+	default:
+		n.Attrs = attrs
+	}
+	return n, nil
+}
+
+// remember returns the bucket of a name, the same one for the same generation.
+func (r *Registry) remember(n store.Name, err error) (*Bucket, error) {
+	if store.Is(err, store.KindNotFound) {
+		return nil, gone(err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.mu.RLock()
+	b := r.open[n.ID]
+	r.mu.RUnlock()
+	if b != nil && b.Gen >= n.Gen {
+		return b, nil
+	}
+	if b, err = Open(n); err != nil {
+		return nil, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.open) >= maxOpen {
+		clear(r.open)
+	}
+	r.open[n.ID] = b
+	return b, nil
+}
+
+func gone(cause error) error {
+	return &store.Error{Op: "find bucket", Kind: store.KindNotFound, Reason: machine.ReasonBucket, Err: cause, Hint: "`aws s3 ls` lists the buckets"}
+}
