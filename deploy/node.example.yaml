@@ -46,6 +46,9 @@ admin: 127.0.0.1:9001
 region: us-east-1
 # domains: [s3.example.com]
 
+# Targets of events and replication must have public addresses, or one of these.
+# egress_allow: [10.20.0.0/16, 192.168.1.7]
+
 # Used once, when the first node makes the cluster (cairn server --found):
 expect: 6            # nodes that must have joined before the cluster forms
 meta_groups: 3       # metadata groups it then gets

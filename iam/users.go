@@ -81,15 +81,15 @@ func (s *Service) Find(ctx context.Context, idOrName string) (User, error) {
 	return userOf(n), err
 }
 
-// RemoveUser removes a user and its access keys. A user that owns buckets or filesystems
-// stays: [store.KindNotEmpty].
+// RemoveUser removes a user and its access keys. A user that owns buckets, filesystems or
+// targets stays: [store.KindNotEmpty].
 func (s *Service) RemoveUser(ctx context.Context, name string) error {
 	n, err := s.names.ReadName(ctx, store.NameUser, name)
 	if err != nil {
 		return err
 	}
 	owned := false
-	for _, kind := range []store.NameKind{store.NameBucket, store.NameFilesystem} {
+	for _, kind := range []store.NameKind{store.NameBucket, store.NameFilesystem, store.NameTarget} {
 		some, err := s.names.ListNames(ctx, kind, n.Owner, "", 1)
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func (s *Service) RemoveUser(ctx context.Context, name string) error {
 	if owned || name == RootUser {
 		return &store.Error{
 			Op: "remove user", Kind: store.KindNotEmpty, Resource: name,
-			Hint: "delete the user's buckets and filesystems first; root stays",
+			Hint: "delete the user's buckets, filesystems and targets first; root stays",
 		}
 	}
 	if n.State != store.NameDeleting {

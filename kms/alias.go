@@ -3,6 +3,7 @@ package kms
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cairn/store"
@@ -19,6 +20,12 @@ const (
 	EBS = ownPrefix + "ebs"
 	EFS = ownPrefix + "elasticfilesystem"
 )
+
+// Targets is the alias of the key that seals the secrets of S3's targets.
+const Targets = ownPrefix + "targets"
+
+// defaults are the aliases whose keys are made when they are first asked for.
+var defaults = []string{EBS, EFS, Targets}
 
 // Create makes a key. An alias, with or without "alias/" before it, may be empty.
 // Errors: [store.KindExists] if there is a key of that alias, [store.KindInvalid].
@@ -80,7 +87,7 @@ func (s *Service) Resolve(ctx context.Context, name string) (string, error) {
 		_, _, err = s.lookup(ctx, n.Owner)
 	}
 	if store.Is(err, store.KindNotFound) {
-		if alias != EBS && alias != EFS {
+		if !slices.Contains(defaults, alias) {
 			return "", noKey(alias)
 		}
 		k, _, err := s.create(ctx, alias)
@@ -109,7 +116,7 @@ func validAlias(s string) bool {
 
 // IsDefault reports whether a key is the default one of a service.
 func (s *Service) IsDefault(ctx context.Context, id string) (bool, error) {
-	for _, alias := range []string{EBS, EFS} {
+	for _, alias := range defaults {
 		n, err := s.names.Lookup(ctx, store.NameKeyAlias, alias)
 		if err == nil && n.Owner == id {
 			return true, nil

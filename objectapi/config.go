@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/iam"
+	"cairn/objectapi/targets"
 	"cairn/store"
 )
 
@@ -21,6 +22,9 @@ type Config struct {
 	// Directories opens the buckets that are directories of shared filesystems; nil: there
 	// are none.
 	Directories Directories
+
+	// Targets are where buckets may send events and replicas; nil: nowhere.
+	Targets *targets.Registry
 
 	// Region is the region that signatures must name; "us-east-1" if empty.
 	Region string

@@ -12,10 +12,11 @@ const (
 	NameFilesystem NameKind = 3
 	NameUser       NameKind = 4
 	NameAccessKey  NameKind = 5
-	NameExport     NameKind = 6 // what a user calls a volume
-	NameBlock      NameKind = 7 // what the block service keeps of its users
-	NameKey        NameKind = 8 // a key that data keys are sealed under
-	NameKeyAlias   NameKind = 9 // what people call such a key
+	NameExport     NameKind = 6  // what a user calls a volume
+	NameBlock      NameKind = 7  // what the block service keeps of its users
+	NameKey        NameKind = 8  // a key that data keys are sealed under
+	NameKeyAlias   NameKind = 9  // what people call such a key
+	NameTarget     NameKind = 10 // a place outside the cluster that S3 sends to
 )
 
 // NameState is where a name is in its life.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/internal/egress"
 	"cairn/node"
 	"cairn/node/admin"
 	"cairn/node/gateway"
@@ -31,6 +32,9 @@ type devOptions struct {
 	logLevel string
 	downOut  time.Duration
 	command  []string
+
+	egressAllow []string
+	guard       *egress.Guard // made of that
 }
 
 // devRegion is the region that a dev cell's clients sign for.
@@ -69,6 +73,7 @@ cairn ends with its status.`,
 	f.StringVar(&o.admin, "admin", "127.0.0.1:9001", "address of the admin API; port 0 means any")
 	f.StringVar(&o.nbd, "nbd", "", "address of volumes (default 127.0.0.1:10809, or any port if that is taken)")
 	f.StringVar(&o.files, "files", "", "address of shared filesystems (default 127.0.0.1:9002, or any port if that is taken)")
+	f.StringSliceVar(&o.egressAllow, "egress-allow", nil, "addresses and prefixes, besides public ones, that targets may have")
 	f.StringVar(&o.logLevel, "log-level", "info", "what goes to DIR/cairn.log: debug, info, warn or error")
 	f.DurationVar(&o.downOut, "down-out", 0, "how long a node may be silent before its shards are rebuilt elsewhere (default 10m)")
 	return c
@@ -77,6 +82,9 @@ cairn ends with its status.`,
 func runDev(ctx context.Context, g *global, o devOptions) (err error) {
 	if err := o.layout.Validate(); err != nil {
 		return err
+	}
+	if o.guard, err = egress.New(o.egressAllow); err != nil {
+		return usagef("--egress-allow: %w", err)
 	}
 	if o.dir, err = filepath.Abs(o.dir); err != nil {
 		return err
@@ -134,7 +142,7 @@ func startDevServices(ctx context.Context, cell *local.Cell, o devOptions, log *
 		return nil, nil, fmt.Errorf("no node runs; the reasons are in %s", filepath.Join(o.dir, devLogFile))
 	}
 	st := cell.Store()
-	s := newServices(o.dir, st, nodes[0].ClusterKey())
+	s := newServices(o.dir, st, nodes[0].ClusterKey(), o.guard)
 	err := s.startAdmin(admin.Config{Addr: o.admin, Nodes: cell.Live, Cell: cell, Logger: log})
 	if err == nil {
 		err = s.startDevVolumes(cell, o, log)

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"cairn/internal/egress"
 	"cairn/internal/obs"
 	"cairn/node"
 	"cairn/node/admin"
@@ -121,7 +122,11 @@ func (p *process) startNode(ctx context.Context) error {
 			p.giveUp(fmt.Errorf("serve other nodes: %w", err))
 		}
 	})
-	p.service = newServices(p.cfg.Dir, p.node.Root(), p.node.ClusterKey())
+	guard, err := egress.New(p.cfg.EgressAllow)
+	if err != nil {
+		return err
+	}
+	p.service = newServices(p.cfg.Dir, p.node.Root(), p.node.ClusterKey(), guard)
 	p.onStop(p.service.Close)
 	if p.cfg.Admin == "" {
 		return nil

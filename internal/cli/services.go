@@ -15,11 +15,13 @@ import (
 	"cairn/fileapi/efs"
 	file "cairn/fileapi/machine"
 	"cairn/iam"
+	"cairn/internal/egress"
 	"cairn/kms"
 	"cairn/node"
 	"cairn/node/admin"
 	"cairn/node/gateway"
 	object "cairn/objectapi/machine"
+	"cairn/objectapi/targets"
 	"cairn/store"
 )
 
@@ -29,6 +31,7 @@ type services struct {
 	dir      string
 	iam      *iam.Service
 	keys     *kms.Service
+	targets  *targets.Registry
 	registry *prometheus.Registry
 	admin    *admin.Server
 	volumes  *gateway.Volumes
@@ -36,8 +39,10 @@ type services struct {
 	gateway  *gateway.Server
 }
 
-func newServices(dir string, names store.Names, clusterKey [32]byte) *services {
-	return &services{dir: dir, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
+func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard) *services {
+	s := &services{dir: dir, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
+	s.targets = targets.New(names, s.keys, guard)
+	return s
 }
 
 // machines are what the services bring to the metadata's hosts.
@@ -47,6 +52,7 @@ func machines() []store.Machine { return []store.Machine{object.New(), block.New
 // not well.
 func (s *services) startAdmin(cfg admin.Config) (err error) {
 	cfg.Dir, cfg.IAM, cfg.Keys, cfg.Gatherer = s.dir, s.iam, s.keys, s.registry
+	cfg.Targets, cfg.Probe = s.targets, gateway.Probe
 	s.admin, err = admin.Start(cfg)
 	return err
 }
@@ -78,6 +84,7 @@ func (s *services) startFiles(cfg gateway.FilesConfig, from *node.Node) (err err
 func (s *services) startS3(cfg gateway.Config) (err error) {
 	cfg.IAM, cfg.Registerer, cfg.Services = s.iam, s.registry, maps.Clone(s.volumes.APIs)
 	cfg.Services[efs.Service] = s.files.API
+	cfg.Targets = s.targets
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}

@@ -26,6 +26,8 @@
 //	GET    /v1/iam/keys?user=        and POST, DELETE /v1/iam/keys/{id}
 //	GET    /v1/keys                  and POST ([]MasterKey, MasterKeyRequest): of encryption at rest
 //	POST   /v1/keys/{key}/{action}   enable, disable, rotate; DELETE /v1/keys/{key}?days=
+//	GET    /v1/targets?user=         and POST ([]Target, TargetRequest), DELETE /v1/targets/{name}
+//	POST   /v1/targets/{name}/test   try it from this node
 //	GET    /v1/volumes               and POST ([]Volume, VolumeRequest)
 //	GET    /v1/volumes/{volume}      by name or id; PATCH, and DELETE ?keep_days=&force=
 //	POST   /v1/volumes/{volume}/disconnect  cut the connections of its clients

@@ -21,6 +21,7 @@ import (
 	"cairn/kms"
 	"cairn/node"
 	"cairn/node/gateway"
+	"cairn/objectapi/targets"
 )
 
 // Cell is what dev mode can do to its nodes; package local implements it.
@@ -41,6 +42,8 @@ type Config struct {
 	Cell     Cell
 	IAM      *iam.Service
 	Keys     *kms.Service
+	Targets  *targets.Registry
+	Probe    targets.Probe
 	Gatherer prometheus.Gatherer
 	Logger   *slog.Logger
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"cairn/internal/egress"
 )
 
 // Config describes a node. Every field has its name in the YAML file as given
@@ -44,6 +46,10 @@ type Config struct {
 	// virtual-hosted buckets.
 	Region  string   `koanf:"region"`
 	Domains []string `koanf:"domains"`
+
+	// EgressAllow lists the addresses and prefixes, besides public ones, that this node
+	// connects to for targets of events and replication. All nodes should have the same.
+	EgressAllow []string `koanf:"egress_allow"`
 
 	// Found makes this node begin a new cluster if its directory is empty. It
 	// belongs to the first start of the first node: one that lost its directory
@@ -152,6 +158,9 @@ func (c *Config) Validate() error {
 	}
 	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Cert == "" || t.Key == "" || t.Clients == "") {
 		bad("nbd_tls needs cert, key and clients")
+	}
+	if _, err := egress.New(c.EgressAllow); err != nil {
+		bad("egress_allow: %w", err)
 	}
 	if c.Expect < 1 || c.MetaGroups < 1 {
 		bad("expect %d and meta_groups %d must be at least 1", c.Expect, c.MetaGroups)

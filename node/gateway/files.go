@@ -55,7 +55,7 @@ type Files struct {
 	addr    string
 	print   string
 	region  string
-	targets targets
+	targets targetFinder
 	end     context.CancelFunc
 	running sync.WaitGroup
 }
@@ -66,7 +66,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, print: hex.EncodeToString(print), region: cfg.Region, targets: targets{peers: cfg.Peers}}
+	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, print: hex.EncodeToString(print), region: cfg.Region, targets: targetFinder{peers: cfg.Peers}}
 	f.Day = cmp.Or(cfg.Day, catalog.Day)
 	f.API, err = efs.New(efs.Config{
 		Files: f.Catalog, IAM: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region, Hosts: cfg.Hosts, Logger: cfg.Requests, Registerer: cfg.Registerer,

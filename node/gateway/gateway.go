@@ -25,6 +25,7 @@ import (
 	"cairn/iam"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
+	"cairn/objectapi/targets"
 	"cairn/store"
 )
 
@@ -34,6 +35,7 @@ type Config struct {
 	Cert       *Certificate // nil: plain HTTP
 	Store      store.Store
 	IAM        *iam.Service
+	Targets    *targets.Registry
 	Region     string
 	Domains    []string
 	Day        time.Duration           // of rules that count days; 24 hours if zero
@@ -64,6 +66,7 @@ func Start(cfg Config) (*Server, error) {
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
 		Day:    cfg.Day,
 		Logger: cfg.Logger, Registerer: cfg.Registerer,
+		Targets: cfg.Targets,
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close())

@@ -24,8 +24,8 @@ const (
 // target is where mounts reach a node.
 type target struct{ addr, zone string }
 
-// targets finds where the nodes serve mounts.
-type targets struct {
+// targetFinder finds where the nodes serve mounts.
+type targetFinder struct {
 	peers store.Peers
 
 	mu    sync.Mutex // held while all are asked, so that one does it
@@ -35,7 +35,7 @@ type targets struct {
 }
 
 // serve tells other processes of this one from now on.
-func (t *targets) serve(self target) {
+func (t *targetFinder) serve(self target) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.self = self
@@ -48,7 +48,7 @@ func (t *targets) serve(self target) {
 }
 
 // ask returns the nodes that are up.
-func (t *targets) ask(ctx context.Context) (all []target) {
+func (t *targetFinder) ask(ctx context.Context) (all []target) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	var mu sync.Mutex
@@ -75,7 +75,7 @@ func (t *targets) ask(ctx context.Context) (all []target) {
 
 // standbys returns another node of each zone, that of this one's first. They are drawn by chance, so
 // that the mounts of a dead node spread. More of a zone would each be waited for when it is gone.
-func (t *targets) standbys(ctx context.Context) []string {
+func (t *targetFinder) standbys(ctx context.Context) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Since(t.asked) > standbysLife {

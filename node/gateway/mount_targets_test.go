@@ -10,9 +10,9 @@ import (
 )
 
 func TestStandbysAreOneOfEachZoneAndTheNearFirst(t *testing.T) {
-	peers, nodes := memstore.NewPeers(), map[string]*targets{}
+	peers, nodes := memstore.NewPeers(), map[string]*targetFinder{}
 	for _, name := range []string{"a1", "a2", "b1", "b2", "b3", "c1"} {
-		nodes[name] = &targets{peers: peers.Start(name)}
+		nodes[name] = &targetFinder{peers: peers.Start(name)}
 		nodes[name].serve(target{name, name[:1]})
 	}
 	first := map[string]bool{}
