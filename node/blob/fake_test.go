@@ -24,6 +24,7 @@ type fakeShards struct {
 	down   map[placement.NodeID]bool // refuses connections
 	hang   map[placement.NodeID]bool // answers no writes and no reads
 	bad    map[placement.DiskID]bool // reads fail their checksum
+	full   map[placement.DiskID]bool // has no space for writes
 	reads  map[placement.NodeID]int  // bytes read
 }
 
@@ -63,6 +64,9 @@ func (f *fakeShards) Write(ctx context.Context, node placement.NodeID, d placeme
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.full[d] {
+		return &store.Error{Kind: store.KindNoSpace}
+	}
 	if f.shards[d] == nil {
 		f.shards[d] = map[disk.ShardID]fakeShard{}
 	}

@@ -27,7 +27,8 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 	defer c.latencies.add(time.Now())
 	var tried []placement.PGID
 	var last error
-	for range maxTries {
+	var refused diskSet
+	for {
 		t, err := c.current()
 		if err != nil {
 			return store.Placed{}, err
@@ -37,11 +38,8 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 			return store.Placed{}, &store.Error{Op: op, Kind: store.KindUnavailable, Hint: "the cluster is still forming; see `cairn status`"}
 		}
 		pg, usable := t.pick(policy, tried)
-		if pg == nil {
-			if last == nil {
-				last = t.noGroups(policy)
-			}
-			break
+		if pg == nil || len(tried) == maxTries {
+			return store.Placed{}, t.refusal(policy, refused, last)
 		}
 		tried = append(tried, pg.ID)
 		w := &putJob{
@@ -56,9 +54,8 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 		if w.fenced {
 			c.catchUp(ctx) // after a change of policy, all groups of the old one are
 		}
-		last = err
+		last, refused = err, w.addFull(refused)
 	}
-	return store.Placed{}, last
 }
 
 // maxOwnerKey is the longest key that fits a shard's header, in bytes.

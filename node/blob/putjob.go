@@ -32,6 +32,7 @@ type putJob struct {
 
 	acked  uint16 // shards that are fsynced
 	failed uint16 // shards that will not be, at first those whose disks are away
+	full   uint16 // of these, those that were refused for lack of space
 	fenced bool   // a holder knows a newer row
 }
 
@@ -111,10 +112,16 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 				j.c.killpoint.At("put/shard-acknowledged")
 			} else {
 				j.failed |= 1 << r.shard
+				if store.Is(r.err, store.KindNoSpace) {
+					j.full |= 1 << r.shard
+				}
 				j.fenced = j.fenced || store.Is(r.err, store.KindStaleMap)
 				firstErr = first(firstErr, r.err)
 			}
 		case <-late:
+			if !j.enough() {
+				return store.Placed{}, j.tooFew(firstErr)
+			}
 			j.avoidLaggards()
 			return j.placed(), nil
 		case <-stuck.C:
@@ -131,9 +138,9 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 			return j.placed(), nil
 		case j.acked|j.failed == all && j.enough():
 			return j.placed(), nil
-		case j.acked|j.failed == all, !j.possible():
+		case j.acked|j.failed == all, !j.possible() && j.full == 0:
 			return store.Placed{}, j.tooFew(firstErr)
-		case late == nil && j.enough():
+		case late == nil && (j.enough() || !j.possible()): // in the latter case, to learn which disks are full
 			t := time.NewTimer(grace)
 			defer t.Stop()
 			late = t.C
@@ -184,15 +191,22 @@ func (j *putJob) placed() store.Placed {
 	return store.Placed{Ref: j.ref, Gen: j.pg.Gen, Missing: j.policy.All() &^ j.acked}
 }
 
-// tooFew is the error of a group that could not take the blob safely. Its kind
-// is that of the first failure, where that says what to do.
-func (j *putJob) tooFew(cause error) error {
-	kind := store.KindUnavailable
-	if store.Is(cause, store.KindNoSpace) {
-		kind = store.KindNoSpace
+// addFull adds the disks that had no space for their shard to a set, which may be nil.
+func (j *putJob) addFull(set diskSet) diskSet {
+	if set == nil {
+		set = diskSet{}
 	}
+	for i, d := range j.pg.Holders {
+		set[d] = set[d] || j.full&(1<<i) != 0
+	}
+	return set
+}
+
+// tooFew is the error of a group that could not take the blob safely. That there is no
+// space cannot be told from one group; see [table.refusal].
+func (j *putJob) tooFew(cause error) error {
 	return &store.Error{
-		Op: "put blob", Kind: kind, Resource: fmt.Sprintf("placement group %d", j.pg.ID), Err: cause,
+		Op: "put blob", Kind: store.KindUnavailable, Resource: fmt.Sprintf("placement group %d", j.pg.ID), Err: cause,
 		Hint: "too few shards were written to survive a failure; see `cairn status`",
 	}
 }

@@ -22,14 +22,15 @@ type table struct {
 	topo     *placement.Topology
 	policies []placement.Policy
 	byPolicy map[placement.PolicyID]*choices
-	full     int    // disks that answer and are at their reserve
-	epoch    uint64 // of the placement
-	change   uint64 // of the peers
+	full     diskSet // those that answer and are at their reserve
+	epoch    uint64  // of the placement
+	change   uint64  // of the peers
 	made     time.Time
 }
 
 // choices are the groups of one policy in order of preference.
 type choices struct {
+	rows             []*placement.PG // all of them
 	usable           diskSet         // may take new shards
 	normal, fallback []*placement.PG // all holders usable
 	partial          []*placement.PG // some are not, the rest meets the rule at node level
@@ -64,7 +65,7 @@ func (c *Client) current() (*table, error) {
 }
 
 func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, error) {
-	t := &table{epoch: epoch, made: now, byPolicy: map[placement.PolicyID]*choices{}}
+	t := &table{epoch: epoch, made: now, full: diskSet{}, byPolicy: map[placement.PolicyID]*choices{}}
 	if old != nil && old.epoch == epoch {
 		t.topo, t.policies = old.topo, old.policies
 	} else {
@@ -82,7 +83,7 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 			slow[d.ID] = true
 		}
 		if beat := c.live.Disk(d.ID); beat != nil && data.Health(beat.Health) == data.Full {
-			t.full++
+			t.full[d.ID] = true
 		}
 	}
 	rows := map[placement.PolicyID][]*placement.PG{}
@@ -115,11 +116,11 @@ func (c *Client) writable(d placement.Disk, now time.Time) bool {
 
 // choose sorts the open groups of a policy by what the usable disks make of them.
 func (t *table) choose(p placement.Policy, rows []*placement.PG, usable diskSet) *choices {
-	ch := &choices{usable: usable}
+	ch := &choices{rows: rows, usable: usable}
 	for _, pg := range rows {
 		mask := usable.of(pg)
 		switch {
-		case pg.State != placement.StateOpen, pg.Target != nil:
+		case !takesBlobs(pg):
 		case mask != p.All():
 			if p.AckedAt(placement.LevelNode, pg, t.topo, mask) {
 				ch.partial = append(ch.partial, pg)
@@ -187,16 +188,32 @@ func random(list []*placement.PG, tried []placement.PGID) *placement.PG {
 	return nil
 }
 
-// noGroups explains why nothing can be written.
-func (t *table) noGroups(p placement.Policy) error {
-	if t.full > 0 {
+// refusal explains why a blob of a policy was not written. refused are the disks that said
+// that they are full, and last is the error of the last group tried, if there was one.
+//
+// Callers give up on "no space" and wait for anything else, so it is said only if the full
+// disks alone rule out every group. Others may be unusable just for a moment: a new leader
+// of the root knows no heartbeats.
+func (t *table) refusal(p placement.Policy, refused diskSet, last error) error {
+	roomy, full := diskSet{}, 0
+	for _, d := range t.topo.Disks() {
+		if roomy[d.ID] = !t.full[d.ID] && !refused[d.ID]; !roomy[d.ID] {
+			full++
+		}
+	}
+	switch rows := t.byPolicy[p.ID].rows; {
+	case full > 0 && t.choose(p, rows, roomy).empty() && slices.ContainsFunc(rows, takesBlobs):
 		return &store.Error{
-			Op: "put blob", Kind: store.KindNoSpace, Resource: fmt.Sprintf("%d of %d disks are full", t.full, len(t.topo.Disks())),
+			Op: "put blob", Kind: store.KindNoSpace, Resource: fmt.Sprintf("%d of %d disks are full", full, len(roomy)),
 			Hint: "add disks, or delete something: deletes still work; see `cairn status`",
 		}
+	case last != nil:
+		return last
 	}
 	return &store.Error{
 		Op: "put blob", Kind: store.KindUnavailable, Resource: p.Code(),
 		Hint: "too few disks take writes; see `cairn status`",
 	}
 }
+
+func takesBlobs(pg *placement.PG) bool { return pg.State == placement.StateOpen && pg.Target == nil }
