@@ -12,7 +12,8 @@ zone: a
 dir: /var/lib/cairn
 
 # Where shards are kept: one entry a disk, each the mount point of a filesystem
-# of its own. Without this, DIR/disk is the only one.
+# of its own. Without this, DIR/disk is the only one. The class is ssd, hdd or
+# archive; archive disks hold GLACIER and DEEP_ARCHIVE and nothing else.
 disks:
   - path: /srv/cairn/disk0
     class: ssd
@@ -52,6 +53,7 @@ region: us-east-1
 # Used once, when the first node makes the cluster (cairn server --found):
 expect: 6            # nodes that must have joined before the cluster forms
 meta_groups: 3       # metadata groups it then gets
+# one_zone: zone-a   # the zone that keeps ONEZONE_IA
 
 # How long a node may be silent before its shards are rebuilt elsewhere.
 down_out: 10m

@@ -33,6 +33,9 @@ func (n *Node) openDisks() error {
 			n.log.Warn("the index of a disk was damaged and made anew from its segments", "disk", c.Path, "shards", st.Shards)
 		}
 		n.data.Add(d, c.Path, diskClass(c.Class))
+		if diskClass(c.Class) == placement.DiskArchive {
+			continue // it takes no journal
+		}
 		if err := n.holders.Add(d); err != nil {
 			if store.Is(err, store.KindUnknownFormat) {
 				return err
@@ -67,8 +70,11 @@ func (n *Node) openDisk(path string, bytes int64) (*disk.Disk, error) {
 }
 
 func diskClass(s string) placement.DiskClass {
-	if s == "hdd" {
+	switch s {
+	case "hdd":
 		return placement.DiskHDD
+	case "archive":
+		return placement.DiskArchive
 	}
 	return placement.DiskSSD
 }

@@ -13,7 +13,7 @@ import (
 // balance moves slots from disks above their target to disks of the same zone
 // below theirs, and calls moved for each. It never makes a row's spread worse.
 func (g *group) balance(moved func(r, slot int)) {
-	ps := g.pools(anywhere)
+	ps := g.pools(g.anywhere())
 	b := balancer{group: g, slots: g.slotsByDisk(), moved: moved}
 	for z := range ps.zones {
 		if len(ps.zones[z].disks) > 1 {

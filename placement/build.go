@@ -31,27 +31,38 @@ const fallbackShare = 8
 
 // Counts returns how many normal rows each policy should have.
 func Counts(t *Topology, policies []Policy) map[PolicyID]int {
-	// Disks of a cluster differ: each is counted with the slots that suit it.
-	var slots float64
-	disks := 0
-	for i := range t.disks {
-		if t.weight(int32(i)) > 0 {
-			slots += min(max(float64(t.disks[i].Capacity)/bytesPerSlot, minSlots), maxSlots)
+	out := make(map[PolicyID]int, len(policies))
+	for _, p := range policies {
+		h := anywhere(p.Class)
+		if named, ok := inZone(t, p.Zone); ok {
+			h = named
+		}
+		slots, disks := slotsIn(t, h)
+		// What the standard class stores in its erasure code are nearly all bytes of the
+		// ordinary disks; copies of small blobs and the other classes there need rows enough
+		// to spread over all disks and no more.
+		n := slots / widest(policies) / otherShare
+		switch {
+		case p.Class == store.ClassArchive:
+			n = slots / p.N()
+		case p.Class == store.ClassStandard && !hasWider(policies, p):
+			n = slots / widest(policies)
+		}
+		out[p.ID] = max(n, min(minGroups, 8*disks))
+	}
+	return out
+}
+
+// slotsIn counts the disks of a home that take shards, each with the slots that suit it.
+func slotsIn(t *Topology, h home) (slots, disks int) {
+	var sum float64
+	for i, d := range t.disks {
+		if t.weight(int32(i)) > 0 && h.allows(t, int32(i)) {
+			sum += min(max(float64(d.Capacity)/bytesPerSlot, minSlots), maxSlots)
 			disks++
 		}
 	}
-	out := make(map[PolicyID]int, len(policies))
-	for _, p := range policies {
-		// What the standard class stores in its erasure code are nearly all bytes;
-		// copies of small blobs and the other classes need rows enough to spread over
-		// all disks and no more.
-		share := otherShare
-		if p.Class == store.ClassStandard && !hasWider(policies, p) {
-			share = 1
-		}
-		out[p.ID] = max(int(slots)/widest(policies)/share, min(minGroups, 8*disks))
-	}
-	return out
+	return int(sum), disks
 }
 
 // widest returns the shards of the standard class's erasure code.
@@ -148,7 +159,7 @@ func pointers(rows []PG) []*PG {
 }
 
 func tooFewDisks(op string, t *Topology, p Policy) error {
-	_, _, disks := newPools(t, anywhere).live()
+	_, _, disks := newPools(t, anywhere(p.Class)).live()
 	e := store.Errorf(store.KindInvalid, op, "%s needs %d disks, %d take shards", p.Code(), p.N(), disks)
 	e.Reason, e.Hint = "too-few-disks", "add disks first"
 	return e

@@ -14,7 +14,7 @@ import (
 // RS(4,2), have no redundancy left while a zone is away; they are the economy
 // class, and labelled so.
 
-// maxChosen is the widest code that is chosen: wider ones save little and make
+// maxChosen is the widest code for data in use: wider ones save little and make
 // every write wait for, and every repair read from, more disks.
 const maxChosen = 12
 
@@ -32,16 +32,17 @@ type zoneShape struct {
 // ChoosePolicies returns the policies that suit the topology, with ids from 1:
 // the standard class, which survives a zone and one more node where there are
 // three zones; copies for small blobs over the same zones; an economy class that
-// survives a zone and no more; a class that stays within one zone. A class that
-// would bring nothing over the standard one is left out ([Select] then takes
-// that). It fails if no disk takes shards.
+// survives a zone and no more; a class that stays within one zone; a wide class and
+// one on the archive disks, both as safe as the standard. A class that would bring
+// nothing over the standard one is left out ([Select] then takes that). It fails if no
+// ordinary disk takes shards.
 func ChoosePolicies(t *Topology) ([]Policy, error) {
-	zones := shapes(t)
+	zones := shapes(t, anywhere(store.ClassStandard))
 	if len(zones) == 0 {
 		return nil, &store.Error{Op: "choose policies", Kind: store.KindInvalid, Reason: "too-few-disks",
-			Resource: "topology", Hint: "add a disk first"}
+			Resource: "topology", Hint: "add a disk that is not for the archive first"}
 	}
-	std := standardPolicy(zones)
+	std := standardPolicy(zones, maxChosen)
 	chosen := []Policy{std}
 	if std.N() > 3 {
 		chosen = append(chosen, Policy{K: 1, M: 2, Level: std.Level, Class: store.ClassStandard})
@@ -52,24 +53,39 @@ func ChoosePolicies(t *Topology) ([]Policy, error) {
 	if p, ok := oneZonePolicy(zones); ok && p.Overhead() < std.Overhead() {
 		chosen = append(chosen, p)
 	}
+	if p := widePolicy(zones); p.Overhead() < std.Overhead() && safeAs(t, p, std) {
+		chosen = append(chosen, p)
+	}
+	if p, ok := archivePolicy(t); ok && safeAs(t, p, std) {
+		chosen = append(chosen, p)
+	}
 	for i := range chosen {
-		p := &chosen[i]
-		p.ID = PolicyID(i + 1)
-		p.Fallback = fallbackLevel(t, *p)
-		promise, err := Promise(t, *p)
-		if err != nil {
+		if err := chosen[i].complete(t, PolicyID(i+1)); err != nil {
 			return nil, err
 		}
-		p.Label = p.Code() + ", " + promise.String()
 	}
 	return chosen, nil
 }
 
-// shapes describes the zones that have disks which take shards.
-func shapes(t *Topology) []zoneShape {
+// complete gives a chosen code its number, its fallback level and its label.
+func (p *Policy) complete(t *Topology, id PolicyID) error {
+	p.ID, p.Fallback = id, fallbackLevel(t, *p)
+	promise, err := Promise(t, *p)
+	if err != nil {
+		return err
+	}
+	p.Label = p.Code() + ", " + promise.String()
+	if p.Zone != "" {
+		p.Label = p.Code() + " in zone " + p.Zone + ", " + promise.String()
+	}
+	return nil
+}
+
+// shapes describes the zones that have disks of a home which take shards.
+func shapes(t *Topology, h home) []zoneShape {
 	// The weakest node of a zone decides: a code that only some nodes can hold would
 	// leave the others empty.
-	ps := newPools(t, anywhere)
+	ps := newPools(t, h)
 	var out []zoneShape
 	for z := range ps.zones {
 		p := &ps.zones[z]
@@ -89,11 +105,12 @@ func shapes(t *Topology) []zoneShape {
 	return out
 }
 
-func standardPolicy(zones []zoneShape) Policy {
+// standardPolicy is the safest kind of code that the zones allow, of at most limit shards.
+func standardPolicy(zones []zoneShape, limit int) Policy {
 	switch {
 	case len(zones) >= 3:
 		// With m = q+1 and at most q shards a zone, a zone and one more node may go.
-		p, _ := bestSpread(zones, func(q, n int) int { return q + 1 })
+		p, _ := bestSpread(zones, limit, func(q, n int) int { return q + 1 })
 		p.Level = LevelZone
 		return p
 		// Half of the shards in each zone: the loss of either leaves k, and then nothing
@@ -102,9 +119,9 @@ func standardPolicy(zones []zoneShape) Policy {
 		q := min(zones[0].nodes, zones[1].nodes, 3)
 		return Policy{K: uint8(q), M: uint8(q), Level: LevelZone}
 	case zones[0].nodes > 1:
-		return flat(min(zones[0].nodes, maxChosen), LevelNode)
+		return flat(min(zones[0].nodes, limit), LevelNode)
 	}
-	return flat(min(zones[0].perNode, maxChosen), LevelDisk)
+	return flat(min(zones[0].perNode, limit), LevelDisk)
 }
 
 // economyPolicy survives a zone and no more; at least two parity shards keep a
@@ -113,20 +130,24 @@ func economyPolicy(zones []zoneShape) (Policy, bool) {
 	if len(zones) < 3 {
 		return Policy{}, false
 	}
-	p, ok := bestSpread(zones, func(q, n int) int { return max(q, 2) })
+	p, ok := bestSpread(zones, maxChosen, func(q, n int) int { return max(q, 2) })
 	p.Class, p.Level = store.ClassEconomy, LevelNode
 	return p, ok
 }
 
-// oneZonePolicy is a code within one zone, possible in every zone; with fewer
-// than six nodes a zone two shards share a node.
+// oneZonePolicy is a code within one zone, possible in every zone.
 func oneZonePolicy(zones []zoneShape) (Policy, bool) {
 	if len(zones) < 2 {
 		return Policy{}, false
 	}
-	least := slices.MinFunc(zones, func(a, b zoneShape) int { return cmp.Compare(a.nodes, b.nodes) })
-	n := min(least.nodes, maxChosen)
-	if n >= 3 && n < 6 && least.perNode >= 2 {
+	return withinZone(slices.MinFunc(zones, func(a, b zoneShape) int { return cmp.Compare(a.nodes, b.nodes) }))
+}
+
+// withinZone is a code of six shards or more in a zone; with fewer than six nodes two
+// shards share a node.
+func withinZone(z zoneShape) (Policy, bool) {
+	n := min(z.nodes, maxChosen)
+	if n >= 3 && n < 6 && z.perNode >= 2 {
 		n = 6
 	}
 	if n < 6 {
@@ -149,19 +170,19 @@ func flat(n int, level Level) Policy {
 	return Policy{K: uint8(n - m), M: uint8(m), Level: level}
 }
 
-// bestSpread tries at most q shards a zone for each q, one a node, with
+// bestSpread tries at most q shards a zone for each q, one a node and limit in all, with
 // parity(q, n) parity shards, and returns the code that stores most payload on
 // these zones; among equals the one with less overhead, then more parity.
-func bestSpread(zones []zoneShape, parity func(q, n int) int) (best Policy, ok bool) {
+func bestSpread(zones []zoneShape, limit int, parity func(q, n int) int) (best Policy, ok bool) {
 	// Payload, not overhead, is what is compared: a code of little overhead that
 	// cannot use the larger zones stores less.
 	bestPayload := 0.0
-	for q := 1; q < maxChosen; q++ {
+	for q := 1; q < limit; q++ {
 		n := 0
 		for _, z := range zones {
 			n += min(z.nodes, q)
 		}
-		n = min(n, maxChosen)
+		n = min(n, limit)
 		m := parity(q, n)
 		if n >= wideCode {
 			m = max(m, 3)

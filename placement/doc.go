@@ -18,6 +18,11 @@
 // shards. The root group takes a proposal as a compare-and-swap on the row's
 // generation, so two planners are harmless.
 //
+// A policy serves one [store.Class]; [Select] says which stands in for a class that has
+// none. Disks of [DiskArchive] and the others are two pools: a row of the archive class
+// never has a shard outside the first, nor any other row outside the second, not even
+// for a repair.
+//
 // # What a row promises
 //
 // No two shards of a group are on one disk, ever. No two are on one node, and

@@ -100,11 +100,12 @@ func Promise(t *Topology, p Policy) (Margin, error) {
 	return m, nil
 }
 
-// Usable returns the share of the raw capacity that can be used before the
-// first disk is full, if the normal rows of the policy fill evenly.
+// Usable returns the share of the raw capacity of the policy's kind of disks that can
+// be used before the first one is full, if its normal rows fill evenly.
 func Usable(t *Topology, p PolicyID, rows []PG) float64 {
 	load := make([]float64, len(t.disks))
 	var slots, capacity float64
+	var kind home
 	for r := range rows {
 		if rows[r].Policy != p || rows[r].Class != PGNormal {
 			continue
@@ -113,6 +114,7 @@ func Usable(t *Topology, p PolicyID, rows []PG) float64 {
 			if i, ok := t.diskAt[d]; ok && t.disks[i].Admin == DiskIn {
 				load[i]++
 				slots++
+				kind.archive = t.disks[i].Class == DiskArchive
 			}
 		}
 	}
@@ -120,7 +122,7 @@ func Usable(t *Topology, p PolicyID, rows []PG) float64 {
 	// and then writes to its rows end.
 	fill := math.Inf(1)
 	for i, d := range t.disks {
-		if d.Admin != DiskIn {
+		if d.Admin != DiskIn || !kind.suits(d) {
 			continue
 		}
 		capacity += float64(d.Capacity)

@@ -10,7 +10,7 @@ import (
 // homeOf returns the home of row r.
 func (g *group) homeOf(r int) home {
 	if g.policy.Class != store.ClassOneZone && g.rows[r].Class == PGNormal {
-		return anywhere
+		return g.anywhere()
 	}
 	// Only one-zone and fallback rows need it, so it is found when first asked for.
 	if g.homeByRow == nil {
@@ -27,7 +27,7 @@ func (g *group) assignHomes() {
 	g.homeByRow = make([]home, len(g.rows))
 	homes := homesOf(g.t, g.policy, g.rows[0].Class)
 	if len(homes) == 0 {
-		homes = []home{anywhere}
+		homes = []home{g.anywhere()}
 	}
 	rows := make([]int, len(homes))
 	var unclear []int
@@ -86,22 +86,37 @@ func (g *group) bestHomes(r int, homes []home) (best []int) {
 	return best
 }
 
-// everywhere reports whether the home leaves out no disk that is in: then it
+// everywhere reports whether the home leaves out no disk of its kind that is in: then it
 // needs no rows of its own.
 func (h home) everywhere(t *Topology) bool {
-	for i := range t.disks {
-		if t.disks[i].Admin == DiskIn && !h.allows(t, int32(i)) {
+	for i, d := range t.disks {
+		if d.Admin == DiskIn && h.suits(d) && !h.allows(t, int32(i)) {
 			return false
 		}
 	}
 	return true
 }
 
+// suits reports whether the disk is of the home's kind, wherever it is.
+func (h home) suits(d Disk) bool { return (d.Class == DiskArchive) == h.archive }
+
 // allows reports whether a row with this home may have a shard on the disk.
 func (h home) allows(t *Topology, disk int32) bool {
 	node := t.nodeOf[disk]
 	z := t.zoneOf[node]
-	return (h.only < 0 || z == h.only) && z != h.without && node != h.withoutNode
+	return (h.only < 0 || z == h.only) && z != h.without && node != h.withoutNode && h.suits(t.disks[disk])
+}
+
+// inZone returns the home in the zone of that name; ok is false unless a disk there takes shards.
+func inZone(t *Topology, name string) (h home, ok bool) {
+	z, ok := slices.BinarySearch(t.zones, name)
+	if !ok {
+		return home{}, false
+	}
+	h = anywhere(store.ClassOneZone)
+	h.only = int32(z)
+	_, _, disks := newPools(t, h).live()
+	return h, disks > 0
 }
 
 // homesOf returns the homes that rows of the policy and class take turns in.
@@ -116,11 +131,15 @@ func homesOf(t *Topology, p Policy, class PGClass) []home {
 // normalHomes are the homes that a policy's normal rows take turns in.
 func normalHomes(t *Topology, p Policy) []home {
 	if p.Class != store.ClassOneZone {
-		return []home{anywhere}
+		return []home{anywhere(p.Class)}
+	}
+	// Rows whose zone was drained or given up altogether take turns in the others.
+	if h, ok := inZone(t, p.Zone); ok {
+		return []home{h}
 	}
 	var out []home
 	for z := range t.zones {
-		h := anywhere
+		h := anywhere(p.Class)
 		h.only = int32(z)
 		if ps := newPools(t, h); fits(t, p, ps, p.Level) {
 			out = append(out, h)
@@ -139,7 +158,7 @@ func fallbackHomes(t *Topology, p Policy) []home {
 	if p.Fallback == LevelNone {
 		return nil
 	}
-	zones, nodes, _ := newPools(t, anywhere).live()
+	zones, nodes, _ := newPools(t, anywhere(p.Class)).live()
 	var out []home
 	add := func(h home) {
 		if !h.everywhere(t) && fits(t, p, newPools(t, h), p.Fallback) {
@@ -148,14 +167,14 @@ func fallbackHomes(t *Topology, p Policy) []home {
 	}
 	if zones > 1 && zones <= p.N() {
 		for z := range t.zones {
-			h := anywhere
+			h := anywhere(p.Class)
 			h.without = int32(z)
 			add(h)
 		}
 	}
 	if zones < 3 && nodes > 1 && nodes <= p.N() {
 		for n := range t.nodes {
-			h := anywhere
+			h := anywhere(p.Class)
 			h.withoutNode = int32(n)
 			add(h)
 		}

@@ -148,7 +148,7 @@ func (g *group) relocate(r, slot int) bool {
 	// when there is room again.
 	to := g.place(r, slot, g.pools(g.homeOf(r)), relocateDraws)
 	if to < 0 {
-		to = g.place(r, slot, g.pools(anywhere), relocateDraws)
+		to = g.place(r, slot, g.pools(g.anywhere()), relocateDraws)
 	}
 	if to < 0 {
 		return false
@@ -160,7 +160,7 @@ func (g *group) relocate(r, slot int) bool {
 // deficit sums what the disks lacked, with the given loads, of their targets in
 // the zones as they are now: every plan has to move at least that many slots.
 func (g *group) deficit(load []int32) (sum int) {
-	ps := g.pools(anywhere)
+	ps := g.pools(g.anywhere())
 	for z := range ps.zones {
 		for d, target := range g.targets(ps, z, load) {
 			sum += int(max(0, target-load[d]))

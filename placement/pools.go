@@ -1,15 +1,26 @@
 package placement
 
-import "sort"
+import (
+	"sort"
+
+	"cairn/store"
+)
 
 // home limits where the shards of a row may be: everywhere, in one zone (the
-// one-zone class), or everywhere but in one zone or node (fallback rows).
+// one-zone class), or everywhere but in one zone or node (fallback rows); and either
+// on archive disks or on the others.
 type home struct {
 	only, without int32 // zone indexes, -1 for none
 	withoutNode   int32 // node index, -1 for none
+	archive       bool
 }
 
-var anywhere = home{only: -1, without: -1, withoutNode: -1}
+// anywhere is the home of all disks that may hold shards of a class.
+func anywhere(class store.Class) home {
+	return home{only: -1, without: -1, withoutNode: -1, archive: class == store.ClassArchive}
+}
+
+func (g *group) anywhere() home { return anywhere(g.policy.Class) }
 
 // pools are the disks that may take new shards, by zone.
 type pools struct {

@@ -23,7 +23,7 @@ func checkSafety(old, t *Topology, policies []Policy, groups []*group, force boo
 	for _, p := range policies {
 		// A policy without rows has nothing to lose. One zone fewer takes a one-zone
 		// row's home away, not its promise, while another zone can be its home.
-		if !hasRows[p.ID] || p.Class == store.ClassOneZone && len(normalHomes(t, p)) > 0 {
+		if !hasRows[p.ID] || p.Class == store.ClassOneZone && p.Zone == "" && len(normalHomes(t, p)) > 0 {
 			continue
 		}
 		after, err := Promise(t, p)
@@ -40,7 +40,7 @@ func checkSafety(old, t *Topology, policies []Policy, groups []*group, force boo
 }
 
 func belowSafety(t *Topology, p Policy, before, after Margin) error {
-	zones, nodes, disks := newPools(t, anywhere).live()
+	zones, nodes, disks := newPools(t, anywhere(p.Class)).live()
 	return &store.Error{
 		Op: "plan", Kind: store.KindPrecondition, Reason: "below-safety", Resource: p.Code(),
 		Err: fmt.Errorf("with %s, %s and %s left it %s; now it %s",

@@ -81,7 +81,7 @@ func (s *script) cluster(d *datadriven.TestData) (err error) {
 
 func (s *script) describe() (string, error) {
 	var b strings.Builder
-	classes := []string{store.ClassStandard: "standard", store.ClassEconomy: "economy", store.ClassOneZone: "one zone"}
+	classes := []string{store.ClassStandard: "standard", store.ClassEconomy: "economy", store.ClassOneZone: "one zone", store.ClassWide: "wide", store.ClassArchive: "archive"}
 	for _, p := range s.policies {
 		fmt.Fprintf(&b, "%d %s: %s; overhead %.2f; acked at %v level, fallback %v\n",
 			p.ID, classes[p.Class], p.Label, p.Overhead(), p.Level, p.Fallback)

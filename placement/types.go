@@ -31,18 +31,19 @@ func (l Level) String() string {
 	return word(int(l), "none", "disk", "node", "zone")
 }
 
-// DiskClass is the kind of medium. It is shown and reported; shards are placed
-// by capacity alone.
+// DiskClass is the kind of medium. Archive disks hold the shards of [store.ClassArchive]
+// and no others; among the rest shards are placed by capacity alone.
 type DiskClass uint8
 
 // The disk classes. Numbers are stored.
 const (
-	DiskHDD DiskClass = 0
-	DiskSSD DiskClass = 1
+	DiskHDD     DiskClass = 0
+	DiskSSD     DiskClass = 1
+	DiskArchive DiskClass = 2
 )
 
 // String returns the class in a word.
-func (c DiskClass) String() string { return word(int(c), "hdd", "ssd") }
+func (c DiskClass) String() string { return word(int(c), "hdd", "ssd", "archive") }
 
 // AdminState is what the operator (or the automatic down_out rule) decided
 // about a disk. Whether it answers at the moment is not part of it.

@@ -21,13 +21,12 @@ func Widen(t *Topology, policies []Policy) (*Widening, error) {
 	if err != nil {
 		return nil, err
 	}
-	var last PolicyID
-	for _, p := range policies {
-		last = max(last, p.ID)
-	}
 	w := &Widening{Successors: map[PolicyID]Policy{}}
 	for _, next := range chosen {
-		next.ID = last + PolicyID(len(w.Added)) + 1
+		if next.Class == store.ClassOneZone && NamedZone(policies) != "" {
+			continue // see NameZone
+		}
+		next.ID = lastID(policies) + PolicyID(len(w.Added)) + 1
 		// Three copies that take blobs of any size are not the three copies for small ones.
 		i := slices.IndexFunc(policies, func(p Policy) bool {
 			return p.State == StateOpen && p.Class == next.Class && hasWider(policies, p) == hasWider(chosen, next)

@@ -1,6 +1,9 @@
 package store
 
-import "context"
+import (
+	"context"
+	"fmt"
+)
 
 // Store is all that a front end gets of the engine.
 type Store interface {
@@ -33,7 +36,8 @@ type Owner struct {
 	Key []byte // at most 1,024 bytes
 }
 
-// Class selects where and how redundantly a blob is kept.
+// Class selects where and how redundantly a blob is kept. A cluster that has nothing
+// to offer for a class keeps its blobs in one that is at least as safe.
 type Class uint8
 
 // The classes. Numbers are stored.
@@ -41,7 +45,22 @@ const (
 	ClassStandard Class = 0 // survives a zone and one more node, where the topology allows
 	ClassEconomy  Class = 1 // survives a zone
 	ClassOneZone  Class = 2 // survives nodes of one zone
+	ClassWide     Class = 3 // as safe as the standard class, in a wider code
+	ClassArchive  Class = 4 // as safe, on the disks that are marked for it
 )
+
+var classNames = [...]string{"standard", "economy", "one-zone", "wide", "archive"}
+
+// Known reports whether this version has the class.
+func (c Class) Known() bool { return int(c) < len(classNames) }
+
+// String returns the class in a word.
+func (c Class) String() string {
+	if !c.Known() {
+		return fmt.Sprintf("unknown(%d)", uint8(c))
+	}
+	return classNames[c]
+}
 
 // Blobs stores immutable bytes.
 type Blobs interface {

@@ -113,7 +113,7 @@ func (m *mover) chunk(ctx context.Context, x *machine.Transition, k *machine.Chu
 }
 
 // classes are how the tiers are stored.
-var classes = [...]store.Class{machine.TierStandard: store.ClassStandard, machine.TierIA: store.ClassEconomy, machine.TierArchive: store.ClassEconomy}
+var classes = [...]store.Class{machine.TierStandard: store.ClassStandard, machine.TierIA: store.ClassEconomy, machine.TierArchive: store.ClassArchive}
 
 // stretches returns the slices of a blob that has what the first n extents have in blobs. A command
 // has room for so many; the rest of a chunk in more pieces stays where it is.

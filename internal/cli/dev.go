@@ -69,6 +69,8 @@ cairn ends with its status.`,
 	f.StringVar(&o.dir, "dir", "./cairn-data", "where everything is kept")
 	f.IntVar(&o.layout.Zones, "zones", 3, "zones, fixed at the first start")
 	f.IntVar(&o.layout.Nodes, "nodes", 2, "nodes in each zone, fixed at the first start")
+	f.BoolVar(&o.layout.Archive, "archive", false, "give each node a disk for GLACIER and DEEP_ARCHIVE, fixed at the first start")
+	f.StringVar(&o.layout.OneZone, "one-zone", "", "the zone that keeps ONEZONE_IA, fixed at the first start")
 	f.StringVar(&o.s3, "s3", "127.0.0.1:9000", "address of S3; port 0 means any")
 	f.StringVar(&o.admin, "admin", "127.0.0.1:9001", "address of the admin API; port 0 means any")
 	f.StringVar(&o.nbd, "nbd", "", "address of volumes (default 127.0.0.1:10809, or any port if that is taken)")

@@ -30,6 +30,7 @@ func (f *changeFlags) addTo(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.Cancel, "cancel", nil, "nodes or disks whose drain is taken back")
 	c.Flags().StringVar(&f.replace, "replace", "", "node to empty in favour of another")
 	c.Flags().StringVar(&f.With, "with", "", "the node that replaces it: it has joined, in the same zone")
+	c.Flags().StringVar(&f.OneZone, "one-zone", "", "the zone that keeps new objects of the class ONEZONE_IA")
 	c.Flags().BoolVar(&f.reencode, "reencode", false, "change to the codes that suit the cluster now")
 }
 
@@ -42,7 +43,7 @@ func (f *changeFlags) send(ctx context.Context, g *global, path string) (plan to
 		f.Drain = append(f.Drain, f.replace)
 	}
 	if f.reencode {
-		if len(f.Drain)+len(f.Cancel) > 0 {
+		if len(f.Drain)+len(f.Cancel) > 0 || f.OneZone != "" {
 			return plan, usagef("--reencode goes with no other change: apply that first")
 		}
 		path += "/reencode"

@@ -101,7 +101,7 @@ func renderData(b *textBuffer, s *health.Status) {
 	printTable(b, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "DATA\tCLASS\tGROUPS\tALL SHARDS\tNOW")
 		for _, p := range s.Data.Policies {
-			fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n", p.Code, p.Class, p.Groups, complete(p), p.Margin)
+			fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n", p.Code, strings.TrimSpace(p.Class+" "+p.Zone), p.Groups, complete(p), p.Margin)
 		}
 	})
 }

@@ -37,6 +37,7 @@ func ratesOf(in durability.Input) Rates {
 // PolicyDurability is one policy's.
 type PolicyDurability struct {
 	ID    uint16  `json:"id"`
+	Class string  `json:"class"`
 	Code  string  `json:"code"`
 	Label string  `json:"label"`
 	Nines float64 `json:"nines"`
@@ -61,7 +62,7 @@ func (s *Server) durability(r *http.Request) (any, error) {
 	policies := n.Root().View().Policies()
 	out := Durability{Rates: ratesOf(in), Policies: []PolicyDurability{}}
 	for _, p := range policies {
-		d := PolicyDurability{ID: uint16(p.ID), Code: p.Code(), Label: p.Label}
+		d := PolicyDurability{ID: uint16(p.ID), Class: p.Class.String(), Code: p.Code(), Label: p.Label}
 		if d.Nines, err = in.ForPolicy(topo, p); err != nil {
 			d.Error = err.Error()
 		}

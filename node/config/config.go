@@ -62,6 +62,10 @@ type Config struct {
 	Expect     int `koanf:"expect"`
 	MetaGroups int `koanf:"meta_groups"`
 
+	// OneZone names the zone that keeps the class ONEZONE_IA. Like Expect it is used once,
+	// by the first node; later it is `cairn apply --one-zone` that names one.
+	OneZone string `koanf:"one_zone"`
+
 	// DownOut is how long a node may be silent before its shards are rebuilt
 	// elsewhere.
 	DownOut time.Duration `koanf:"down_out"`
@@ -84,7 +88,8 @@ type Disk struct {
 	Path string `koanf:"path"`
 	// Bytes bounds what is stored there; 0: the filesystem's size.
 	Bytes int64 `koanf:"bytes"`
-	// Class is ssd or hdd.
+	// Class is ssd, hdd or archive. Archive disks hold the archive classes and nothing
+	// else; whether a disk is one is fixed when the cluster first sees it.
 	Class string `koanf:"class"`
 }
 
@@ -166,8 +171,8 @@ func (c *Config) Validate() error {
 		bad("expect %d and meta_groups %d must be at least 1", c.Expect, c.MetaGroups)
 	}
 	for _, d := range c.Disks {
-		if d.Path == "" || d.Bytes < 0 || (d.Class != "ssd" && d.Class != "hdd") {
-			bad("disk %+v: a path, bytes of 0 or more, class ssd or hdd", d)
+		if d.Path == "" || d.Bytes < 0 || (d.Class != "ssd" && d.Class != "hdd" && d.Class != "archive") {
+			bad("disk %+v: a path, bytes of 0 or more, class ssd, hdd or archive", d)
 		}
 	}
 	if c.DownOut <= 0 {

@@ -78,7 +78,7 @@ func (p *pacer) wait(ctx context.Context, d *pb.DiskRow, n int, urgent bool) err
 // disk returns the token bucket of a disk, at the present share.
 func (p *pacer) disk(d *pb.DiskRow) *rate.Limiter {
 	budget := rate.Limit(ssdRate)
-	if placement.DiskClass(d.GetClass()) == placement.DiskHDD {
+	if placement.DiskClass(d.GetClass()) != placement.DiskSSD {
 		budget = hddRate
 	}
 	p.mu.Lock()

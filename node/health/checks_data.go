@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/placement"
+	"cairn/store"
 )
 
 func okRedundancy(v *view) string { return "data: " + v.Data.Margin }
@@ -36,8 +37,29 @@ const downOut = "10 minutes (down_out)"
 
 func okPromise(v *view) string { return "the standard class survives the loss of a zone" }
 
-// findPromise tells people whose cluster cannot survive a zone at its best.
-func findPromise(v *view) []Condition {
+func findPromise(v *view) []Condition { return append(findNoZoneTolerance(v), findUnusedArchive(v)...) }
+
+// findUnusedArchive tells of archive disks that no policy writes to.
+func findUnusedArchive(v *view) []Condition {
+	var idle []string
+	v.eachDisk(func(n Node, d Disk) {
+		if d.Class == placement.DiskArchive.String() && d.State == placement.DiskIn.String() {
+			idle = append(idle, diskName(n, d))
+		}
+	})
+	p, formed := placement.Select(v.Facts.Policies, store.ClassArchive, store.MaxBlob)
+	if len(idle) == 0 || !formed || p.Class == store.ClassArchive {
+		return nil
+	}
+	return []Condition{{
+		Name: "archive-unused", Severity: Info, Affected: idle,
+		What: fmt.Sprintf("%s for the archive hold nothing: its classes are kept on ordinary disks", counted(len(idle), "disk")),
+		Next: "run `cairn apply --reencode`; it uses them once they are in enough zones and nodes to be as safe as the others",
+	}}
+}
+
+// findNoZoneTolerance tells people whose cluster cannot survive a zone at its best.
+func findNoZoneTolerance(v *view) []Condition {
 	for _, p := range v.Data.Policies {
 		if p.Class != "standard" || p.State != placement.StateOpen.String() || p.promise.Zones() > 0 {
 			continue

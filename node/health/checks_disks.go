@@ -78,9 +78,11 @@ func findSpace(v *view) (out []Condition) {
 		if d.State != placement.DiskIn.String() || d.Health == "unknown" || d.Bytes == 0 {
 			return
 		}
-		in++
-		if d.Health == data.Healthy.String() {
-			writable++
+		if d.Class != placement.DiskArchive.String() {
+			in++
+			if d.Health == data.Healthy.String() {
+				writable++
+			}
 		}
 		used := 1 - float64(d.Free)/float64(d.Bytes)
 		c := Condition{Affected: []string{diskName(n, d)}, Next: "add disks or nodes, or delete something: deletes always work"}

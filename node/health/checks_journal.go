@@ -44,7 +44,7 @@ func findJournals(v *view) (out []Condition) {
 		switch {
 		case d.State != placement.DiskIn.String() || d.Health == data.Failed.String():
 			return // that is told as it is
-		case d.Journal == journalMissing:
+		case d.Journal == journalMissing && d.Class != placement.DiskArchive.String():
 			c.Name = "journal-missing"
 			c.What = fmt.Sprintf("the journal of %s is not open: volumes have their newest writes on other disks only", diskName(n, d))
 			c.Next = "the node's log says why; if the journal is damaged, replace the disk, or empty it and start the node"

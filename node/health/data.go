@@ -76,7 +76,7 @@ func (f *Facts) used() func(*placement.PG) bool {
 func policyOf(topo *placement.Topology, p placement.Policy, h placement.Health) Policy {
 	zones := h.Margin.Zones()
 	out := Policy{
-		ID: p.ID, Code: p.Code(), Class: className(p.Class), Label: p.Label, State: p.State.String(), Overhead: p.Overhead(),
+		ID: p.ID, Code: p.Code(), Class: p.Class.String(), Zone: p.Zone, Label: p.Label, State: p.State.String(), Overhead: p.Overhead(),
 		Margin: h.Margin.String(), Zones: zones, Nodes: max(h.Margin.After[zones], 0),
 		Groups: h.Rows, ByLeft: h.Left, Moving: h.Moving, Unreadable: h.Unreadable, Worst: h.Worst,
 		margin: h.Margin, promise: h.Margin,
@@ -94,19 +94,10 @@ func policyOf(topo *placement.Topology, p placement.Policy, h placement.Health) 
 	return out
 }
 
-func className(c store.Class) string {
-	switch c {
-	case store.ClassEconomy:
-		return "economy"
-	case store.ClassOneZone:
-		return "one-zone"
-	}
-	return "standard"
-}
-
 // space adds up the disks that are in.
 func (f *Facts) space(policies []Policy) Space {
 	s := Space{Overhead: 1}
+	var ordinary uint64 // free, and not on archive disks
 	for _, row := range f.Disks {
 		if !placement.AdminState(row.Admin).Counted() {
 			continue
@@ -115,6 +106,9 @@ func (f *Facts) space(policies []Policy) Space {
 		if b := f.Beats[placement.DiskID(row.Id)]; b != nil {
 			s.Used += b.Used
 			s.Free += b.Free
+			if placement.DiskClass(row.Class) != placement.DiskArchive {
+				ordinary += b.Free
+			}
 			s.Fullest = max(s.Fullest, share(row, b))
 		}
 	}
@@ -123,7 +117,7 @@ func (f *Facts) space(policies []Policy) Space {
 			s.Overhead = p.Overhead
 		}
 	}
-	s.Usable = uint64(float64(s.Free) / s.Overhead)
+	s.Usable = uint64(float64(ordinary) / s.Overhead)
 	return s
 }
 

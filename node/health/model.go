@@ -104,6 +104,7 @@ type Policy struct {
 	ID         placement.PolicyID `json:"id"`
 	Code       string             `json:"code"`
 	Class      string             `json:"class"`
+	Zone       string             `json:"zone,omitempty"` // that was named for the one-zone class
 	Label      string             `json:"label"`
 	State      string             `json:"state"`
 	Overhead   float64            `json:"overhead"`

@@ -40,7 +40,7 @@ type candidate struct {
 func (c *Client) Holders() []uint32 {
 	var out []uint32
 	for _, d := range c.view.Disks() {
-		if placement.AdminState(d.Admin) != placement.DiskRetired {
+		if placement.AdminState(d.Admin) != placement.DiskRetired && placement.DiskClass(d.Class) != placement.DiskArchive {
 			out = append(out, d.Id)
 		}
 	}

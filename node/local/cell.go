@@ -77,7 +77,11 @@ func (c *Cell) addMembers() error {
 		n.Name, n.Zone, n.Dir, n.Expect = name, zone, filepath.Join(c.cfg.Dir, name), total
 		n.Listen, n.Advertise, n.S3, n.Admin = "", "", "", ""
 		n.Complete()
-		n.Disks[0].Bytes = bytes
+		n.Disks[0].Bytes, n.OneZone = bytes, c.cfg.Layout.OneZone
+		if c.cfg.Layout.Archive {
+			n.Disks[0].Bytes = bytes / 2
+			n.Disks = append(n.Disks, config.Disk{Path: filepath.Join(n.Dir, "archive"), Bytes: bytes / 2, Class: "archive"})
+		}
 		if c.cfg.DownOut > 0 {
 			n.DownOut = c.cfg.DownOut
 		}

@@ -15,6 +15,10 @@ import (
 type Layout struct {
 	Zones int `json:"zones"`
 	Nodes int `json:"nodes"` // in each zone
+	// Archive gives each node a second disk, for the archive classes.
+	Archive bool `json:"archive,omitempty"`
+	// OneZone is the zone of the one-zone class, if it has one.
+	OneZone string `json:"one_zone,omitempty"`
 }
 
 const (
@@ -33,7 +37,25 @@ func (l Layout) Validate() error {
 			Hint: fmt.Sprintf("1 to %d zones, at least 1 node in each, at most %d nodes in all", maxZones, maxTotal),
 		}
 	}
+	if z := l.OneZone; z != "" && (len(z) > 1 || z[0] < 'a' || int(z[0]-'a') >= l.Zones || l.Nodes < 2) {
+		return &store.Error{
+			Op: "lay out cell", Kind: store.KindInvalid, Resource: fmt.Sprintf("one zone %q", z),
+			Hint: fmt.Sprintf("the zones are a to %c, and it takes 2 nodes in each", 'a'+l.Zones-1),
+		}
+	}
 	return nil
+}
+
+// flags returns the flags of `cairn dev` that make the layout.
+func (l Layout) flags() string {
+	flags := fmt.Sprintf("--zones %d --nodes %d", l.Zones, l.Nodes)
+	if l.Archive {
+		flags += " --archive"
+	}
+	if l.OneZone != "" {
+		flags += " --one-zone " + l.OneZone
+	}
+	return flags
 }
 
 // each calls f for every node, zone by zone.
@@ -66,11 +88,11 @@ func settleLayout(dir string, want Layout) error {
 	case err != nil:
 		return err
 	case has != want:
-		return &store.Error{
-			Op: "open cell", Kind: store.KindConflict,
-			Resource: fmt.Sprintf("%s has %d zones of %d nodes, not %d of %d", dir, has.Zones, has.Nodes, want.Zones, want.Nodes),
-			Hint:     fmt.Sprintf("use --zones %d --nodes %d, or another --dir", has.Zones, has.Nodes),
+		what := fmt.Sprintf("%s has %d zones of %d nodes, not %d of %d", dir, has.Zones, has.Nodes, want.Zones, want.Nodes)
+		if has.Zones == want.Zones && has.Nodes == want.Nodes {
+			what = dir + " was made with other storage classes"
 		}
+		return &store.Error{Op: "open cell", Kind: store.KindConflict, Resource: what, Hint: "use " + has.flags() + ", or another --dir"}
 	}
 	return nil
 }

@@ -147,7 +147,10 @@ func count(mu *sync.Mutex, m map[string]store.Placed) int {
 
 func TestLayoutStays(t *testing.T) {
 	t.Parallel()
-	for _, bad := range []local.Layout{{0, 2}, {3, 0}, {27, 1}, {3, 21}, {-1, -1}} {
+	for _, bad := range []local.Layout{
+		{Nodes: 2}, {Zones: 3}, {Zones: 27, Nodes: 1}, {Zones: 3, Nodes: 21}, {Zones: -1, Nodes: -1},
+		{Zones: 3, Nodes: 2, OneZone: "d"}, {Zones: 3, Nodes: 1, OneZone: "a"},
+	} {
 		require.True(t, store.Is(bad.Validate(), store.KindInvalid), "%v", bad)
 	}
 	dir := t.TempDir()

@@ -17,7 +17,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	n := c.left
-	if n < 1 || n > store.MaxBlob || q.Class > uint32(store.ClassOneZone) {
+	if n < 1 || n > store.MaxBlob || q.Class > uint32(store.ClassArchive) {
 		return store.Errorf(store.KindInvalid, op, "payload of %d bytes, class %d", n, q.Class)
 	}
 	ctx, end, err := s.pace(ctx, c, v, metered(n, 1), n <= smallCall)

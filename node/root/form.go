@@ -31,7 +31,7 @@ func (p *Planner) form(ctx context.Context) error {
 			return nil
 		}
 	}
-	form, err := plan(view, int(cluster.MetaGroups))
+	form, err := p.firstPlacement(view, int(cluster.MetaGroups))
 	if err != nil {
 		return err
 	}
@@ -43,8 +43,8 @@ func (p *Planner) form(ctx context.Context) error {
 	return err
 }
 
-// plan chooses policies, rows and groups for the nodes of a view.
-func plan(view *View, metaGroups int) (*pb.Form, error) {
+// firstPlacement chooses policies, rows and groups for the nodes of a view.
+func (p *Planner) firstPlacement(view *View, metaGroups int) (*pb.Form, error) {
 	topo, err := view.Topology()
 	if err != nil {
 		return nil, err
@@ -53,6 +53,7 @@ func plan(view *View, metaGroups int) (*pb.Form, error) {
 	if err != nil {
 		return nil, err
 	}
+	policies = p.withNamedZone(topo, policies)
 	rows, err := placement.Build(topo, policies, placement.Counts(topo, policies), 1)
 	if err != nil {
 		return nil, err
@@ -65,6 +66,20 @@ func plan(view *View, metaGroups int) (*pb.Form, error) {
 		form.Groups = append(form.Groups, groupOver(nodes, uint32(g+1), metaVoters, g))
 	}
 	return form, nil
+}
+
+// withNamedZone adds the policy for the zone that the settings name. A name that will not
+// do does not keep the cluster from forming: it can be given again later.
+func (p *Planner) withNamedZone(topo *placement.Topology, policies []placement.Policy) []placement.Policy {
+	if p.oneZone == "" {
+		return policies
+	}
+	named, err := placement.NameZone(topo, policies, p.oneZone)
+	if err != nil {
+		p.log.Error("one_zone is not used; name a zone with `cairn apply --one-zone`", "err", err)
+		return policies
+	}
+	return append(slices.DeleteFunc(policies, func(q placement.Policy) bool { return q.Class == store.ClassOneZone }), named)
 }
 
 // groupOver chooses the voters of a group: one zone after the other, and in

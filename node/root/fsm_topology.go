@@ -140,6 +140,13 @@ func (ch *change) registerDisk(node uint32, d *pb.DiskRow) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
+	if archive := uint32(placement.DiskArchive); old != nil && (old.Class == archive) != (d.Class == archive) {
+		return 0, &store.Error{
+			Op: "register disk", Kind: store.KindConflict, Resource: fmt.Sprintf("disk %d", old.Id),
+			Err:  fmt.Errorf("its class is %v and cannot become %v", placement.DiskClass(old.Class), placement.DiskClass(d.Class)),
+			Hint: "configure it as it was; to change that, drain it, then empty its directory",
+		}
+	}
 	row := &pb.DiskRow{Node: node, Uuid: d.Uuid, Bytes: d.Bytes, Class: d.Class, ChangedMs: int64(ch.at)}
 	if old != nil {
 		row.Id, row.Admin, row.ChangedMs, row.Reason = old.Id, old.Admin, old.ChangedMs, old.Reason

@@ -31,6 +31,7 @@ type Planner struct {
 	server  *Server
 	log     *slog.Logger
 	downOut time.Duration
+	oneZone string
 
 	// Owned by run.
 	lostSince map[placement.DiskID]time.Time // when a disk was silent or failed first
@@ -42,10 +43,10 @@ type Planner struct {
 }
 
 // StartPlanner starts the planner of a root replica. downOut is normally
-// [DownOut].
-func StartPlanner(c *Client, s *Server, downOut time.Duration, log *slog.Logger) *Planner {
+// [DownOut]. oneZone, if not empty, is where a cluster that forms keeps the one-zone class.
+func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, log *slog.Logger) *Planner {
 	ctx, cancel := context.WithCancel(context.Background())
-	p := &Planner{client: c, server: s, log: log, downOut: downOut, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
+	p := &Planner{client: c, server: s, log: log, downOut: downOut, oneZone: oneZone, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
 	p.done.Go(func() { p.run(ctx) })
 	return p
 }

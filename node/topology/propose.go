@@ -22,6 +22,8 @@ type Change struct {
 	// With is the node that replaces the one in Drain: it is of the same zone, and
 	// takes its votes.
 	With string `json:"with,omitempty"`
+	// OneZone names the zone for new blobs of the one-zone class.
+	OneZone string `json:"one_zone,omitempty"`
 }
 
 // Plan is what a change will take. Bytes are estimates, from the mean size of a slot.
@@ -57,10 +59,16 @@ func Propose(f *health.Facts, c Change) (*Plan, error) {
 		return nil, errNotFormed
 	}
 	p, err := propose(f, c, underWay(f.Plan))
-	if err == nil {
-		p.CanWiden = len(c.Drain) == 0 && canWiden(f)
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	p.CanWiden = len(c.Drain) == 0 && canWiden(f)
+	if c.OneZone != "" {
+		if err := p.nameZone(f, c); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
 }
 
 var errNotFormed = store.Errorf(store.KindUnavailable, "plan", "the cluster has not formed yet")

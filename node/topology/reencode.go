@@ -9,6 +9,7 @@ import (
 	"cairn/node/root"
 	"cairn/placement"
 	pb "cairn/proto"
+	"cairn/store"
 )
 
 // Recoding is a policy that a plan replaces. Bytes are those of shards, from a sample.
@@ -53,12 +54,45 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 	}
 	p.Reencode = recodings
 	p.AtLeast += health.Seconds(goal.Bytes) / health.Seconds(len(f.Nodes)) / fill.Rate
-	for _, policy := range w.Added {
+	p.open(w.Added, built)
+	return p, nil
+}
+
+// open makes new policies and their groups part of the plan.
+func (p *Plan) open(policies []placement.Policy, rows []placement.PG) {
+	for _, policy := range policies {
 		p.Opens = append(p.Opens, policy.Label)
 	}
 	apply := p.Command.GetApplyPlan()
-	apply.Policies, apply.Pgs = root.EncodePlacement(w.Added, built)
-	return p, nil
+	apply.Policies, apply.Pgs = root.EncodePlacement(policies, rows)
+}
+
+// nameZone opens a one-zone policy in the zone that the change names, unless it is open.
+func (p *Plan) nameZone(f *health.Facts, c Change) error {
+	if len(c.Drain)+len(c.Cancel) > 0 {
+		return store.Errorf(store.KindInvalid, "plan", "naming a zone goes with no other change: apply that first")
+	}
+	if err := checkCalm(f); err != nil {
+		return err
+	}
+	topo, err := f.Topology()
+	if err != nil {
+		return err
+	}
+	next, err := placement.NameZone(topo, f.Policies, c.OneZone)
+	if err != nil {
+		return err
+	}
+	if now, _ := placement.Select(f.Policies, store.ClassOneZone, store.MaxBlob); now.Label == next.Label {
+		return nil
+	}
+	added := []placement.Policy{next}
+	rows, err := placement.Build(topo, added, placement.Counts(topo, slices.Concat(f.Policies, added)), f.PGs[len(f.PGs)-1].ID+1)
+	if err != nil {
+		return refusal(err)
+	}
+	p.open(added, rows)
+	return nil
 }
 
 // checkCalm refuses to choose codes for nodes that may not stay: it cannot be undone.

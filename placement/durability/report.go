@@ -22,7 +22,7 @@ func (in Input) ForPolicy(t *placement.Topology, p placement.Policy) (float64, e
 // modelled.
 func (in Input) Print(w io.Writer, t *placement.Topology, policies []placement.Policy) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tw, "POLICY\tCODE\tBY ZONE\tOVERHEAD\tNINES A YEAR\tDOMINATED BY")
+	fmt.Fprintln(tw, "POLICY\tCLASS\tCODE\tBY ZONE\tOVERHEAD\tNINES A YEAR\tDOMINATED BY")
 	for _, p := range policies {
 		zones, err := placement.ZoneQuota(t, p)
 		if err != nil {
@@ -36,7 +36,7 @@ func (in Input) Print(w io.Writer, t *placement.Topology, policies []placement.P
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(tw, "%d\t%s\t%v\t%.2f\t%.1f\t%s\n", p.ID, p.Code(), zones, p.Overhead(), nines, cause)
+		fmt.Fprintf(tw, "%d\t%v\t%s\t%v\t%.2f\t%.1f\t%s\n", p.ID, p.Class, p.Code(), zones, p.Overhead(), nines, cause)
 	}
 	if err := tw.Flush(); err != nil {
 		return err
