@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"cairn/store"
 )
 
 // TestAckedMinimum states how many shards a degraded write needs in a healthy
@@ -26,7 +28,7 @@ func TestAckedMinimum(t *testing.T) {
 	} {
 		top := uniform(c.zones, c.nodes, 1)
 		p := must(ChoosePolicies(top))[c.policy]
-		row, ok := sampleRow(top, p, newPools(top, anywhere), 1)
+		row, ok := sampleRow(top, p, newPools(top, anywhere(store.ClassStandard)), 1)
 		require.True(t, ok)
 		fewest, refused := p.N(), 0
 		for mask := range uint16(1 << p.N()) {

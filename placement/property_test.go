@@ -204,7 +204,7 @@ func TestEvenRowsCannotImprove(t *testing.T) {
 			row.Holders[i] = d.ID
 		}
 		g := newGroup(top, make(map[home]*pools), p, []*PG{&row})
-		ps := g.pools(anywhere)
+		ps := g.pools(g.anywhere())
 		if !g.even(0, ps) {
 			return
 		}

@@ -142,3 +142,16 @@ func TestWriterNumbersAreUsedOnce(t *testing.T) {
 		seen[r.Writer] = true
 	}
 }
+
+// A disk that changed sides would hold shards where its pool has none.
+func TestADiskDoesNotBecomeAnArchiveDisk(t *testing.T) {
+	s := start(t)
+	as := func(class placement.DiskClass) error {
+		cmd := register("a1", "a", 1, 10)
+		cmd.GetRegister().Disks[0].Class = uint32(class)
+		return s.do(cmd, nil)
+	}
+	require.NoError(t, as(placement.DiskHDD))
+	require.NoError(t, as(placement.DiskSSD))
+	require.ErrorContains(t, as(placement.DiskArchive), "its class is ssd and cannot become archive")
+}

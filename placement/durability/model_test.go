@@ -103,13 +103,37 @@ func TestPrint(t *testing.T) {
 	require.NoError(t, err)
 	var b strings.Builder
 	require.NoError(t, Defaults().Print(&b, top, policies))
-	require.Equal(t, `POLICY  CODE      BY ZONE  OVERHEAD  NINES A YEAR  DOMINATED BY
-1       RS(5,4)   [3 3 3]  1.80      9.6           a destroyed zone
-2       3 copies  [1 1 1]  3.00      10.2          dying disks
-3       RS(6,3)   [3 3 3]  1.50      6.7           a destroyed zone
+	require.Equal(t, `POLICY  CLASS     CODE      BY ZONE  OVERHEAD  NINES A YEAR  DOMINATED BY
+1       standard  RS(5,4)   [3 3 3]  1.80      9.6           a destroyed zone
+2       standard  3 copies  [1 1 1]  3.00      10.2          dying disks
+3       economy   RS(6,3)   [3 3 3]  1.50      6.7           a destroyed zone
 
 Assumed: 2.0 % of disks die a year and are rebuilt in 6h0m0s; 0.10 % of shards rot a year,
 scrubbed every 336h0m0s; a zone is destroyed with 1e-04 a year and rebuilt in 30h0m0s.
 Not modelled: software faults, deletions, batches of disks failing together, loss of metadata.
 `, b.String())
+}
+
+// The wide class is as durable as the standard one, and not too large for the model.
+func TestWideCodesAreModelled(t *testing.T) {
+	for _, zones := range []int{3, 4, 5} {
+		var nodes []placement.Node
+		var disks []placement.Disk
+		for i := range zones * 6 {
+			nodes = append(nodes, placement.Node{ID: placement.NodeID(i + 1), Zone: string(rune('a' + i/6))})
+			disks = append(disks, placement.Disk{ID: placement.DiskID(i + 1), Node: nodes[i].ID, Capacity: 1e12})
+		}
+		top, err := placement.NewTopology(nodes, disks)
+		require.NoError(t, err)
+		policies, err := placement.ChoosePolicies(top)
+		require.NoError(t, err)
+		wide := policies[len(policies)-1]
+		require.Equal(t, store.ClassWide, wide.Class)
+		has, err := Defaults().ForPolicy(top, wide)
+		require.NoError(t, err, wide.Code())
+		want, err := Defaults().ForPolicy(top, policies[0])
+		require.NoError(t, err)
+		t.Logf("%d zones: %s %.1f, %s %.1f", zones, policies[0].Code(), want, wide.Code(), has)
+		require.Greater(t, has, want-0.5)
+	}
 }

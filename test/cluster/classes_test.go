@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"cairn/internal/testcluster"
+	"cairn/node/config"
+	"cairn/node/health"
+	"cairn/placement"
+	"cairn/store"
+)
+
+// S3-05: each class is on its disks. The one-zone class survives a node and is lost with
+// its zone; the others survive that zone and one more node.
+func TestClassesAreKeptApart(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{Machines: objects, Configure: func(cfg *config.Config) {
+		cfg.OneZone = "b"
+		cfg.Disks = append(cfg.Disks, config.Disk{Path: filepath.Join(cfg.Dir, "archive"), Bytes: 1 << 30, Class: "archive"})
+	}})
+	n, want := c.Node("a1"), bytes.Repeat([]byte("class"), placement.SmallBlob)
+	view, owner := n.Root().View(), store.Owner{NS: store.MakeNS(store.KindObject, 1), Key: []byte("k")}
+	refs := map[store.Class]store.Ref{}
+	for _, class := range []store.Class{store.ClassStandard, store.ClassWide, store.ClassOneZone, store.ClassArchive} {
+		require.EventuallyWithT(t, func(ct *assert.CollectT) {
+			placed, err := n.Store().Put(t.Context(), owner, class, want)
+			require.NoError(ct, err)
+			require.Zero(ct, placed.Missing)
+			require.Equal(ct, placement.PGNormal, view.PG(placement.PGID(placed.Blob.PG())).Class)
+			refs[class] = placed.Ref
+		}, patience, 100*time.Millisecond)
+		for _, id := range view.PG(placement.PGID(refs[class].Blob.PG())).Holders {
+			d := view.Disk(id)
+			require.Equal(t, class == store.ClassArchive, placement.DiskClass(d.Class) == placement.DiskArchive, class)
+			require.True(t, class != store.ClassOneZone || view.Node(placement.NodeID(d.Node)).Zone == "b")
+		}
+	}
+	require.Len(t, n.Journals().Holders(), 6, "archive disks have no journal")
+	for _, cond := range health.Compute(operator{t: t, c: c}.facts()).Conditions {
+		require.NotContains(t, []string{"journal-missing", "archive-unused"}, cond.Name)
+	}
+
+	read := func(class store.Class) error {
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		defer cancel()
+		got, err := n.Store().Get(ctx, refs[class], 0, len(want))
+		if err == nil {
+			defer got.Release()
+			require.True(t, bytes.Equal(want, bytes.Join(got.Parts(), nil)))
+		}
+		return err
+	}
+	c.Kill("b1")
+	require.NoError(t, read(store.ClassOneZone))
+	c.Kill("b2")
+	c.Kill("c2")
+	require.Equal(t, store.KindUnavailable, store.KindOf(read(store.ClassOneZone)))
+	for _, class := range []store.Class{store.ClassStandard, store.ClassWide, store.ClassArchive} {
+		require.NoError(t, read(class), class)
+	}
+}
