@@ -29,7 +29,7 @@ func startPlanned(t *testing.T, nodes byte) *planned {
 	for n := byte(1); n <= nodes; n++ {
 		s.must(register(fmt.Sprint("n", n), fmt.Sprint("z", n%3), 1, 2*n-1, 2*n), nil)
 	}
-	form, err := plan(s.view, 1)
+	form, err := new(Planner).firstPlacement(s.view, 1)
 	require.NoError(t, err)
 	form.Groups[0].Members = []*pb.GroupMember{{Node: 1, Incarnation: s.view.Node(1).Incarnation}}
 	s.must(&pb.RootCommand{Cmd: &pb.RootCommand_Form{Form: form}}, nil)
