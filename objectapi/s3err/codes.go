@@ -25,6 +25,7 @@ const (
 	InvalidChunkSizeError             Code = "InvalidChunkSizeError"
 	InvalidDigest                     Code = "InvalidDigest"
 	InvalidLocationConstraint         Code = "InvalidLocationConstraint"
+	InvalidObjectState                Code = "InvalidObjectState"
 	InvalidPart                       Code = "InvalidPart"
 	InvalidPartNumber                 Code = "InvalidPartNumber"
 	InvalidPartOrder                  Code = "InvalidPartOrder"
@@ -58,6 +59,7 @@ const (
 	NoSuchWebsiteConfiguration        Code = "NoSuchWebsiteConfiguration"
 	NotImplemented                    Code = "NotImplemented"
 	NotModified                       Code = "NotModified"
+	ObjectAlreadyInActiveTier         Code = "ObjectAlreadyInActiveTierError"
 	ObjectLockConfigurationNotFound   Code = "ObjectLockConfigurationNotFoundError"
 	OperationAborted                  Code = "OperationAborted"
 	PreconditionFailed                Code = "PreconditionFailed"
@@ -66,6 +68,7 @@ const (
 	RequestHeaderSectionTooLarge      Code = "RequestHeaderSectionTooLarge"
 	RequestTimeTooSkewed              Code = "RequestTimeTooSkewed"
 	RequestTimeout                    Code = "RequestTimeout"
+	RestoreAlreadyInProgress          Code = "RestoreAlreadyInProgress"
 	ServiceUnavailable                Code = "ServiceUnavailable"
 	SignatureDoesNotMatch             Code = "SignatureDoesNotMatch"
 	SlowDown                          Code = "SlowDown"
@@ -101,6 +104,7 @@ var table = map[Code]row{
 	InvalidChunkSizeError:             {400, "Only the last chunk is allowed to have a size less than 8192 bytes."},
 	InvalidDigest:                     {400, "The Content-MD5 or checksum value that you specified is not valid."},
 	InvalidLocationConstraint:         {400, "The specified location constraint is not valid."},
+	InvalidObjectState:                {403, "The operation is not valid for the object's storage class. Restore the object first."},
 	InvalidPart:                       {400, "One or more of the specified parts could not be found. The part might not have been uploaded, or the specified entity tag might not match the part's entity tag."},
 	InvalidPartNumber:                 {416, "The requested partnumber is not satisfiable."},
 	InvalidPartOrder:                  {400, "The list of parts was not in ascending order. The parts list must be specified in order by part number."},
@@ -134,6 +138,7 @@ var table = map[Code]row{
 	NoSuchWebsiteConfiguration:        {404, "The specified bucket does not have a website configuration."},
 	NotImplemented:                    {501, "A header or operation that you provided implies functionality that is not implemented."},
 	NotModified:                       {304, "Not Modified"},
+	ObjectAlreadyInActiveTier:         {403, "The object is not archived and needs no restore."},
 	ObjectLockConfigurationNotFound:   {404, "Object Lock configuration does not exist for this bucket."},
 	OperationAborted:                  {409, "A conflicting conditional operation is currently in progress against this resource. Try again."},
 	PreconditionFailed:                {412, "At least one of the preconditions that you specified did not hold."},
@@ -142,6 +147,7 @@ var table = map[Code]row{
 	RequestHeaderSectionTooLarge:      {400, "Your request headers exceed the maximum allowed size of 8192 bytes."},
 	RequestTimeTooSkewed:              {403, "The difference between the request time and the server's time is too large."},
 	RequestTimeout:                    {400, "Your socket connection to the server was not read from or written to within the timeout period."},
+	RestoreAlreadyInProgress:          {409, "Object restore is already in progress."},
 	ServiceUnavailable:                {503, "Service is unable to handle the request. Retry later."},
 	SignatureDoesNotMatch:             {403, "The request signature that the server calculated does not match the signature that you provided. Check your secret access key and signing method."},
 	SlowDown:                          {503, "Reduce your request rate."},
