@@ -1,6 +1,8 @@
 package objectapi
 
 import (
+	"net/http"
+
 	"cairn/iam/sigv4"
 	"cairn/objectapi/postform"
 	"cairn/objectapi/s3err"
@@ -10,6 +12,11 @@ import (
 // request without any form of authentication; what is signed and cannot be
 // verified fails here.
 func (q *request) authenticate() (err error) {
+	if q.endpoint == websiteEndpoint || q.r.Method == http.MethodOptions {
+		// These are anonymous whatever they carry. A preflight has the URL of the request that
+		// it asks about, with a signature that is good for that one's method only.
+		return nil
+	}
 	q.who, err = q.g.auth.Authenticate(q.ctx(), q.sigRequest(), q.g.now())
 	return err
 }

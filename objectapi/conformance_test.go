@@ -70,7 +70,7 @@ func TestWrongInputs(t *testing.T) {
 		{"POST", "/wrong/k?uploads", []string{"X-Amz-Checksum-Type", "COMPOSITE"}, "InvalidRequest"},
 		{"POST", "/wrong?delete", nil, "InvalidRequest"}, // no checksum of the body
 		{"GET", "/Wrong", nil, "InvalidBucketName"},
-		{"OPTIONS", "/wrong/there", nil, "AccessForbidden"},
+		{"OPTIONS", "/wrong/there", nil, "BadRequest"},
 		{"PATCH", "/wrong/there", nil, "MethodNotAllowed"},
 		{"POST", "/wrong/there", nil, "MethodNotAllowed"},
 		{"PUT", "/", nil, "MethodNotAllowed"},
@@ -88,8 +88,8 @@ func TestWrongInputs(t *testing.T) {
 // unofferedSubs are the parameters by which the gateway is asked for what it has
 // not.
 var unofferedSubs = []string{
-	"versioning", "lifecycle", "policy", "cors", "website", "encryption", "replication", "object-lock", "logging",
-	"notification", "accelerate", "requestPayment", "publicAccessBlock", "ownershipControls", "inventory&id=1",
+	"versioning", "lifecycle", "policy", "encryption", "replication", "object-lock", "logging",
+	"notification", "requestPayment", "publicAccessBlock", "ownershipControls", "inventory&id=1",
 	"metrics&id=1", "analytics&id=1", "intelligent-tiering&id=1", "abac", "metadataTable", "metadataConfiguration",
 }
 

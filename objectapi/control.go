@@ -55,7 +55,6 @@ func (q *request) findControlOperation() (*operation, error) {
 // checkAccount refuses a request of S3 Control that names an account other than its caller's.
 func (q *request) checkAccount() error {
 	switch {
-	case q.endpoint != controlEndpoint:
 	case q.who == nil:
 		return s3err.New(s3err.AccessDenied)
 	case q.header(accountHeader) != q.who.AccountID():

@@ -28,7 +28,7 @@ type Gateway struct {
 	dirs    Directories
 	auth    *sigv4.Authenticator
 	region  string
-	domains []string
+	hosts   hosts
 	day     time.Duration
 	limits  Limits
 	hasher  *checksum.Hasher
@@ -72,7 +72,7 @@ func New(cfg Config) (*Gateway, error) {
 		dirs:    cfg.Directories,
 		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
 		region:  cfg.Region,
-		domains: cfg.Domains,
+		hosts:   hosts{cfg.Domains, cfg.Region},
 		day:     cfg.Day,
 		limits:  cfg.Limits,
 		hasher:  checksum.NewHasher(),

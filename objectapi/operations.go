@@ -22,6 +22,8 @@ const (
 	onObject
 )
 
+func (l level) String() string { return [...]string{"SERVICE", "BUCKET", "OBJECT"}[l] }
+
 // route is how an operation is asked for: by method, level, and the parameter
 // of the query that selects it, "" if none does.
 type route struct {
@@ -62,24 +64,28 @@ var operations = map[route]*operation{
 	{onBucket, get, "versioning"}:        {"GetBucketVersioning", scopeRead, answers("VersioningConfiguration", nil)},
 	{onBucket, get, "logging"}:           {"GetBucketLogging", scopeRead, answers("BucketLoggingStatus", nil)},
 	{onBucket, get, "notification"}:      {"GetBucketNotificationConfiguration", scopeRead, answers("NotificationConfiguration", nil)},
-	{onBucket, get, "accelerate"}:        {"GetBucketAccelerateConfiguration", scopeRead, answers("AccelerateConfiguration", nil)},
 	{onBucket, get, "requestPayment"}:    {"GetBucketRequestPayment", scopeRead, answers("RequestPaymentConfiguration", ownerPays)},
 	{onBucket, get, "publicAccessBlock"}: {"GetPublicAccessBlock", scopeRead, answers("PublicAccessBlockConfiguration", blocked)},
 	{onBucket, get, "ownershipControls"}: {"GetBucketOwnershipControls", scopeRead, answers("OwnershipControls", ownership)},
 	{onBucket, get, "policy"}:            {"GetBucketPolicy", scopeRead, absent(s3err.NoSuchBucketPolicy)},
 	{onBucket, get, "policyStatus"}:      {"GetBucketPolicyStatus", scopeRead, absent(s3err.NoSuchBucketPolicy)},
 	{onBucket, get, "lifecycle"}:         {"GetBucketLifecycleConfiguration", scopeRead, absent(s3err.NoSuchLifecycleConfiguration)},
-	{onBucket, get, "cors"}:              {"GetBucketCors", scopeRead, absent(s3err.NoSuchCORSConfiguration)},
-	{onBucket, get, "website"}:           {"GetBucketWebsite", scopeRead, absent(s3err.NoSuchWebsiteConfiguration)},
 	{onBucket, get, "encryption"}:        {"GetBucketEncryption", scopeRead, absent(s3err.EncryptionConfigurationNotFound)},
 	{onBucket, get, "object-lock"}:       {"GetObjectLockConfiguration", scopeRead, absent(s3err.ObjectLockConfigurationNotFound)},
 	{onBucket, get, "replication"}:       {"GetBucketReplication", scopeRead, absent(s3err.ReplicationConfigurationNotFound)},
 	{onBucket, remove, "policy"}:         {"DeleteBucketPolicy", scopeWrite, nothingToDelete},
 	{onBucket, remove, "lifecycle"}:      {"DeleteBucketLifecycle", scopeWrite, nothingToDelete},
-	{onBucket, remove, "cors"}:           {"DeleteBucketCors", scopeWrite, nothingToDelete},
-	{onBucket, remove, "website"}:        {"DeleteBucketWebsite", scopeWrite, nothingToDelete},
 	{onBucket, remove, "encryption"}:     {"DeleteBucketEncryption", scopeWrite, nothingToDelete},
 	{onBucket, remove, "replication"}:    {"DeleteBucketReplication", scopeWrite, nothingToDelete},
+
+	{onBucket, get, "cors"}:       {"GetBucketCors", scopeRead, corsSetting.get},
+	{onBucket, put, "cors"}:       {"PutBucketCors", scopeWrite, corsSetting.put},
+	{onBucket, remove, "cors"}:    {"DeleteBucketCors", scopeWrite, corsSetting.delete},
+	{onBucket, get, "website"}:    {"GetBucketWebsite", scopeRead, websiteSetting.get},
+	{onBucket, put, "website"}:    {"PutBucketWebsite", scopeWrite, websiteSetting.put},
+	{onBucket, remove, "website"}: {"DeleteBucketWebsite", scopeWrite, websiteSetting.delete},
+	{onBucket, get, "accelerate"}: {"GetBucketAccelerateConfiguration", scopeRead, accelerateSetting.get},
+	{onBucket, put, "accelerate"}: {"PutBucketAccelerateConfiguration", scopeWrite, accelerateSetting.put},
 
 	{onObject, put, ""}:                 {"PutObject", scopeWrite, (*request).putObject},
 	{onObject, put, copySub}:            {"CopyObject", scopeWrite, (*request).copyObject},
@@ -131,6 +137,9 @@ var unoffered = &operation{name: "NotOffered"}
 // findOperation returns the operation that the request asks for, with an error
 // also unoffered.
 func (q *request) findOperation() (*operation, error) {
+	if q.endpoint == websiteEndpoint {
+		return q.findWebsiteOperation()
+	}
 	if q.isControl() {
 		return q.findControlOperation()
 	}
@@ -146,7 +155,7 @@ func (q *request) findOperation() (*operation, error) {
 	}
 	return nil, s3err.New(s3err.MethodNotAllowed).
 		With("Method", r.method).
-		With("ResourceType", [...]string{"SERVICE", "BUCKET", "OBJECT"}[r.level])
+		With("ResourceType", r.level.String())
 }
 
 func (q *request) level() level {
@@ -178,6 +187,3 @@ func (q *request) subresource() string {
 	}
 	return sub
 }
-
-// preflight answers a CORS preflight: no bucket allows other origins.
-func (q *request) preflight() error { return s3err.New(s3err.AccessForbidden) }

@@ -31,7 +31,7 @@ type request struct {
 	contents // of the bucket
 
 	sendArmed time.Time // when the write deadline was last set
-	late      error     // what failed behind an answer of 200; see slowly
+	late      error     // what failed although a document was sent; see slowly and visitFailed
 	received  int64     // bytes of the body that were read
 }
 

@@ -10,12 +10,16 @@ import (
 // response counts what is sent.
 type response struct {
 	http.ResponseWriter
-	status int
-	sent   int64
+	status  int
+	sent    int64
+	instead int // if not 0, the status in place of 200: the body is a website's error document
 }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *response) WriteHeader(status int) {
+	if w.instead != 0 && status == http.StatusOK {
+		status = w.instead
+	}
 	if w.status == 0 {
 		w.status = status
 	}

@@ -55,10 +55,11 @@ func (q *request) serve() error {
 }
 
 func (q *request) run() error {
+	q.allowOrigin()
 	if err := q.authenticate(); err != nil {
 		return q.fail(err)
 	}
-	if err := q.checkAccount(); err != nil {
+	if err := q.checkEndpoint(); err != nil {
 		return q.fail(err)
 	}
 	if err := q.authorize(); err != nil {
@@ -75,7 +76,7 @@ func (q *request) run() error {
 
 // route finds out what the request addresses and what it wants done.
 func (q *request) route() (err error) {
-	if q.target, err = parseTarget(q.r.Host, q.r.RequestURI, q.g.domains); err != nil {
+	if q.target, err = parseTarget(q.r.Host, q.r.RequestURI, q.g.hosts); err != nil {
 		return err
 	}
 	if q.op, err = q.findOperation(); err != nil {
@@ -112,6 +113,10 @@ func (q *request) writeError(e *s3err.Error) {
 	status := e.Status()
 	if status == http.StatusNotModified {
 		q.w.WriteHeader(status)
+		return
+	}
+	if q.endpoint == websiteEndpoint {
+		q.writeErrorPage(e)
 		return
 	}
 	_ = q.replyDoc(status, q.errorDoc(e)) // the client sees a short answer if this fails

@@ -21,17 +21,12 @@ type target struct {
 	resource string // of S3 Control: what the path names, a job or an ARN
 }
 
-// endpoint is one of the faces that the gateway shows at its one address.
-type endpoint uint8
-
-const (
-	restEndpoint endpoint = iota
-	controlEndpoint
-)
-
-// parseTarget takes a request's host and target apart. domains are base domains
-// of virtual-hosted addressing.
-func parseTarget(host, requestURI string, domains []string) (t target, err error) {
+// parseTarget takes a request's host and target apart.
+func parseTarget(host, requestURI string, names hosts) (t target, err error) {
+	t.endpoint, t.bucket = names.resolve(host)
+	if t.endpoint == accelerateEndpoint && t.bucket == "" {
+		return t, invalidRequest("S3 Transfer Acceleration supports only virtual-hosted-style requests")
+	}
 	path, query := uri.Split(requestURI)
 	if t.path, err = uri.Decode(path); err != nil {
 		return t, s3err.New(s3err.InvalidURI).Because(err)
@@ -40,7 +35,7 @@ func parseTarget(host, requestURI string, domains []string) (t target, err error
 		return t, s3err.New(s3err.InvalidURI).Because(err)
 	}
 	rest := strings.TrimPrefix(t.path, "/")
-	if t.bucket = hostBucket(host, domains); t.bucket != "" {
+	if t.bucket != "" || t.endpoint != restEndpoint {
 		t.key = rest
 	} else {
 		t.bucket, t.key, _ = strings.Cut(rest, "/")
@@ -52,24 +47,6 @@ func parseTarget(host, requestURI string, domains []string) (t target, err error
 		return t, s3err.New(s3err.KeyTooLong)
 	}
 	return t, nil
-}
-
-// hostBucket returns the bucket that a host name addresses, "" if it addresses
-// the service.
-func hostBucket(host string, domains []string) string {
-	if len(domains) == 0 {
-		return ""
-	}
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		host = h
-	}
-	host = strings.ToLower(strings.TrimSuffix(host, "."))
-	for _, d := range domains {
-		if b, ok := strings.CutSuffix(host, "."+d); ok {
-			return b
-		}
-	}
-	return ""
 }
 
 // validBucketName reports whether a bucket may have the name.
