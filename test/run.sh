@@ -28,11 +28,29 @@ install() {
 	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
 	command -v sqlite3 >/dev/null || want+=(sqlite3)
 	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
-	[ ${#want[@]} = 0 ] && return
+	local brokers=() name
+	for name in redis-server nats-server mosquitto; do
+		PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || brokers+=("$name")
+	done
+	[ $((${#want[@]} + ${#brokers[@]})) = 0 ] && return
 	export DEBIAN_FRONTEND=noninteractive
 	apt-get update -qq
-	apt-get install -y -qq --no-install-recommends "${want[@]}" >/dev/null
+	[ ${#want[@]} = 0 ] || apt-get install -y -qq --no-install-recommends "${want[@]}" >/dev/null
+	[ ${#brokers[@]} = 0 ] || install_idle "${brokers[@]}"
 }
+
+# install_idle installs servers that the tests start themselves, so that none runs now or
+# after the next boot. See invoke-rc.d(8); a policy that the machine has is left to decide.
+install_idle() (
+	policy=/usr/sbin/policy-rc.d
+	if [ ! -e $policy ]; then
+		trap 'rm $policy' EXIT
+		printf '#!/bin/sh\nexit 101\n' >$policy
+		chmod +x $policy
+	fi
+	apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+	! command -v systemctl >/dev/null || systemctl -q disable "$@" || true
+)
 
 form() {
 	local bad

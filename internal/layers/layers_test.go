@@ -66,6 +66,7 @@ var rules = []rule{
 	{"kms", "objectapi", "services use keys, not the other way round"},
 	{"kms", "blockapi", "services use keys, not the other way round"},
 	{"kms", "fileapi", "services use keys, not the other way round"},
+	{"objectapi", "objectapi/notify/sinks", "the brokers' libraries are large: only the program links them"},
 	{"chaos", "node", "a chaos run sees a cluster from outside"},
 	{"placement", "node", "placement is pure"},
 	{"placement", "proto", "placement is pure"},

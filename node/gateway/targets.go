@@ -3,14 +3,12 @@ package gateway
 import (
 	"context"
 
+	"cairn/objectapi/notify"
+	"cairn/objectapi/notify/sinks"
 	"cairn/objectapi/targets"
 )
 
 // Probe tries a target of any kind.
 func Probe(ctx context.Context, t *targets.Target) error {
-	conn, err := t.Dial(ctx, "tcp", t.HostPort())
-	if err != nil {
-		return err
-	}
-	return conn.Close()
+	return notify.Connector(sinks.Open).Test(ctx, t, "", "")
 }
