@@ -52,18 +52,29 @@ func (b *bucket) Head(ctx context.Context, _ store.NS, key string) (*objects.Rec
 }
 
 // ObjectParts implements [objectapi.Objects]. Where a part ended is not known any more.
-func (b *bucket) ObjectParts(ctx context.Context, ns store.NS, key string, _, _ int) (*objects.Record, []objects.Part, bool, error) {
+func (b *bucket) ObjectParts(ctx context.Context, ns store.NS, key string, _ objects.VersionID, _, _ int) (*objects.Record, []objects.Part, bool, error) {
 	r, err := b.Head(ctx, ns, key)
 	return r, nil, false, err
 }
 
-// SetTags implements [objectapi.Objects]: there are none to remove, and none can be set.
-func (b *bucket) SetTags(ctx context.Context, ns store.NS, key string, tags []objects.Pair) error {
-	if _, err := xattrs(key, &objects.Meta{Tags: tags}); err != nil {
-		return err
+// Update implements [objectapi.Objects]: there are no tags to remove, and nothing can be set.
+func (b *bucket) Update(ctx context.Context, ns store.NS, key string, u *objects.Update) (*objects.Record, error) {
+	if u.Set != objects.AttrTags {
+		return nil, s3err.Msg(s3err.NotImplemented, "This bucket is a directory of a filesystem, and its files have no such attribute.")
 	}
-	_, err := b.Head(ctx, ns, key)
-	return err
+	if _, err := xattrs(key, &u.Meta); err != nil {
+		return nil, err
+	}
+	return b.Head(ctx, ns, key)
+}
+
+// ListVersions implements [objectapi.Objects]: a file has one.
+func (b *bucket) ListVersions(ctx context.Context, ns store.NS, l objects.ListVersions) (*objects.VersionsPage, error) {
+	page, err := b.List(ctx, ns, l.List)
+	if err != nil {
+		return nil, err
+	}
+	return page.AsVersions(), nil
 }
 
 // Put implements [objectapi.Objects].
@@ -124,12 +135,12 @@ func (b *bucket) given(ctx context.Context, key string, cond objects.Cond, f fun
 }
 
 // Delete implements [objectapi.Objects].
-func (b *bucket) Delete(ctx context.Context, _ store.NS, key string, cond objects.Cond) (objects.Deleted, error) {
+func (b *bucket) Delete(ctx context.Context, _ store.NS, key string, r objects.Removal) (objects.Deleted, error) {
 	p, directory, err := b.pathOf(key)
 	if err != nil {
 		return objects.Deleted{}, nil // nothing can be there
 	}
-	err = b.given(ctx, key, cond, func(now machine.Expected) error {
+	err = b.given(ctx, key, r.Cond, func(now machine.Expected) error {
 		return b.rows.Drop(ctx, &machine.Drop{By: b.at.By, Path: p, Expected: now, Directory: directory})
 	})
 	if absent(err) || store.Is(err, store.KindNotFound) && store.ReasonOf(err) == objects.ReasonKey {

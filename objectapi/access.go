@@ -55,7 +55,7 @@ func (q *request) openBucket(write bool) error {
 	if write && b.Deleting {
 		return s3err.Msg(s3err.OperationAborted, "The bucket is being deleted.")
 	}
-	q.contents, err = q.g.contentsOf(b)
+	q.contents, err = q.g.contentsOf(b, q.cause(b))
 	return err
 }
 

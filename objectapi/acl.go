@@ -52,7 +52,7 @@ func (q *request) getACL() error {
 
 // getObjectACL answers GetObjectAcl.
 func (q *request) getObjectACL() error {
-	if err := q.requireObject(); err != nil {
+	if _, err := q.record(); err != nil {
 		return err
 	}
 	return q.getACL()
@@ -77,7 +77,7 @@ func (q *request) putACL() error {
 
 // putObjectACL answers PutObjectAcl.
 func (q *request) putObjectACL() error {
-	if err := q.requireObject(); err != nil {
+	if _, err := q.record(); err != nil {
 		return err
 	}
 	return q.putACL()

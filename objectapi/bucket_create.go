@@ -24,6 +24,9 @@ func (q *request) createBucket() error {
 	if err != nil {
 		return err
 	}
+	if err := q.lockFromCreation(&docs); err != nil {
+		return err
+	}
 	entry, err := q.g.store.CreateName(q.ctx(), store.Name{
 		Kind: store.NameBucket, Name: q.bucket, Owner: q.owner(), Attrs: docs.Encode(),
 	})
@@ -32,7 +35,7 @@ func (q *request) createBucket() error {
 		return s3err.New(s3err.BucketAlreadyExists)
 	case store.Is(err, store.KindExists) && entry.State == store.NameDeleting:
 		return s3err.Msg(s3err.OperationAborted, "The bucket is being deleted. Try again when it is gone.")
-	case store.Is(err, store.KindExists) && q.g.region != classicRegion:
+	case store.Is(err, store.KindExists) && (q.g.region != classicRegion || docs[bucket.FieldLock] != nil):
 		return s3err.New(s3err.BucketAlreadyOwnedByYou)
 	case store.Is(err, store.KindExists):
 		// Nothing to do: in this region S3 lets an owner create a bucket again.
@@ -49,9 +52,6 @@ func (q *request) checkBucketHeaders() error {
 	}
 	if v := q.header("X-Amz-Object-Ownership"); v != "" && v != ownerEnforced {
 		return notImplemented("Object ownership other than " + ownerEnforced)
-	}
-	if v := q.header("X-Amz-Bucket-Object-Lock-Enabled"); v != "" && v != "false" {
-		return notImplemented("Object Lock")
 	}
 	if v := q.header("X-Amz-Bucket-Namespace"); v != "" && v != "global" {
 		return notImplemented("A namespace of buckets other than global")

@@ -154,8 +154,6 @@ func TestBucketCreation(t *testing.T) {
 	code(t, "AuthorizationHeaderMalformed", err)
 	_, err = c.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("public"), ACL: types.BucketCannedACLPublicRead})
 	code(t, "AccessControlListNotSupported", err)
-	_, err = c.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("locked"), ObjectLockEnabledForBucket: aws.Bool(true)})
-	code(t, "NotImplemented", err)
 }
 
 // TestCreateDocument sends what a creation may say, and what it may not.
@@ -209,11 +207,6 @@ func TestProbes(t *testing.T) {
 	for sub, want := range map[string]int{"policy": 204, "lifecycle": 204, "cors": 204, "inventory&id=1": 501} {
 		resp, _ := e.raw("DELETE", "/probes?"+sub, nil)
 		require.Equal(t, want, resp.StatusCode, sub)
-	}
-	for _, sub := range []string{"versioning", "lifecycle", "policy", "object-lock"} {
-		resp, body := e.raw("PUT", "/probes?"+sub, strings.NewReader("<x/>"))
-		require.Equal(t, 501, resp.StatusCode, sub)
-		require.Contains(t, element(body, "Message"), sub)
 	}
 	e.put("probes", "k", nil)
 	for target, want := range map[string]int{"?torrent": 501, "?retention": 400, "?legal-hold": 400, "?versionId=null": 200, "?versionId=abc": 404, "?versionId=": 400} {

@@ -53,7 +53,7 @@ func TestWrongInputs(t *testing.T) {
 		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/wrong/none"}, "NoSuchKey"},
 		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/none-such/k"}, "NoSuchBucket"},
 		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "wrong"}, "InvalidArgument"},
-		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/wrong/there?versionId=1"}, "NoSuchVersion"},
+		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/wrong/there?versionId=1"}, "InvalidArgument"},
 		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/wrong/there", "X-Amz-Metadata-Directive", "MERGE"}, "InvalidArgument"},
 		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/wrong/there", "X-Amz-Checksum-Algorithm", "CRC31"}, "InvalidRequest"},
 		{"PUT", "/wrong/k", []string{"X-Amz-Copy-Source", "/wrong/there", "X-Amz-Copy-Source-If-Match", `"a"`}, "PreconditionFailed"},
@@ -85,33 +85,29 @@ func TestWrongInputs(t *testing.T) {
 	require.NotContains(t, body, "<Upload>")
 }
 
-// unofferedSubs are the parameters by which the gateway is asked for what it has
-// not.
-var unofferedSubs = []string{
-	"versioning", "lifecycle", "policy", "encryption", "replication", "object-lock", "logging",
-	"notification", "requestPayment", "publicAccessBlock", "ownershipControls", "inventory&id=1",
-	"metrics&id=1", "analytics&id=1", "intelligent-tiering&id=1", "abac", "metadataTable", "metadataConfiguration",
-}
-
-// TestUnofferedIsRefused stores nothing of what it does not understand: neither
+// TestNonsenseIsRefused stores nothing of what it does not understand: neither
 // in the bucket's settings nor as an object.
-func TestUnofferedIsRefused(t *testing.T) {
+func TestNonsenseIsRefused(t *testing.T) {
 	e := newEnv(t)
 	e.bucket("plain")
 	e.put("plain", "k", []byte("before"))
-	for _, sub := range unofferedSubs {
-		resp, body := e.raw("PUT", "/plain?"+sub, strings.NewReader("<Whatever/>"))
-		require.Equal(t, http.StatusNotImplemented, resp.StatusCode, sub)
-		require.Equal(t, "NotImplemented", element(body, "Code"))
+	before, err := e.gateway.buckets.Read(t.Context(), "plain")
+	require.NoError(t, err)
+	for sub := range subresources {
+		if sub == "list-type" { // selects only with a value
+			continue
+		}
+		for _, target := range []string{"PUT /plain?", "PUT /plain/k?", "POST /plain/k?"} {
+			method, path, _ := strings.Cut(target, " ")
+			resp, body := e.raw(method, path+sub, strings.NewReader("<Whatever/>"))
+			if target+sub != "POST /plain/k?uploads" {
+				require.Contains(t, []int{400, 404, 501}, resp.StatusCode, "%s%s: %s", target, sub, body)
+			}
+		}
 	}
-	for _, sub := range []string{"retention", "legal-hold", "renameObject", "encryption", "torrent", "restore"} {
-		resp, _ := e.raw("PUT", "/plain/k?"+sub, strings.NewReader("after"))
-		require.Equal(t, http.StatusNotImplemented, resp.StatusCode, sub)
-	}
-	for _, sub := range []string{"restore", "select&select-type=2"} {
-		resp, _ := e.raw("POST", "/plain/k?"+sub, strings.NewReader("<RestoreRequest/>"))
-		require.Equal(t, http.StatusNotImplemented, resp.StatusCode, sub)
-	}
+	after, err := e.gateway.buckets.Read(t.Context(), "plain")
+	require.NoError(t, err)
+	require.Equal(t, before.Gen, after.Gen)
 	require.Equal(t, "before", string(e.get("plain", "k")))
 }
 

@@ -15,11 +15,11 @@ import (
 type Objects interface {
 	Put(ctx context.Context, ns store.NS, key string, p *machine.Put) (*machine.Info, error)
 	Get(ctx context.Context, ns store.NS, key string, w machine.Window) (*machine.Object, error)
-	Head(ctx context.Context, ns store.NS, key string) (*machine.Record, error)
-	Delete(ctx context.Context, ns store.NS, key string, cond machine.Cond) (machine.Deleted, error)
+	Delete(ctx context.Context, ns store.NS, key string, r machine.Removal) (machine.Deleted, error)
 	List(ctx context.Context, ns store.NS, l machine.List) (*machine.ListPage, error)
-	SetTags(ctx context.Context, ns store.NS, key string, tags []machine.Pair) error
-	ObjectParts(ctx context.Context, ns store.NS, key string, after, limit int) (*machine.Record, []machine.Part, bool, error)
+	ListVersions(ctx context.Context, ns store.NS, l machine.ListVersions) (*machine.VersionsPage, error)
+	Update(ctx context.Context, ns store.NS, key string, u *machine.Update) (*machine.Record, error)
+	ObjectParts(ctx context.Context, ns store.NS, key string, of machine.VersionID, after, limit int) (*machine.Record, []machine.Part, bool, error)
 	Uploads
 }
 
@@ -49,10 +49,17 @@ type contents struct {
 	home    *store.Owner // whom all data is stored for; nil: each object
 }
 
-func (g *Gateway) contentsOf(b *bucket.Bucket) (c contents, err error) {
-	c = contents{b: b, ns: b.NS(), objects: g.objects}
+// rowsOf returns the client for commands on a bucket's objects.
+func (g *Gateway) rowsOf(b *bucket.Bucket, cause machine.Cause) (*machine.Client, error) {
+	rules, err := b.Rules()
+	return g.objects.Under(rules, cause), err
+}
+
+func (g *Gateway) contentsOf(b *bucket.Bucket, cause machine.Cause) (c contents, err error) {
+	c = contents{b: b, ns: b.NS()}
 	if !b.Has(bucket.FieldDirectory) {
-		return c, nil
+		c.objects, err = g.rowsOf(b, cause)
+		return c, err
 	}
 	if g.dirs == nil {
 		return c, notImplemented("A bucket that is a directory")

@@ -28,6 +28,7 @@ type rule struct {
 var rules = []rule{
 	{store.KindNotFound, machine.ReasonBucket, s3err.NoSuchBucket},
 	{store.KindNotFound, machine.ReasonKey, s3err.NoSuchKey},
+	{store.KindNotFound, machine.ReasonVersion, s3err.NoSuchVersion},
 	{store.KindNotFound, machine.ReasonUpload, s3err.NoSuchUpload},
 	{store.KindNotEmpty, machine.ReasonBucket, s3err.BucketNotEmpty},
 	{store.KindPrecondition, "", s3err.PreconditionFailed},
@@ -71,13 +72,16 @@ func toS3(err error) *s3err.Error {
 	if errors.As(err, &refused) {
 		return ofSignature(refused)
 	}
+	if e = ofMarker(err); e != nil {
+		return e
+	}
 	kind, reason := store.KindOf(err), store.ReasonOf(err)
 	code := codeOf(kind, reason)
 	e = s3err.New(code).Because(err)
 	switch {
 	case code == s3err.PreconditionFailed:
 		return e.With("Condition", conditions[reason])
-	case code == s3err.InvalidRequest || code == s3err.InvalidTag:
+	case code == s3err.InvalidRequest || code == s3err.InvalidTag || reason == machine.ReasonLocked:
 		var se *store.Error
 		if errors.As(err, &se) && se.Hint != "" {
 			e.Message = se.Hint

@@ -33,6 +33,7 @@ func (q *request) slowly(f func() (*s3xml.Writer, error)) error {
 				if r.err != nil {
 					return r.err
 				}
+				q.setCreated()
 				return q.replyXML(r.doc)
 			}
 			return q.endSlow(r.doc, r.err)

@@ -61,10 +61,8 @@ func (l *listing) prefixes(w *s3xml.Writer, prefixes []string) {
 	}
 }
 
-func (q *request) listPage(l *listing) (*machine.ListPage, error) {
-	return q.objects.List(q.ctx(), q.ns, machine.List{
-		Prefix: l.prefix, Delimiter: l.delimiter, After: l.after, Max: l.limit,
-	})
+func (l *listing) list() machine.List {
+	return machine.List{Prefix: l.prefix, Delimiter: l.delimiter, After: l.after, Max: l.limit}
 }
 
 // listObjects answers ListObjects, the first version.
@@ -73,7 +71,7 @@ func (q *request) listObjects() error {
 	if err != nil {
 		return err
 	}
-	page, err := q.listPage(l)
+	page, err := q.objects.List(q.ctx(), q.ns, l.list())
 	if err != nil {
 		return err
 	}
@@ -85,7 +83,7 @@ func (q *request) listObjects() error {
 	}
 	l.head(w, "MaxKeys", page.More)
 	for i := range page.Entries {
-		q.entryElement(w, l, "Contents", &page.Entries[i], true)
+		q.entryElement(w, l, &page.Entries[i], true)
 	}
 	l.prefixes(w, page.Prefixes)
 	return q.replyXML(w)
@@ -104,7 +102,7 @@ func (q *request) listObjectsV2() error {
 			return invalidArgument("continuation-token", token, "The continuation token provided is incorrect")
 		}
 	}
-	page, err := q.listPage(l)
+	page, err := q.objects.List(q.ctx(), q.ns, l.list())
 	if err != nil {
 		return err
 	}
@@ -123,52 +121,26 @@ func (q *request) listObjectsV2() error {
 	l.head(w, "MaxKeys", page.More)
 	owner := q.query.Get("fetch-owner") == "true"
 	for i := range page.Entries {
-		q.entryElement(w, l, "Contents", &page.Entries[i], owner)
-	}
-	l.prefixes(w, page.Prefixes)
-	return q.replyXML(w)
-}
-
-// listVersions answers ListObjectVersions: every object has the one version
-// that objects have which were never versioned, "null".
-func (q *request) listVersions() error {
-	l, err := q.listing("max-keys", "key-marker")
-	if err != nil {
-		return err
-	}
-	marker := q.query.Get("version-id-marker")
-	if marker != "" && l.after == "" {
-		return invalidArgument("version-id-marker", marker, "A version-id marker cannot be specified without a key marker.")
-	}
-	page, err := q.listPage(l)
-	if err != nil {
-		return err
-	}
-	w := s3xml.NewWriter("ListVersionsResult")
-	w.Text("Name", q.bucket)
-	l.text(w, "KeyMarker", l.after)
-	w.Text("VersionIdMarker", marker)
-	if page.More {
-		l.text(w, "NextKeyMarker", page.Next)
-		w.Text("NextVersionIdMarker", "null")
-	}
-	l.head(w, "MaxKeys", page.More)
-	for i := range page.Entries {
-		q.entryElement(w, l, "Version", &page.Entries[i], true)
+		q.entryElement(w, l, &page.Entries[i], owner)
 	}
 	l.prefixes(w, page.Prefixes)
 	return q.replyXML(w)
 }
 
 // entryElement writes an object of a listing.
-func (q *request) entryElement(w *s3xml.Writer, l *listing, name string, e *machine.Entry, owner bool) {
-	w.Open(name)
+func (q *request) entryElement(w *s3xml.Writer, l *listing, e *machine.Entry, owner bool) {
+	w.Open("Contents")
 	l.text(w, "Key", e.Key)
-	if name == "Version" {
-		w.Text("VersionId", "null")
-		w.Bool("IsLatest", true)
-	}
 	w.Time("LastModified", e.Modified.Std())
+	q.entryElements(w, e)
+	if owner {
+		q.ownerElement(w, "Owner")
+	}
+	w.Close()
+}
+
+// entryElements writes what listings say of an object and not of a marker.
+func (q *request) entryElements(w *s3xml.Writer, e *machine.Entry) {
 	w.Open("ETag")
 	w.Chars(`"`)
 	w.Chars(e.ETag())
@@ -180,10 +152,6 @@ func (q *request) entryElement(w *s3xml.Writer, l *listing, name string, e *mach
 	}
 	w.Int("Size", e.Size)
 	w.Text("StorageClass", shownClass(e.StorageClass))
-	if owner {
-		q.ownerElement(w, "Owner")
-	}
-	w.Close()
 }
 
 // makeToken hides the key that a listing goes on behind, so that no client

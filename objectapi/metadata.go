@@ -32,6 +32,9 @@ func (q *request) metadata(h http.Header) (machine.Meta, error) {
 			return m, err
 		}
 	}
+	if err := q.readLock(&m, h); err != nil {
+		return m, err
+	}
 	if err := checkRedirect(m.Redirect); err != nil {
 		return m, err
 	}
@@ -112,6 +115,7 @@ func (q *request) setMetadata(m *machine.Meta) {
 	q.set("Expires", m.Expires)
 	q.set("x-amz-website-redirect-location", m.Redirect)
 	q.set("x-amz-storage-class", m.StorageClass)
+	q.setLock(m)
 	for _, p := range m.User {
 		q.w.Header()["x-amz-meta-"+p.Name] = []string{printable(p.Value)}
 	}

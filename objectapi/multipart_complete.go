@@ -31,6 +31,7 @@ func (q *request) completeUpload() error {
 		if err != nil {
 			return nil, err
 		}
+		q.created = info
 		q.drainSoon(info.Drain)
 		w := s3xml.NewWriter("CompleteMultipartUploadResult")
 		w.Text("Location", q.location())

@@ -78,6 +78,7 @@ func (q *request) uploadPartCopy() error {
 	if err != nil {
 		return err
 	}
+	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
 	return q.slowly(func() (*s3xml.Writer, error) {
 		return rereading(src, open, func(src *source) (*s3xml.Writer, error) { return q.copyPart(t, src) })
 	})

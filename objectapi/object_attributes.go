@@ -10,7 +10,8 @@ import (
 
 // getObjectAttributes answers GetObjectAttributes.
 func (q *request) getObjectAttributes() error {
-	if err := q.checkVersion(); err != nil {
+	of, err := q.version()
+	if err != nil {
 		return err
 	}
 	wanted, err := q.wantedAttributes()
@@ -30,7 +31,7 @@ func (q *request) getObjectAttributes() error {
 	if !wanted["ObjectParts"] {
 		limit = 0
 	}
-	rec, parts, more, err := q.objects.ObjectParts(q.ctx(), q.ns, q.key, after, limit)
+	rec, parts, more, err := q.objects.ObjectParts(q.ctx(), q.ns, q.key, of, after, limit)
 	if err != nil {
 		return err
 	}
@@ -45,6 +46,7 @@ func (q *request) getObjectAttributes() error {
 	if wanted["ObjectSize"] {
 		w.Int("ObjectSize", rec.Size)
 	}
+	q.set(versionHeader, q.shownVersion(rec))
 	q.set("Last-Modified", httpTime(rec.Modified.Std()))
 	return q.replyXML(w)
 }

@@ -13,9 +13,12 @@ import (
 	"cairn/store"
 )
 
+const sourceVersionHeader = "x-amz-copy-source-version-id"
+
 // copySource is what x-amz-copy-source names.
 type copySource struct {
 	bucket, key string
+	of          machine.VersionID
 	contents
 }
 
@@ -40,9 +43,6 @@ func (q *request) copySource() (s copySource, err error) {
 	if err != nil {
 		return s, bad
 	}
-	if id, ok := params.Lookup("versionId"); ok && id != "null" {
-		return s, s3err.New(s3err.NoSuchVersion).With("VersionId", id)
-	}
 	b, err := q.lookupBucket(s.bucket)
 	if err != nil {
 		return s, err
@@ -50,7 +50,10 @@ func (q *request) copySource() (s copySource, err error) {
 	if err := q.checkOwner("x-amz-source-expected-bucket-owner", b); err != nil {
 		return s, err
 	}
-	s.contents, err = q.g.contentsOf(b)
+	s.contents, err = q.g.contentsOf(b, machine.Cause{})
+	if id, ok := params.Lookup("versionId"); ok && err == nil {
+		s.of, err = s.parseVersion(id)
+	}
 	return s, err
 }
 
@@ -74,6 +77,7 @@ func (q *request) copyObject() error {
 	if err != nil {
 		return err
 	}
+	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
 	return q.slowly(func() (*s3xml.Writer, error) { return c.run(src) })
 }
 
@@ -126,7 +130,7 @@ func (c *copying) open(w machine.Window) (*source, error) {
 	if src.obj.Size > maxBody {
 		return nil, invalidRequest("The specified copy source is larger than the maximum allowable size for a copy source: %d", int64(maxBody))
 	}
-	same := c.from.ns == c.q.ns && c.from.key == c.q.key
+	same := c.from.ns == c.q.ns && c.from.key == c.q.key && c.from.of == machine.Current
 	if same && !c.replaceMeta && c.meta.StorageClass == src.obj.StorageClass && c.meta.Redirect == src.obj.Redirect {
 		return nil, invalidRequest("This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, storage class, website redirect location or encryption attributes.")
 	}
@@ -134,7 +138,11 @@ func (c *copying) open(w machine.Window) (*source, error) {
 }
 
 func (q *request) openCopySource(from copySource, w machine.Window) (*source, error) {
+	w.Of = from.of
 	src, err := q.g.openSource(q.ctx(), from.contents, from.key, w)
+	if m, ok := errors.AsType[*machine.MarkerError](err); ok && m.ByID {
+		return nil, invalidRequest("The source of a copy request may not specifically refer to a delete marker by version id.")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -185,19 +193,17 @@ func (c *copying) once(src *source) (*s3xml.Writer, error) {
 	return w, nil
 }
 
-// targetMeta returns the copy's metadata. Owner, storage class and redirect are
-// never copied.
+// targetMeta returns the copy's metadata. Only headers, user metadata and tags can be copied:
+// all else is as the request says.
 func (c *copying) targetMeta(rec *machine.Record) machine.Meta {
-	m := rec.Meta
-	if c.replaceMeta {
-		m = c.meta
+	m := c.meta
+	if !c.replaceMeta {
+		m.ContentType, m.CacheControl, m.ContentDisposition = rec.ContentType, rec.CacheControl, rec.ContentDisposition
+		m.ContentEncoding, m.ContentLanguage, m.Expires, m.User = rec.ContentEncoding, rec.ContentLanguage, rec.Expires, rec.User
+	}
+	if !c.replaceTags {
 		m.Tags = rec.Tags
 	}
-	if c.replaceTags {
-		m.Tags = c.meta.Tags
-	}
-	m.Owner, m.Redirect = c.meta.Owner, c.meta.Redirect
-	m.StorageClass, m.Class = c.meta.StorageClass, c.meta.Class
 	return m
 }
 

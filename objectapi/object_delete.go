@@ -20,19 +20,23 @@ const (
 )
 
 // deleteObject answers DeleteObject.
-func (q *request) deleteObject() error {
-	if err := q.checkVersion(); err != nil {
+func (q *request) deleteObject() (err error) {
+	e := &toDelete{key: q.key}
+	if e.Of, err = q.version(); err != nil {
 		return err
 	}
-	cond, err := deleteCondition(q.header("If-Match"), q.header("X-Amz-If-Match-Size"), q.header("X-Amz-If-Match-Last-Modified-Time"))
-	if err != nil {
+	if e.Cond, err = deleteCondition(q.header("If-Match"), q.header("X-Amz-If-Match-Size"), q.header("X-Amz-If-Match-Last-Modified-Time")); err != nil {
 		return err
 	}
-	d, err := q.objects.Delete(q.ctx(), q.ns, q.key, cond)
-	if err != nil {
-		return err
+	if q.deleteEntry(e); e.err != nil {
+		return e.err
 	}
-	q.drainSoon(d.Drain)
+	if e.done.Marker {
+		q.set(markerHeader, "true")
+		q.set(versionHeader, e.done.Version.String())
+	} else if e.Of != machine.Current {
+		q.set(versionHeader, e.Of.String())
+	}
 	return q.reply(http.StatusNoContent)
 }
 
@@ -66,12 +70,13 @@ func parseTime(s string) (time.Time, error) {
 	return time.Parse(time.RFC3339, s)
 }
 
-// toDelete is one entry of a DeleteObjects request, and what became of it.
+// toDelete is what a request wants deleted, and what became of it.
 type toDelete struct {
 	key     string
-	version string
-	cond    machine.Cond
-	err     error
+	version string // as it was sent
+	machine.Removal
+	done machine.Deleted
+	err  error
 }
 
 // deleteObjects answers DeleteObjects.
@@ -80,7 +85,7 @@ func (q *request) deleteObjects() error {
 	if err != nil {
 		return err
 	}
-	entries, quiet, err := parseDelete(doc)
+	entries, quiet, err := q.parseDelete(doc)
 	if err != nil {
 		return err
 	}
@@ -92,7 +97,7 @@ func (q *request) deleteObjects() error {
 	return q.replyXML(w)
 }
 
-func parseDelete(doc []byte) (entries []toDelete, quiet bool, err error) {
+func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err error) {
 	root, err := s3xml.Parse(doc)
 	if err != nil || root.Name != "Delete" {
 		return nil, false, s3err.New(s3err.MalformedXML).Because(err)
@@ -106,9 +111,11 @@ func parseDelete(doc []byte) (entries []toDelete, quiet bool, err error) {
 		if e.key, ok = n.Value("Key"); !ok || len(entries) == maxDeletes {
 			return nil, false, s3err.New(s3err.MalformedXML)
 		}
-		e.cond, e.err = deleteCondition(n.Trimmed("ETag"), n.Trimmed("Size"), n.Trimmed("LastModifiedTime"))
-		if e.version != "" && e.version != "null" {
-			e.err = s3err.New(s3err.NoSuchVersion)
+		e.Cond, e.err = deleteCondition(n.Trimmed("ETag"), n.Trimmed("Size"), n.Trimmed("LastModifiedTime"))
+		if e.version != "" && e.err == nil {
+			if e.Of, err = q.parseVersion(e.version); err != nil {
+				e.err = s3err.New(s3err.NoSuchVersion)
+			}
 		}
 		entries = append(entries, e)
 	}
@@ -141,9 +148,8 @@ func (q *request) deleteAll(entries []toDelete) {
 }
 
 func (q *request) deleteEntry(e *toDelete) {
-	d, err := q.objects.Delete(q.ctx(), q.ns, e.key, e.cond)
-	e.err = err
-	if d.Drain {
+	e.Owner, e.Bypass = q.b.Owner, q.bypassesGovernance()
+	if e.done, e.err = q.objects.Delete(q.ctx(), q.ns, e.key, e.Removal); e.done.Drain {
 		q.g.drainLater(q.ns, e.key)
 	}
 }
@@ -162,6 +168,10 @@ func (q *request) deleteElement(w *s3xml.Writer, e *toDelete, quiet bool) {
 		w.Open("Deleted")
 		w.Text("Key", e.key)
 		w.TextIf("VersionId", e.version)
+		if e.done.Marker {
+			w.Bool("DeleteMarker", true)
+			w.Text("DeleteMarkerVersionId", e.done.Version.String())
+		}
 		w.Close()
 	}
 }

@@ -17,11 +17,15 @@ const rereads = 3
 
 // selection is which bytes of an object a GET or HEAD asks for.
 type selection struct {
+	of   machine.VersionID
 	rng  byteRange
 	part int // 0: not asked by part
 }
 
 func (q *request) selection() (s selection, err error) {
+	if s.of, err = q.version(); err != nil {
+		return s, err
+	}
 	s.rng = parseRange(q.header("Range"))
 	if q.query.Has("partNumber") {
 		if s.rng.given {
@@ -33,17 +37,13 @@ func (q *request) selection() (s selection, err error) {
 }
 
 func (s selection) window() machine.Window {
-	if s.part > 0 {
-		return machine.Window{Part: s.part}
-	}
-	return s.rng.window()
+	w := s.rng.window()
+	w.Of, w.Part = s.of, s.part
+	return w
 }
 
 // getObject answers GetObject.
 func (q *request) getObject() error {
-	if err := q.checkVersion(); err != nil {
-		return err
-	}
 	sel, err := q.selection()
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (q *request) sendObject(sel selection) error {
 	defer q.g.store.Reading()()
 	src, err := q.g.openSource(q.ctx(), q.contents, q.key, sel.window())
 	if err == nil && sel.rng.given && !q.rangeHolds(&src.obj.Record) {
-		sel = selection{}
+		sel = selection{of: sel.of}
 		src, err = q.g.openSource(q.ctx(), q.contents, q.key, sel.window())
 	}
 	if err != nil {
@@ -100,14 +100,11 @@ func (q *request) sendParts(d *download, parts [][]byte, n int64) error {
 
 // headObject answers HeadObject.
 func (q *request) headObject() error {
-	if err := q.checkVersion(); err != nil {
-		return err
-	}
 	sel, err := q.selection()
 	if err != nil {
 		return err
 	}
-	w := machine.Window{Part: sel.part}
+	w := machine.Window{Of: sel.of, Part: sel.part}
 	obj, err := q.objects.Get(q.ctx(), q.ns, q.key, w)
 	if err != nil {
 		return err
@@ -130,6 +127,7 @@ func (q *request) describe(obj *machine.Object, sel selection) (n int64, status 
 	if err := q.checkMoved(rec); err != nil {
 		return 0, 0, err
 	}
+	q.set(versionHeader, q.shownVersion(rec))
 	cond := q.readCondition()
 	if err := cond.check(rec); err != nil {
 		return 0, 0, err
@@ -171,9 +169,12 @@ func (q *request) setReadChecksum(rec *machine.Record, part int, whole bool) err
 		}
 		return nil
 	}
-	now, parts, _, err := q.objects.ObjectParts(q.ctx(), q.ns, q.key, part-1, 1)
-	if err != nil || now.Version != rec.Version || len(parts) == 0 || parts[0].Algorithm == checksum.None {
-		return err // replaced meanwhile: no checksum is better than another's
+	_, parts, _, err := q.objects.ObjectParts(q.ctx(), q.ns, q.key, rec.Version, part-1, 1)
+	if store.ReasonOf(err) == machine.ReasonVersion {
+		return nil // replaced meanwhile, but its bytes can still be read
+	}
+	if err != nil || len(parts) == 0 || parts[0].Algorithm == checksum.None {
+		return err
 	}
 	q.set(parts[0].Algorithm.Header(), checksum.Encode(parts[0].Sum))
 	q.set("x-amz-checksum-type", rec.Checksum.Type.String())

@@ -36,6 +36,7 @@ func (q *request) putObject() error {
 	if err != nil {
 		return err
 	}
+	q.setCreated()
 	q.set("ETag", quoted(info.ETag))
 	q.setChecksum(info.Checksum, 0)
 	return q.reply(http.StatusOK)
@@ -85,6 +86,7 @@ func (q *request) commitObject(meta *machine.Meta, cond machine.Cond, s *stored,
 	if err != nil {
 		return nil, err
 	}
+	q.created = info
 	q.drainSoon(info.Drain)
 	return info, nil
 }
@@ -105,15 +107,6 @@ func shownChecksum(c machine.Checksum, parts int) string {
 		return checksum.EncodeComposite(c.Sum, parts)
 	}
 	return checksum.Encode(c.Sum)
-}
-
-// requireObject returns an error unless the request's object exists.
-func (q *request) requireObject() error {
-	if err := q.checkVersion(); err != nil {
-		return err
-	}
-	_, err := q.objects.Head(q.ctx(), q.ns, q.key)
-	return err
 }
 
 // intParam reads a parameter that is a number from least to most.

@@ -115,6 +115,7 @@ func (q *request) postFile(form *postform.Form, policy *postform.Policy) error {
 	if err != nil {
 		return err
 	}
+	q.setCreated()
 	q.set("ETag", quoted(info.ETag))
 	q.setChecksum(info.Checksum, 0)
 	return q.posted(form.Fields, info)

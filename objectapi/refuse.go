@@ -30,8 +30,6 @@ func refuseUnoffered(method string, h http.Header) error {
 	for name := range h {
 		switch {
 		case !strings.HasPrefix(name, "X-Amz-"):
-		case strings.HasPrefix(name, "X-Amz-Object-Lock-"):
-			return noLocks()
 		case strings.HasPrefix(name, "X-Amz-Server-Side-Encryption"),
 			strings.HasPrefix(name, "X-Amz-Copy-Source-Server-Side-Encryption"):
 			if method == get || method == head {

@@ -5,11 +5,14 @@ import (
 	"encoding/base64"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"strings"
 	"time"
 
 	"cairn/iam/sigv4"
+	"cairn/objectapi/bucket"
+	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 )
 
@@ -29,6 +32,8 @@ type request struct {
 	who *sigv4.Caller // nil: anonymous
 
 	contents // of the bucket
+
+	created *machine.Info // the object that the request has made
 
 	sendArmed time.Time // when the write deadline was last set
 	late      error     // what failed although a document was sent; see slowly and visitFailed
@@ -73,17 +78,17 @@ func (q *request) header(name string) string { return strings.TrimSpace(q.r.Head
 // owner returns the canonical id of the caller.
 func (q *request) owner() string { return q.who.CanonicalID }
 
-// checkVersion refuses a versionId other than "null": buckets have no versions,
-// and an object that was never versioned has that id.
-func (q *request) checkVersion() error {
-	switch id, ok := q.query.Lookup("versionId"); {
-	case !ok, id == "null":
-		return nil
-	case id == "":
-		return invalidArgument("versionId", "", "Version id cannot be the empty string")
-	default:
-		return s3err.New(s3err.NoSuchVersion).With("VersionId", id)
+// cause returns what the events of a bucket say of the request.
+func (q *request) cause(b *bucket.Bucket) (c machine.Cause) {
+	if !b.Has(bucket.FieldNotification) {
+		return c
 	}
+	c = machine.Cause{Operation: q.op.name, Request: q.id}
+	c.Address, _, _ = net.SplitHostPort(q.r.RemoteAddr)
+	if q.who != nil {
+		c.Requester = q.who.CanonicalID
+	}
+	return c
 }
 
 func invalidArgument(name, value, message string) error {

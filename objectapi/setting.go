@@ -1,6 +1,7 @@
 package objectapi
 
 import (
+	"context"
 	"encoding/xml"
 	"net/http"
 	"strconv"
@@ -80,7 +81,20 @@ func (q *request) changeBucket(status int, change func(now *bucket.Bucket, docs 
 		return err
 	}
 	q.b = b
+	if err := q.g.spreadRules(q.ctx(), b); err != nil {
+		return err
+	}
 	return q.reply(status)
+}
+
+// spreadRules has all ranges of a bucket obey its settings, whichever gateway writes there. If
+// this fails, the first write of a gateway that knows them does it.
+func (g *Gateway) spreadRules(ctx context.Context, b *bucket.Bucket) error {
+	rules, err := b.Rules()
+	if err != nil {
+		return err
+	}
+	return g.objects.SetRules(ctx, b.NS(), rules)
 }
 
 // replyElement answers 200 with an element as its document.

@@ -109,10 +109,7 @@ func writeTags(w *s3xml.Writer, name string, tags []machine.Pair) {
 
 // getObjectTagging answers GetObjectTagging.
 func (q *request) getObjectTagging() error {
-	if err := q.checkVersion(); err != nil {
-		return err
-	}
-	rec, err := q.objects.Head(q.ctx(), q.ns, q.key)
+	rec, err := q.record()
 	if err != nil {
 		return err
 	}
@@ -121,9 +118,6 @@ func (q *request) getObjectTagging() error {
 
 // putObjectTagging answers PutObjectTagging.
 func (q *request) putObjectTagging() error {
-	if err := q.checkVersion(); err != nil {
-		return err
-	}
 	doc, err := q.readDocument(true)
 	if err != nil {
 		return err
@@ -132,19 +126,10 @@ func (q *request) putObjectTagging() error {
 	if err != nil {
 		return err
 	}
-	if err := q.objects.SetTags(q.ctx(), q.ns, q.key, tags); err != nil {
-		return err
-	}
-	return q.reply(http.StatusOK)
+	return q.update(http.StatusOK, &machine.Update{Set: machine.AttrTags, Meta: machine.Meta{Tags: tags}, Tell: machine.TagsSet})
 }
 
 // deleteObjectTagging answers DeleteObjectTagging.
 func (q *request) deleteObjectTagging() error {
-	if err := q.checkVersion(); err != nil {
-		return err
-	}
-	if err := q.objects.SetTags(q.ctx(), q.ns, q.key, nil); err != nil {
-		return err
-	}
-	return q.reply(http.StatusNoContent)
+	return q.update(http.StatusNoContent, &machine.Update{Set: machine.AttrTags, Tell: machine.TagsDeleted})
 }

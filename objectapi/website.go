@@ -108,7 +108,7 @@ func pageOperation(method string) *operation { return operations[route{onObject,
 // isPage reports whether there is an object that anybody may read.
 func (q *request) isPage(key string) bool {
 	return q.asPage(key, func() error {
-		_, err := q.objects.Head(q.ctx(), q.ns, key)
+		_, err := q.objects.Get(q.ctx(), q.ns, key, machine.Window{})
 		return err
 	}) == nil
 }

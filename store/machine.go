@@ -2,9 +2,8 @@ package store
 
 import "time"
 
-// Col is a column of rows. A column belongs to one machine; 0x10-0x17 are the
-// object machine's, 0x18-0x2f the file machine's, 0x30-0x3f the block
-// machine's. Others are the host's own.
+// Col is a column of rows. Machines have 0x10-0x3f, each in its own namespaces; others
+// are the host's own.
 type Col uint8
 
 // Machine is what a service brings to the metadata host: its rows and the

@@ -63,7 +63,7 @@ func (c *Client) Put(ctx context.Context, ns store.NS, key string, p *Put) (*Inf
 	return decodeInfo(reply)
 }
 
-// Get returns the current object of key, and where the bytes in w are. It names
+// Get returns a version of key, and where the bytes in w are; a marker is a [*MarkerError]. It names
 // at most 1,024 pieces: if o.Next is below o.Off+o.Len, ask again from there
 // with w.Version set.
 func (c *Client) Get(ctx context.Context, ns store.NS, key string, w Window) (*Object, error) {
@@ -74,7 +74,14 @@ func (c *Client) Get(ctx context.Context, ns store.NS, key string, w Window) (*O
 	if err != nil {
 		return nil, err
 	}
-	return decodeObject(reply)
+	o, err := decodeObject(reply)
+	if err == nil {
+		err = o.notMarker(key, w.Of)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return o, nil
 }
 
 // Head returns the current object of key.
@@ -86,42 +93,11 @@ func (c *Client) Head(ctx context.Context, ns store.NS, key string) (*Record, er
 	return &o.Record, nil
 }
 
-// Deleted says what a Delete did.
-type Deleted struct {
-	Existed bool
-	Drain   bool // call [Client.Drain] for this key soon: freed data waits for it
-}
-
-// Delete removes the current object of key. Without an object and without a
-// condition it succeeds.
-func (c *Client) Delete(ctx context.Context, ns store.NS, key string, cond Cond) (Deleted, error) {
-	k := []byte(key)
-	e := newCommand(opDelete, k)
-	e.cond(&cond)
-	reply, err := c.rows.Do(ctx, ns, k, e.b)
-	if err != nil {
-		return Deleted{}, err
-	}
-	d := newDecoder(reply)
-	out := Deleted{Existed: d.bool(), Drain: d.bool()}
-	return out, d.finish(store.KindInternal, "reply")
-}
-
-// SetTags replaces the tags of the current object of key; none removes them.
-// Nothing else of the object changes.
-func (c *Client) SetTags(ctx context.Context, ns store.NS, key string, tags []Pair) error {
-	k := []byte(key)
-	e := newCommand(opSetTags, k)
-	e.pairs(tags)
-	_, err := c.rows.Do(ctx, ns, k, e.b)
-	return err
-}
-
-// ObjectParts returns up to limit parts of the current object of key behind
+// ObjectParts returns up to limit parts of a version of key behind
 // position after, with its record, and whether there are more. An object that
 // was not uploaded in parts has none.
-func (c *Client) ObjectParts(ctx context.Context, ns store.NS, key string, after, limit int) (*Record, []Part, bool, error) {
-	q := partsQuery{key: []byte(key), after: clamp(after, MaxParts), max: clamp(limit, MaxPage)}
+func (c *Client) ObjectParts(ctx context.Context, ns store.NS, key string, of VersionID, after, limit int) (*Record, []Part, bool, error) {
+	q := partsQuery{key: []byte(key), of: of, after: clamp(after, MaxParts), max: clamp(limit, MaxPage)}
 	reply, err := c.rows.Ask(ctx, ns, q.key, q.encode(askObjectParts))
 	if err != nil {
 		return nil, nil, false, err
@@ -134,7 +110,7 @@ func (c *Client) ObjectParts(ctx context.Context, ns store.NS, key string, after
 	if err != nil {
 		return nil, nil, false, err
 	}
-	return &rec.Record, parts, more, nil
+	return &rec.Record, parts, more, rec.notMarker(key, of)
 }
 
 // clamp limits n to [0, most].

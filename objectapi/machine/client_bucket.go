@@ -16,9 +16,9 @@ import (
 // half open.
 func (c *Client) Seal(ctx context.Context, ns store.NS) error {
 	for {
-		all, err := c.walkSeal(ctx, ns, opSeal)
+		all, err := c.walkRanges(ctx, ns, opSeal)
 		if store.Is(err, store.KindNotEmpty) {
-			if _, uerr := c.walkSeal(ctx, ns, opUnseal); uerr != nil {
+			if _, uerr := c.walkRanges(ctx, ns, opUnseal); uerr != nil {
 				return uerr
 			}
 			return err
@@ -32,9 +32,9 @@ func (c *Client) Seal(ctx context.Context, ns store.NS) error {
 	}
 }
 
-// walkSeal runs opSeal or opUnseal in every range. It reports whether all were
+// walkRanges runs opSeal, opUnseal or opAdopt in every range. It reports whether all were
 // sealed before.
-func (c *Client) walkSeal(ctx context.Context, ns store.NS, op opcode) (all bool, err error) {
+func (c *Client) walkRanges(ctx context.Context, ns store.NS, op opcode) (all bool, err error) {
 	all = true
 	for at := []byte{}; at != nil; {
 		e := newEncoder()

@@ -6,9 +6,8 @@ import "cairn/store"
 const (
 	// colHead has the current object of each key: no suffix, an objRec.
 	colHead store.Col = 0x10
-	// colVersion is kept for versions that are not current: suffix ^ts u64,
-	// random u32, an objRec. Nothing writes it as long as buckets have no
-	// versioning, but a bucket that has such rows is not empty.
+	// colVersion has all other versions, and all markers, the newest first: suffix the
+	// VersionID inverted, an objRec.
 	colVersion store.Col = 0x11
 	// colUpload has the multipart uploads in progress: suffix UploadID, an uploadRec.
 	colUpload store.Col = 0x12
@@ -17,10 +16,16 @@ const (
 	colPart store.Col = 0x13
 	// colManifest has, with suffix VersionID, page u16: the refs of a PUT that
 	// does not fit its head row (page 0), or the pages of the part index of a
-	// multipart object.
+	// multipart object. With suffix "null": where in colVersion the null version is.
 	colManifest store.Col = 0x14
 	// colDead has the parts that wait for Drain: suffix UploadID, a deadRec.
 	colDead store.Col = 0x15
-	// colSeal has a row under the range's first key if the bucket is sealed.
+	// colSeal has a row under the range's first key if the bucket is sealed, and
+	// one with its Rules.
 	colSeal store.Col = 0x16
+	// colEvents and colReplication are the outbox: suffix u64 number, a Change.
+	colEvents      store.Col = 0x17
+	colReplication store.Col = 0x18
+	// colJob has, under the empty key, the Turn of each job: suffix its name.
+	colJob store.Col = 0x19
 )

@@ -120,7 +120,7 @@ func (c *completeCmd) made(head *objRec, at store.Time) bool {
 // applyComplete checks in this order: the list by itself, whether this very
 // object was made before, the upload, the condition, the parts one by one, the
 // whole. The first that fails is the error.
-func (m *Machine) applyComplete(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
+func (m *Machine) applyComplete(t *txn, d *decoder) ([]byte, error) {
 	c, err := decodeComplete(d)
 	if err != nil {
 		return nil, err
@@ -128,52 +128,47 @@ func (m *Machine) applyComplete(tx store.Txn, at store.Time, d *decoder) ([]byte
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	head, err := loadHead(tx, c.key)
+	head, err := loadHead(t, c.key)
 	if err != nil {
 		return nil, err
 	}
-	if head != nil && c.made(head, at) {
+	if head != nil && c.made(head, t.at) {
 		return encodeInfo(head.info()), nil
 	}
-	up, err := loadUpload(tx, completing, c.key, c.upload)
+	up, err := loadUpload(t, completing, c.key, c.upload)
 	if err != nil {
 		return nil, err
 	}
 	if err := c.cond.check(completing, c.key, head); err != nil {
 		return nil, err
 	}
-	a, err := c.assemble(tx, up, m.minPart)
+	a, err := c.assemble(t, up, m.minPart)
 	if err != nil {
 		return nil, err
 	}
-	return c.commit(tx, at, up, head, a)
+	return c.commit(t, up, head, a)
 }
 
 // commit writes the object, whose parts stay where they are, and frees what is
 // not part of it.
-func (c *completeCmd) commit(tx store.Txn, at store.Time, up *uploadRec, head *objRec, a *assembly) ([]byte, error) {
-	version := makeVersion(at, c.nonce)
-	rec := &objRec{Record: Record{
-		Meta: up.Meta, Size: a.size, Modified: at, Version: version,
-		MD5: c.etag(), Parts: len(c.parts), Checksum: a.checksum,
-	}}
-	info := rec.info()
-	if head != nil {
-		left, err := freeObject(tx, c.key, head)
-		if err != nil {
-			return nil, err
-		}
-		info.Replaced, info.Drain = true, left
+func (c *completeCmd) commit(t *txn, up *uploadRec, head *objRec, a *assembly) ([]byte, error) {
+	rec := &objRec{Record: Record{Meta: up.Meta, Size: a.size, MD5: c.etag(), Parts: len(c.parts), Checksum: a.checksum}}
+	if err := t.stamp(c.key, rec, head, c.nonce); err != nil {
+		return nil, err
+	}
+	rec.body = body{kind: bodyParts, upload: c.upload, pages: (len(a.parts) + indexPage - 1) / indexPage}
+	info, err := t.create(c.key, rec, head)
+	if err != nil {
+		return nil, err
 	}
 	if len(a.unlisted) > 0 {
-		left, err := bury(tx, c.key, c.upload, &deadRec{only: a.unlisted}, inlineFree)
+		left, err := bury(t, c.key, c.upload, &deadRec{only: a.unlisted}, inlineFree)
 		if err != nil {
 			return nil, err
 		}
 		info.Drain = info.Drain || left
 	}
-	rec.body = body{kind: bodyParts, upload: c.upload, pages: writeIndex(tx, c.key, version, a.parts)}
-	tx.Put(colHead, c.key, nil, rec.encode())
-	tx.Delete(colUpload, c.key, c.upload[:])
+	writeIndex(t, c.key, rec.Version, a.parts)
+	t.Delete(colUpload, c.key, c.upload[:])
 	return encodeInfo(info), nil
 }

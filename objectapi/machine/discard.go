@@ -30,7 +30,7 @@ func (c *Client) discard(ctx context.Context, ns store.NS, key []byte, b *Body) 
 
 // applyDiscard does not trust the refusal that its sender saw. A reference that was
 // committed before is found here; a later one is refused, as for any blob that was let go.
-func (m *Machine) applyDiscard(tx store.Txn, d *decoder) ([]byte, error) {
+func (m *Machine) applyDiscard(t *txn, d *decoder) ([]byte, error) {
 	key, err := d.key(discarding)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (m *Machine) applyDiscard(tx store.Txn, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, discarding); err != nil {
 		return nil, err
 	}
-	named, err := m.References(tx, key, blobs)
+	named, err := m.References(t, key, blobs)
 	if err != nil {
 		return nil, err
 	}
@@ -52,10 +52,10 @@ func (m *Machine) applyDiscard(tx store.Txn, d *decoder) ([]byte, error) {
 		if named[i] {
 			continue
 		}
-		if err := tx.Ref(r.Blob); err != nil {
+		if err := t.Ref(r.Blob); err != nil {
 			return nil, err
 		}
-		tx.Unref(r)
+		t.Unref(r)
 	}
 	return nil, nil
 }

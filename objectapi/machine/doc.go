@@ -27,6 +27,20 @@
 // that the range touches. The price is one more row read in a GET of such an
 // object.
 //
+// # Versions
+//
+// A key's newest version is its head row, unless it is a marker. All others, and all markers,
+// are rows of another column, the newest first; so a listing of objects walks over no marker
+// and no old version, however many there are. Ids grow within a key, and are its order. When
+// the newest goes, the same command gives the head row to the next. Retention and legal holds
+// are checked in the one function that ends a version, against the time of the group.
+//
+// # Outbox and jobs
+//
+// If the [Rules] of a bucket want it, a command that changes a version also writes a [Change]
+// into a [Queue], so that no crash parts the two. Who passes it on removes it afterwards: at
+// least once. A [Turn] gives such work to one gateway at a time, and keeps how far it has come.
+//
 // # Freeing data
 //
 // A command that drops blobs unrefs them itself as long as that is bounded. The

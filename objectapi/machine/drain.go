@@ -14,7 +14,7 @@ const draining = "drain"
 // Without anything to do it has no effect.
 //
 // Format 1: header | key | u8 uploads too. Reply: u8 format | u8 more.
-func applyDrain(tx store.Txn, d *decoder) ([]byte, error) {
+func applyDrain(t *txn, d *decoder) ([]byte, error) {
 	key, err := d.key(draining)
 	if err != nil {
 		return nil, err
@@ -23,17 +23,17 @@ func applyDrain(tx store.Txn, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, draining); err != nil {
 		return nil, err
 	}
-	more, found, err := drainFirst(tx, key)
+	more, found, err := drainFirst(t, key)
 	if err != nil {
 		return nil, err
 	}
 	if !found && uploads {
-		sealed, err := isSealed(tx)
+		sealed, err := isSealed(t)
 		if err != nil {
 			return nil, err
 		}
 		if sealed {
-			if more, err = buryUploads(tx, key); err != nil {
+			if more, err = buryUploads(t, key); err != nil {
 				return nil, err
 			}
 		}

@@ -54,3 +54,18 @@ func NoKey(key string) error {
 func NoUpload(key string) error {
 	return fail("find upload", []byte(key), store.KindNotFound, ReasonUpload, "")
 }
+
+// AsVersions returns a page of objects that are kept elsewhere as their null versions.
+func (p *ListPage) AsVersions() *VersionsPage {
+	out := &VersionsPage{Prefixes: p.Prefixes, More: p.More, Next: p.Next}
+	if p.More {
+		out.NextVersion = NullVersion
+	}
+	for _, x := range p.Entries {
+		out.Entries = append(out.Entries, Version{Key: x.Key, Latest: true, Record: Record{
+			Meta: Meta{Owner: x.Owner, StorageClass: x.StorageClass}, Size: x.Size, Modified: x.Modified,
+			MD5: x.MD5, Parts: x.Parts, Override: x.Override, Checksum: Checksum{Algorithm: x.Algorithm, Type: x.Type},
+		}})
+	}
+	return out
+}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -37,6 +38,9 @@ var (
 		ContentType: "text/plain", CacheControl: "no-cache", ContentDisposition: "inline", ContentEncoding: "gzip",
 		ContentLanguage: "en", Expires: "0", Redirect: "/x", User: []Pair{{"name", "value"}, {"empty", ""}},
 		Tags: []Pair{{"k", "v"}}, Owner: "owner", StorageClass: "STANDARD_IA", Class: store.ClassEconomy,
+	}
+	testExtras = Meta{
+		Retention: Retention{Compliance, 77}, Hold: HoldOn, Encryption: []byte{1}, ACL: []byte{2}, Tiering: []byte{3}, Replication: "REPLICA",
 	}
 	testUpload = UploadID{1, 2, 3, 15: 16}
 	testRefs   = []store.Ref{testRef(1), testRef(2), testRef(3), testRef(4), testRef(5)}
@@ -73,6 +77,16 @@ func rowFormats() []format {
 		{"row object refs", testObject(body{kind: bodyRefs, refs: testRefs[:4]}, 0).encode(), object},
 		{"row object manifest", testObject(body{kind: bodyManifest}, 0).encode(), object},
 		{"row object parts", testObject(body{kind: bodyParts, upload: testUpload, pages: 3}, 1200).encode(), object},
+		{"row object version", (&Record{Meta: testExtras, Override: "o", Versioned: true}).encode(), object},
+		{"row marker", (&Record{Marker: true}).encode(), object},
+		{"row change", (&Change{Kind: Created, At: 1, Version: VersionID{2}, Size: 3, ETag: "e", Cause: Cause{"o", "r", "a", "i"}}).encode(), func(b []byte) ([]byte, error) {
+			c, err := decodeChange(b)
+			return c.encode(), err
+		}},
+		{"row turn", (&Turn{Holder: 1, Until: 2, Due: 3, Gen: 4, State: []byte("s")}).encode(), func(b []byte) ([]byte, error) {
+			r, err := decodeTurn(b)
+			return r.encode(), err
+		}},
 		{"row part", (&partRec{size: 5, modified: 7, md5: [16]byte{1}, alg: checksum.CRC32, sum: []byte{1, 2, 3, 4}, body: body{kind: bodyRefs, refs: testRefs}}).encode(), part},
 		{"row part inline", (&partRec{size: 1, body: body{kind: bodyInline, inline: []byte("x")}}).encode(), part},
 		{"row upload", (&uploadRec{Meta: testMeta, initiated: 9, alg: checksum.SHA1, typ: checksum.Composite}).encode(), func(b []byte) ([]byte, error) {
@@ -142,19 +156,44 @@ func plainCommands(t *testing.T) (out []format) {
 	rows := capture(func(cmd []byte) { out = append(out, format{name: name, encode: cmd}) })
 	c := NewClient(rows)
 	size := int64(5)
+	send := func(e *encoder) error {
+		_, err := rows.Do(ctx, 7, testKey, e.b)
+		return err
+	}
 	for _, call := range []struct {
 		name string
 		run  func() error
 	}{
 		{"command delete", func() error {
-			_, err := c.Delete(ctx, 7, string(testKey), Cond{ETag: "e", Size: &size})
+			e := newCommand(opDeleteCurrent, testKey)
+			e.cond(&Cond{ETag: "e", Size: &size})
+			return send(e)
+		}},
+		{"command set tags", func() error {
+			e := newCommand(opSetTags, testKey)
+			e.pairs(testMeta.Tags)
+			return send(e)
+		}},
+		{"command delete version", func() error {
+			e := newEncoder()
+			e.u8(uint8(opDelete))
+			e.deletion(&deleteCmd{testKey, Removal{Of: NullVersion, Cond: Cond{ETag: "e"}, Stamp: 3, Bypass: true, Owner: "o"}, 9})
+			return send(e)
+		}},
+		{"command update", func() error {
+			_, err := c.Update(ctx, 7, string(testKey), &Update{Of: NullVersion, Stamp: 3, Set: allAttrs, Meta: testExtras, Tell: TagsSet})
 			return err
 		}},
-		{"command set tags", func() error { return c.SetTags(ctx, 7, string(testKey), testMeta.Tags) }},
+		{"command set rules", func() error { return c.SetRules(ctx, 7, Rules{5, Enabled, true, false, Governance, time.Hour}) }},
+		{"command done", func() error { return c.Done(ctx, 7, Events, []Change{{Key: string(testKey), Seq: 4}}) }},
+		{"command turn", func() error {
+			_, err := c.Move(ctx, 7, &Move{Job: "job", Step: Keep, Holder: 1, Gen: 2, For: time.Second, State: []byte("s")})
+			return err
+		}},
 		{"command abort", func() error { _, err := c.Abort(ctx, 7, string(testKey), testUpload); return err }},
 		{"command drain", func() error { return c.Drain(ctx, 7, string(testKey)) }},
 		{"command seal", func() error { return c.Seal(ctx, 7) }},
-		{"command unseal", func() error { _, err := c.walkSeal(ctx, 7, opUnseal); return err }},
+		{"command unseal", func() error { _, err := c.walkRanges(ctx, 7, opUnseal); return err }},
 		{"command discard", func() error {
 			return c.discard(ctx, 7, testKey, &Body{Placed: []store.Placed{{Ref: store.Ref{Blob: store.MakeBlobID(1, 2, 3, 4), Len: 5, CRC: 6}}}})
 		}},
@@ -239,7 +278,7 @@ func TestUnknownFormat(t *testing.T) {
 	flags[1] |= flagEncrypted
 	_, err := decodeObjRec(flags)
 	require.True(t, store.Is(err, store.KindUnknownFormat))
-	_, err = decodeObjRec(append(bytes.Clone(rowFormats()[0].encode), byte(tlvEncryption), 0))
+	_, err = decodeObjRec(append(bytes.Clone(rowFormats()[0].encode), byte(lastTLV+100), 0))
 	require.True(t, store.Is(err, store.KindUnknownFormat))
 	require.Equal(t, store.KindUnknownFormat, store.KindOf(e.rawDo([]byte{formatV1, 77})))
 	require.Equal(t, store.KindInvalid, store.KindOf(e.rawDo([]byte{formatV1})))

@@ -11,12 +11,13 @@ func (e *encoder) window(w *Window) {
 	e.u64(uint64(w.Suffix))
 	e.u16(uint16(w.Part))
 	e.raw(w.Version[:])
+	e.raw(w.Of[:])
 }
 
 func (d *decoder) window() (w Window) {
 	w.Off, w.Len, w.Suffix = int64(d.u64()), int64(d.u64()), int64(d.u64())
 	w.Part = int(d.u16())
-	copy(w.Version[:], d.take(len(w.Version)))
+	w.Version, w.Of = d.version(), d.version()
 	d.bad = d.bad || w.Off < 0 || w.Suffix < 0
 	return w
 }
@@ -36,15 +37,12 @@ func readGet(rd store.Reader, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, getting); err != nil {
 		return nil, err
 	}
-	head, err := loadHead(rd, key)
+	head, err := w.load(rd, key)
 	if err != nil {
 		return nil, err
 	}
-	if head == nil {
-		return nil, fail(getting, key, store.KindNotFound, ReasonKey, "")
-	}
-	if w.Version != (VersionID{}) && w.Version != head.Version {
-		return nil, fail(getting, key, store.KindConflict, ReasonChanged, "it was replaced meanwhile; start again")
+	if head.Marker {
+		return encodeObject(&Object{Record: head.Record}), nil
 	}
 	o := Object{}
 	if o.Off, o.Len, err = clip(rd, key, head, &w); err != nil {
@@ -56,6 +54,18 @@ func readGet(rd store.Reader, d *decoder) ([]byte, error) {
 	}
 	o.Record, o.Pieces, o.Next = head.Record, loc.pieces, loc.off
 	return encodeObject(&o), nil
+}
+
+// load returns the version that the window is of.
+func (w *Window) load(rd store.Reader, key []byte) (*objRec, error) {
+	if w.Version == Current {
+		return requireVersion(rd, getting, key, w.Of)
+	}
+	r, err := loadVersion(rd, key, w.Version)
+	if err == nil && r == nil {
+		err = fail(getting, key, store.KindConflict, ReasonChanged, "it was replaced meanwhile; start again")
+	}
+	return r, err
 }
 
 // clip turns the window into bytes of the object.
@@ -102,8 +112,7 @@ func partWindow(rd store.Reader, key []byte, head *objRec, n int) (off, size int
 // packs them, uvarint count, and per piece u8 1 and its bytes, or u8 0 and
 // uvarint offset and length in the next ref.
 func encodeObject(o *Object) []byte {
-	rec := objRec{Record: o.Record}
-	head := rec.encode()
+	head := o.Record.encode()
 	large := len(head)
 	var refs []store.Ref
 	for _, p := range o.Pieces {

@@ -14,8 +14,39 @@ func makeVersion(at store.Time, nonce uint32) VersionID {
 	return v
 }
 
-// String returns the id in hex.
-func (v VersionID) String() string { return hex.EncodeToString(v[:]) }
+// Ids that no version has, and that select one.
+var (
+	// Current selects the newest version of a key.
+	Current VersionID
+	// NullVersion selects the one that was made while versioning was not enabled.
+	NullVersion = VersionID{11: 1}
+)
+
+// String returns the id as clients see it: in hex, or "null".
+func (v VersionID) String() string {
+	if v == NullVersion {
+		return "null"
+	}
+	return hex.EncodeToString(v[:])
+}
+
+// ParseVersionID reads what [VersionID.String] wrote. Anything else is [store.KindInvalid],
+// [ReasonVersion].
+func ParseVersionID(s string) (v VersionID, err error) {
+	if s == "null" {
+		return NullVersion, nil
+	}
+	b, err := hex.DecodeString(s)
+	if copy(v[:], b); err != nil || len(b) != len(v) || v.Compare(NullVersion) <= 0 {
+		return Current, fail("parse version id", nil, store.KindInvalid, ReasonVersion, "Invalid version id specified")
+	}
+	return v, nil
+}
+
+func (d *decoder) version() (v VersionID) {
+	copy(v[:], d.take(len(v)))
+	return v
+}
 
 // UploadID names a multipart upload: u64 group time of its initiation in ms |
 // u64 random. Uploads of a key sort by their initiation.

@@ -31,6 +31,14 @@ const (
 
 	// maxName bounds an owner's id, a storage class and an ETag override.
 	maxName = 128
+	// maxOpaque bounds a version's Encryption, and its ACL, in bytes.
+	maxOpaque = 16 << 10
+	// maxState bounds the state of a job, in bytes.
+	maxState = 64 << 10
+	// maxReply is the size, in bytes, behind which a listing of versions goes on in another query.
+	maxReply = 1 << 20
+	// keysPerCommand is how many keys a command may name: of the longest, some 256 KiB.
+	keysPerCommand = 250
 	// maxPieces is how many pieces one reply to a Get names: 8 GiB of full blobs.
 	maxPieces = 1024
 	// inlineFree is how many refs of a replaced multipart object are freed in

@@ -99,7 +99,7 @@ func (r *listedRow) decode(b []byte) error {
 		case tlvChecksum:
 			r.rec.Checksum = decodeChecksum(value, &d.bad)
 		default:
-			return tag < tlvOwner
+			return tag <= lastTLV
 		}
 		return true
 	})

@@ -41,12 +41,13 @@ func (d *decoder) part() (p Part) {
 const listingParts = "list parts"
 
 // partsQuery asks for a page of parts behind one. For the parts of an object,
-// upload is not used.
+// upload is not used, and for those of an upload not the version.
 //
-// Format 1: header | key | 16 B upload id | u16 after | uvarint max.
+// Format 1: header | key | 16 B upload id | 12 B version | u16 after | uvarint max.
 type partsQuery struct {
 	key    []byte
 	upload UploadID
+	of     VersionID
 	after  int
 	max    int
 }
@@ -54,6 +55,7 @@ type partsQuery struct {
 func (q *partsQuery) encode(op opcode) []byte {
 	e := newCommand(op, q.key)
 	e.raw(q.upload[:])
+	e.raw(q.of[:])
 	e.u16(uint16(q.after))
 	e.uvarint(uint64(q.max))
 	return e.b
@@ -63,7 +65,7 @@ func decodePartsQuery(d *decoder) (q partsQuery, err error) {
 	if q.key, err = d.key(listingParts); err != nil {
 		return q, err
 	}
-	q.upload = d.upload()
+	q.upload, q.of = d.upload(), d.version()
 	q.after = int(d.u16())
 	n := d.uvarint()
 	d.bad = d.bad || n > MaxPage
@@ -122,7 +124,7 @@ func (q *partsQuery) rows(rd store.Reader, e *encoder) (n int, more bool, err er
 	return n, false, nil
 }
 
-// readObjectParts answers with parts of the current object, by position. An
+// readObjectParts answers with parts of a version, by position. An
 // object of one body has none.
 //
 // Reply: u8 format | head row without body | uvarint count | parts | u8 more.
@@ -131,16 +133,13 @@ func readObjectParts(rd store.Reader, d *decoder) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	head, err := loadHead(rd, q.key)
+	head, err := requireVersion(rd, listingParts, q.key, q.of)
 	if err != nil {
 		return nil, err
 	}
-	if head == nil {
-		return nil, fail(listingParts, q.key, store.KindNotFound, ReasonKey, "")
-	}
 	n := max(0, min(q.max, head.Parts-q.after))
 	e := newEncoder()
-	e.bytes((&objRec{Record: head.Record}).encode())
+	e.bytes(head.Record.encode())
 	e.uvarint(uint64(n))
 	var x *indexRec
 	for at := q.after; at < q.after+n; at++ {

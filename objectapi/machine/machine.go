@@ -7,28 +7,38 @@ type opcode uint8
 
 // The commands.
 const (
-	opPut      opcode = 1
-	opDelete   opcode = 2
-	opSetTags  opcode = 3
-	opCreate   opcode = 4
-	opPutPart  opcode = 5
-	opComplete opcode = 6
-	opAbort    opcode = 7
-	opDrain    opcode = 8
-	opSeal     opcode = 9
-	opUnseal   opcode = 10
-	opDiscard  opcode = 11
+	opPut           opcode = 1
+	opDeleteCurrent opcode = 2 // retired
+	opSetTags       opcode = 3 // retired
+	opCreate        opcode = 4
+	opPutPart       opcode = 5
+	opComplete      opcode = 6
+	opAbort         opcode = 7
+	opDrain         opcode = 8
+	opSeal          opcode = 9
+	opUnseal        opcode = 10
+	opDiscard       opcode = 11
+	opUnder         opcode = 12 // an envelope
+	opAdopt         opcode = 13
+	opDelete        opcode = 14
+	opUpdate        opcode = 15
+	opDone          opcode = 16
+	opTurn          opcode = 17
 )
 
 // The queries.
 const (
-	askGet         opcode = 128
-	askList        opcode = 129
-	askUpload      opcode = 130
-	askListParts   opcode = 131
-	askListUploads opcode = 132
-	askObjectParts opcode = 133
-	askDead        opcode = 134
+	askGet          opcode = 128
+	askList         opcode = 129
+	askUpload       opcode = 130
+	askListParts    opcode = 131
+	askListUploads  opcode = 132
+	askObjectParts  opcode = 133
+	askDead         opcode = 134
+	askListVersions opcode = 135
+	askEvents       opcode = 136
+	askReplication  opcode = 137
+	askTurn         opcode = 138
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -52,57 +62,73 @@ func (m *Machine) Kind() store.Kind { return store.KindObject }
 // there before: none, as only an empty bucket is sealed.
 func (m *Machine) Pinned() []store.Col { return []store.Col{colSeal} }
 
-// Inspect implements [store.Machine]. Deletions of any kind free space, and what
-// drains them.
-func (m *Machine) Inspect(cmd []byte) (frees bool, err error) {
-	op, err := newDecoder(cmd).opcode()
-	switch {
-	case err != nil:
-		return false, err
-	case op < opPut || op > opDiscard:
-		return false, unknownFormat("command number", uint8(op))
-	}
-	return op == opDelete || op == opAbort || op == opDrain || op == opSeal || op == opDiscard, nil
+// command is how a command is run.
+type command struct {
+	apply func(*Machine, *txn, *decoder) ([]byte, error)
+	// frees tells that it gives space back, or is needed for that.
+	frees bool
+	// sealed tells that it works on a sealed bucket; to all others that is gone.
+	sealed bool
 }
 
-// Apply implements [store.Machine]. Seal, Unseal and Drain work on a sealed
-// bucket; to everything else it is gone.
+// plain adapts what needs nothing of the machine.
+func plain(f func(*txn, *decoder) ([]byte, error)) func(*Machine, *txn, *decoder) ([]byte, error) {
+	return func(_ *Machine, t *txn, d *decoder) ([]byte, error) { return f(t, d) }
+}
+
+var commands = map[opcode]command{
+	opPut:     {apply: plain(applyPut)},
+	opDelete:  {apply: plain(applyDelete), frees: true},
+	opUpdate:  {apply: plain(applyUpdate)},
+	opDiscard: {apply: (*Machine).applyDiscard, frees: true},
+
+	opCreate:   {apply: plain(applyCreate)},
+	opPutPart:  {apply: plain(applyPutPart)},
+	opComplete: {apply: (*Machine).applyComplete},
+	opAbort:    {apply: plain(applyAbort), frees: true},
+
+	opDrain:  {apply: plain(applyDrain), frees: true, sealed: true},
+	opSeal:   {apply: plain(applySeal), frees: true, sealed: true},
+	opUnseal: {apply: plain(applyUnseal), sealed: true},
+	opAdopt:  {apply: plain(applyAdopt), frees: true},
+	opDone:   {apply: plain(applyDone), frees: true},
+	opTurn:   {apply: plain(applyTurn), frees: true},
+
+	opDeleteCurrent: {apply: plain(applyDeleteCurrent), frees: true},
+	opSetTags:       {apply: plain(applySetTags)},
+}
+
+// findCommand reads up to a command's own fields.
+func findCommand(d *decoder) (command, envelope, error) {
+	op, under, err := d.command()
+	c, ok := commands[op]
+	if err == nil && !ok {
+		err = unknownFormat("command number", uint8(op))
+	}
+	return c, under, err
+}
+
+// Inspect implements [store.Machine].
+func (m *Machine) Inspect(cmd []byte) (frees bool, err error) {
+	c, _, err := findCommand(newDecoder(cmd))
+	return c.frees, err
+}
+
+// Apply implements [store.Machine].
 func (m *Machine) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error) {
 	d := newDecoder(cmd)
-	op, err := d.opcode()
+	c, under, err := findCommand(d)
+	if err == nil && !c.sealed {
+		err = checkOpen(tx)
+	}
 	if err != nil {
 		return nil, err
 	}
-	switch op {
-	case opDrain:
-		return applyDrain(tx, d)
-	case opSeal:
-		return applySeal(tx, at, d)
-	case opUnseal:
-		return applyUnseal(tx, d)
-	}
-	if err := checkOpen(tx); err != nil {
+	t, err := begin(tx, at, &under)
+	if err != nil {
 		return nil, err
 	}
-	switch op {
-	case opPut:
-		return applyPut(tx, at, d)
-	case opDelete:
-		return applyDelete(tx, d)
-	case opSetTags:
-		return applySetTags(tx, d)
-	case opCreate:
-		return applyCreate(tx, at, d)
-	case opPutPart:
-		return applyPutPart(tx, at, d)
-	case opComplete:
-		return m.applyComplete(tx, at, d)
-	case opAbort:
-		return applyAbort(tx, d)
-	case opDiscard:
-		return m.applyDiscard(tx, d)
-	}
-	return nil, unknownFormat("command number", uint8(op))
+	return c.apply(m, t, d)
 }
 
 // Read implements [store.Machine]. Queries of the same range see one snapshot,
@@ -133,6 +159,14 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readListUploads(rd, d)
 	case askObjectParts:
 		return readObjectParts(rd, d)
+	case askListVersions:
+		return readListVersions(rd, d)
+	case askEvents:
+		return readOutbox(rd, d, colEvents)
+	case askReplication:
+		return readOutbox(rd, d, colReplication)
+	case askTurn:
+		return readTurn(rd, d)
 	}
 	return nil, unknownFormat("query number", uint8(op))
 }
@@ -166,64 +200,6 @@ func checkKey(op string, key []byte) error {
 		return fail(op, key, store.KindInvalid, ReasonKey, "a key has at least one byte")
 	case len(key) > MaxKey:
 		return fail(op, key[:64], store.KindTooLarge, ReasonKey, "a key has at most 1,024 bytes")
-	}
-	return nil
-}
-
-// References implements [store.Machine]. The places a blob may be referred from
-// are the head row, the manifest row that belongs to it, and the part rows of
-// the key: of uploads in progress, of the object made of parts, and of the dead
-// that Drain has not reached. For an object of many parts that is a walk over
-// all of them, about a microsecond a part, however many blobs are asked for.
-func (m *Machine) References(rd store.Reader, key []byte, blobs []store.BlobID) ([]bool, error) {
-	w := wanted{at: map[store.BlobID]int{}, named: make([]bool, len(blobs))}
-	for i, b := range blobs {
-		w.at[b] = i
-	}
-	head, err := loadHead(rd, key)
-	if err != nil {
-		return nil, err
-	}
-	if head != nil {
-		refs := head.body.refs
-		if head.body.kind == bodyManifest {
-			if refs, err = loadManifest(rd, key, head.Version); err != nil {
-				return nil, err
-			}
-		}
-		w.mark(refs)
-	}
-	return w.named, w.markParts(rd, key)
-}
-
-// wanted are blobs that are looked for in rows.
-type wanted struct {
-	at    map[store.BlobID]int // those not found yet, by their place in named
-	named []bool
-}
-
-func (w *wanted) mark(refs []store.Ref) {
-	for _, r := range refs {
-		if i, ok := w.at[r.Blob]; ok {
-			w.named[i] = true
-			delete(w.at, r.Blob)
-		}
-	}
-}
-
-// markParts looks through the parts of all uploads of key.
-func (w *wanted) markParts(rd store.Reader, key []byte) (err error) {
-	it, err := rd.Iter(colPart, key, keyAfter(key))
-	if err != nil {
-		return err
-	}
-	defer func() { err = closeIter(it, err) }()
-	for len(w.at) > 0 && it.Next() {
-		p, err := decodePartRec(it.Value())
-		if err != nil {
-			return err
-		}
-		w.mark(p.body.refs)
 	}
 	return nil
 }

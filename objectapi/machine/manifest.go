@@ -87,19 +87,17 @@ func loadIndex(rd store.Reader, key []byte, v VersionID, page int) (*indexRec, e
 	return decodeIndexRec(b)
 }
 
-// writeIndex writes the pages of parts and returns how many there are.
-func writeIndex(tx store.Txn, key []byte, v VersionID, parts []indexPart) (pages int) {
+// writeIndex writes the pages of parts.
+func writeIndex(tx store.Txn, key []byte, v VersionID, parts []indexPart) {
 	start := int64(0)
-	for len(parts) > 0 {
+	for page := 0; len(parts) > 0; page++ {
 		x := indexRec{start: start, parts: parts[:min(len(parts), indexPage)]}
-		tx.Put(colManifest, key, rowSuffix(v[:], pages), x.encode())
+		tx.Put(colManifest, key, rowSuffix(v[:], page), x.encode())
 		for _, p := range x.parts {
 			start += p.size
 		}
 		parts = parts[len(x.parts):]
-		pages++
 	}
-	return pages
 }
 
 // findPage returns the page whose parts hold offset off. It searches the pages,

@@ -26,7 +26,13 @@ const (
 	tlvStorageClass       tlv = 11
 	tlvOverride           tlv = 12
 	tlvChecksum           tlv = 13
-	tlvEncryption         tlv = 14 // kept for server-side encryption
+	tlvEncryption         tlv = 14
+	tlvACL                tlv = 15
+	tlvLock               tlv = 16
+	tlvTiering            tlv = 17
+	tlvReplication        tlv = 18
+
+	lastTLV = tlvReplication
 )
 
 // texts pairs the tags of plain strings with their fields.
@@ -67,6 +73,27 @@ func (e *encoder) pairsField(t tlv, ps []Pair) {
 // meta writes the fields of m that are set. Class is not among them: it has a
 // fixed place.
 func (e *encoder) meta(m *Meta) {
+	e.firstFields(m)
+	e.lastFields(m)
+}
+
+// lastFields writes those that come behind a row's own.
+func (e *encoder) lastFields(m *Meta) {
+	e.opaque(tlvEncryption, m.Encryption)
+	e.opaque(tlvACL, m.ACL)
+	e.opaque(tlvLock, m.lockField())
+	e.opaque(tlvTiering, m.Tiering)
+	e.text(tlvReplication, m.Replication)
+}
+
+func (e *encoder) opaque(t tlv, v []byte) {
+	if len(v) > 0 {
+		e.u8(uint8(t))
+		e.bytes(v)
+	}
+}
+
+func (e *encoder) firstFields(m *Meta) {
 	for _, t := range m.texts() {
 		e.text(t.tag, *t.field)
 	}
@@ -117,6 +144,16 @@ func (m *Meta) field(tag tlv, value []byte, bad *bool) (ok bool) {
 		m.Owner = string(value)
 	case tlvStorageClass:
 		m.StorageClass = string(value)
+	case tlvEncryption:
+		m.Encryption = value
+	case tlvACL:
+		m.ACL = value
+	case tlvLock:
+		m.decodeLock(value, bad)
+	case tlvTiering:
+		m.Tiering = value
+	case tlvReplication:
+		m.Replication = string(value)
 	default:
 		return false
 	}
@@ -142,7 +179,8 @@ func (m *Meta) check(op string, key []byte) error {
 	if headers > MaxHeaders || user > MaxUserMeta {
 		return fail(op, key, store.KindTooLarge, ReasonMetadata, "")
 	}
-	if len(m.Owner) > maxName || len(m.StorageClass) > maxName {
+	if len(m.Owner) > maxName || len(m.StorageClass) > maxName || len(m.Replication) > maxName ||
+		len(m.Encryption) > maxOpaque || len(m.ACL) > maxOpaque || len(m.Tiering) > maxName {
 		return fail(op, key, store.KindInvalid, ReasonMalformed, "")
 	}
 	return checkTags(op, key, m.Tags)

@@ -197,7 +197,7 @@ func (m *model) delete(t *rapid.T) {
 	if have == nil {
 		reason = "" // what was to go is gone
 	}
-	d, err := m.c.Delete(ctx, m.ns, key, c)
+	d, err := m.c.Delete(ctx, m.ns, key, Removal{Cond: c})
 	if reason != "" {
 		requireFails(t, err, kind, reason)
 		return
@@ -209,7 +209,7 @@ func (m *model) delete(t *rapid.T) {
 
 func (m *model) tag(t *rapid.T) {
 	key, want := keys.Draw(t, "key"), tags.Draw(t, "tags")
-	err := m.c.SetTags(ctx, m.ns, key, want)
+	_, err := m.c.Update(ctx, m.ns, key, &Update{Set: AttrTags, Meta: Meta{Tags: want}})
 	if m.objects[key] == nil {
 		requireFails(t, err, store.KindNotFound, ReasonKey)
 		return
@@ -333,7 +333,7 @@ func (m *model) list(t *rapid.T) {
 // empty ends everything and checks that nothing refers to any blob.
 func (m *model) empty(t *rapid.T) {
 	for _, key := range modelKeys {
-		_, err := m.c.Delete(ctx, m.ns, key, Cond{})
+		_, err := m.c.Delete(ctx, m.ns, key, Removal{})
 		require.NoError(t, err)
 	}
 	require.NoError(t, m.c.Seal(ctx, m.ns))

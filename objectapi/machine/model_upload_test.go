@@ -238,7 +238,7 @@ func (m *model) listParts(t *rapid.T) {
 	if have := m.objects[key]; have != nil {
 		var got []int64
 		for more := true; more; {
-			_, parts, left, err := m.c.ObjectParts(ctx, m.ns, key, len(got), limit)
+			_, parts, left, err := m.c.ObjectParts(ctx, m.ns, key, Current, len(got), limit)
 			require.NoError(t, err)
 			for _, p := range parts {
 				got = append(got, p.Size)

@@ -8,24 +8,29 @@ import (
 // Flags of an objRec. Numbers are stored; a set flag that this version does
 // not know makes the row of an unknown format.
 const (
-	flagDeleteMarker = 1 << 0 // kept for versioning
+	flagDeleteMarker = 1 << 0
 	flagInline       = 1 << 1
 	flagPacked       = 1 << 2 // kept for the packer
 	flagMultipart    = 1 << 3
 	flagEncrypted    = 1 << 4 // kept for server-side encryption
 	flagDegraded     = 1 << 5 // kept; missing shards are in the host's hint rows
+	flagVersioned    = 1 << 6
 
-	knownFlags = flagInline | flagMultipart
+	knownFlags = flagDeleteMarker | flagInline | flagMultipart | flagVersioned
 )
 
-// objRec is the value of a head row.
+// objRec is the value of a version's row.
 //
 // Format 1: u8 format | u8 flags | u16 class | u64 size | u64 modified ms |
 // 12 B version | 16 B MD5 | u16 parts | u8 body kind, body | fields.
 type objRec struct {
 	Record
 	body body
+	head bool // the row is in colHead
 }
+
+// encode returns the row without a body, as replies have it.
+func (r *Record) encode() []byte { return (&objRec{Record: *r}).encode() }
 
 // flags are derived, so that they cannot contradict the fields; they are stored
 // for readers that look at the first bytes of a row only.
@@ -36,6 +41,12 @@ func (r *objRec) flags() uint8 {
 	}
 	if r.Parts > 0 {
 		f |= flagMultipart
+	}
+	if r.Marker {
+		f |= flagDeleteMarker
+	}
+	if r.Versioned {
+		f |= flagVersioned
 	}
 	return f
 }
@@ -50,7 +61,7 @@ func (r *objRec) encode() []byte {
 	e.raw(r.MD5[:])
 	e.u16(uint16(r.Parts))
 	e.body(&r.body)
-	e.meta(&r.Meta)
+	e.firstFields(&r.Meta)
 	e.text(tlvOverride, r.Override)
 	if c := r.Checksum; c.Algorithm != checksum.None {
 		var inner encoder
@@ -59,6 +70,7 @@ func (r *objRec) encode() []byte {
 		e.u8(uint8(tlvChecksum))
 		e.bytes(inner.b)
 	}
+	e.lastFields(&r.Meta)
 	return e.b
 }
 
@@ -89,6 +101,7 @@ func (d *decoder) objHead(r *objRec) error {
 	if flags&^knownFlags != 0 {
 		return unknownFormat("object row flags", flags)
 	}
+	r.Marker, r.Versioned = flags&flagDeleteMarker != 0, flags&flagVersioned != 0
 	r.Class = d.class()
 	r.Size = d.size()
 	r.Modified = d.time()
@@ -118,7 +131,7 @@ func decodeChecksum(b []byte, bad *bool) Checksum {
 
 // info returns what a command that made the object says of it.
 func (r *objRec) info() *Info {
-	return &Info{Version: r.Version, Modified: r.Modified, Size: r.Size, ETag: r.ETag(), Checksum: r.Checksum}
+	return &Info{Version: r.Version, Versioned: r.Versioned, Modified: r.Modified, Size: r.Size, ETag: r.ETag(), Checksum: r.Checksum}
 }
 
 // loadHead returns the current object of key, nil if there is none.
@@ -127,5 +140,10 @@ func loadHead(rd store.Reader, key []byte) (*objRec, error) {
 	if err != nil || !ok {
 		return nil, err
 	}
-	return decodeObjRec(v)
+	r, err := decodeObjRec(v)
+	if err != nil {
+		return nil, err
+	}
+	r.head = true
+	return r, nil
 }

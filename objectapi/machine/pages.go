@@ -13,6 +13,15 @@ type listed[T any] struct {
 	row   T
 }
 
+// suffix returns where in its key the row is, if a reply can end within a key. Others end with
+// a range, which has all rows of its keys.
+func (x *listed[T]) suffix() []byte {
+	if v, ok := any(&x.row).(*Version); ok && !x.group {
+		return v.Version.suffix()
+	}
+	return nil
+}
+
 // decodeListing reads the reply of a listing of one range.
 func decodeListing[T any](b []byte, row func(*decoder) (string, T)) (items []listed[T], next []byte, err error) {
 	const leastRow = 40 // bytes, of a usual one; only a guess
@@ -68,9 +77,8 @@ func listRanges[T any](ctx context.Context, c *Client, ns store.NS, op opcode, s
 			break
 		}
 		at = next
-		// All rows of a key are in one range, so none of the last key's are ahead.
 		if n := len(items); n > 0 {
-			s.after, s.afterRow = []byte(items[n-1].key), nil
+			s.after, s.afterRow = []byte(items[n-1].key), items[n-1].suffix()
 		}
 	}
 	if len(items) > size {

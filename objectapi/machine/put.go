@@ -83,7 +83,7 @@ func (c *putCmd) check() error {
 // applyPut replaces the current object. Everything that can refuse the command
 // comes before the first write, and the new blobs are referred to before the old
 // ones are let go, so an age fence that refuses them leaves the old object whole.
-func applyPut(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
+func applyPut(t *txn, d *decoder) ([]byte, error) {
 	c, err := decodePut(d)
 	if err != nil {
 		return nil, err
@@ -91,37 +91,44 @@ func applyPut(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	head, err := loadHead(tx, c.key)
+	head, err := loadHead(t, c.key)
 	if err != nil {
 		return nil, err
 	}
 	if err := c.cond.check(putting, c.key, head); err != nil {
 		return nil, err
 	}
-	rec := c.record(at)
-	if rec.body, err = c.content.take(tx, headRefs); err != nil {
+	rec := c.record()
+	if err := t.stamp(c.key, rec, head, c.nonce); err != nil {
 		return nil, err
 	}
-	info := rec.info()
-	if head != nil {
-		info.Replaced = true
-		if info.Drain, err = freeObject(tx, c.key, head); err != nil {
-			return nil, err
-		}
+	if rec.body, err = c.content.take(t, headRefs); err != nil {
+		return nil, err
+	}
+	info, err := t.create(c.key, rec, head)
+	if err != nil {
+		return nil, err
 	}
 	if rec.body.kind == bodyManifest {
-		tx.Put(colManifest, c.key, rowSuffix(rec.Version[:], 0), encodeManifest(c.content.refs))
+		t.Put(colManifest, c.key, rowSuffix(rec.Version[:], 0), encodeManifest(c.content.refs))
 	}
-	tx.Put(colHead, c.key, nil, rec.encode())
 	return encodeInfo(info), nil
 }
 
-// record returns the object's row, but for its body. The time and the order of
-// the write are those of the group, never of the gateway.
-func (c *putCmd) record(at store.Time) *objRec {
-	r := &objRec{Record: Record{
-		Meta: c.Meta, Size: c.size, Modified: at, Version: makeVersion(at, c.nonce), MD5: c.md5, Override: c.override,
-	}}
+// create installs a new object, and tells of it.
+func (t *txn) create(key []byte, rec, head *objRec) (info *Info, err error) {
+	info = rec.info()
+	info.Replaced = head != nil
+	if info.Drain, err = t.install(key, rec, head); err != nil {
+		return nil, err
+	}
+	return info, t.tell(Created, key, rec)
+}
+
+// record returns the object's row, but for its body, its time and its id: those are the
+// group's, never the gateway's.
+func (c *putCmd) record() *objRec {
+	r := &objRec{Record: Record{Meta: c.Meta, Size: c.size, MD5: c.md5, Override: c.override}}
 	if c.alg != checksum.None {
 		r.Checksum = Checksum{Algorithm: c.alg, Type: checksum.FullObject, Sum: c.sum}
 	}
@@ -131,7 +138,7 @@ func (c *putCmd) record(at store.Time) *objRec {
 // encodeInfo writes the reply of a command that made an object.
 //
 // Format 1: u8 format | 12 B version | u64 modified | u64 size | etag | u8
-// checksum type | u8 checksum algorithm, checksum | u8 replaced | u8 drain.
+// checksum type | u8 checksum algorithm, checksum | u8 replaced | u8 drain | u8 versioned.
 func encodeInfo(i *Info) []byte {
 	e := newEncoder()
 	e.raw(i.Version[:])
@@ -142,6 +149,7 @@ func encodeInfo(i *Info) []byte {
 	e.sum(i.Checksum.Algorithm, i.Checksum.Sum)
 	e.bool(i.Replaced)
 	e.bool(i.Drain)
+	e.bool(i.Versioned)
 	return e.b
 }
 
@@ -154,6 +162,6 @@ func decodeInfo(b []byte) (*Info, error) {
 	i.ETag = d.str()
 	i.Checksum.Type = checksum.Type(d.u8())
 	i.Checksum.Algorithm, i.Checksum.Sum = d.sum()
-	i.Replaced, i.Drain = d.bool(), d.bool()
+	i.Replaced, i.Drain, i.Versioned = d.bool(), d.bool(), d.bool()
 	return i, d.finish(store.KindInternal, "reply")
 }

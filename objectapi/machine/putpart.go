@@ -62,7 +62,7 @@ func (c *partCmd) check(up *uploadRec) error {
 // looked at besides, so parts of one upload arrive in any order and from many
 // gateways, each a command of its own; an upload that ended meanwhile refuses
 // the part, whose blobs are then discarded.
-func applyPutPart(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
+func applyPutPart(t *txn, d *decoder) ([]byte, error) {
 	c, err := decodePutPart(d)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func applyPutPart(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
 	if c.number < 1 || c.number > MaxParts {
 		return nil, fail(puttingPart, c.key, store.KindInvalid, ReasonPartNumber, "parts are numbered 1 to 10,000")
 	}
-	up, err := loadUpload(tx, puttingPart, c.key, c.upload)
+	up, err := loadUpload(t, puttingPart, c.key, c.upload)
 	if err != nil {
 		return nil, err
 	}
@@ -78,16 +78,16 @@ func applyPutPart(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
 		return nil, err
 	}
 	suffix := rowSuffix(c.upload[:], c.number)
-	if err := freePart(tx, c.key, suffix); err != nil {
+	if err := freePart(t, c.key, suffix); err != nil {
 		return nil, err
 	}
-	part := partRec{size: c.size, modified: at, md5: c.md5, alg: c.alg, sum: c.sum}
-	if part.body, err = c.content.take(tx, MaxRefs); err != nil {
+	part := partRec{size: c.size, modified: t.at, md5: c.md5, alg: c.alg, sum: c.sum}
+	if part.body, err = c.content.take(t, MaxRefs); err != nil {
 		return nil, err
 	}
-	tx.Put(colPart, c.key, suffix, part.encode())
+	t.Put(colPart, c.key, suffix, part.encode())
 	e := newEncoder()
-	e.u64(uint64(at))
+	e.u64(uint64(t.at))
 	return e.b, nil
 }
 

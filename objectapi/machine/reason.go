@@ -5,15 +5,17 @@ import "cairn/store"
 // The reasons refine an error's kind. With the kind in brackets, this is the
 // whole table that a front end maps to its own codes.
 const (
-	ReasonBucket = "bucket" // [NotFound] the bucket is sealed; [NotEmpty] it has objects
-	ReasonKey    = "key"    // [NotFound] no such object; [Invalid], [TooLarge] the key is empty or too long
-	ReasonUpload = "upload" // [NotFound] no such upload
+	ReasonBucket  = "bucket"  // [NotFound] the bucket is sealed; [NotEmpty] it has objects
+	ReasonKey     = "key"     // [NotFound] no such object; [Invalid], [TooLarge] the key is empty or too long
+	ReasonVersion = "version" // [NotFound] no such version; [Invalid] no id of one
+	ReasonLocked  = "locked"  // [Denied] by a retention or a legal hold
+	ReasonUpload  = "upload"  // [NotFound] no such upload
 
 	ReasonExists   = "exists"   // [Precondition] Cond.Absent
 	ReasonETag     = "etag"     // [Precondition] Cond.ETag
 	ReasonSize     = "size"     // [Precondition] Cond.Size
 	ReasonModified = "modified" // [Precondition] Cond.Modified
-	ReasonChanged  = "changed"  // [Conflict] Window.Version is not the current one
+	ReasonChanged  = "changed"  // [Conflict] Window.Version is gone; a Stamp is another
 
 	ReasonPart       = "part"        // [Invalid] a listed part does not exist, or has another ETag or checksum
 	ReasonPartOrder  = "part-order"  // [Invalid] the list is not ascending

@@ -26,6 +26,14 @@ type Meta struct {
 	Owner              string      // canonical id
 	StorageClass       string      // S3's name; empty means STANDARD
 	Class              store.Class // where the data was placed
+	Retention          Retention
+	Hold               Hold
+
+	// The machine keeps these and does not read them.
+	Encryption  []byte // how the data is sealed; empty: it is not
+	ACL         []byte // empty: private
+	Tiering     []byte // of restores and access tiers
+	Replication string // x-amz-replication-status
 }
 
 // Checksum is an S3 checksum; its zero value is none. Sum is the raw value,
@@ -40,16 +48,44 @@ type Checksum struct {
 // orders the writes of a key by their commit.
 type VersionID [12]byte
 
-// Record is an object as its key's current row describes it.
+// Record is an object, or a marker, as its row describes it.
 type Record struct {
 	Meta
-	Size     int64
-	Modified store.Time // when the write committed; for a multipart object, its completion
-	Version  VersionID
-	MD5      [md5.Size]byte // of the data; of the parts' MD5s if Parts > 0
-	Parts    int            // parts of a multipart object, else 0
-	Override string         // ETag that is not the MD5, without quotes
-	Checksum Checksum
+	Size      int64
+	Modified  store.Time // when the write committed; for a multipart object, its completion
+	Version   VersionID
+	Versioned bool           // it was made while versioning was enabled; else it is the null version
+	Marker    bool           // it says that the key is deleted, and has no bytes
+	MD5       [md5.Size]byte // of the data; of the parts' MD5s if Parts > 0
+	Parts     int            // parts of a multipart object, else 0
+	Override  string         // ETag that is not the MD5, without quotes
+	Checksum  Checksum
+}
+
+// ID returns the id by which clients know the version.
+func (r *Record) ID() VersionID {
+	if !r.Versioned {
+		return NullVersion
+	}
+	return r.Version
+}
+
+// MarkerError is the error of asking for an object and finding a marker. It is
+// [store.KindNotFound], [ReasonKey].
+type MarkerError struct {
+	Marker *Record
+	ByID   bool // it was asked for by its id, and not as the current version
+	error
+}
+
+// Unwrap returns the [store.Error].
+func (e *MarkerError) Unwrap() error { return e.error }
+
+func (r *Record) notMarker(key string, of VersionID) error {
+	if !r.Marker {
+		return nil
+	}
+	return &MarkerError{r, of != Current, NoKey(key)}
 }
 
 // ETag returns the entity tag without quotes: the MD5 in hex, with "-N" behind
@@ -88,11 +124,12 @@ type Object struct {
 
 // Window selects bytes of an object. The zero value selects none.
 type Window struct {
-	Off, Len int64 // Len < 0: to the end
-	Suffix   int64 // if > 0: the last Suffix bytes, whatever Off and Len say
-	Part     int   // if > 0: the bytes of the Part-th part, the first being 1, whatever the others say
-	// Version, if not zero, makes the Get fail with [store.KindConflict] if the
-	// object is not that one any more.
+	Off, Len int64     // Len < 0: to the end
+	Suffix   int64     // if > 0: the last Suffix bytes, whatever Off and Len say
+	Part     int       // if > 0: the bytes of the Part-th part, the first being 1, whatever the others say
+	Of       VersionID // which version
+	// Version, if not zero, is the Record.Version of an earlier Get that this one goes on
+	// from, whatever Of says. If that is gone the error is [store.KindConflict].
 	Version VersionID
 }
 
@@ -121,11 +158,12 @@ type Cond struct {
 
 // Info is what a command that made an object says of it.
 type Info struct {
-	Version  VersionID
-	Modified store.Time
-	Size     int64
-	ETag     string // without quotes
-	Checksum Checksum
-	Replaced bool // there was an object before
-	Drain    bool // call [Client.Drain] for this key soon: freed data waits for it
+	Version   VersionID
+	Versioned bool
+	Modified  store.Time
+	Size      int64
+	ETag      string // without quotes
+	Checksum  Checksum
+	Replaced  bool // there was an object before
+	Drain     bool // call [Client.Drain] for this key soon: freed data waits for it
 }

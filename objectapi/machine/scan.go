@@ -16,6 +16,7 @@ type scan struct {
 	after     []byte // rows of this key and before are left out; empty: none
 	afterRow  []byte // if set, rows of key after behind this suffix are in
 	max       int
+	full      func() bool // if set: whether the reply is large enough to end early
 }
 
 func (e *encoder) scan(s *scan) {
@@ -49,6 +50,9 @@ func (s *scan) run(rd store.Reader, row func(store.Iterator) error, group func([
 	ok := s.start(it)
 	n := 0
 	for ; ok && n < s.max; n++ {
+		if s.full != nil && s.full() {
+			return bytes.Clone(it.Key()), nil
+		}
 		g := s.groupOf(it.Key())
 		if g == nil {
 			if err := row(it); err != nil {

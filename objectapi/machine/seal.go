@@ -41,12 +41,12 @@ func checkOpen(rd store.Reader) error {
 //
 // Format 1: header. Reply: u8 format | u8 was sealed before | u8 further range,
 // its first key.
-func applySeal(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
+func applySeal(t *txn, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, sealing); err != nil {
 		return nil, err
 	}
 	for _, col := range []store.Col{colHead, colVersion} {
-		key, err := firstKey(tx, col, nil)
+		key, err := firstKey(t, col, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -54,29 +54,29 @@ func applySeal(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
 			return nil, fail(sealing, nil, store.KindNotEmpty, ReasonBucket, "delete its objects first")
 		}
 	}
-	sealed, err := isSealed(tx)
+	sealed, err := isSealed(t)
 	if err != nil {
 		return nil, err
 	}
 	if !sealed {
-		tx.Put(colSeal, tx.RangeStart(), nil, sealRow(at))
+		t.Put(colSeal, t.RangeStart(), nil, sealRow(t.at))
 	}
-	return sealReply(tx, sealed), nil
+	return sealReply(t, sealed), nil
 }
 
 // applyUnseal opens the range again.
 //
 // Format and reply are those of [applySeal].
-func applyUnseal(tx store.Txn, d *decoder) ([]byte, error) {
+func applyUnseal(t *txn, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, sealing); err != nil {
 		return nil, err
 	}
-	sealed, err := isSealed(tx)
+	sealed, err := isSealed(t)
 	if err != nil {
 		return nil, err
 	}
-	tx.Delete(colSeal, tx.RangeStart(), nil)
-	return sealReply(tx, sealed), nil
+	t.Delete(colSeal, t.RangeStart(), nil)
+	return sealReply(t, sealed), nil
 }
 
 func sealReply(rd store.Reader, sealed bool) []byte {

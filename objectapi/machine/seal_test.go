@@ -20,9 +20,9 @@ func TestSeal(t *testing.T) {
 	}
 	requireFails(t, e.c.Seal(ctx, e.ns), store.KindNotEmpty, ReasonBucket)
 	e.put("a", "the ranges sealed before are open again")
-	_, err := e.c.Delete(ctx, e.ns, "a", Cond{})
+	_, err := e.c.Delete(ctx, e.ns, "a", Removal{})
 	require.NoError(t, err)
-	_, err = e.c.Delete(ctx, e.ns, "q", Cond{})
+	_, err = e.c.Delete(ctx, e.ns, "q", Removal{})
 	require.NoError(t, err)
 
 	require.NoError(t, e.c.Seal(ctx, e.ns))
@@ -51,7 +51,7 @@ func TestSealTakenBack(t *testing.T) {
 	e.s.Split(e.ns, []byte("m"))
 	e.put("z", "an object")
 	id, list := e.upload("a", "part")
-	_, err := e.c.walkSeal(ctx, e.ns, opSeal)
+	_, err := e.c.walkRanges(ctx, e.ns, opSeal)
 	requireFails(t, err, store.KindNotEmpty, ReasonBucket)
 	require.NoError(t, e.c.Drain(ctx, e.ns, "a"))
 	require.NoError(t, e.c.Sweep(ctx, e.ns))
@@ -68,14 +68,14 @@ func (e *env) everything(key string) map[string]func() error {
 	return map[string]func() error{
 		"put":    func() error { _, err := e.c.Put(ctx, e.ns, key, e.object(key, "x")); return err },
 		"head":   func() error { _, err := e.c.Head(ctx, e.ns, key); return err },
-		"delete": func() error { _, err := e.c.Delete(ctx, e.ns, key, Cond{}); return err },
-		"tags":   func() error { return e.c.SetTags(ctx, e.ns, key, nil) },
+		"delete": func() error { _, err := e.c.Delete(ctx, e.ns, key, Removal{}); return err },
+		"tags":   func() error { _, err := e.c.Update(ctx, e.ns, key, &Update{}); return err },
 		"list":   func() error { _, err := e.c.List(ctx, e.ns, List{Max: 1, Prefix: key}); return err },
 		"create": func() error { _, err := e.c.CreateUpload(ctx, e.ns, key, &Upload{}); return err },
 		"part":   func() error { _, err := e.c.PutPart(ctx, e.ns, key, id, &PutPart{Number: 1}); return err },
 		"parts":  func() error { _, _, _, err := e.c.ListParts(ctx, e.ns, key, id, 0, 1); return err },
 		"object parts": func() error {
-			_, _, _, err := e.c.ObjectParts(ctx, e.ns, key, 0, 1)
+			_, _, _, err := e.c.ObjectParts(ctx, e.ns, key, Current, 0, 1)
 			return err
 		},
 		"uploads": func() error { _, err := e.c.ListUploads(ctx, e.ns, ListUploads{Max: 1, Prefix: key}); return err },

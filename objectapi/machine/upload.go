@@ -42,7 +42,7 @@ func decodeCreate(d *decoder) (c createCmd, err error) {
 
 // applyCreate writes the upload's row. The upload id begins with the time of the
 // group, so that uploads of a key list by their initiation.
-func applyCreate(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
+func applyCreate(t *txn, d *decoder) ([]byte, error) {
 	c, err := decodeCreate(d)
 	if err != nil {
 		return nil, err
@@ -53,9 +53,9 @@ func applyCreate(tx store.Txn, at store.Time, d *decoder) ([]byte, error) {
 	if err := c.Meta.check(creating, c.key); err != nil {
 		return nil, err
 	}
-	id := makeUpload(at, c.nonce)
-	rec := uploadRec{Meta: c.Meta, initiated: at, alg: c.alg, typ: c.typ}
-	tx.Put(colUpload, c.key, id[:], rec.encode())
+	id := makeUpload(t.at, c.nonce)
+	rec := uploadRec{Meta: c.Meta, initiated: t.at, alg: c.alg, typ: c.typ}
+	t.Put(colUpload, c.key, id[:], rec.encode())
 	e := newEncoder()
 	e.raw(id[:])
 	return e.b, nil
@@ -72,7 +72,7 @@ const aborting = "abort upload"
 // applyAbort ends an upload and frees its parts.
 //
 // Format 1: header | key | 16 B upload id. Reply: u8 format | u8 drain.
-func applyAbort(tx store.Txn, d *decoder) ([]byte, error) {
+func applyAbort(t *txn, d *decoder) ([]byte, error) {
 	key, err := d.key(aborting)
 	if err != nil {
 		return nil, err
@@ -81,11 +81,11 @@ func applyAbort(tx store.Txn, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, aborting); err != nil {
 		return nil, err
 	}
-	if _, err := loadUpload(tx, aborting, key, id); err != nil {
+	if _, err := loadUpload(t, aborting, key, id); err != nil {
 		return nil, err
 	}
-	tx.Delete(colUpload, key, id[:])
-	left, err := bury(tx, key, id, &deadRec{}, inlineFree)
+	t.Delete(colUpload, key, id[:])
+	left, err := bury(t, key, id, &deadRec{}, inlineFree)
 	if err != nil {
 		return nil, err
 	}

@@ -17,11 +17,13 @@ const (
 	EncryptionConfigurationNotFound   Code = "ServerSideEncryptionConfigurationNotFoundError"
 	EntityTooLarge                    Code = "EntityTooLarge"
 	EntityTooSmall                    Code = "EntityTooSmall"
+	IllegalVersioningConfiguration    Code = "IllegalVersioningConfigurationException"
 	IncompleteBody                    Code = "IncompleteBody"
 	InternalError                     Code = "InternalError"
 	InvalidAccessKeyID                Code = "InvalidAccessKeyId"
 	InvalidArgument                   Code = "InvalidArgument"
 	InvalidBucketName                 Code = "InvalidBucketName"
+	InvalidBucketState                Code = "InvalidBucketState"
 	InvalidChunkSizeError             Code = "InvalidChunkSizeError"
 	InvalidDigest                     Code = "InvalidDigest"
 	InvalidLocationConstraint         Code = "InvalidLocationConstraint"
@@ -33,6 +35,7 @@ const (
 	InvalidRange                      Code = "InvalidRange"
 	InvalidRedirectLocation           Code = "InvalidRedirectLocation"
 	InvalidRequest                    Code = "InvalidRequest"
+	InvalidRetentionPeriod            Code = "InvalidRetentionPeriod"
 	InvalidStorageClass               Code = "InvalidStorageClass"
 	InvalidTag                        Code = "InvalidTag"
 	InvalidToken                      Code = "InvalidToken"
@@ -53,6 +56,7 @@ const (
 	NoSuchCORSConfiguration           Code = "NoSuchCORSConfiguration"
 	NoSuchKey                         Code = "NoSuchKey"
 	NoSuchLifecycleConfiguration      Code = "NoSuchLifecycleConfiguration"
+	NoSuchObjectLockConfiguration     Code = "NoSuchObjectLockConfiguration"
 	NoSuchTagSet                      Code = "NoSuchTagSet"
 	NoSuchUpload                      Code = "NoSuchUpload"
 	NoSuchVersion                     Code = "NoSuchVersion"
@@ -96,11 +100,13 @@ var table = map[Code]row{
 	EncryptionConfigurationNotFound:   {404, "The server side encryption configuration was not found."},
 	EntityTooLarge:                    {400, "Your proposed upload exceeds the maximum allowed object size."},
 	EntityTooSmall:                    {400, "Your proposed upload is smaller than the minimum allowed object size."},
+	IllegalVersioningConfiguration:    {400, "The versioning configuration specified in the request is not valid."},
 	IncompleteBody:                    {400, "You did not provide the number of bytes specified by the Content-Length HTTP header."},
 	InternalError:                     {500, "An internal error occurred. Try again."},
 	InvalidAccessKeyID:                {403, "The access key ID that you provided does not exist in our records."},
 	InvalidArgument:                   {400, "Invalid Argument"},
 	InvalidBucketName:                 {400, "The specified bucket is not valid."},
+	InvalidBucketState:                {409, "The request is not valid for the current state of the bucket."},
 	InvalidChunkSizeError:             {400, "Only the last chunk is allowed to have a size less than 8192 bytes."},
 	InvalidDigest:                     {400, "The Content-MD5 or checksum value that you specified is not valid."},
 	InvalidLocationConstraint:         {400, "The specified location constraint is not valid."},
@@ -112,6 +118,7 @@ var table = map[Code]row{
 	InvalidRange:                      {416, "The requested range is not satisfiable."},
 	InvalidRedirectLocation:           {400, "The website redirect location must begin with http://, https:// or /."},
 	InvalidRequest:                    {400, "Invalid Request"},
+	InvalidRetentionPeriod:            {400, "The default retention period must be 1 day to 100 years."},
 	InvalidStorageClass:               {400, "The storage class that you specified is not valid."},
 	InvalidTag:                        {400, "The tag provided was not a valid tag."},
 	InvalidToken:                      {400, "The provided token is malformed or otherwise not valid."},
@@ -132,6 +139,7 @@ var table = map[Code]row{
 	NoSuchCORSConfiguration:           {404, "The CORS configuration does not exist."},
 	NoSuchKey:                         {404, "The specified key does not exist."},
 	NoSuchLifecycleConfiguration:      {404, "The lifecycle configuration does not exist."},
+	NoSuchObjectLockConfiguration:     {404, "The specified object does not have an Object Lock configuration."},
 	NoSuchTagSet:                      {404, "The TagSet does not exist."},
 	NoSuchUpload:                      {404, "The specified multipart upload does not exist. The upload ID might not be valid, or the multipart upload might have been aborted or completed."},
 	NoSuchVersion:                     {404, "The version ID specified in the request does not match an existing version."},

@@ -27,7 +27,7 @@ func TestZoneMissesADeletionAndACollection(t *testing.T) {
 	c.Kill("c1")
 	c.Kill("c2")
 	c.await(func() bool {
-		_, err := machine.NewClient(c.st).Delete(c.t.Context(), c.ns, "deleted", machine.Cond{})
+		_, err := machine.NewClient(c.st).Delete(c.t.Context(), c.ns, "deleted", machine.Removal{})
 		return err == nil
 	})
 	c.Advance(25 * time.Hour)

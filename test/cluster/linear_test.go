@@ -141,7 +141,7 @@ func (h *history) send(st store.Store, r request, inline bool) (o outcome, done 
 	case reqGet:
 		o.value, err = h.get(ctx, st, cl, r.key)
 	case reqDelete:
-		_, err = cl.Delete(ctx, h.ns, r.key, machine.Cond{})
+		_, err = cl.Delete(ctx, h.ns, r.key, machine.Removal{})
 	default:
 		p := &machine.Put{Size: int64(len(r.value)), MD5: md5.Sum([]byte(r.value))}
 		p.Cond = machine.Cond{Absent: r.kind == reqCreate}

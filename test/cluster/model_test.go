@@ -80,7 +80,7 @@ func drawOp(rng *rand.Rand, i int) func(store.Store, store.NS) string {
 		case 0, 1, 2:
 			return put(st, ns, key, data, absent)
 		case 3:
-			d, err := cl.Delete(context.Background(), ns, key, machine.Cond{})
+			d, err := cl.Delete(context.Background(), ns, key, machine.Removal{})
 			return fmt.Sprint(d, kindOf(err))
 		case 4:
 			return read(st, ns, key, machine.Window{Off: off, Len: n})

@@ -188,7 +188,7 @@ func TestComparisonFindsMissingShards(t *testing.T) {
 	coded, deleted, uncommitted := c.object("coded", 1<<20), c.object("deleted", 1<<20), c.blob("late", 1<<20).Blob
 	copied := c.object("copied", 10_000)
 	c.Advance(2 * time.Hour)
-	_, err := machine.NewClient(c.st).Delete(t.Context(), c.ns, "deleted", machine.Cond{})
+	_, err := machine.NewClient(c.st).Delete(t.Context(), c.ns, "deleted", machine.Removal{})
 	require.NoError(t, err)
 	left := []store.BlobID{deleted, uncommitted}
 	for _, blob := range left {

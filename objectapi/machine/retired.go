@@ -1,0 +1,37 @@
+package machine
+
+import "cairn/store"
+
+// Nobody sends these commands any more, but a log that was written before an upgrade has them.
+
+// applyDeleteCurrent is a Delete with nothing but a condition.
+//
+// Format 1: header | key | cond.
+func applyDeleteCurrent(t *txn, d *decoder) ([]byte, error) {
+	key, err := d.key(deleting)
+	if err != nil {
+		return nil, err
+	}
+	c := deleteCmd{key: key, Removal: Removal{Cond: d.cond()}}
+	if err := d.finish(store.KindInvalid, deleting); err != nil {
+		return nil, err
+	}
+	_, err = c.run(t)
+	return nil, err
+}
+
+// applySetTags is an Update of the current object's tags.
+//
+// Format 1: header | key | pairs.
+func applySetTags(t *txn, d *decoder) ([]byte, error) {
+	key, err := d.key(updating)
+	if err != nil {
+		return nil, err
+	}
+	u := Update{Set: AttrTags, Meta: Meta{Tags: d.pairs()}}
+	if err := d.finish(store.KindInvalid, updating); err != nil {
+		return nil, err
+	}
+	_, err = u.run(t, key)
+	return nil, err
+}
