@@ -53,9 +53,9 @@ func (b *budget) give(n int) {
 // crowded reports whether more than half is taken.
 func (b *budget) crowded() bool { return b.used.Load() > b.size/2 }
 
-// admit counts a request in, or refuses it.
-func (g *Gateway) admit() error {
-	if g.draining.Load() {
+// admit counts a request in, or refuses it. Work of our own ends after the draining.
+func (g *Gateway) admit(own bool) error {
+	if g.draining.Load() && !own {
 		return s3err.Msg(s3err.ServiceUnavailable, "This node is shutting down. Connect to another.").
 			WithHeader("Connection", "close")
 	}

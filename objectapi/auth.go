@@ -12,6 +12,10 @@ import (
 // request without any form of authentication; what is signed and cannot be
 // verified fails here.
 func (q *request) authenticate() (err error) {
+	if who := q.ownCaller(); who != nil {
+		q.who = &sigv4.Caller{Identity: who, Payload: sigv4.Unsigned}
+		return nil
+	}
 	if q.endpoint == websiteEndpoint || q.r.Method == http.MethodOptions {
 		// These are anonymous whatever they carry. A preflight has the URL of the request that
 		// it asks about, with a signature that is good for that one's method only.

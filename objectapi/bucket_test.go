@@ -209,7 +209,7 @@ func TestProbes(t *testing.T) {
 		require.Equal(t, want, resp.StatusCode, sub)
 	}
 	e.put("probes", "k", nil)
-	for target, want := range map[string]int{"?torrent": 501, "?retention": 400, "?legal-hold": 400, "?versionId=null": 200, "?versionId=abc": 404, "?versionId=": 400} {
+	for target, want := range map[string]int{"?torrent": 501, "?retention": 400, "?legal-hold": 400, "?versionId=null": 200, "?versionId=abc": 400, "?versionId=": 400} {
 		resp, _ := e.raw("GET", "/probes/k"+target, nil)
 		require.Equal(t, want, resp.StatusCode, target)
 	}

@@ -35,6 +35,8 @@ type Config struct {
 
 	// Day is how long a day lasts for rules that count days; 24 hours if zero.
 	Day time.Duration
+	// Now is the clock; time.Now if nil.
+	Now func() time.Time
 
 	Limits Limits
 
@@ -61,6 +63,9 @@ const minMemory = 32 << 20
 func (c *Config) setDefaults() {
 	if c.Region == "" {
 		c.Region = "us-east-1"
+	}
+	if c.Now == nil {
+		c.Now = time.Now
 	}
 	if c.Day == 0 {
 		c.Day = 24 * time.Hour

@@ -2,7 +2,6 @@ package objectapi
 
 import (
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"testing"

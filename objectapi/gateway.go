@@ -12,6 +12,7 @@ import (
 	"cairn/iam/sigv4"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/checksum"
+	"cairn/objectapi/jobs"
 	"cairn/objectapi/machine"
 	"cairn/store"
 )
@@ -49,6 +50,7 @@ type Gateway struct {
 	tracer   trace.Tracer
 
 	// Background work. stop ends it; running counts it and the requests.
+	jobs    *jobs.Runner
 	drains  chan drain
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -76,7 +78,7 @@ func New(cfg Config) (*Gateway, error) {
 		day:     cfg.Day,
 		limits:  cfg.Limits,
 		hasher:  checksum.NewHasher(),
-		now:     time.Now,
+		now:     cfg.Now,
 
 		keepAliveAfter: 10 * time.Second,
 		retryAfter:     500 * time.Millisecond,
@@ -87,6 +89,7 @@ func New(cfg Config) (*Gateway, error) {
 		drains:         make(chan drain, queuedDrains),
 		stop:           stop,
 	}
+	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.running.Add(2)
 	go g.runDrains(ctx)
 	go g.runResumes(ctx)
@@ -101,6 +104,7 @@ func (g *Gateway) Drain() { g.draining.Store(true) }
 // The http.Server should have been shut down before.
 func (g *Gateway) Close() {
 	g.Drain()
+	g.jobs.Close()
 	g.stop()
 	g.running.Wait()
 	g.hasher.Close()

@@ -25,6 +25,13 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	g.running.Add(1)
 	defer g.running.Done()
+	if g.handle(w, r) != nil {
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// handle answers a request. Its only error is errCut.
+func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	q := g.newRequest(w, r)
 	_ = q.conn.SetWriteDeadline(time.Time{}) // the previous request left one
 	g.observer.begin()
@@ -32,14 +39,15 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = q.conn.SetWriteDeadline(time.Now().Add(g.limits.Stall)) // for what is still buffered
 	g.observer.end(q, err)
 	if errors.Is(err, errCut) {
-		panic(http.ErrAbortHandler)
+		return err
 	}
+	return nil
 }
 
 // serve runs the request and answers its error, if any. It returns the error
 // for the log.
 func (q *request) serve() error {
-	if err := q.g.admit(); err != nil {
+	if err := q.g.admit(q.ownCaller() != nil); err != nil {
 		return q.fail(err)
 	}
 	defer q.g.leave()

@@ -51,10 +51,11 @@ type Step uint8
 
 // The steps. All but Wake are for one holder; whether it has the turn, the answer tells.
 const (
-	Take    Step = 1 // if nobody else has the turn, and the job is due or the bucket has changed
-	Keep    Step = 2 // renews the turn
-	Release Step = 3 // gives it up
-	Wake    Step = 4 // makes the job due now, or when its holder releases it
+	Take      Step = 1 // if nobody else has the turn, and the job is due or the bucket has changed
+	Keep      Step = 2 // renews the turn
+	Release   Step = 3 // gives it up
+	Wake      Step = 4 // makes the job due now, or when its holder releases it
+	TakeEarly Step = 5 // Take, due or not
 )
 
 // Move is a command on a job's turn.
@@ -98,7 +99,7 @@ func applyTurn(t *txn, d *decoder) ([]byte, error) {
 		return nil, err
 	}
 	step, holder, gen, until, state := Step(d.u8()), d.u64(), d.u64(), t.at+d.time()&(1<<48-1), d.optional()
-	d.bad = d.bad || job[0] == 0 || len(state) > maxState || step < Take || step > Wake || holder == 0 && step != Wake
+	d.bad = d.bad || job[0] == 0 || len(state) > maxState || step < Take || step > TakeEarly || holder == 0 && step != Wake
 	if err := d.finish(store.KindInvalid, turning); err != nil {
 		return nil, err
 	}
@@ -117,16 +118,17 @@ func applyTurn(t *txn, d *decoder) ([]byte, error) {
 
 // move reports whether it changed the turn.
 func (r *Turn) move(step Step, holder, gen uint64, now, until store.Time, state []byte) bool {
-	free := r.Holder == 0 && (r.Due <= now || gen > r.Gen)
+	take := step == Take || step == TakeEarly
+	free := r.Holder == 0 && (r.Due <= now || gen > r.Gen || step == TakeEarly)
 	abandoned := r.Holder != 0 && (r.Until <= now || r.Holder == holder)
 	switch {
 	case step == Wake:
 		r.Due = now
 		return true
-	case step == Take && (free || abandoned):
+	case take && (free || abandoned):
 		r.Holder, r.Until, r.Due, r.Gen = holder, until, never, max(gen, r.Gen)
 		return true
-	case step == Take || r.Holder != holder:
+	case take || r.Holder != holder:
 		return false
 	case step == Keep:
 		r.Until = until

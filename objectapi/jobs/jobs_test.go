@@ -1,0 +1,142 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/objectapi/bucket"
+	"cairn/objectapi/machine"
+	"cairn/store"
+	"cairn/store/memstore"
+)
+
+// cell is a bucket that wants a job, in a bubble.
+type cell struct {
+	t   *testing.T
+	mem *memstore.Store
+	b   *bucket.Bucket
+}
+
+func newCell(t *testing.T) *cell {
+	c := &cell{t: t, mem: memstore.New(machine.New())}
+	docs := bucket.Docs{bucket.FieldLifecycle: []byte("first")}
+	n, err := c.mem.CreateName(t.Context(), store.Name{Kind: store.NameBucket, Name: "b", Attrs: docs.Encode()})
+	require.NoError(t, err)
+	c.b, err = bucket.Open(n)
+	require.NoError(t, err)
+	return c
+}
+
+// runner starts one that can change no row while cut is set.
+func (c *cell) runner(cut *atomic.Bool, run func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error)) *Runner {
+	rows := &memstore.Faulty{Store: c.mem, BeforeDo: func(context.Context, []byte, []byte) error {
+		if cut != nil && cut.Load() {
+			return store.Errorf(store.KindUnavailable, "do", "cut off")
+		}
+		return nil
+	}}
+	r := Start(Config{bucket.NewRegistry(c.mem), machine.NewClient(rows), time.Now, slog.New(slog.DiscardHandler)})
+	r.Add(Job{Name: "job", Wants: func(b *bucket.Bucket) bool { return b.Has(bucket.FieldLifecycle) }, Run: run, AtOnce: 1})
+	c.t.Cleanup(r.Close)
+	return r
+}
+
+func (c *cell) set(doc string) {
+	_, err := bucket.NewRegistry(c.mem).Update(c.t.Context(), c.b, func(_ *bucket.Bucket, docs *bucket.Docs) error {
+		docs[bucket.FieldLifecycle] = []byte(doc)
+		return nil
+	})
+	require.NoError(c.t, err)
+}
+
+func TestAJobRunsOnceWhenItIsDueHoweverManyCouldRunIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		var runs atomic.Int32
+		var r *Runner
+		for range 3 {
+			r = c.runner(nil, func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
+				runs.Add(1)
+				time.Sleep(2 * lease)
+				return time.Hour - 2*lease, nil
+			})
+		}
+		time.Sleep(3*time.Hour + 30*time.Minute)
+		require.EqualValues(t, 4, runs.Load())
+		r.Nudge(c.b, "job")
+		synctest.Wait()
+		require.EqualValues(t, 5, runs.Load())
+		require.NoError(t, r.Wake(t.Context(), c.b, "job"))
+		time.Sleep(2*lease + time.Second)
+		require.EqualValues(t, 6, runs.Load())
+	})
+}
+
+func TestAnotherGoesOnFromTheStateOfOneThatIsCutOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		var cut, running atomic.Bool
+		c.runner(&cut, func(ctx context.Context, _ *bucket.Bucket, turn *Turn) (time.Duration, error) {
+			running.Store(true)
+			defer running.Store(false)
+			err := turn.Save(ctx, []byte("half"))
+			cut.Store(true)
+			<-ctx.Done()
+			return 0, err
+		})
+		time.Sleep(2 * time.Second)
+		found := make(chan string, 1)
+		c.runner(nil, func(_ context.Context, _ *bucket.Bucket, turn *Turn) (time.Duration, error) {
+			found <- string(turn.State())
+			return time.Hour, nil
+		})
+		time.Sleep(lease - 2*time.Second)
+		require.Empty(t, found)
+		time.Sleep(3 * time.Second)
+		require.Equal(t, "half", <-found)
+		require.False(t, running.Load())
+	})
+}
+
+func TestAChangeOfTheBucketEndsARunAndStartsAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		var by atomic.Value
+		r := c.runner(nil, func(ctx context.Context, b *bucket.Bucket, _ *Turn) (time.Duration, error) {
+			by.Store(string(b.Doc(bucket.FieldLifecycle)))
+			<-ctx.Done()
+			by.Store("")
+			return time.Hour, nil
+		})
+		for _, doc := range []string{"first", "second", ""} {
+			c.set(doc)
+			time.Sleep(2 * time.Second)
+			synctest.Wait()
+			require.Equal(t, doc, by.Load())
+		}
+		require.Empty(t, r.tasks)
+	})
+}
+
+func TestNudgesDoNotHurryAJobThatFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		var runs atomic.Int32
+		r := c.runner(nil, func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
+			runs.Add(1)
+			return 0, errors.New("no")
+		})
+		for range 200 {
+			r.Nudge(c.b, "job")
+			time.Sleep(100 * time.Millisecond)
+		}
+		require.EqualValues(t, 5, runs.Load()) // after 0, 1, 3, 7 and 15 s
+	})
+}

@@ -1,0 +1,63 @@
+package jobs
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"cairn/objectapi/machine"
+	"cairn/store"
+)
+
+// Turn is the right to run a job for a bucket. Its methods may be called concurrently.
+type Turn struct {
+	t  *task
+	ns store.NS
+
+	mu    sync.Mutex
+	state []byte
+	ahead time.Duration // of the group's clock against ours
+}
+
+// State returns what was saved last, by this run or an earlier one anywhere; empty at first.
+func (t *Turn) State() []byte {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.state
+}
+
+// Save replaces the state (at most 64 KiB; nil: it stays) durably. A turn that was lost gives
+// [store.KindConflict].
+func (t *Turn) Save(ctx context.Context, state []byte) error {
+	return t.move(ctx, &machine.Move{Step: machine.Keep, For: lease, State: state})
+}
+
+// Now returns the time of the bucket's group, by which its objects are dated: never later than
+// that, and within a round trip of it.
+func (t *Turn) Now() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.t.r.Now().Add(t.ahead).UTC()
+}
+
+// Nudged tells of [Runner.Nudge] while the job runs.
+func (t *Turn) Nudged() <-chan struct{} { return t.t.nudged }
+
+func (t *Turn) move(ctx context.Context, m *machine.Move) error {
+	r := t.t.r
+	m.Job, m.Holder = t.t.Name, r.id
+	row, err := r.Rows.Move(ctx, t.ns, m)
+	if err != nil || m.Step == machine.Release {
+		return err
+	}
+	if row.Holder != r.id {
+		return &store.Error{Op: m.Job, Kind: store.KindConflict, Resource: t.t.name, Hint: "another node does it now"}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ahead = row.Now.Std().Sub(r.Now())
+	if m.Step != machine.Keep || m.State != nil {
+		t.state = row.State
+	}
+	return nil
+}
