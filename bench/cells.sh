@@ -13,7 +13,15 @@ trap cleanup EXIT
 
 # one_process COMMAND…: run a command against six nodes in one process.
 one_process() {
-	"$cairn" dev --dir "$work/dev" --s3 127.0.0.1:0 --admin 127.0.0.1:0 --nbd 127.0.0.1:0 --files 127.0.0.1:0 -- "$@"
+	"$cairn" dev --dir "$work/dev" --encryption-default "${CAIRN_ENCRYPTION_DEFAULT:-sse-s3}" --s3 127.0.0.1:0 --admin 127.0.0.1:0 --nbd 127.0.0.1:0 --files 127.0.0.1:0 -- "$@"
+}
+
+# stop_nodes: end the nodes that run, and forget their data.
+stop_nodes() {
+	kill "${pids[@]}"
+	wait "${pids[@]}" || true
+	pids=()
+	rm -rf "$work"/[abc][12]*
 }
 
 # node NAME NUMBER COMMAND…: run a node in the background.

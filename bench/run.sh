@@ -56,6 +56,12 @@ results=bench/RESULTS.md
 	"$cairn" --admin "$work/a1" bench objects
 	echo
 	"$cairn" --admin "$work/a1" bench block
+	stop_nodes
+	printf '```\n\n## What SSE-S3 costs\n\n```\nsix nodes in one process\n'
+	CAIRN_ENCRYPTION_DEFAULT=none one_process "$cairn" bench encryption
+	printf '\nsix processes\n'
+	CAIRN_ENCRYPTION_DEFAULT=none six_processes
+	"$cairn" --admin "$work/a1" bench encryption
 	printf '```\n\n## Other servers of block devices\n\nOne process each, one copy of the data, nothing replicated.\n\n```\n'
 	others
 	printf '```\n'

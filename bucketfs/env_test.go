@@ -23,6 +23,7 @@ import (
 	"cairn/iam"
 	"cairn/objectapi"
 	objects "cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store/memstore"
 )
 
@@ -76,7 +77,7 @@ func newEnv(t testing.TB) *env {
 	require.NoError(t, err)
 	key, err := users.CreateKey(ctx, "alice")
 	require.NoError(t, err)
-	g, err := objectapi.New(objectapi.Config{Store: mem, IAM: users})
+	g, err := objectapi.New(objectapi.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})})
 	require.NoError(t, err)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if e.front != nil {

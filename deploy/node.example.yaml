@@ -61,6 +61,11 @@ down_out: 10m
 # The time in which each disk reads and checks all it holds: 14 days.
 scrub_interval: 336h
 
+# Objects are encrypted under keys of their buckets, and those under a root key: without this
+# section, one that is derived from the cluster's key in node.json. See docs/s3/encryption.md.
+# encryption:
+#   key_file: /etc/cairn/root.key
+
 # How long a day lasts for rules by which files move to other tiers. To see them at work, make it
 # seconds.
 lifecycle_day: 24h

@@ -23,6 +23,7 @@ import (
 	"cairn/internal/testsdk"
 	"cairn/objectapi"
 	objects "cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -73,7 +74,7 @@ func newEnv(t testing.TB) *env {
 		}
 		return e.breaks()
 	}}
-	g, err := objectapi.New(objectapi.Config{Store: st, IAM: e.iam, Directories: filebucket.New(st)})
+	g, err := objectapi.New(objectapi.Config{Store: st, IAM: e.iam, Keys: sse.New(st, [32]byte{7}), Directories: filebucket.New(st)})
 	require.NoError(t, err)
 	server := httptest.NewServer(g)
 	e.url = server.URL

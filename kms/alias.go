@@ -15,17 +15,18 @@ const (
 	ownPrefix = "alias/aws/"
 )
 
-// The aliases of the keys that volumes and filesystems have if no other is asked for.
+// The aliases of the keys that volumes, filesystems and objects have if no other is asked for.
 const (
 	EBS = ownPrefix + "ebs"
 	EFS = ownPrefix + "elasticfilesystem"
+	S3  = ownPrefix + "s3"
 )
 
 // Targets is the alias of the key that seals the secrets of S3's targets.
 const Targets = ownPrefix + "targets"
 
 // defaults are the aliases whose keys are made when they are first asked for.
-var defaults = []string{EBS, EFS, Targets}
+var defaults = []string{EBS, EFS, S3, Targets}
 
 // Create makes a key. An alias, with or without "alias/" before it, may be empty.
 // Errors: [store.KindExists] if there is a key of that alias, [store.KindInvalid].

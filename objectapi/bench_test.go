@@ -18,15 +18,17 @@ import (
 
 	"cairn/iam"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 	"cairn/store/memstore"
 )
 
 // blackHole keeps the first object of blobs and forgets later ones: what remains
-// is the gateway's own cost. Reads give any bytes.
+// is the gateway's own cost. Reads give that object.
 type blackHole struct {
 	*memstore.Store
 	pool  sync.Pool
+	first []byte // the one blob of that object
 	full  atomic.Bool
 	reply atomic.Pointer[[]byte] // of the first commit
 }
@@ -35,6 +37,7 @@ func (b *blackHole) Put(ctx context.Context, owner store.Owner, class store.Clas
 	if b.full.Load() {
 		return store.Placed{Ref: store.Ref{Len: uint32(len(payload))}, Gen: 1}, nil
 	}
+	b.first = bytes.Clone(payload)
 	return b.Store.Put(ctx, owner, class, payload)
 }
 
@@ -49,7 +52,7 @@ func (b *blackHole) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed
 }
 
 func (b *blackHole) Get(_ context.Context, _ store.Ref, off, n int) (*store.Bytes, error) {
-	return store.NewBytes([][]byte{zeros[off : off+n]}, nil), nil
+	return store.NewBytes([][]byte{b.first[off : off+n]}, nil), nil
 }
 
 func (b *blackHole) Buffer(n int) []byte {
@@ -60,8 +63,6 @@ func (b *blackHole) Buffer(n int) []byte {
 }
 
 func (b *blackHole) FreeBuffer(v []byte) { b.pool.Put(v) }
-
-var zeros = make([]byte, store.MaxBlob)
 
 // nowhere is a response writer without a connection.
 type nowhere struct {
@@ -87,20 +88,22 @@ func BenchmarkGateway(b *testing.B) {
 	for _, size := range []int{4 << 10, 64 << 10, 8 << 20} {
 		for _, method := range []string{"PUT", "GET"} {
 			for _, clients := range []int{1, 8} {
-				b.Run(fmt.Sprintf("%s-%dKiB-%d", method, size>>10, clients), func(b *testing.B) {
-					benchmark(b, method, size, clients)
-				})
+				for _, mode := range []string{"plain", "sse-s3"} {
+					b.Run(fmt.Sprintf("%s-%dKiB-%d-%s", method, size>>10, clients, mode), func(b *testing.B) {
+						benchmark(b, method, size, clients, mode == "plain")
+					})
+				}
 			}
 		}
 	}
 }
 
-func benchmark(b *testing.B, method string, size, clients int) {
+func benchmark(b *testing.B, method string, size, clients int, plain bool) {
 	mem := memstore.New(machine.New())
 	e := &env{t: b, mem: mem, iam: iam.New(mem, [32]byte{7})}
 	e.key = e.user("alice")
 	var err error
-	e.gateway, err = New(Config{Store: &blackHole{Store: mem}, IAM: e.iam})
+	e.gateway, err = New(Config{Store: &blackHole{Store: mem}, IAM: e.iam, Keys: sse.New(mem, [32]byte{7}), Plain: plain})
 	require.NoError(b, err)
 	defer e.gateway.Close()
 	_, err = mem.CreateName(b.Context(), store.Name{Kind: store.NameBucket, Name: "bench", Owner: owner(e)})

@@ -27,6 +27,9 @@ func (q *request) createBucket() error {
 	if err := q.lockFromCreation(&docs); err != nil {
 		return err
 	}
+	if docs[bucket.FieldKeys], err = q.g.keys.First(q.ctx(), q.bucket); err != nil {
+		return err
+	}
 	entry, err := q.g.store.CreateName(q.ctx(), store.Name{
 		Kind: store.NameBucket, Name: q.bucket, Owner: q.owner(), Attrs: docs.Encode(),
 	})

@@ -195,7 +195,7 @@ func TestProbes(t *testing.T) {
 	for sub, want := range map[string]string{
 		"policy": "NoSuchBucketPolicy", "policyStatus": "NoSuchBucketPolicy", "lifecycle": "NoSuchLifecycleConfiguration",
 		"cors": "NoSuchCORSConfiguration", "tagging": "NoSuchTagSet", "website": "NoSuchWebsiteConfiguration",
-		"encryption": "ServerSideEncryptionConfigurationNotFoundError", "object-lock": "ObjectLockConfigurationNotFoundError",
+		"object-lock": "ObjectLockConfigurationNotFoundError",
 		"replication": "ReplicationConfigurationNotFoundError", "inventory": "NotImplemented", "analytics&id=1": "NotImplemented",
 		"versioning": "", "location": "", "acl": "", "logging": "", "notification": "", "accelerate": "", "requestPayment": "",
 		"publicAccessBlock": "", "ownershipControls": "", "versions": "", "uploads": "", "unknown-key": "",

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/iam"
+	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 	"cairn/store"
 )
@@ -18,6 +19,11 @@ import (
 type Config struct {
 	Store store.Store
 	IAM   *iam.Service
+	Keys  *sse.Keys
+
+	// Plain stores those objects without encryption of which neither request nor bucket says
+	// anything.
+	Plain bool
 
 	// Directories opens the buckets that are directories of shared filesystems; nil: there
 	// are none.
@@ -91,8 +97,8 @@ func (c *Config) setDefaults() {
 // validate reports all problems.
 func (c *Config) validate() error {
 	var problems []error
-	if c.Store == nil || c.IAM == nil {
-		problems = append(problems, errors.New("store and IAM must be given"))
+	if c.Store == nil || c.IAM == nil || c.Keys == nil {
+		problems = append(problems, errors.New("store, IAM and keys must be given"))
 	}
 	for _, d := range c.Domains {
 		if d == "" || d != strings.ToLower(d) || strings.ContainsAny(d, ":/ ") {

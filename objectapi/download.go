@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync"
 
+	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
 	"cairn/store"
 )
@@ -25,7 +26,9 @@ type download struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	current *fetched
-	err     error // sticky
+	err     error  // sticky
+	opened  []byte // a buffer of the store, for what is sealed
+	one     [1][]byte
 
 	ahead   chan *fetched // nil: fetch on the caller's goroutine
 	running sync.WaitGroup
@@ -34,7 +37,8 @@ type download struct {
 // fetched is a piece that is there, or will be when ready is closed.
 type fetched struct {
 	g      *Gateway
-	parts  [][]byte
+	parts  [][]byte      // its bytes, unless they are sealed
+	sealed *frame.Opener // gives them then
 	bytes  *store.Bytes
 	charge int
 	err    error
@@ -48,14 +52,18 @@ func (f *fetched) release() {
 	if f.charge > 0 {
 		f.g.downloads.give(f.charge)
 	}
-	f.bytes, f.parts, f.charge = nil, nil, 0
+	f.bytes, f.parts, f.sealed, f.charge = nil, nil, nil, 0
 }
 
-// fetch starts fetching what is left of s.
+// fetch starts fetching what is left of s. One that needs a client's key must
+// have been unlocked.
 func (s *source) fetch(ctx context.Context) *download {
 	d := &download{src: s}
 	d.ctx, d.cancel = context.WithCancel(ctx)
-	if s.single() && s.left[0].Len <= store.MaxBlob {
+	if !s.unlocked {
+		d.err = s.unlock(ctx, nil)
+	}
+	if d.err != nil || s.single() {
 		return d
 	}
 	d.ahead = make(chan *fetched, readAhead-1)
@@ -71,10 +79,13 @@ var errCollected = errors.New("the object was replaced and its data collected")
 // next returns the next bytes, which are valid until the next call; io.EOF
 // behind the last. An error comes again at every further call.
 func (d *download) next() ([][]byte, error) {
-	d.drop()
 	if d.err != nil {
 		return nil, d.err
 	}
+	if f := d.current; f != nil && f.sealed != nil && f.sealed.Left() > 0 {
+		return d.open(f.sealed)
+	}
+	d.drop()
 	f, err := d.take()
 	if f != nil {
 		d.current, err = f, f.err
@@ -86,10 +97,24 @@ func (d *download) next() ([][]byte, error) {
 		d.err = errors.Join(errCollected, err)
 	case err != nil:
 		d.err = err
+	case f.sealed != nil:
+		return d.open(f.sealed)
 	default:
 		return f.parts, nil
 	}
 	return nil, d.err
+}
+
+// open returns the next few chunks of a sealed piece: so few that they are still
+// in the processor's cache when they are sent.
+func (d *download) open(o *frame.Opener) ([][]byte, error) {
+	if d.opened == nil {
+		d.opened = d.src.g.store.Buffer(int(min(d.src.obj.Size, sendStep)) + frame.Overhead)
+	}
+	if d.one[0], d.err = o.Next(d.opened); d.err != nil {
+		return nil, d.err
+	}
+	return d.one[:], nil
 }
 
 // take returns the next piece when it is there, nil behind the last.
@@ -156,24 +181,35 @@ func (d *download) begin(p machine.Piece) *fetched {
 	if p.Data != nil {
 		return f
 	}
-	if f.err = f.g.downloads.take(d.ctx, p.Len); f.err == nil {
-		f.charge = p.Len
+	charge := p.Len
+	if p.Frame.Codec != frame.Raw {
+		charge = p.Stored() + int(p.Frame.Size)
+	}
+	if f.err = f.g.downloads.take(d.ctx, charge); f.err == nil {
+		f.charge = charge
 	}
 	return f
 }
 
-// get fetches a piece whose memory was taken.
+// get fetches a piece whose memory was taken: all of a blob that is compressed,
+// the chunks that it touches of one that is sealed.
 func (d *download) get(f *fetched, p machine.Piece) {
+	key := d.src.opener
 	switch {
 	case f.err != nil:
-	case p.Data != nil:
-		f.parts = [][]byte{p.Data}
+	case p.Frame.Codec != frame.Raw:
+		var run []byte
+		if run, f.err = f.g.getRun(d.ctx, key, &p); f.err == nil {
+			f.parts = [][]byte{run[p.Off : p.Off+p.Len]}
+			f.bytes = store.NewBytes(f.parts, func() { f.g.store.FreeBuffer(run) })
+		}
+	case key != nil:
+		from, n := frame.Span(p.Stored(), p.Off, p.Len)
+		if f.bytes, f.err = f.g.getStored(d.ctx, &p, from, n); f.err == nil {
+			f.sealed = key.Open(p.Frame, p.Place, p.Stored(), f.bytes.Parts(), p.Off, p.Len)
+		}
 	default:
-		f.err = f.g.patiently(d.ctx, func() (err error) {
-			f.bytes, err = f.g.store.Get(d.ctx, p.Ref, p.Off, p.Len)
-			return err
-		})
-		if f.err == nil {
+		if f.bytes, f.err = f.g.getStored(d.ctx, &p, p.Off, p.Len); f.err == nil {
 			f.parts = f.bytes.Parts()
 		}
 	}
@@ -183,7 +219,7 @@ func (d *download) pieceSize() int {
 	if d.src.g.downloads.crowded() {
 		return crowdedPiece
 	}
-	return store.MaxBlob
+	return frame.Max
 }
 
 func (d *download) drop() {
@@ -204,6 +240,10 @@ func (d *download) close() {
 		}
 	}
 	d.running.Wait()
+	if d.opened != nil {
+		d.src.g.store.FreeBuffer(d.opened)
+		d.opened = nil
+	}
 }
 
 // reader returns the rest of the download as a stream.

@@ -26,6 +26,7 @@ import (
 	"cairn/internal/testsdk"
 	"cairn/internal/uri"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -119,7 +120,7 @@ func newEnv(t testing.TB, change ...func(*Config)) *env {
 	e.iam = iam.New(mem, [32]byte{7})
 	e.key = e.user("alice")
 	cfg := Config{
-		Store: e.faults.wrap(mem), IAM: e.iam, Domains: []string{"s3.test"}, Registerer: e.metrics,
+		Store: e.faults.wrap(mem), IAM: e.iam, Keys: sse.New(mem, [32]byte{7}), Domains: []string{"s3.test"}, Registerer: e.metrics,
 		Logger: slog.New(slog.NewTextHandler(e.log, nil)),
 	}
 	for _, f := range change {

@@ -21,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
 
+	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/store"
@@ -163,7 +164,7 @@ func TestFailedRead(t *testing.T) {
 		}
 		require.Error(t, err)
 		require.Equal(t, 200, resp.StatusCode)
-		require.True(t, bytes.Equal(body[:i*store.MaxBlob], got))
+		require.True(t, bytes.Equal(body[:i*frame.Max], got))
 	}
 	e.faults.set(func(f *faults) { f.get = nil })
 	require.True(t, bytes.Equal(body, e.get(b, "k")))
@@ -204,7 +205,9 @@ func TestDownloadErrorStays(t *testing.T) {
 	for _, size := range []int{100_000, 20 << 20} {
 		e.put(b, "k", pattern(size))
 		e.faults.set(func(f *faults) { f.get = func(store.Ref) error { return unavailable() } })
-		src, err := e.gateway.openSource(t.Context(), contents{ns: e.ns(b), objects: e.gateway.objects}, "k", machine.Whole)
+		in, err := e.gateway.buckets.Read(t.Context(), b)
+		require.NoError(t, err)
+		src, err := e.gateway.openSource(t.Context(), contents{b: in, ns: e.ns(b), objects: e.gateway.objects}, "k", machine.Whole)
 		require.NoError(t, err)
 		d := src.fetch(t.Context())
 		for range 3 {

@@ -14,6 +14,7 @@ import (
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/jobs"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 )
 
@@ -26,6 +27,8 @@ type Gateway struct {
 	store   store.Store
 	buckets *bucket.Registry
 	objects *machine.Client
+	keys    *sse.Keys
+	plain   bool
 	dirs    Directories
 	auth    *sigv4.Authenticator
 	region  string
@@ -71,6 +74,8 @@ func New(cfg Config) (*Gateway, error) {
 		store:   cfg.Store,
 		buckets: bucket.NewRegistry(cfg.Store),
 		objects: machine.NewClient(present{cfg.Store}),
+		keys:    cfg.Keys,
+		plain:   cfg.Plain,
 		dirs:    cfg.Directories,
 		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
 		region:  cfg.Region,

@@ -38,6 +38,9 @@ func (q *request) metadata(h http.Header) (machine.Meta, error) {
 	if err := checkRedirect(m.Redirect); err != nil {
 		return m, err
 	}
+	if m.Encryption, err = q.encryptNew(h); err != nil {
+		return m, err
+	}
 	return m, checkACLHeaders(h)
 }
 

@@ -23,9 +23,10 @@ func (q *request) completeUpload() error {
 	if err != nil {
 		return err
 	}
-	if err := q.fitChecksums(id, in); err != nil {
+	if err := q.fitToUpload(id, in); err != nil {
 		return err
 	}
+	q.setEncryption(&q.sealing.Info)
 	return q.slowly(func() (*s3xml.Writer, error) {
 		info, err := q.objects.Complete(q.ctx(), q.ns, q.key, id, in)
 		if err != nil {
@@ -43,9 +44,9 @@ func (q *request) completeUpload() error {
 	})
 }
 
-// fitChecksums leaves the parts' checksums out that are not of the upload's
-// algorithm. They were checked when the parts arrived.
-func (q *request) fitChecksums(id machine.UploadID, in *machine.Complete) error {
+// fitToUpload checks the client's key, and leaves the parts' checksums out that
+// are not of the upload's algorithm. They were checked when the parts arrived.
+func (q *request) fitToUpload(id machine.UploadID, in *machine.Complete) error {
 	u, err := q.objects.Upload(q.ctx(), q.ns, q.key, id)
 	if store.Is(err, store.KindNotFound) {
 		return nil // a repeated Complete, perhaps: the command knows
@@ -58,7 +59,7 @@ func (q *request) fitChecksums(id machine.UploadID, in *machine.Complete) error 
 			p.Algorithm, p.Sum = checksum.None, nil
 		}
 	}
-	return nil
+	return q.checkCompletion(u)
 }
 
 // completion reads the request.

@@ -27,6 +27,7 @@ func (q *request) createUpload() error {
 	if err != nil {
 		return err
 	}
+	q.setEncryption(&q.sealing.Info)
 	q.set("x-amz-checksum-algorithm", alg.String())
 	q.set("x-amz-checksum-type", typ.String())
 	w := s3xml.NewWriter("InitiateMultipartUploadResult")

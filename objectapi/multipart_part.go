@@ -23,8 +23,10 @@ func (q *request) partTarget() (t partTarget, err error) {
 	if t.id, err = q.uploadID(); err != nil {
 		return t, err
 	}
-	t.upload, err = q.objects.Upload(q.ctx(), q.ns, q.key, t.id)
-	return t, err
+	if t.upload, err = q.objects.Upload(q.ctx(), q.ns, q.key, t.id); err != nil {
+		return t, err
+	}
+	return t, q.encryptMore(t.upload.Encryption, t.number)
 }
 
 // uploadPart answers UploadPart. The part's kept checksum is of the upload's
@@ -50,6 +52,7 @@ func (q *request) uploadPart() error {
 		shown = want.algorithm
 	}
 	q.set(shown.Header(), checksum.Encode(s.sums.Of(shown)))
+	q.setEncryption(&q.sealing.Info)
 	q.set("ETag", quoted(s.etag()))
 	return q.reply(http.StatusOK)
 }
@@ -57,7 +60,7 @@ func (q *request) uploadPart() error {
 // commitPart makes a stored body a part of its upload.
 func (q *request) commitPart(t partTarget, s *stored) (store.Time, error) {
 	return q.objects.PutPart(q.ctx(), q.ns, q.key, t.id, &machine.PutPart{
-		Body: s.Body, Number: t.number, Size: s.size, MD5: s.sums.MD5,
+		Body: s.Body, Number: t.number, Size: s.size, MD5: s.tag,
 		Algorithm: t.upload.Algorithm, Sum: s.sums.Of(t.upload.Algorithm),
 	})
 }
@@ -79,6 +82,7 @@ func (q *request) uploadPartCopy() error {
 		return err
 	}
 	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
+	q.setEncryption(&q.sealing.Info)
 	return q.slowly(func() (*s3xml.Writer, error) {
 		return rereading(src, open, func(src *source) (*s3xml.Writer, error) { return q.copyPart(t, src) })
 	})

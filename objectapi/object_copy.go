@@ -78,6 +78,7 @@ func (q *request) copyObject() error {
 		return err
 	}
 	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
+	q.setEncryption(&q.sealing.Info)
 	return q.slowly(func() (*s3xml.Writer, error) { return c.run(src) })
 }
 
@@ -131,7 +132,7 @@ func (c *copying) open(w machine.Window) (*source, error) {
 		return nil, invalidRequest("The specified copy source is larger than the maximum allowable size for a copy source: %d", int64(maxBody))
 	}
 	same := c.from.ns == c.q.ns && c.from.key == c.q.key && c.from.of == machine.Current
-	if same && !c.replaceMeta && c.meta.StorageClass == src.obj.StorageClass && c.meta.Redirect == src.obj.Redirect {
+	if same && !c.replaceMeta && !c.q.changesEncryption(&src.obj.Record) && c.meta.StorageClass == src.obj.StorageClass && c.meta.Redirect == src.obj.Redirect {
 		return nil, invalidRequest("This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, storage class, website redirect location or encryption attributes.")
 	}
 	return src, nil
@@ -144,6 +145,9 @@ func (q *request) openCopySource(from copySource, w machine.Window) (*source, er
 		return nil, invalidRequest("The source of a copy request may not specifically refer to a delete marker by version id.")
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := q.unlockCopySource(src); err != nil {
 		return nil, err
 	}
 	cond := q.copyCondition()
@@ -211,7 +215,7 @@ func (c *copying) targetMeta(rec *machine.Record) machine.Meta {
 func (q *request) storeSource(src *source, class store.Class, algs ...checksum.Algorithm) (*stored, error) {
 	d := src.fetch(q.ctx())
 	defer d.close()
-	return q.g.storeBody(q.ctx(), d.reader(), src.obj.Len, q.objectOwner(), class, algs)
+	return q.storeBody(d.reader(), src.obj.Len, class, algs)
 }
 
 // checksumElements writes an object's checksum as elements.

@@ -8,6 +8,7 @@ import (
 
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 )
 
@@ -66,6 +67,9 @@ func (q *request) sendObject(sel selection) error {
 	if err != nil {
 		return err
 	}
+	if err := q.unlock(src); err != nil {
+		return err
+	}
 	n, status, err := q.describe(src.obj, sel)
 	if err != nil {
 		return err
@@ -109,6 +113,9 @@ func (q *request) headObject() error {
 	if err != nil {
 		return err
 	}
+	if err := q.checkCustomerKey(&obj.Record); err != nil {
+		return err
+	}
 	if !q.rangeHolds(&obj.Record) {
 		sel.rng = byteRange{}
 	}
@@ -146,6 +153,11 @@ func (q *request) describe(obj *machine.Object, sel selection) (n int64, status 
 		q.set("Content-Range", contentRange(off, n, rec.Size))
 	}
 	q.setMetadata(&rec.Meta)
+	encryption, err := sse.Describe(rec.Encryption)
+	if err != nil {
+		return 0, 0, err
+	}
+	q.setEncryption(&encryption)
 	q.override()
 	q.set("Content-Length", strconv.FormatInt(n, 10))
 	q.set("ETag", quoted(rec.ETag()))

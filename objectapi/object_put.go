@@ -37,6 +37,7 @@ func (q *request) putObject() error {
 		return err
 	}
 	q.setCreated()
+	q.setEncryption(&q.sealing.Info)
 	q.set("ETag", quoted(info.ETag))
 	q.setChecksum(info.Checksum, 0)
 	return q.reply(http.StatusOK)
@@ -70,7 +71,7 @@ func (q *request) storeChecked(want *digests, class store.Class, alg checksum.Al
 			return nil, 0, err
 		}
 	}
-	s, err := q.g.storeBody(q.ctx(), in, size, q.objectOwner(), class, want.algorithms(alg))
+	s, err := q.storeBody(in, size, class, want.algorithms(alg))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -80,7 +81,7 @@ func (q *request) storeChecked(want *digests, class store.Class, alg checksum.Al
 // commitObject makes a stored body the current object of the request's key.
 func (q *request) commitObject(meta *machine.Meta, cond machine.Cond, s *stored, alg checksum.Algorithm) (*machine.Info, error) {
 	info, err := q.objects.Put(q.ctx(), q.ns, q.key, &machine.Put{
-		Meta: *meta, Body: s.Body, Cond: cond, Size: s.size, MD5: s.sums.MD5,
+		Meta: *meta, Body: s.Body, Cond: cond, Size: s.size, MD5: s.tag,
 		Algorithm: alg, Sum: s.sums.Of(alg),
 	})
 	if err != nil {

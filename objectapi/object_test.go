@@ -157,7 +157,7 @@ func TestMetadata(t *testing.T) {
 	resp, _ = e.raw("HEAD", "/metadata/utf8", nil)
 	require.Equal(t, "=?UTF-8?b?w7xiZXI=?=", resp.Header.Get("X-Amz-Meta-A"))
 	for header, code := range map[string]string{
-		"X-Amz-Storage-Class": "InvalidStorageClass", "X-Amz-Server-Side-Encryption": "NotImplemented",
+		"X-Amz-Storage-Class": "InvalidStorageClass", "X-Amz-Server-Side-Encryption": "InvalidArgument",
 		"X-Amz-Object-Lock-Mode": "InvalidRequest", "X-Amz-Write-Offset-Bytes": "NotImplemented",
 		"X-Amz-Acl": "InvalidArgument", "X-Amz-Grant-Read": "AccessControlListNotSupported",
 	} {

@@ -71,13 +71,11 @@ var operations = map[route]*operation{
 	{onBucket, get, "policy"}:            {"GetBucketPolicy", scopeRead, absent(s3err.NoSuchBucketPolicy)},
 	{onBucket, get, "policyStatus"}:      {"GetBucketPolicyStatus", scopeRead, absent(s3err.NoSuchBucketPolicy)},
 	{onBucket, get, "lifecycle"}:         {"GetBucketLifecycleConfiguration", scopeRead, absent(s3err.NoSuchLifecycleConfiguration)},
-	{onBucket, get, "encryption"}:        {"GetBucketEncryption", scopeRead, absent(s3err.EncryptionConfigurationNotFound)},
 	{onBucket, get, "object-lock"}:       {"GetObjectLockConfiguration", scopeRead, lockSetting.get},
 	{onBucket, put, "object-lock"}:       {"PutObjectLockConfiguration", scopeWrite, lockSetting.put},
 	{onBucket, get, "replication"}:       {"GetBucketReplication", scopeRead, absent(s3err.ReplicationConfigurationNotFound)},
 	{onBucket, remove, "policy"}:         {"DeleteBucketPolicy", scopeWrite, nothingToDelete},
 	{onBucket, remove, "lifecycle"}:      {"DeleteBucketLifecycle", scopeWrite, nothingToDelete},
-	{onBucket, remove, "encryption"}:     {"DeleteBucketEncryption", scopeWrite, nothingToDelete},
 	{onBucket, remove, "replication"}:    {"DeleteBucketReplication", scopeWrite, nothingToDelete},
 
 	{onBucket, get, "cors"}:       {"GetBucketCors", scopeRead, corsSetting.get},
@@ -88,6 +86,11 @@ var operations = map[route]*operation{
 	{onBucket, remove, "website"}: {"DeleteBucketWebsite", scopeWrite, websiteSetting.delete},
 	{onBucket, get, "accelerate"}: {"GetBucketAccelerateConfiguration", scopeRead, accelerateSetting.get},
 	{onBucket, put, "accelerate"}: {"PutBucketAccelerateConfiguration", scopeWrite, accelerateSetting.put},
+
+	{onBucket, get, "encryption"}:    {"GetBucketEncryption", scopeRead, (*request).getBucketEncryption},
+	{onBucket, put, "encryption"}:    {"PutBucketEncryption", scopeWrite, encryptionSetting.put},
+	{onBucket, remove, "encryption"}: {"DeleteBucketEncryption", scopeWrite, encryptionSetting.delete},
+	{onObject, put, "encryption"}:    {"UpdateObjectEncryption", scopeWrite, (*request).updateObjectEncryption},
 
 	{onObject, put, ""}:                 {"PutObject", scopeWrite, (*request).putObject},
 	{onObject, put, copySub}:            {"CopyObject", scopeWrite, (*request).copyObject},

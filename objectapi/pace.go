@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
-	"cairn/store"
 )
 
 const (
@@ -42,12 +42,12 @@ func (p *pace) Read(b []byte) (int, error) {
 // blobSize returns how large the next blob should be when left bytes of the body
 // are still to come and blobs were cut.
 func (p *pace) blobSize(left int64, blobs int) int {
-	size := int64(store.MaxBlob)
+	size := int64(frame.Max)
 	if p.reading > 0 {
 		size = min(size, int64(float64(p.bytes)/p.reading.Seconds()*fillTime.Seconds()))
 	}
 	// What is left must fit the number of blobs that a body may have.
 	may := int64(machine.MaxRefs - blobs)
 	size = max(size, leastBlob, (left+may-1)/may)
-	return int(min(size, left, store.MaxBlob))
+	return int(min(size, left, frame.Max))
 }

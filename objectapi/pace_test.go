@@ -7,15 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
-	"cairn/store"
 )
 
 func TestPace(t *testing.T) {
 	fast := &pace{bytes: 64 << 10, reading: time.Millisecond}
 	slow := &pace{bytes: 64 << 10, reading: time.Second}
-	require.Equal(t, store.MaxBlob, (&pace{}).blobSize(1<<30, 0))
-	require.Equal(t, store.MaxBlob, fast.blobSize(1<<30, 0))
+	require.Equal(t, frame.Max, (&pace{}).blobSize(1<<30, 0))
+	require.Equal(t, frame.Max, fast.blobSize(1<<30, 0))
 	require.Equal(t, leastBlob, slow.blobSize(1<<30, 0))
 	require.Equal(t, 100_000, slow.blobSize(100_000, 0))
 	require.Equal(t, 5<<20, slow.blobSize(5<<30, 0), "5 GiB must fit 1,024 blobs")
@@ -30,7 +30,7 @@ func TestPaceFitsMaxRefs(t *testing.T) {
 		for ; left > 0; blobs++ {
 			p := &pace{bytes: 1 << 20, reading: time.Duration(rapid.Int64Range(1, int64(time.Minute)).Draw(t, "reading"))}
 			n := p.blobSize(left, blobs)
-			require.True(t, n > 0 && n <= store.MaxBlob, n)
+			require.True(t, n > 0 && n <= frame.Max, n)
 			left -= int64(n)
 		}
 		require.LessOrEqual(t, blobs, machine.MaxRefs)

@@ -116,6 +116,7 @@ func (q *request) postFile(form *postform.Form, policy *postform.Policy) error {
 		return err
 	}
 	q.setCreated()
+	q.setEncryption(&q.sealing.Info)
 	q.set("ETag", quoted(info.ETag))
 	q.setChecksum(info.Checksum, 0)
 	return q.posted(form.Fields, info)
@@ -127,7 +128,7 @@ func (q *request) storeFile(file io.Reader, policy *postform.Policy, meta machin
 	if err != nil {
 		return nil, err
 	}
-	s, err := q.g.storeBody(q.ctx(), &sizeLimit{body, policy.MaxSize}, size, q.objectOwner(), meta.Class, algs)
+	s, err := q.storeBody(&sizeLimit{body, policy.MaxSize}, size, meta.Class, algs)
 	if err != nil {
 		return nil, err
 	}

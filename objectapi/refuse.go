@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cairn/objectapi/s3err"
+	"cairn/objectapi/sse"
 )
 
 // maxHeaders bounds a request's headers, names and values, as S3 does.
@@ -30,12 +31,8 @@ func refuseUnoffered(method string, h http.Header) error {
 	for name := range h {
 		switch {
 		case !strings.HasPrefix(name, "X-Amz-"):
-		case strings.HasPrefix(name, "X-Amz-Server-Side-Encryption"),
-			strings.HasPrefix(name, "X-Amz-Copy-Source-Server-Side-Encryption"):
-			if method == get || method == head {
-				return invalidRequest("The encryption parameters are not applicable to this object.")
-			}
-			return notImplemented("Server-side encryption (" + strings.ToLower(name) + ")")
+		case (method == get || method == head) && sse.OfWrites(name):
+			return sse.ErrNotApplicable
 		case name == "X-Amz-Write-Offset-Bytes":
 			return notImplemented("Appending (x-amz-write-offset-bytes)")
 		case name == "X-Amz-If-Match-Initiated-Time":

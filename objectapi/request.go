@@ -14,6 +14,7 @@ import (
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
+	"cairn/objectapi/sse"
 )
 
 // request is one request on its way through the gateway. Its fields are filled
@@ -32,6 +33,10 @@ type request struct {
 	who *sigv4.Caller // nil: anonymous
 
 	contents // of the bucket
+
+	customer *sse.CustomerKey // that the client has sent for the object
+	sealing  sse.Object       // the key of the object that is written
+	part     int              // which part of it the body is; 0: all of it
 
 	created *machine.Info // the object that the request has made
 

@@ -3,7 +3,9 @@ package objectapi
 import (
 	"context"
 
+	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 )
 
 // source walks the pieces of an object's bytes, asking the machine for further
@@ -15,6 +17,16 @@ type source struct {
 	obj  *machine.Object
 	left []machine.Piece
 	at   int // bytes of left[0] that were given out
+
+	unlocked bool
+	opener   *frame.Key // nil: the object is plain
+}
+
+// unlock opens the object's key; customer is the client's, or nil.
+func (s *source) unlock(ctx context.Context, customer *sse.CustomerKey) error {
+	o, err := s.g.keys.Open(ctx, s.b, s.key, s.obj.Encryption, customer)
+	s.opener, s.unlocked = o.Key, err == nil
+	return err
 }
 
 // openSource returns the object of key with the bytes in w.
@@ -26,8 +38,9 @@ func (g *Gateway) openSource(ctx context.Context, in contents, key string, w mac
 	return &source{g: g, contents: in, key: key, obj: obj, left: obj.Pieces}, nil
 }
 
-// next returns the next piece of at most most bytes; ok is false behind the
-// last. A replacement of the object in the meantime is [store.KindConflict].
+// next returns the next piece of at most most bytes, unless it is compressed and
+// so can only be read whole; ok is false behind the last.
+// A replacement of the object in the meantime is [store.KindConflict].
 func (s *source) next(ctx context.Context, most int) (p machine.Piece, ok bool, err error) {
 	if len(s.left) == 0 {
 		if ok, err := s.more(ctx); !ok || err != nil {
@@ -36,9 +49,8 @@ func (s *source) next(ctx context.Context, most int) (p machine.Piece, ok bool, 
 	}
 	p = s.left[0]
 	p.Off += s.at
-	p.Len = min(p.Len-s.at, most)
-	if p.Data != nil {
-		p.Data = p.Data[s.at : s.at+p.Len]
+	if p.Len -= s.at; p.Frame.Codec == frame.Raw {
+		p.Len = min(p.Len, most)
 	}
 	if s.at += p.Len; s.at == s.left[0].Len {
 		s.left, s.at = s.left[1:], 0

@@ -1,8 +1,10 @@
 package objectapi
 
 import (
+	"bufio"
 	"bytes"
 	"context"
+	"crypto/md5"
 	"encoding/hex"
 	"errors"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/objectapi/checksum"
+	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/store"
@@ -30,34 +33,53 @@ type stored struct {
 	machine.Body
 	size int64
 	sums *checksum.Sums
+	tag  [md5.Size]byte // its MD5, or what must stand for that
 }
 
 // etag returns the body's entity tag without quotes.
-func (s *stored) etag() string { return hex.EncodeToString(s.sums.MD5[:]) }
+func (s *stored) etag() string { return hex.EncodeToString(s.tag[:]) }
 
 // writer places one body.
 type writer struct {
-	g     *Gateway
-	owner store.Owner
-	class store.Class
-	hash  *checksum.Stream
+	g    *Gateway
+	to   destination
+	part int
+	hash *checksum.Stream
 
 	group  *errgroup.Group
 	ctx    context.Context // of the group
-	placed []*store.Placed // one a blob, filled in when it is placed
+	placed []*placedRun    // one a blob, filled in when it is placed
+}
+
+type placedRun struct {
+	receipt store.Placed
+	frame   frame.Frame
 }
 
 // storeBody reads body to its end, which must come after exactly size bytes
-// (or after at most maxBody, if size is unknownSize), and makes it durable. It
-// computes MD5 and algs on the way. Without an error the result is complete;
-// otherwise blobs that were placed are orphans, which the engine collects.
-func (g *Gateway) storeBody(ctx context.Context, body io.Reader, size int64, owner store.Owner, class store.Class, algs []checksum.Algorithm) (*stored, error) {
+// (or after at most maxBody, if size is unknownSize), and makes it durable for
+// the request's object, sealed under q.sealing. It computes MD5 and algs on the
+// way. Without an error the result is complete; otherwise blobs that were placed
+// are orphans, which the engine collects.
+func (q *request) storeBody(body io.Reader, size int64, class store.Class, algs []checksum.Algorithm) (*stored, error) {
 	estimate := size
 	if size == unknownSize {
-		estimate = store.MaxBlob
+		estimate = frame.Max
 	}
-	w := &writer{g: g, owner: owner, class: class, hash: g.hasher.Start(estimate, algs...)}
+	w := &writer{
+		g: q.g, part: max(q.part, 1), hash: q.g.hasher.Start(estimate, algs...),
+		to: destination{owner: q.objectOwner(), class: class, compress: class == store.ClassArchive && q.home == nil, key: q.sealing.Key},
+	}
 	defer w.hash.Close()
+	s, err := w.store(q.ctx(), body, size)
+	if err != nil {
+		return nil, err
+	}
+	s.tag = q.sealing.Tag(s.sums.MD5)
+	return s, nil
+}
+
+func (w *writer) store(ctx context.Context, body io.Reader, size int64) (*stored, error) {
 	if size != unknownSize && size <= machine.MaxInline {
 		return w.inline(body, int(size))
 	}
@@ -72,7 +94,7 @@ func (g *Gateway) storeBody(ctx context.Context, body io.Reader, size int64, own
 	if err != nil {
 		return nil, err
 	}
-	return &stored{Body: machine.Body{Placed: w.receipts()}, size: total, sums: w.hash.Sum()}, nil
+	return &stored{Body: w.body(), size: total, sums: w.hash.Sum()}, nil
 }
 
 // measured reads the start of a body of unknown size: one that ends there has a
@@ -92,7 +114,7 @@ func measured(body io.Reader) (whole io.Reader, size int64, err error) {
 
 // inline reads a body that its row will hold.
 func (w *writer) inline(body io.Reader, size int) (*stored, error) {
-	b := make([]byte, size)
+	b := make([]byte, size, frame.SealedLen(size))
 	if _, err := fill(body, b); err != nil {
 		return nil, bodyError(shortBody(err))
 	}
@@ -100,7 +122,12 @@ func (w *writer) inline(body io.Reader, size int) (*stored, error) {
 		return nil, err
 	}
 	w.hash.Write(b, nil)
-	return &stored{Body: machine.Body{Inline: b}, size: int64(size), sums: w.hash.Sum()}, nil
+	s := &stored{Body: machine.Body{Inline: b}, size: int64(size), sums: w.hash.Sum()}
+	if w.to.key != nil && size > 0 {
+		s.Frames = []frame.Frame{{Size: uint32(size)}}
+		s.Inline = w.to.key.Seal(b[:0], b, &s.Frames[0], frame.Place{Part: w.part, Last: true})
+	}
+	return s, nil
 }
 
 // read cuts body into blobs and starts placing them.
@@ -111,33 +138,42 @@ func (w *writer) read(body io.Reader, size int64) (total int64, err error) {
 	n, _ := fill(p, head[:]) // an error comes again behind these bytes
 	body = io.MultiReader(bytes.NewReader(head[:n]), p)
 	end := size
+	var ahead *bufio.Reader // tells whether a body of unknown size goes on
 	if size == unknownSize {
-		end = maxBody + 1
+		end, ahead = maxBody+1, bufio.NewReaderSize(body, 1)
+		body = ahead
 	}
-	for total < end {
-		n, err := w.readBlob(body, p.blobSize(end-total, len(w.placed)))
+	for at := (frame.Place{Part: w.part}); !at.Last; at.Offset = total {
+		b, n, err := w.readRun(body, p.blobSize(end-total, len(w.placed)))
+		if err == nil && ahead != nil {
+			_, err = ahead.Peek(1)
+		}
 		total += int64(n)
+		at.Last = total == size || ahead != nil && err == io.EOF
 		switch {
-		case err == io.EOF && size == unknownSize:
-			return total, nil
-		case err != nil:
+		case err != nil && !(at.Last && err == io.EOF):
+			b.done()
 			return total, bodyError(shortBody(err))
 		case total > maxBody:
+			b.done()
 			return total, s3err.New(s3err.EntityTooLarge)
 		}
+		w.place(b, n, at)
+	}
+	if ahead != nil {
+		return total, nil
 	}
 	return total, expectEOF(body)
 }
 
-// readBlob fills one buffer and starts placing it. io.EOF means that the body
-// ended before the buffer was full; what there was is being placed.
-func (w *writer) readBlob(body io.Reader, want int) (n int, err error) {
+// readRun fills one buffer, with which the caller must be done, also after an
+// error. io.EOF means that the body ended before the buffer was full.
+func (w *writer) readRun(body io.Reader, want int) (b *buffer, n int, err error) {
 	if err := w.g.uploads.take(w.ctx, want); err != nil {
-		return 0, err
+		return nil, 0, err
 	}
-	b := &buffer{g: w.g, b: w.g.store.Buffer(want)}
+	b = &buffer{g: w.g, b: w.g.store.Buffer(want)}
 	b.users.Store(1)
-	defer b.done()
 	for n < want && err == nil {
 		var step int
 		step, err = fill(body, b.b[n:min(n+hashStep, want)])
@@ -150,35 +186,32 @@ func (w *writer) readBlob(body io.Reader, want int) (n int, err error) {
 			err = w.ctx.Err()
 		}
 	}
-	if n > 0 && (err == nil || err == io.EOF) {
-		w.place(b, n)
-	}
-	return n, err
+	return b, n, err
 }
 
-// place puts the first n bytes of b as the body's next blob. While it is written
-// the hashes may wait for company; then they give the buffer back soon.
-func (w *writer) place(b *buffer, n int) {
-	receipt := new(store.Placed)
-	w.placed = append(w.placed, receipt)
-	b.users.Add(1)
-	w.group.Go(func() error {
+// place puts the first n bytes of b as the body's next blob, and is then done
+// with b. While it is written the hashes may wait for company; then they give
+// the buffer back soon.
+func (w *writer) place(b *buffer, n int, at frame.Place) {
+	p := new(placedRun)
+	w.placed = append(w.placed, p)
+	w.group.Go(func() (err error) {
 		defer b.done()
-		return w.g.patiently(w.ctx, func() (err error) {
-			*receipt, err = w.g.store.Put(w.ctx, w.owner, w.class, b.b[:n])
-			w.hash.Flush()
-			return err
-		})
+		p.receipt, p.frame, err = w.g.putRun(w.ctx, &w.to, at, b.b[:n])
+		w.hash.Flush()
+		return err
 	})
 }
 
-// receipts returns what the blobs' puts gave, in the order of the body.
-func (w *writer) receipts() []store.Placed {
-	out := make([]store.Placed, len(w.placed))
-	for i, p := range w.placed {
-		out[i] = *p
+// body returns what the blobs' puts gave, in their order.
+func (w *writer) body() (b machine.Body) {
+	for _, p := range w.placed {
+		b.Placed = append(b.Placed, p.receipt)
+		if w.to.framed() {
+			b.Frames = append(b.Frames, p.frame)
+		}
 	}
-	return out
+	return b
 }
 
 // buffer is a blob's buffer with the number of those who still read it.
@@ -190,7 +223,7 @@ type buffer struct {
 
 // done ends one user's reading; the last gives the buffer back.
 func (b *buffer) done() {
-	if b.users.Add(-1) == 0 {
+	if b != nil && b.users.Add(-1) == 0 {
 		n := len(b.b)
 		b.g.store.FreeBuffer(b.b)
 		b.g.uploads.give(n)

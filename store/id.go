@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// MaxBlob is the largest payload of one blob, in bytes.
-const MaxBlob = 8 << 20
+// MaxBlob is the largest payload of one blob, in bytes: 8 MiB, and room for what
+// sealing adds to as many.
+const MaxBlob = 8<<20 + 2<<10
 
 // Kind says which service a namespace belongs to. It selects the [Machine].
 type Kind uint8

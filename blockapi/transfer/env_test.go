@@ -31,6 +31,7 @@ import (
 	"cairn/internal/testsdk"
 	"cairn/objectapi"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store/memstore"
 )
 
@@ -65,7 +66,7 @@ func newEnv(t testing.TB) *env {
 	require.NoError(t, err)
 	key, err := users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)
-	gateway, err := objectapi.New(objectapi.Config{Store: mem, IAM: users})
+	gateway, err := objectapi.New(objectapi.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})})
 	require.NoError(t, err)
 	e.server = httptest.NewServer(e.front(gateway))
 	t.Cleanup(func() {

@@ -18,6 +18,7 @@ import (
 	"cairn/internal/offsite"
 	"cairn/objectapi"
 	objects "cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store/memstore"
 )
 
@@ -49,7 +50,7 @@ func newSite(t *testing.T, key *offsite.Key) *site {
 	users := iam.New(mem, [32]byte{7})
 	must(users.CreateUser(ctx, "alice"))
 	access := must(users.CreateKey(ctx, "alice"))
-	service := must(objectapi.New(objectapi.Config{Store: mem, IAM: users}))
+	service := must(objectapi.New(objectapi.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})}))
 	t.Cleanup(func() { service.Close() })
 	s := &site{t: t, service: service}
 	client := s3.New(s3.Options{

@@ -17,21 +17,23 @@ import (
 	"cairn/internal/egress"
 	"cairn/node"
 	"cairn/node/admin"
+	"cairn/node/config"
 	"cairn/node/gateway"
 	"cairn/node/local"
 )
 
 // devOptions are the flags of `cairn dev`.
 type devOptions struct {
-	dir      string
-	layout   local.Layout
-	s3       string
-	admin    string
-	nbd      string
-	files    string
-	logLevel string
-	downOut  time.Duration
-	command  []string
+	dir        string
+	layout     local.Layout
+	s3         string
+	admin      string
+	nbd        string
+	files      string
+	logLevel   string
+	downOut    time.Duration
+	encryption config.Encryption
+	command    []string
 
 	egressAllow []string
 	guard       *egress.Guard // made of that
@@ -77,6 +79,7 @@ cairn ends with its status.`,
 	f.StringVar(&o.files, "files", "", "address of shared filesystems (default 127.0.0.1:9002, or any port if that is taken)")
 	f.StringSliceVar(&o.egressAllow, "egress-allow", nil, "addresses and prefixes, besides public ones, that targets may have")
 	f.StringVar(&o.logLevel, "log-level", "info", "what goes to DIR/cairn.log: debug, info, warn or error")
+	f.StringVar(&o.encryption.Default, "encryption-default", "sse-s3", "how objects are encrypted unasked: sse-s3 or none")
 	f.DurationVar(&o.downOut, "down-out", 0, "how long a node may be silent before its shards are rebuilt elsewhere (default 10m)")
 	return c
 }
@@ -87,6 +90,9 @@ func runDev(ctx context.Context, g *global, o devOptions) (err error) {
 	}
 	if o.guard, err = egress.New(o.egressAllow); err != nil {
 		return usagef("--egress-allow: %w", err)
+	}
+	if err := o.encryption.Validate(); err != nil {
+		return usagef("%v", err)
 	}
 	if o.dir, err = filepath.Abs(o.dir); err != nil {
 		return err
@@ -153,7 +159,7 @@ func startDevServices(ctx context.Context, cell *local.Cell, o devOptions, log *
 		err = s.startDevFiles(cell, nodes[0], o, log)
 	}
 	if err == nil {
-		err = s.startS3(gateway.Config{Addr: o.s3, Store: st, Region: devRegion, Logger: requestLog(log, o.logLevel)})
+		err = s.startS3(gateway.Config{Addr: o.s3, Plain: o.encryption.Plain(), Store: st, Region: devRegion, Logger: requestLog(log, o.logLevel)})
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Close())

@@ -126,7 +126,11 @@ func (p *process) startNode(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.service = newServices(p.cfg.Dir, p.node.Root(), p.node.ClusterKey(), guard)
+	root, err := rootKeysOf(p.cfg.Encryption)
+	if err != nil {
+		return err
+	}
+	p.service = newServices(p.cfg.Dir, p.node.Root(), p.node.ClusterKey(), guard, root...)
 	p.onStop(p.service.Close)
 	if p.cfg.Admin == "" {
 		return nil
@@ -189,7 +193,8 @@ func (p *process) startServices(ctx context.Context) error {
 			return err
 		}
 		err = p.service.startS3(gateway.Config{
-			Addr: p.cfg.S3, Cert: cert, Store: p.node.Store(), Region: p.cfg.Region, Domains: p.cfg.Domains, Day: p.cfg.LifecycleDay, Logger: p.log,
+			Plain: p.cfg.Encryption.Plain(),
+			Addr:  p.cfg.S3, Cert: cert, Store: p.node.Store(), Region: p.cfg.Region, Domains: p.cfg.Domains, Day: p.cfg.LifecycleDay, Logger: p.log,
 		})
 		if err != nil {
 			return err

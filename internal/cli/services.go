@@ -17,10 +17,12 @@ import (
 	"cairn/iam"
 	"cairn/internal/egress"
 	"cairn/kms"
+	"cairn/kms/rootkey"
 	"cairn/node"
 	"cairn/node/admin"
 	"cairn/node/gateway"
 	object "cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 	"cairn/store"
 )
@@ -31,6 +33,7 @@ type services struct {
 	dir      string
 	iam      *iam.Service
 	keys     *kms.Service
+	sse      *sse.Keys
 	targets  *targets.Registry
 	registry *prometheus.Registry
 	admin    *admin.Server
@@ -39,8 +42,9 @@ type services struct {
 	gateway  *gateway.Server
 }
 
-func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard) *services {
+func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard, root ...rootkey.Key) *services {
 	s := &services{dir: dir, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
+	s.sse = sse.New(names, clusterKey, root...)
 	s.targets = targets.New(names, s.keys, guard)
 	return s
 }
@@ -53,6 +57,7 @@ func machines() []store.Machine { return []store.Machine{object.New(), block.New
 func (s *services) startAdmin(cfg admin.Config) (err error) {
 	cfg.Dir, cfg.IAM, cfg.Keys, cfg.Gatherer = s.dir, s.iam, s.keys, s.registry
 	cfg.Targets, cfg.Probe = s.targets, gateway.Probe
+	cfg.BucketKeys = s.sse
 	s.admin, err = admin.Start(cfg)
 	return err
 }
@@ -83,6 +88,7 @@ func (s *services) startFiles(cfg gateway.FilesConfig, from *node.Node) (err err
 // startS3 comes behind startVolumes and startFiles, whose APIs are at the same address.
 func (s *services) startS3(cfg gateway.Config) (err error) {
 	cfg.IAM, cfg.Registerer, cfg.Services = s.iam, s.registry, maps.Clone(s.volumes.APIs)
+	cfg.Keys = s.sse
 	cfg.Services[efs.Service] = s.files.API
 	cfg.Targets = s.targets
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {

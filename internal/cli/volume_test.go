@@ -22,6 +22,7 @@ import (
 	"cairn/node/admin"
 	"cairn/objectapi"
 	objects "cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store/memstore"
 )
 
@@ -74,7 +75,7 @@ func serveS3(t *testing.T) []string {
 	require.NoError(t, err)
 	key, err := users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)
-	gateway, err := objectapi.New(objectapi.Config{Store: st, IAM: users})
+	gateway, err := objectapi.New(objectapi.Config{Store: st, IAM: users, Keys: sse.New(st, [32]byte{7})})
 	require.NoError(t, err)
 	server := httptest.NewServer(gateway)
 	t.Cleanup(func() {

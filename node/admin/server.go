@@ -21,6 +21,7 @@ import (
 	"cairn/kms"
 	"cairn/node"
 	"cairn/node/gateway"
+	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 )
 
@@ -39,13 +40,15 @@ type Config struct {
 	// first.
 	Nodes func() []*node.Node
 	// Cell is nil but in dev mode.
-	Cell     Cell
-	IAM      *iam.Service
-	Keys     *kms.Service
-	Targets  *targets.Registry
-	Probe    targets.Probe
-	Gatherer prometheus.Gatherer
-	Logger   *slog.Logger
+	Cell    Cell
+	IAM     *iam.Service
+	Keys    *kms.Service
+	Targets *targets.Registry
+	Probe   targets.Probe
+	// BucketKeys are those of S3's buckets.
+	BucketKeys *sse.Keys
+	Gatherer   prometheus.Gatherer
+	Logger     *slog.Logger
 }
 
 // Server is a running server.

@@ -51,6 +51,9 @@ type Config struct {
 	// connects to for targets of events and replication. All nodes should have the same.
 	EgressAllow []string `koanf:"egress_allow"`
 
+	// Encryption is about the objects of S3.
+	Encryption Encryption `koanf:"encryption"`
+
 	// Found makes this node begin a new cluster if its directory is empty. It
 	// belongs to the first start of the first node: one that lost its directory
 	// must join the others again.
@@ -93,6 +96,37 @@ type Disk struct {
 	Class string `koanf:"class"`
 }
 
+// Encryption says whether objects are encrypted unasked, and names the root keys that wrap the
+// keys of buckets. Of Vault's, the file's, those in [RootKeyEnv] and one derived from the
+// cluster's key, the first that there is wraps, and all unwrap.
+type Encryption struct {
+	// Default is for objects of which neither request nor bucket says anything: sse-s3 or none.
+	Default string `koanf:"default"`
+	// KeyFile has keys of 64 hex digits, one a line.
+	KeyFile string `koanf:"key_file"`
+	// VaultKey is the URL of a key in a transit engine; VaultTokenFile has the token for it.
+	VaultKey       string `koanf:"vault_key"`
+	VaultTokenFile string `koanf:"vault_token_file"`
+}
+
+// RootKeyEnv is the variable with root keys. It is no setting: those have flags, which
+// everybody on the machine can read.
+const RootKeyEnv = "CAIRN_ROOT_KEY"
+
+// Plain reports whether objects are encrypted only if that is asked for.
+func (e *Encryption) Plain() bool { return e.Default == "none" }
+
+// Validate reports what is wrong.
+func (e *Encryption) Validate() (err error) {
+	if e.Default != "sse-s3" && !e.Plain() {
+		err = fmt.Errorf("encryption.default %q is not sse-s3 or none", e.Default)
+	}
+	if (e.VaultKey == "") != (e.VaultTokenFile == "") {
+		err = errors.Join(err, errors.New("encryption needs both vault_key and vault_token_file"))
+	}
+	return err
+}
+
 // TLS names a certificate and its key, both PEM files.
 type TLS struct {
 	Cert string `koanf:"cert"`
@@ -111,7 +145,8 @@ type ClientTLS struct {
 func Default() Config {
 	return Config{
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
-		Region: "us-east-1", Expect: 1, MetaGroups: 3,
+		Encryption: Encryption{Default: "sse-s3"},
+		Region:     "us-east-1", Expect: 1, MetaGroups: 3,
 		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, LogLevel: "info",
 	}
 }
@@ -167,6 +202,7 @@ func (c *Config) Validate() error {
 	if _, err := egress.New(c.EgressAllow); err != nil {
 		bad("egress_allow: %w", err)
 	}
+	errs = append(errs, c.Encryption.Validate())
 	if c.Expect < 1 || c.MetaGroups < 1 {
 		bad("expect %d and meta_groups %d must be at least 1", c.Expect, c.MetaGroups)
 	}

@@ -40,7 +40,7 @@ func keysOf(t reflect.Type, prefix string) (out []Key) {
 
 // paths are all names that may stand in the file.
 func paths() []string {
-	out := []string{"disks", "s3_tls", "nbd_tls", "path", "bytes", "class"}
+	out := []string{"disks", "s3_tls", "nbd_tls", "encryption", "path", "bytes", "class"}
 	for _, k := range Keys() {
 		out = append(out, k.Path)
 	}

@@ -22,7 +22,7 @@ type Source struct {
 }
 
 // foreignEnv are variables that begin like settings and belong to commands.
-var foreignEnv = []string{"CAIRN_ADMIN_TOKEN"}
+var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", RootKeyEnv}
 
 // Load reads a configuration, completes and checks it. All problems are reported
 // together.

@@ -25,6 +25,7 @@ import (
 	"cairn/iam"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
+	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 	"cairn/store"
 )
@@ -35,6 +36,8 @@ type Config struct {
 	Cert       *Certificate // nil: plain HTTP
 	Store      store.Store
 	IAM        *iam.Service
+	Keys       *sse.Keys
+	Plain      bool // objects are encrypted only if that is asked for
 	Targets    *targets.Registry
 	Region     string
 	Domains    []string
@@ -63,6 +66,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("listen for S3: %w (is another cairn running? choose an address with --s3)", err)
 	}
 	g, err := objectapi.New(objectapi.Config{
+		Keys: cfg.Keys, Plain: cfg.Plain,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
 		Day:    cfg.Day,
 		Logger: cfg.Logger, Registerer: cfg.Registerer,

@@ -21,6 +21,7 @@ import (
 	"cairn/iam"
 	"cairn/node/gateway"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -60,7 +61,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	require.NoError(t, err)
 	st := memstore.New(machine.New())
 	s, err := gateway.Start(gateway.Config{
-		Addr: "127.0.0.1:0", Cert: cert, Store: st, IAM: iam.New(st, [32]byte{1}), Logger: slog.New(slog.DiscardHandler),
+		Addr: "127.0.0.1:0", Cert: cert, Store: st, IAM: iam.New(st, [32]byte{1}), Keys: sse.New(st, [32]byte{1}), Logger: slog.New(slog.DiscardHandler),
 	})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()

@@ -22,6 +22,7 @@ import (
 	"cairn/iam"
 	"cairn/node/gateway"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store/memstore"
 )
 
@@ -41,7 +42,7 @@ func startAll(t *testing.T) (url string, key iam.Key) {
 	b, err := ebs.New(ebs.Config{Volumes: volumes, IAM: users, Region: "us-east-1", Logger: log})
 	require.NoError(t, err)
 	s, err := gateway.Start(gateway.Config{
-		Addr: "127.0.0.1:0", Store: st, IAM: users, Region: "us-east-1", Logger: log,
+		Addr: "127.0.0.1:0", Store: st, IAM: users, Keys: sse.New(st, [32]byte{1}), Region: "us-east-1", Logger: log,
 		Services: map[string]http.Handler{ec2.Service: e, ebs.Service: b},
 	})
 	require.NoError(t, err)

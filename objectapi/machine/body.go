@@ -1,6 +1,9 @@
 package machine
 
-import "cairn/store"
+import (
+	"cairn/objectapi/frame"
+	"cairn/store"
+)
 
 // bodyKind says where the bytes of an object or a part are. Numbers are stored.
 type bodyKind uint8
@@ -20,16 +23,21 @@ const headRefs = 4
 // body is where the bytes are.
 type body struct {
 	kind   bodyKind
-	inline []byte      // bodyInline
-	refs   []store.Ref // bodyRefs
-	upload UploadID    // bodyParts
-	pages  int         // bodyParts: how many colManifest rows index the parts
+	inline []byte        // bodyInline
+	refs   []store.Ref   // bodyRefs
+	frames []frame.Frame // beside refs, or one for inline; nil: they hold the bytes as they are
+	upload UploadID      // bodyParts
+	pages  int           // bodyParts: how many colManifest rows index the parts
 }
 
 // body writes the kind and what belongs to it. A manifest is found by the
 // object's version, and so needs nothing more.
 func (e *encoder) body(b *body) {
-	e.u8(uint8(b.kind))
+	if b.frames != nil {
+		e.u8(uint8(b.kind) | bodyFramed)
+	} else {
+		e.u8(uint8(b.kind))
+	}
 	switch b.kind {
 	case bodyInline:
 		e.bytes(b.inline)
@@ -39,10 +47,12 @@ func (e *encoder) body(b *body) {
 		e.raw(b.upload[:])
 		e.uvarint(uint64(b.pages))
 	}
+	e.frames(b.frames)
 }
 
 func (d *decoder) body() body {
-	b := body{kind: bodyKind(d.u8())}
+	kind := d.u8()
+	b := body{kind: bodyKind(kind &^ bodyFramed)}
 	switch b.kind {
 	case bodyNone, bodyManifest:
 	case bodyInline:
@@ -55,7 +65,10 @@ func (d *decoder) body() body {
 		d.bad = d.bad || pages > MaxParts/indexPage+1
 		b.pages = int(pages)
 	default:
-		d.unknown(uint8(b.kind))
+		d.unknown(kind)
+	}
+	if kind&bodyFramed != 0 {
+		b.frames = d.frames(b.runs())
 	}
 	return b
 }
@@ -65,21 +78,23 @@ func (d *decoder) body() body {
 type content struct {
 	inline []byte
 	refs   []store.Ref
+	frames []frame.Frame
 }
 
-// content writes c as a body of one of the two kinds that a command may bring.
-func (e *encoder) content(c *content) {
+// body returns c as a body of one of the two kinds that a command may bring.
+func (c *content) body() *body {
 	if len(c.refs) > 0 {
-		e.body(&body{kind: bodyRefs, refs: c.refs})
-		return
+		return &body{kind: bodyRefs, refs: c.refs, frames: c.frames}
 	}
-	e.body(&body{kind: bodyInline, inline: c.inline})
+	return &body{kind: bodyInline, inline: c.inline, frames: c.frames}
 }
+
+func (e *encoder) content(c *content) { e.body(c.body()) }
 
 func (d *decoder) content() content {
 	b := d.body()
 	d.bad = d.bad || b.kind != bodyInline && b.kind != bodyRefs
-	return content{inline: b.inline, refs: b.refs}
+	return content{inline: b.inline, refs: b.refs, frames: b.frames}
 }
 
 // check refuses content that is not size bytes.
@@ -87,15 +102,14 @@ func (c *content) check(op string, key []byte, size int64) error {
 	if size > MaxSingle {
 		return fail(op, key, store.KindTooLarge, ReasonObject, "upload it in parts")
 	}
-	sum := int64(len(c.inline))
-	for _, r := range c.refs {
-		if r.Len == 0 || r.Len > store.MaxBlob {
-			sum = -1
-			break
-		}
-		sum += int64(r.Len)
+	b, sum := c.body(), int64(0)
+	ok := len(c.inline) <= MaxInline+frame.Overhead && len(c.refs) <= MaxRefs
+	for i := range b.runs() {
+		p := b.piece(i)
+		ok = ok && p.Stored() <= store.MaxBlob && (p.Stored() > 0 || size == 0 && len(c.refs) == 0)
+		sum += int64(p.Len)
 	}
-	if sum != size || len(c.inline) > MaxInline || len(c.refs) > MaxRefs {
+	if !ok || sum != size || len(c.refs) == 0 && size > MaxInline {
 		return fail(op, key, store.KindInvalid, ReasonBody, "")
 	}
 	return nil
@@ -112,10 +126,8 @@ func (c *content) take(tx store.Txn, max int) (body, error) {
 	switch {
 	case len(c.refs) > max:
 		return body{kind: bodyManifest}, nil
-	case len(c.refs) > 0:
-		return body{kind: bodyRefs, refs: c.refs}, nil
-	case len(c.inline) > 0:
-		return body{kind: bodyInline, inline: c.inline}, nil
+	case len(c.refs) > 0 || len(c.inline) > 0:
+		return *c.body(), nil
 	}
 	return body{}, nil
 }

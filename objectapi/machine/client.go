@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"cairn/objectapi/checksum"
+	"cairn/objectapi/frame"
 	"cairn/store"
 )
 
@@ -27,10 +28,12 @@ func NewClient(rows store.Rows) *Client { return &Client{rows: rows} }
 type Body struct {
 	Inline []byte
 	Placed []store.Placed
+	// Frames has one for each blob, or for Inline; nil if those hold the bytes as they are.
+	Frames []frame.Frame
 }
 
 func (b *Body) content() content {
-	c := content{inline: b.Inline}
+	c := content{inline: b.Inline, frames: b.Frames}
 	for _, p := range b.Placed {
 		c.refs = append(c.refs, p.Ref)
 	}

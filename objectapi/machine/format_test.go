@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"cairn/objectapi/checksum"
+	"cairn/objectapi/frame"
 	"cairn/store"
 )
 
@@ -44,6 +45,7 @@ var (
 	}
 	testUpload = UploadID{1, 2, 3, 15: 16}
 	testRefs   = []store.Ref{testRef(1), testRef(2), testRef(3), testRef(4), testRef(5)}
+	testFrames = []frame.Frame{{Size: 4, Salt: [12]byte{1, 11: 2}}, {Size: 8 << 20, Codec: frame.Zstd}}
 )
 
 func testObject(b body, parts int) *objRec {
@@ -70,11 +72,17 @@ func rowFormats() []format {
 		}
 		return r.encode(), nil
 	}
+	manifest := func(row []byte) ([]byte, error) {
+		b, err := decodeManifest(row)
+		return encodeManifest(b), err
+	}
 	plain := &objRec{Record: Record{Modified: 1, Size: 0}}
 	return []format{
 		{"row object empty", plain.encode(), object},
 		{"row object inline", testObject(body{kind: bodyInline, inline: []byte("data")}, 0).encode(), object},
 		{"row object refs", testObject(body{kind: bodyRefs, refs: testRefs[:4]}, 0).encode(), object},
+		{"row object inline framed", testObject(body{kind: bodyInline, inline: []byte("sealed"), frames: testFrames[:1]}, 0).encode(), object},
+		{"row object refs framed", testObject(body{kind: bodyRefs, refs: testRefs[:2], frames: testFrames}, 0).encode(), object},
 		{"row object manifest", testObject(body{kind: bodyManifest}, 0).encode(), object},
 		{"row object parts", testObject(body{kind: bodyParts, upload: testUpload, pages: 3}, 1200).encode(), object},
 		{"row object version", (&Record{Meta: testExtras, Override: "o", Versioned: true}).encode(), object},
@@ -96,10 +104,8 @@ func rowFormats() []format {
 			}
 			return r.encode(), nil
 		}},
-		{"row manifest", encodeManifest(testRefs), func(b []byte) ([]byte, error) {
-			refs, err := decodeManifest(b)
-			return encodeManifest(refs), err
-		}},
+		{"row manifest", encodeManifest(&body{refs: testRefs}), manifest},
+		{"row manifest framed", encodeManifest(&body{refs: testRefs[:2], frames: testFrames}), manifest},
 		{"row index", (&indexRec{start: 77, parts: []indexPart{{1, 5 << 20}, {10_000, 1}}}).encode(), func(b []byte) ([]byte, error) {
 			r, err := decodeIndexRec(b)
 			if err != nil {

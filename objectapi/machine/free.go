@@ -10,11 +10,11 @@ func freeObject(tx store.Txn, key []byte, r *objRec) (left bool, err error) {
 	case bodyRefs:
 		unrefAll(tx, r.body.refs)
 	case bodyManifest:
-		refs, err := loadManifest(tx, key, r.Version)
+		b, err := loadManifest(tx, key, r.Version)
 		if err != nil {
 			return false, err
 		}
-		unrefAll(tx, refs)
+		unrefAll(tx, b.refs)
 		tx.Delete(colManifest, key, rowSuffix(r.Version[:], 0))
 	case bodyParts:
 		for page := range r.body.pages {

@@ -109,8 +109,7 @@ func partWindow(rd store.Reader, key []byte, head *objRec, n int) (off, size int
 }
 
 // encodeObject writes the reply of a Get. Pieces are: all refs as the waist
-// packs them, uvarint count, and per piece u8 1 and its bytes, or u8 0 and
-// uvarint offset and length in the next ref.
+// packs them, uvarint count, and the pieces.
 func encodeObject(o *Object) []byte {
 	head := o.Record.encode()
 	large := len(head)
@@ -127,14 +126,8 @@ func encodeObject(o *Object) []byte {
 	e.u64(uint64(o.Next))
 	e.b = store.AppendRefs(e.b, refs)
 	e.uvarint(uint64(len(o.Pieces)))
-	for _, p := range o.Pieces {
-		e.bool(p.Data != nil)
-		if p.Data != nil {
-			e.bytes(p.Data)
-			continue
-		}
-		e.uvarint(uint64(p.Off))
-		e.uvarint(uint64(p.Len))
+	for i := range o.Pieces {
+		e.piece(&o.Pieces[i])
 	}
 	return e.b
 }
@@ -146,20 +139,7 @@ func decodeObject(b []byte) (*Object, error) {
 	refs := d.refs()
 	n := d.count(2)
 	for i := 0; i < n && !d.bad; i++ {
-		var p Piece
-		switch {
-		case d.bool():
-			p.Data = d.bytes()
-			p.Len = len(p.Data)
-		case len(refs) == 0:
-			d.bad = true
-		default:
-			p.Ref, refs = refs[0], refs[1:]
-			off, length := d.uvarint(), d.uvarint()
-			d.bad = d.bad || off > store.MaxBlob || length > store.MaxBlob
-			p.Off, p.Len = int(off), int(length)
-		}
-		o.Pieces = append(o.Pieces, p)
+		o.Pieces = append(o.Pieces, d.piece(&refs))
 	}
 	d.bad = d.bad || len(refs) > 0
 	if err := d.finish(store.KindInternal, "reply"); err != nil {

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cairn/objectapi/frame"
 	"cairn/store"
 )
 
@@ -23,15 +24,15 @@ func (l *locator) run() error {
 	}
 	switch l.head.body.kind {
 	case bodyManifest:
-		refs, err := loadManifest(l.rd, l.key, l.head.Version)
+		b, err := loadManifest(l.rd, l.key, l.head.Version)
 		if err != nil {
 			return err
 		}
-		l.addBody(0, &body{kind: bodyRefs, refs: refs})
+		l.addBody(0, 1, b)
 	case bodyParts:
 		return l.addParts()
 	default:
-		l.addBody(0, &l.head.body)
+		l.addBody(0, 1, &l.head.body)
 	}
 	return nil
 }
@@ -39,24 +40,23 @@ func (l *locator) run() error {
 // full reports whether the reply takes no more pieces.
 func (l *locator) full() bool { return len(l.pieces) >= maxPieces }
 
-// addBody adds the pieces of a body that begins at start in the object.
-func (l *locator) addBody(start int64, b *body) {
-	if b.kind == bodyInline {
-		if from, to := l.overlap(start, int64(len(b.inline))); from < to {
-			l.pieces = append(l.pieces, Piece{Data: b.inline[from:to], Len: to - from})
-			l.off += int64(to - from)
+// addBody adds the pieces of a part's body that begins at start in the object.
+func (l *locator) addBody(start int64, part int, b *body) {
+	offset := int64(0)
+	for i := 0; i < b.runs() && !l.full(); i++ {
+		p := b.piece(i)
+		size := int64(p.Len)
+		if from, to := l.overlap(start+offset, size); from < to {
+			p.Off, p.Len = from, to-from
+			if b.frames != nil {
+				p.Place = frame.Place{Part: part, Offset: offset, Last: i == b.runs()-1}
+			} else if p.Data != nil {
+				p.Data, p.Off = p.Data[from:to], 0
+			}
+			l.pieces = append(l.pieces, p)
+			l.off += int64(p.Len)
 		}
-		return
-	}
-	for _, r := range b.refs {
-		if l.full() {
-			return
-		}
-		if from, to := l.overlap(start, int64(r.Len)); from < to {
-			l.pieces = append(l.pieces, Piece{Ref: r, Off: from, Len: to - from})
-			l.off += int64(to - from)
-		}
-		start += int64(r.Len)
+		offset += size
 	}
 }
 
@@ -102,7 +102,7 @@ func (l *locator) addPage(x *indexRec) error {
 			if err != nil {
 				return err
 			}
-			l.addBody(start, &part.body)
+			l.addBody(start, p.number, &part.body)
 		}
 		start += p.size
 	}

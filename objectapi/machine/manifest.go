@@ -4,22 +4,27 @@ import "cairn/store"
 
 // The refs of a PUT that does not fit its head row.
 //
-// Format 1: u8 format | a list of refs as the waist encodes it.
+// Format 1: u8 format | a list of refs as the waist encodes it | their frames, if they have any.
 
-func encodeManifest(refs []store.Ref) []byte {
-	return store.AppendRefs([]byte{formatV1}, refs)
+func encodeManifest(b *body) []byte {
+	e := encoder{b: store.AppendRefs([]byte{formatV1}, b.refs)}
+	e.frames(b.frames)
+	return e.b
 }
 
-func decodeManifest(b []byte) ([]store.Ref, error) {
-	d := newDecoder(b)
-	refs := d.refs()
-	return refs, d.finish(store.KindCorrupt, "manifest row")
+func decodeManifest(row []byte) (*body, error) {
+	d := newDecoder(row)
+	b := &body{kind: bodyRefs, refs: d.refs()}
+	if len(d.b) > 0 {
+		b.frames = d.frames(len(b.refs))
+	}
+	return b, d.finish(store.KindCorrupt, "manifest row")
 }
 
 // loadManifest returns the refs of a PUT whose head row says that they are in a
 // row of their own. That row is written and deleted with the head row, so that
 // it is not there is damage.
-func loadManifest(rd store.Reader, key []byte, v VersionID) ([]store.Ref, error) {
+func loadManifest(rd store.Reader, key []byte, v VersionID) (*body, error) {
 	b, ok, err := rd.Get(colManifest, key, rowSuffix(v[:], 0))
 	if err != nil {
 		return nil, err

@@ -110,7 +110,7 @@ func applyPut(t *txn, d *decoder) ([]byte, error) {
 		return nil, err
 	}
 	if rec.body.kind == bodyManifest {
-		t.Put(colManifest, c.key, rowSuffix(rec.Version[:], 0), encodeManifest(c.content.refs))
+		t.Put(colManifest, c.key, rowSuffix(rec.Version[:], 0), encodeManifest(c.content.body()))
 	}
 	return encodeInfo(info), nil
 }

@@ -102,15 +102,6 @@ func etag(sum [md5.Size]byte, parts int, override string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Piece is a run of an object's bytes. If Data is nil, it is the bytes
-// [Off, Off+Len) of the blob, as [store.Blobs.Get] takes them.
-type Piece struct {
-	Data []byte
-	Ref  store.Ref
-	Off  int
-	Len  int
-}
-
 // Object is the answer to a Get: the record, and where the asked bytes are.
 type Object struct {
 	Record

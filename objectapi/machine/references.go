@@ -62,13 +62,13 @@ func (w *wanted) markVersions(rd store.Reader, key []byte) (err error) {
 		if err != nil {
 			return err
 		}
-		refs := r.body.refs
-		if r.body.kind == bodyManifest {
-			if refs, err = loadManifest(rd, key, r.Version); err != nil {
+		b := &r.body
+		if b.kind == bodyManifest {
+			if b, err = loadManifest(rd, key, r.Version); err != nil {
 				return err
 			}
 		}
-		w.mark(refs)
+		w.mark(b.refs)
 	}
 	return nil
 }

@@ -37,7 +37,8 @@ func refsOfRow(row store.Row) ([]store.Ref, error) {
 		// manifest has its count.
 		page0 := bytes.HasSuffix(row.Suffix, []byte{0, 0})
 		if page0 && !bytes.HasPrefix(row.Value, []byte{formatV1, 8: 0}) {
-			return decodeManifest(row.Value)
+			b, err := decodeManifest(row.Value)
+			return b.refs, err
 		}
 	}
 	return nil, nil

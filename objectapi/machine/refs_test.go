@@ -15,7 +15,7 @@ func TestRefsOfLargeObjects(t *testing.T) {
 		require.NoError(t, err)
 		return got
 	}
-	require.Equal(t, refs, of(colManifest, 0, encodeManifest(refs)))
+	require.Equal(t, refs, of(colManifest, 0, encodeManifest(&body{refs: refs})))
 	require.Equal(t, refs, of(colPart, 1, (&partRec{body: body{kind: bodyRefs, refs: refs}}).encode()))
 	for page := range 2 {
 		require.Empty(t, of(colManifest, page, (&indexRec{start: int64(page), parts: []indexPart{{1, 1}}}).encode()))

@@ -26,6 +26,7 @@ const (
 	InvalidBucketState                Code = "InvalidBucketState"
 	InvalidChunkSizeError             Code = "InvalidChunkSizeError"
 	InvalidDigest                     Code = "InvalidDigest"
+	InvalidEncryptionAlgorithm        Code = "InvalidEncryptionAlgorithmError"
 	InvalidLocationConstraint         Code = "InvalidLocationConstraint"
 	InvalidObjectState                Code = "InvalidObjectState"
 	InvalidPart                       Code = "InvalidPart"
@@ -40,6 +41,8 @@ const (
 	InvalidTag                        Code = "InvalidTag"
 	InvalidToken                      Code = "InvalidToken"
 	InvalidURI                        Code = "InvalidURI"
+	KMSDisabled                       Code = "KMS.DisabledException"
+	KMSNotFound                       Code = "KMS.NotFoundException"
 	KeyTooLong                        Code = "KeyTooLongError"
 	MalformedPOSTRequest              Code = "MalformedPOSTRequest"
 	MalformedTrailer                  Code = "MalformedTrailerError"
@@ -109,6 +112,7 @@ var table = map[Code]row{
 	InvalidBucketState:                {409, "The request is not valid for the current state of the bucket."},
 	InvalidChunkSizeError:             {400, "Only the last chunk is allowed to have a size less than 8192 bytes."},
 	InvalidDigest:                     {400, "The Content-MD5 or checksum value that you specified is not valid."},
+	InvalidEncryptionAlgorithm:        {400, "The encryption request that you specified is not valid. The valid value is AES256."},
 	InvalidLocationConstraint:         {400, "The specified location constraint is not valid."},
 	InvalidObjectState:                {403, "The operation is not valid for the object's storage class. Restore the object first."},
 	InvalidPart:                       {400, "One or more of the specified parts could not be found. The part might not have been uploaded, or the specified entity tag might not match the part's entity tag."},
@@ -123,6 +127,8 @@ var table = map[Code]row{
 	InvalidTag:                        {400, "The tag provided was not a valid tag."},
 	InvalidToken:                      {400, "The provided token is malformed or otherwise not valid."},
 	InvalidURI:                        {400, "The specified URI couldn't be parsed."},
+	KMSDisabled:                       {400, "The KMS key is disabled or pending deletion."},
+	KMSNotFound:                       {400, "The KMS key does not exist."},
 	KeyTooLong:                        {400, "Your key is too long."},
 	MalformedPOSTRequest:              {400, "The body of your POST request is not well-formed multipart/form-data."},
 	MalformedTrailer:                  {400, "The request contained trailing data that was not well-formed or did not conform to our published schema."},

@@ -22,6 +22,7 @@ import (
 	"cairn/internal/testsdk"
 	"cairn/objectapi"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/sse"
 	"cairn/store"
 )
 
@@ -36,7 +37,7 @@ func gateway(t *testing.T, c *testcluster.Cluster, name string) *s3.Client {
 	n := c.Node(name)
 	ids := iam.New(n.Store(), n.ClusterKey())
 	require.NoError(t, ids.EnsureRoot(context.Background(), accessKey, secretKey))
-	g, err := objectapi.New(objectapi.Config{Store: n.Store(), IAM: ids})
+	g, err := objectapi.New(objectapi.Config{Store: n.Store(), IAM: ids, Keys: sse.New(n.Store(), n.ClusterKey())})
 	require.NoError(t, err)
 	srv := httptest.NewServer(g)
 	t.Cleanup(srv.Close)

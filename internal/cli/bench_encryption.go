@@ -1,0 +1,128 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/spf13/cobra"
+)
+
+// encryptionBudget is how much more CPU SSE-S3 may take than no encryption, in percent.
+const encryptionBudget = 15
+
+// encryptionCost is one row of `cairn bench encryption`.
+type encryptionCost struct {
+	Name   string  `json:"name"`
+	Unit   string  `json:"unit"`
+	Plain  float64 `json:"plain"`        // median of the rounds
+	Sealed float64 `json:"sse_s3"`       // likewise
+	Cost   float64 `json:"cost_percent"` // median of the rounds' own ratios
+	Within bool    `json:"within"`
+}
+
+func newBenchEncryptionCommand(g *global) *cobra.Command {
+	o := benchOptions{large: 24, small: 2000, clients: 64}
+	c := &cobra.Command{
+		Use:   "encryption",
+		Short: "Measure what SSE-S3 adds to the CPU of PUT and GET",
+		Long: `Store and read the same objects in a plain bucket and in one with SSE-S3, in turn,
+and print the servers' CPU for both. The cluster must run with encryption.default
+none. The buckets are removed at the end.`,
+		Example: "  cairn dev --dir /tmp/b --encryption-default none -- cairn bench encryption",
+		Args:    cobra.NoArgs,
+		RunE:    func(c *cobra.Command, _ []string) error { return runBenchEncryption(c.Context(), g, o) },
+	}
+	c.Flags().StringVar(&o.endpoint, "endpoint", "", "address of S3 (default $AWS_ENDPOINT_URL, then the cluster's)")
+	c.Flags().IntVar(&o.rounds, "rounds", 9, "rounds; medians are taken over them")
+	return c
+}
+
+func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err error) {
+	if o.rounds < 1 {
+		return usagef("rounds must be at least 1")
+	}
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	client, err := g.benchClient(api, o.endpoint)
+	if err != nil {
+		return err
+	}
+	var pair [2]*bench // plain, sealed
+	for i := range pair {
+		b := &bench{g: g, o: o, usage: api.usage, s3: client, bucket: "bench-" + strings.ToLower(rand.Text()), samples: map[string][]sample{}}
+		if err := client.createBucket(ctx, b.bucket); err != nil {
+			return fmt.Errorf("make bucket %s: %w", b.bucket, err)
+		}
+		defer func() { err = errors.Join(err, client.emptyBucket(context.WithoutCancel(ctx), b.bucket)) }()
+		pair[i] = b
+	}
+	if err := client.encryptOnly(ctx, pair[1].bucket, pair[0].bucket); err != nil {
+		return err
+	}
+	for round := range o.rounds {
+		for i := range pair { // neither is always the first
+			if err := pair[(i+round)%2].round(ctx, round); err != nil {
+				return err
+			}
+		}
+	}
+	return g.showEncryptionCosts(encryptionCosts(pair[0], pair[1]))
+}
+
+// encryptOnly gives one bucket SSE-S3, and sees that the other has none.
+func (c *benchClient) encryptOnly(ctx context.Context, sealed, plain string) error {
+	if _, err := c.s3.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &plain}); err == nil {
+		return usagef("this cluster encrypts every object; start one with --encryption-default none")
+	}
+	rule := types.ServerSideEncryptionRule{
+		ApplyServerSideEncryptionByDefault: &types.ServerSideEncryptionByDefault{SSEAlgorithm: types.ServerSideEncryptionAes256},
+	}
+	_, err := c.s3.PutBucketEncryption(ctx, &s3.PutBucketEncryptionInput{
+		Bucket: &sealed, ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{rule}},
+	})
+	return err
+}
+
+// encryptionCosts compares the figures of CPU round by round, so that a slow minute of the
+// machine counts for neither.
+func encryptionCosts(plain, sealed *bench) (costs []encryptionCost) {
+	middle := func(v []float64) float64 { slices.Sort(v); return v[len(v)/2] }
+	for _, f := range figures {
+		if len(plain.samples[f.phase]) == 0 || !strings.Contains(strings.ToLower(f.unit), "cpu") {
+			continue
+		}
+		var without, with, more []float64
+		for i, s := range plain.samples[f.phase] {
+			a, b := f.of(s), f.of(sealed.samples[f.phase][i])
+			without, with, more = append(without, a), append(with, b), append(more, 100*(b-a)/a)
+		}
+		costs = append(costs, encryptionCost{f.name, f.unit, middle(without), middle(with), middle(more), middle(more) <= encryptionBudget})
+	}
+	return costs
+}
+
+func (g *global) showEncryptionCosts(costs []encryptionCost) error {
+	if g.json {
+		return writeJSON(g.out, costs)
+	}
+	printTable(g.out, func(w *tabwriter.Writer) {
+		fmt.Fprintf(w, "\tPLAIN\tSSE-S3\tUNIT\tCOST\tBUDGET %d %%\n", encryptionBudget)
+		for _, c := range costs {
+			verdict := "OVER"
+			if c.Within {
+				verdict = "within"
+			}
+			fmt.Fprintf(w, "%s\t%.3g\t%.3g\t%s\t%+.0f %%\t%s\n", c.Name, c.Plain, c.Sealed, c.Unit, c.Cost, verdict)
+		}
+	})
+	return nil
+}
