@@ -46,6 +46,7 @@ type Gateway struct {
 
 	uploads   *budget
 	downloads *budget
+	selects   *budget
 	inFlight  atomic.Int64
 	draining  atomic.Bool
 
@@ -89,6 +90,7 @@ func New(cfg Config) (*Gateway, error) {
 		retryAfter:     500 * time.Millisecond,
 		uploads:        newBudget(cfg.Limits.UploadMemory),
 		downloads:      newBudget(cfg.Limits.DownloadMemory),
+		selects:        newBudget(selectMemory),
 		observer:       observer,
 		tracer:         otel.Tracer("cairn/objectapi"),
 		drains:         make(chan drain, queuedDrains),

@@ -107,6 +107,7 @@ var operations = map[route]*operation{
 	{onObject, put, "retention"}:        {"PutObjectRetention", scopeWrite, (*request).putRetention},
 	{onObject, get, "legal-hold"}:       {"GetObjectLegalHold", scopeRead, (*request).getLegalHold},
 	{onObject, put, "legal-hold"}:       {"PutObjectLegalHold", scopeWrite, (*request).putLegalHold},
+	{onObject, post, "select"}:          {"SelectObjectContent", scopeRead, (*request).selectObject},
 	{onObject, post, "uploads"}:         {"CreateMultipartUpload", scopeWrite, (*request).createUpload},
 	{onObject, put, "uploadId"}:         {"UploadPart", scopeWrite, (*request).uploadPart},
 	{onObject, put, copyPartSub}:        {"UploadPartCopy", scopeWrite, (*request).uploadPartCopy},

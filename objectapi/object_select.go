@@ -1,0 +1,79 @@
+package objectapi
+
+import (
+	"io"
+	"net/http"
+
+	"cairn/objectapi/machine"
+	"cairn/objectapi/s3select"
+)
+
+// selectMemory is shared by the selects of a gateway: it lets 16 run at once on
+// CSV and JSON, or 3 on Parquet.
+const selectMemory = 512 << 20
+
+// selectObject answers SelectObjectContent.
+func (q *request) selectObject() error {
+	if err := q.checkVersion(); err != nil {
+		return err
+	}
+	if kind := q.query.Get("select-type"); kind != "2" {
+		return invalidArgument("select-type", kind, "select-type must be 2")
+	}
+	doc, err := q.readDocument(false)
+	if err != nil {
+		return err
+	}
+	sel, err := s3select.Parse(doc, q.g.now)
+	if err != nil {
+		return err
+	}
+	if err := q.g.selects.take(q.ctx(), sel.Memory()); err != nil {
+		return err
+	}
+	defer q.g.selects.give(sel.Memory())
+	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{})
+	if err != nil {
+		return err
+	}
+	err = sel.Run(q.ctx(), objectRanges{q, src.obj}, src.obj.Size, eventWriter{q})
+	if err == nil || !q.w.started() || toS3(err).Code == clientGone {
+		return err
+	}
+	q.late = toS3(err)
+	return s3select.WriteError(eventWriter{q}, toS3(err))
+}
+
+// objectRanges reads ranges of one version of the request's object. It holds
+// download memory only during a call, however long a select takes between calls.
+type objectRanges struct {
+	q   *request
+	obj *machine.Object
+}
+
+// ReadAt implements io.ReaderAt for ranges within the object.
+func (o objectRanges) ReadAt(p []byte, off int64) (int, error) {
+	q := o.q
+	defer q.g.store.Reading()()
+	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{Off: off, Len: int64(len(p)), Version: o.obj.Version})
+	if err != nil {
+		return 0, err
+	}
+	d := src.fetch(q.ctx())
+	defer d.close()
+	return io.ReadFull(d.reader(), p)
+}
+
+// eventWriter sends each event at once; the first begins the answer.
+type eventWriter struct{ q *request }
+
+func (w eventWriter) Write(event []byte) (int, error) {
+	if !w.q.w.started() {
+		w.q.set("Content-Type", "application/octet-stream")
+		w.q.w.WriteHeader(http.StatusOK)
+	}
+	if err := w.q.send(event); err != nil {
+		return 0, err
+	}
+	return len(event), w.q.conn.Flush()
+}
