@@ -14,7 +14,8 @@ const selectMemory = 512 << 20
 
 // selectObject answers SelectObjectContent.
 func (q *request) selectObject() error {
-	if err := q.checkVersion(); err != nil {
+	of, err := q.version()
+	if err != nil {
 		return err
 	}
 	if kind := q.query.Get("select-type"); kind != "2" {
@@ -32,7 +33,7 @@ func (q *request) selectObject() error {
 		return err
 	}
 	defer q.g.selects.give(sel.Memory())
-	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{})
+	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{Of: of})
 	if err != nil {
 		return err
 	}
