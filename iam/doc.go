@@ -14,6 +14,6 @@
 // which makes its keys useless at once, then removes the keys, then the user; a
 // crash in between leaves a user that is refused and can be removed again.
 //
-// A Service has no state of its own, starts no goroutine and may be used
-// concurrently. Secrets are never logged and stand in no error.
+// A Service remembers only which name a canonical id has, starts no goroutine and
+// may be used concurrently. Secrets are never logged and stand in no error.
 package iam

@@ -8,6 +8,7 @@ import (
 	"encoding/base32"
 	"encoding/base64"
 	"encoding/hex"
+	"sync"
 
 	"cairn/store"
 )
@@ -22,6 +23,10 @@ const pageSize = 500
 type Service struct {
 	names  store.Names
 	sealed cipher.AEAD
+
+	// userNames has the names of the canonical ids that Account was asked for; "" if the
+	// user is gone. Neither ever changes.
+	userNames sync.Map
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every

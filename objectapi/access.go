@@ -1,7 +1,14 @@
 package objectapi
 
 import (
+	"errors"
+	"net/http"
+	"strings"
+
+	"cairn/iam"
+	"cairn/objectapi/authz"
 	"cairn/objectapi/bucket"
+	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/store"
 )
@@ -10,15 +17,15 @@ import (
 type scope uint8
 
 const (
-	scopeAnyone  scope = iota // nothing: the operation authenticates by itself
-	scopeUser                 // the caller is known
-	scopeRead                 // and owns the bucket
+	scopeAnyone  scope = iota // nothing: the operation authorizes by itself
+	scopeUser                 // the caller is a user
+	scopeRead                 // the caller may do the operation's actions (package authz)
 	scopeWrite                // and the bucket is not being deleted
-	scopeNewName              // the caller is known and the bucket's name is good
+	scopeNewName              // the caller is a user and the bucket's name is good
 )
 
-// authorize refuses a caller that may not run the operation, and looks up the
-// bucket. A bucket is private to its owner.
+// authorize refuses a caller that may not run the operation, and looks up the bucket. It may
+// be called again for another operation or key.
 func (q *request) authorize() error {
 	if q.op.scope == scopeAnyone {
 		return nil
@@ -36,53 +43,137 @@ func (q *request) authorize() error {
 }
 
 func (q *request) requireUser() error {
-	if q.who == nil {
+	if q.owner() == "" {
 		return s3err.New(s3err.AccessDenied)
 	}
 	return nil
 }
 
-// openBucket looks up the request's bucket and checks that the caller may use
-// it.
-func (q *request) openBucket(write bool) error {
-	b, err := q.lookupBucket(q.bucket)
-	if err != nil {
+// openBucket looks up the request's bucket and checks that the caller may run the operation in it.
+func (q *request) openBucket(write bool) (err error) {
+	if q.contents, err = q.lookupBucket(q.bucket, "x-amz-expected-bucket-owner"); err != nil {
 		return err
 	}
-	if err := q.checkOwner("x-amz-expected-bucket-owner", b); err != nil {
-		return err
+	if !authz.Unrestricted(q.who, q.b) {
+		if err := q.authorizeOperation(); err != nil {
+			return err
+		}
 	}
-	if write && b.Deleting {
+	if write && q.b.Deleting {
 		return s3err.Msg(s3err.OperationAborted, "The bucket is being deleted.")
 	}
-	q.contents, err = q.g.contentsOf(b, q.cause(b))
-	return err
+	return nil
 }
 
-// checkOwner refuses a bucket that is not of the owner the header names.
-func (q *request) checkOwner(header string, b *bucket.Bucket) error {
-	if want := q.header(header); want != "" && want != b.Owner {
-		return s3err.New(s3err.AccessDenied)
+// lookupBucket returns a bucket, unless a header names another owner than it has. Whether the
+// caller may use it is yet to be asked.
+func (q *request) lookupBucket(name, ownerHeader string) (contents, error) {
+	b, err := q.g.buckets.Lookup(q.ctx(), name)
+	if err != nil {
+		return contents{}, err
+	}
+	if want := q.header(ownerHeader); want != "" && want != b.Owner && want != iam.AccountID(b.Owner) {
+		return contents{b: b}, q.denied()
+	}
+	return q.g.contentsOf(b, q.cause(b))
+}
+
+// denied tells the region, by which clients find a bucket before they have a right to it.
+func (q *request) denied() error {
+	return s3err.New(s3err.AccessDenied).WithHeader("x-amz-bucket-region", q.g.region)
+}
+
+func (q *request) authorizeOperation() error {
+	s, actions := q.subject(), q.actions()
+	switch name := q.op.name; {
+	case actions == nil && !authz.Owns(q.who, q.b):
+		return q.denied()
+	case actions == nil: // a policy that denies all denies this too
+		actions = []string{"s3:" + name}
+	case name == "DeleteObjects" && q.b.Has(bucket.FieldPolicy):
+		actions = nil // each key has an answer of its own
+	case name == "GetObject", name == "HeadObject", name == "CopyObject":
+		s.later = true
+	}
+	if err := s.require(actions...); err != nil && !errors.Is(err, errLater) {
+		return err
+	}
+	if actions != nil && authz.AboutObject(actions[0]) {
+		q.objects = guarded{q.objects, s, actions}
+	}
+	if authz.Pays(q.who, q.b) {
+		q.set("x-amz-request-charged", "requester")
+	}
+	return q.checkCaller()
+}
+
+// actions returns all that the request needs, first the operation's own; nil if that is unknown.
+func (q *request) actions() []string {
+	h := q.objectHeader()
+	actions := authz.ActionsOf(q.op.name, h)
+	if !authz.Creates(actions) {
+		return actions
+	}
+	return authz.WithExtras(actions, h, q.writer(), q.b.Owner, q.form != nil && len(q.document) > 0)
+}
+
+// objectHeader returns the headers that describe what the request writes.
+func (q *request) objectHeader() http.Header {
+	if q.form != nil {
+		return q.form
+	}
+	return q.r.Header
+}
+
+// checkCaller refuses what S3 does not do for some callers although they are allowed to.
+func (q *request) checkCaller() error {
+	if strings.HasSuffix(q.op.name, "BucketPolicy") && !authz.Owns(q.who, q.b) {
+		return s3err.Msg(s3err.MethodNotAllowed, "Only the owner of a bucket may read or change its policy.")
+	}
+	for _, o := range overrides {
+		if q.who == nil && q.query.Has(o.param) {
+			return invalidRequest("Request specific response headers cannot be used for anonymous GET requests.")
+		}
 	}
 	return nil
 }
 
-// lookupBucket returns a bucket that the caller owns.
-func (q *request) lookupBucket(name string) (*bucket.Bucket, error) {
-	b, err := q.g.buckets.Lookup(q.ctx(), name)
-	if err != nil {
-		return nil, err
-	}
-	if !q.owns(b) {
-		return nil, s3err.New(s3err.AccessDenied).WithHeader("x-amz-bucket-region", q.g.region)
-	}
-	return b, nil
+// subjectAt returns a key of the request's bucket. version is as a client names it; "" is the
+// current one.
+func (q *request) subjectAt(key, version string) subject {
+	return subject{q: q, in: q.contents, key: key, version: version}
 }
 
-// owns reports whether the caller may use a bucket: it is his, or he is root, who may mount
-// every filesystem, and it is a directory of one.
-func (q *request) owns(b *bucket.Bucket) bool {
-	return q.who != nil && (b.Owner == q.owner() || b.Has(bucket.FieldDirectory) && q.who.Root())
+// guard makes the source of a copy readable only as far as the caller may read it.
+func (from *copySource) guard(q *request) error {
+	if authz.Unrestricted(q.who, from.b) {
+		return nil
+	}
+	s := from.subject(q)
+	s.later = true
+	if err := s.require(authz.GetObject); err != nil && !errors.Is(err, errLater) {
+		return err
+	}
+	from.objects = guarded{from.objects, s, []string{authz.GetObject}}
+	return nil
+}
+
+func (from *copySource) subject(q *request) subject {
+	return subject{q: q, in: from.contents, key: from.key, version: from.version}
+}
+
+// authorizeCopy finishes the decision about a copy that takes the tags of its source, which is
+// known now.
+func (q *request) authorizeCopy(from copySource, rec *machine.Record) error {
+	to, actions := q.subject(), q.actions()
+	to.source = rec
+	if len(rec.Tags) > 0 {
+		if err := from.subject(q).is(rec).require(authz.GetObjectTagging); err != nil {
+			return err
+		}
+		actions = append([]string{authz.PutObjectTagging}, actions...)
+	}
+	return to.require(actions...)
 }
 
 // bucketNS returns the namespace of a bucket.

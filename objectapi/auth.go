@@ -34,12 +34,15 @@ func (q *request) sigRequest() *sigv4.Request {
 }
 
 // authenticateForm finds out who signed the form's policy. A form without one
-// is anonymous, and denied.
+// is anonymous, and has no limits of its own.
 func (q *request) authenticateForm(form *postform.Form) (*postform.Policy, error) {
 	q.who = nil
 	f := form.Fields
 	if f["awsaccesskeyid"] != "" || f["signature"] != "" {
 		return nil, invalidRequest("The authorization mechanism you have provided is not supported. Please use AWS4-HMAC-SHA256.")
+	}
+	if f["policy"] == "" && f["x-amz-signature"] == "" && f["x-amz-credential"] == "" {
+		return nil, nil
 	}
 	if f["policy"] == "" {
 		return nil, s3err.New(s3err.AccessDenied)

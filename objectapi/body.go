@@ -56,7 +56,13 @@ func (q *request) openBody(limit int64) (*body, error) {
 			With("MaxSizeAllowed", strconv.FormatInt(limit, 10))
 	}
 	if payload.Streaming() {
-		b.chunks = sigv4.NewChunks(in, payload, q.who.Signer, b.size, q.header("x-amz-trailer"))
+		var signer *sigv4.Signer
+		if q.who != nil {
+			signer = q.who.Signer
+		} else if payload != sigv4.UnsignedTrailer {
+			return nil, invalidRequest("The body of a request that is not signed cannot have signed chunks.")
+		}
+		b.chunks = sigv4.NewChunks(in, payload, signer, b.size, q.header("x-amz-trailer"))
 		b.Reader = b.chunks
 	}
 	return b, nil
@@ -65,7 +71,7 @@ func (q *request) openBody(limit int64) (*body, error) {
 // payload says how the request's body is protected.
 func (q *request) payload() sigv4.Payload {
 	if q.who == nil {
-		return sigv4.Unsigned
+		return sigv4.Payload(q.header("X-Amz-Content-Sha256"))
 	}
 	return q.who.Payload
 }
@@ -105,7 +111,11 @@ func (q *request) readUnsummedDocument() ([]byte, error) {
 	return q.readChecked(want)
 }
 
+// readChecked reads the body once: a policy may have asked for it before the operation does.
 func (q *request) readChecked(want *digests) ([]byte, error) {
+	if q.document != nil {
+		return q.document, nil
+	}
 	b, err := q.openBody(maxXML)
 	if err != nil {
 		if toS3(err).Code == s3err.EntityTooLarge {
@@ -127,7 +137,11 @@ func (q *request) readChecked(want *digests) ([]byte, error) {
 	hash := q.g.hasher.Start(b.size, want.algorithms()...)
 	defer hash.Close()
 	hash.Write(doc, nil)
-	return doc, want.check(hash.Sum(), b)
+	if err := want.check(hash.Sum(), b); err != nil {
+		return nil, err
+	}
+	q.document = doc
+	return doc, nil
 }
 
 // maxBody is the largest body of one PUT or part.

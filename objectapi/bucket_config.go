@@ -28,26 +28,9 @@ func absent(code s3err.Code) func(*request) error {
 // nothingToDelete answers the deletion of a configuration that no bucket has.
 func nothingToDelete(q *request) error { return q.reply(http.StatusNoContent) }
 
-// blocked is the public access block that all buckets behave by.
-func blocked(w *s3xml.Writer) {
-	for _, flag := range []string{"BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"} {
-		w.Bool(flag, true)
-	}
-}
-
-// ownerPays is who pays for requests to all buckets.
-func ownerPays(w *s3xml.Writer) { w.Text("Payer", "BucketOwner") }
-
-// ownership is the ownership that all buckets enforce.
-func ownership(w *s3xml.Writer) {
-	w.Open("Rule")
-	w.Text("ObjectOwnership", ownerEnforced)
-	w.Close()
-}
-
 // getBucketTagging answers GetBucketTagging.
 func (q *request) getBucketTagging() error {
-	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
+	b, err := q.readBucket()
 	if err != nil {
 		return err
 	}

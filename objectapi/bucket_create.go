@@ -9,9 +9,6 @@ import (
 	"cairn/store"
 )
 
-// ownerEnforced is the one object ownership that buckets have.
-const ownerEnforced = "BucketOwnerEnforced"
-
 // classicRegion is the region that keeps S3's first habits.
 const classicRegion = "us-east-1"
 
@@ -30,15 +27,16 @@ func (q *request) createBucket() error {
 	if docs[bucket.FieldKeys], err = q.g.keys.First(q.ctx(), q.bucket); err != nil {
 		return err
 	}
-	entry, err := q.g.store.CreateName(q.ctx(), store.Name{
-		Kind: store.NameBucket, Name: q.bucket, Owner: q.owner(), Attrs: docs.Encode(),
-	})
+	if err := q.setFirstAccess(&docs); err != nil {
+		return err
+	}
+	entry, err := q.g.store.CreateName(q.ctx(), q.newName(&docs))
 	switch {
 	case store.Is(err, store.KindExists) && entry.Owner != q.owner():
 		return s3err.New(s3err.BucketAlreadyExists)
 	case store.Is(err, store.KindExists) && entry.State == store.NameDeleting:
 		return s3err.Msg(s3err.OperationAborted, "The bucket is being deleted. Try again when it is gone.")
-	case store.Is(err, store.KindExists) && (q.g.region != classicRegion || docs[bucket.FieldLock] != nil):
+	case store.Is(err, store.KindExists) && (q.g.region != classicRegion || docs[bucket.FieldLock] != nil || docs[bucket.FieldACL] != nil):
 		return s3err.New(s3err.BucketAlreadyOwnedByYou)
 	case store.Is(err, store.KindExists):
 		// Nothing to do: in this region S3 lets an owner create a bucket again.
@@ -49,13 +47,11 @@ func (q *request) createBucket() error {
 	return q.reply(http.StatusOK)
 }
 
+func (q *request) newName(docs *bucket.Docs) store.Name {
+	return store.Name{Kind: store.NameBucket, Name: q.bucket, Owner: q.owner(), Attrs: docs.Encode()}
+}
+
 func (q *request) checkBucketHeaders() error {
-	if err := checkACLHeaders(q.r.Header); err != nil {
-		return err
-	}
-	if v := q.header("X-Amz-Object-Ownership"); v != "" && v != ownerEnforced {
-		return notImplemented("Object ownership other than " + ownerEnforced)
-	}
 	if v := q.header("X-Amz-Bucket-Namespace"); v != "" && v != "global" {
 		return notImplemented("A namespace of buckets other than global")
 	}

@@ -43,7 +43,7 @@ func (q *request) listBuckets() error {
 		return err
 	}
 	w := s3xml.NewWriter("ListAllMyBucketsResult")
-	q.ownerElement(w, "Owner")
+	q.writeUser(w, "Owner", q.owner())
 	w.Open("Buckets")
 	for _, b := range buckets {
 		w.Open("Bucket")

@@ -39,6 +39,10 @@ type Config struct {
 	// other host is addressed by path.
 	Domains []string
 
+	// ClassicBuckets makes new buckets as S3 did before April 2023: with ACLs enabled and
+	// without a public access block.
+	ClassicBuckets bool
+
 	// Day is how long a day lasts for rules that count days; 24 hours if zero.
 	Day time.Duration
 	// Now is the clock; time.Now if nil.

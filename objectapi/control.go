@@ -27,6 +27,10 @@ var controlOperations = map[controlRoute]*operation{
 	{get, "tags/*"}:    {"ListTagsForResource", scopeRead, (*request).listTagsForResource},
 	{post, "tags/*"}:   {"TagResource", scopeWrite, (*request).tagResource},
 	{remove, "tags/*"}: {"UntagResource", scopeWrite, (*request).untagResource},
+
+	{get, "configuration/publicAccessBlock"}:    {"GetAccountPublicAccessBlock", scopeUser, (*request).getAccountBlock},
+	{put, "configuration/publicAccessBlock"}:    {"PutAccountPublicAccessBlock", scopeUser, (*request).putAccountBlock},
+	{remove, "configuration/publicAccessBlock"}: {"DeleteAccountPublicAccessBlock", scopeUser, (*request).deleteAccountBlock},
 }
 
 func (q *request) isControl() bool {

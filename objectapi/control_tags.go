@@ -13,7 +13,7 @@ import (
 // listTagsForResource answers ListTagsForResource. Unlike GetBucketTagging it takes no tags
 // for an answer.
 func (q *request) listTagsForResource() error {
-	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
+	b, err := q.readBucket()
 	if err != nil {
 		return err
 	}

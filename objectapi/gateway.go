@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/checksum"
@@ -30,7 +31,9 @@ type Gateway struct {
 	keys    *sse.Keys
 	plain   bool
 	dirs    Directories
+	users   *iam.Service
 	auth    *sigv4.Authenticator
+	classic bool // new buckets are
 	region  string
 	hosts   hosts
 	day     time.Duration
@@ -78,6 +81,8 @@ func New(cfg Config) (*Gateway, error) {
 		keys:    cfg.Keys,
 		plain:   cfg.Plain,
 		dirs:    cfg.Directories,
+		users:   cfg.IAM,
+		classic: cfg.ClassicBuckets,
 		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
 		region:  cfg.Region,
 		hosts:   hosts{cfg.Domains, cfg.Region},

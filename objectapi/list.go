@@ -134,7 +134,7 @@ func (q *request) entryElement(w *s3xml.Writer, l *listing, e *machine.Entry, ow
 	w.Time("LastModified", e.Modified.Std())
 	q.entryElements(w, e)
 	if owner {
-		q.ownerElement(w, "Owner")
+		q.writeOwner(w, e.Owner)
 	}
 	w.Close()
 }

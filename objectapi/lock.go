@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/objectapi/authz"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
@@ -90,18 +91,20 @@ func (q *request) retention(mode, until string) (machine.Retention, error) {
 	return machine.Retention{Mode: machine.ParseLockMode(mode), Until: store.TimeOf(t)}, nil
 }
 
-// setLock sets the headers that show an object's locks.
-func (q *request) setLock(m *machine.Meta) {
-	if m.Retention.Mode != machine.NoRetention {
-		q.set(lockModeHeader, m.Retention.Mode.String())
-		q.set(lockUntilHeader, m.Retention.Until.Std().UTC().Format("2006-01-02T15:04:05.999Z"))
+// setLock sets the headers that show an object's locks, as far as the caller may see them.
+func (q *request) setLock(rec *machine.Record) {
+	if rec.Retention.Mode != machine.NoRetention && q.subject().is(rec).may(authz.GetObjectRetention) {
+		q.set(lockModeHeader, rec.Retention.Mode.String())
+		q.set(lockUntilHeader, rec.Retention.Until.Std().UTC().Format("2006-01-02T15:04:05.999Z"))
 	}
-	q.set(legalHoldHeader, m.Hold.String())
+	if rec.Hold != machine.NoHold && q.subject().is(rec).may(authz.GetObjectLegalHold) {
+		q.set(legalHoldHeader, rec.Hold.String())
+	}
 }
 
-// bypassesGovernance reports whether the request is to override retention in that mode.
-func (q *request) bypassesGovernance() bool {
-	return strings.EqualFold(q.header("X-Amz-Bypass-Governance-Retention"), "true")
+// bypassesGovernance reports whether the request is to override retention in that mode, and may.
+func (q *request) bypassesGovernance(of subject) bool {
+	return strings.EqualFold(q.header("X-Amz-Bypass-Governance-Retention"), "true") && of.may(authz.BypassGovernance)
 }
 
 // lockedRecord returns the version whose locks are asked for.
@@ -145,7 +148,7 @@ func (q *request) putRetention() (err error) {
 	if err := q.readLockDocument("Retention", &doc); err != nil {
 		return err
 	}
-	u := &machine.Update{Set: machine.AttrRetention, Bypass: q.bypassesGovernance(), Tell: machine.LockSet}
+	u := &machine.Update{Set: machine.AttrRetention, Bypass: q.bypassesGovernance(q.subject()), Tell: machine.LockSet}
 	if doc.Mode != "" || doc.RetainUntilDate != "" {
 		if machine.ParseLockMode(doc.Mode) == machine.NoRetention || doc.RetainUntilDate == "" {
 			return s3err.New(s3err.MalformedXML)

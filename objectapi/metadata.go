@@ -18,7 +18,7 @@ const (
 // metadata reads what a PUT, copy, CreateMultipartUpload or form says about the
 // object besides its bytes.
 func (q *request) metadata(h http.Header) (machine.Meta, error) {
-	m := machine.Meta{Owner: q.owner(), Redirect: h.Get("X-Amz-Website-Redirect-Location")}
+	m := machine.Meta{Redirect: h.Get("X-Amz-Website-Redirect-Location")}
 	readHeaders(&m, h)
 	var err error
 	if m.User, err = userMeta(h); err != nil {
@@ -38,10 +38,11 @@ func (q *request) metadata(h http.Header) (machine.Meta, error) {
 	if err := checkRedirect(m.Redirect); err != nil {
 		return m, err
 	}
-	if m.Encryption, err = q.encryptNew(h); err != nil {
+	if err := q.setOwnership(&m, h); err != nil {
 		return m, err
 	}
-	return m, checkACLHeaders(h)
+	m.Encryption, err = q.encryptNew(h)
+	return m, err
 }
 
 // readHeaders reads the standard headers.
@@ -118,7 +119,6 @@ func (q *request) setMetadata(m *machine.Meta) {
 	q.set("Expires", m.Expires)
 	q.set("x-amz-website-redirect-location", m.Redirect)
 	q.set("x-amz-storage-class", m.StorageClass)
-	q.setLock(m)
 	for _, p := range m.User {
 		q.w.Header()["x-amz-meta-"+p.Name] = []string{printable(p.Value)}
 	}

@@ -3,6 +3,7 @@ package objectapi
 import (
 	"net/http"
 
+	"cairn/objectapi/authz"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3xml"
@@ -19,6 +20,7 @@ func (q *request) createUpload() error {
 	if err != nil {
 		return err
 	}
+	meta.Origin = authz.Origin(q.who, meta.Owner, q.r.Header)
 	u := &machine.Upload{Meta: meta, Algorithm: alg, Type: typ}
 	if alg == checksum.None {
 		u.Algorithm, u.Type = checksum.CRC64NVME, checksum.FullObject

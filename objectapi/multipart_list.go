@@ -1,8 +1,10 @@
 package objectapi
 
 import (
+	"cmp"
 	"strconv"
 
+	"cairn/objectapi/authz"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3xml"
@@ -30,8 +32,8 @@ func (q *request) listParts() error {
 	w.Text("Bucket", q.bucket)
 	w.Text("Key", q.key)
 	w.Text("UploadId", id.String())
-	q.ownerElement(w, "Initiator")
-	q.ownerElement(w, "Owner")
+	q.writeUser(w, "Initiator", authz.InitiatorOf(up))
+	q.writeOwner(w, up.Owner)
 	w.Text("StorageClass", shownClass(up.StorageClass))
 	w.TextIf("ChecksumAlgorithm", up.Algorithm.String())
 	w.TextIf("ChecksumType", up.Type.String())
@@ -110,8 +112,8 @@ func (q *request) uploadElement(w *s3xml.Writer, l *listing, u *machine.UploadEn
 	w.Open("Upload")
 	l.text(w, "Key", u.Key)
 	w.Text("UploadId", u.ID.String())
-	q.ownerElement(w, "Initiator")
-	q.ownerElement(w, "Owner")
+	q.writeUser(w, "Initiator", cmp.Or(u.Owner, q.b.Owner))
+	q.writeOwner(w, u.Owner)
 	w.Text("StorageClass", shownClass(u.StorageClass))
 	w.Time("Initiated", u.Initiated.Std())
 	if u.Algorithm != checksum.None {

@@ -18,11 +18,12 @@ const sourceVersionHeader = "x-amz-copy-source-version-id"
 // copySource is what x-amz-copy-source names.
 type copySource struct {
 	bucket, key string
+	version     string // as it was sent
 	of          machine.VersionID
 	contents
 }
 
-// copySource reads the header and checks that the caller may read the bucket.
+// copySource reads the header and checks that the caller may read what it names.
 func (q *request) copySource() (s copySource, err error) {
 	raw := q.header("X-Amz-Copy-Source")
 	bad := invalidArgument("x-amz-copy-source", raw, "Copy Source must mention the source bucket and key: sourcebucket/sourcekey")
@@ -43,17 +44,15 @@ func (q *request) copySource() (s copySource, err error) {
 	if err != nil {
 		return s, bad
 	}
-	b, err := q.lookupBucket(s.bucket)
-	if err != nil {
+	if s.contents, err = q.lookupBucket(s.bucket, "x-amz-source-expected-bucket-owner"); err != nil {
 		return s, err
 	}
-	if err := q.checkOwner("x-amz-source-expected-bucket-owner", b); err != nil {
-		return s, err
+	if s.version, ok = params.Lookup("versionId"); ok {
+		if s.of, err = s.parseVersion(s.version); err != nil {
+			return s, err
+		}
 	}
-	s.contents, err = q.g.contentsOf(b, machine.Cause{})
-	if id, ok := params.Lookup("versionId"); ok && err == nil {
-		s.of, err = s.parseVersion(id)
-	}
+	err = s.guard(q)
 	return s, err
 }
 
@@ -127,6 +126,11 @@ func (c *copying) open(w machine.Window) (*source, error) {
 	src, err := c.q.openCopySource(c.from, w)
 	if err != nil {
 		return nil, err
+	}
+	if !c.replaceTags {
+		if err := c.q.authorizeCopy(c.from, &src.obj.Record); err != nil {
+			return nil, err
+		}
 	}
 	if src.obj.Size > maxBody {
 		return nil, invalidRequest("The specified copy source is larger than the maximum allowable size for a copy source: %d", int64(maxBody))

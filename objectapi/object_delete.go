@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/objectapi/authz"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
@@ -28,6 +29,7 @@ func (q *request) deleteObject() (err error) {
 	if e.Cond, err = deleteCondition(q.header("If-Match"), q.header("X-Amz-If-Match-Size"), q.header("X-Amz-If-Match-Last-Modified-Time")); err != nil {
 		return err
 	}
+	e.Bypass = q.bypassesGovernance(q.subject())
 	if q.deleteEntry(e); e.err != nil {
 		return e.err
 	}
@@ -89,6 +91,9 @@ func (q *request) deleteObjects() error {
 	if err != nil {
 		return err
 	}
+	for i := range entries {
+		q.authorizeDelete(&entries[i])
+	}
 	q.deleteAll(entries)
 	w := s3xml.NewWriter("DeleteResult")
 	for i := range entries {
@@ -125,6 +130,15 @@ func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err e
 	return entries, root.Trimmed("Quiet") == "true", nil
 }
 
+// authorizeDelete decides about an entry as if it were a request of its own.
+func (q *request) authorizeDelete(e *toDelete) {
+	s := q.subjectAt(e.key, e.version)
+	if err := s.require(authz.DeleteObject); err != nil {
+		e.err = err
+	}
+	e.Bypass = q.bypassesGovernance(s)
+}
+
 // deleteAll deletes all entries that have no error yet.
 func (q *request) deleteAll(entries []toDelete) {
 	work := make(chan *toDelete)
@@ -148,7 +162,7 @@ func (q *request) deleteAll(entries []toDelete) {
 }
 
 func (q *request) deleteEntry(e *toDelete) {
-	e.Owner, e.Bypass = q.b.Owner, q.bypassesGovernance()
+	e.Owner = q.writer()
 	if e.done, e.err = q.objects.Delete(q.ctx(), q.ns, e.key, e.Removal); e.done.Drain {
 		q.g.drainLater(q.ns, e.key)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"cairn/objectapi/authz"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/sse"
@@ -153,6 +154,7 @@ func (q *request) describe(obj *machine.Object, sel selection) (n int64, status 
 		q.set("Content-Range", contentRange(off, n, rec.Size))
 	}
 	q.setMetadata(&rec.Meta)
+	q.setLock(rec)
 	encryption, err := sse.Describe(rec.Encryption)
 	if err != nil {
 		return 0, 0, err
@@ -163,7 +165,7 @@ func (q *request) describe(obj *machine.Object, sel selection) (n int64, status 
 	q.set("ETag", quoted(rec.ETag()))
 	q.set("Last-Modified", httpTime(rec.Modified.Std()))
 	q.set("Accept-Ranges", "bytes")
-	if len(rec.Tags) > 0 {
+	if len(rec.Tags) > 0 && q.subject().is(rec).may(authz.GetObjectTagging) {
 		q.set("x-amz-tagging-count", strconv.Itoa(len(rec.Tags)))
 	}
 	return n, status, q.setReadChecksum(rec, sel.part, n == rec.Size)

@@ -39,6 +39,9 @@ func (q *request) postObject() error {
 		return err
 	}
 	form.Fields["bucket"], form.Fields["key"] = q.bucket, q.key
+	if policy == nil {
+		return q.postFile(form, &postform.Policy{MaxSize: maxBody})
+	}
 	if err := policy.Check(form.Fields, q.g.now()); err != nil {
 		return err
 	}
@@ -58,6 +61,7 @@ func (q *request) formTarget(form *postform.Form) error {
 	case !validBucketName(q.bucket):
 		return s3err.New(s3err.InvalidBucketName)
 	}
+	q.form, q.document = formHeaders(form), []byte(form.Fields["tagging"])
 	return q.openBucket(true)
 }
 
@@ -66,6 +70,7 @@ func formHeaders(form *postform.Form) http.Header {
 	h := http.Header{}
 	for name, value := range form.Fields {
 		switch {
+		case name == "x-amz-acl" && form.Fields["acl"] != "", strings.HasPrefix(name, "x-amz-cairn-"):
 		case strings.HasPrefix(name, "x-amz-"), strings.HasPrefix(name, "content-"), name == "cache-control", name == "expires":
 			h.Set(name, value)
 		case name == "acl":
@@ -80,7 +85,7 @@ func formHeaders(form *postform.Form) http.Header {
 
 // postFile stores the form's file.
 func (q *request) postFile(form *postform.Form, policy *postform.Policy) error {
-	h := formHeaders(form)
+	h := q.form
 	if err := refuseUnoffered(post, h); err != nil {
 		return err
 	}

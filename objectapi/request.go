@@ -30,7 +30,10 @@ type request struct {
 	target
 	op *operation
 
-	who *sigv4.Caller // nil: anonymous
+	who         *sigv4.Caller // nil: anonymous
+	form        http.Header   // the fields of a POST, as the headers of a PUT
+	document    []byte        // the body, once it has been read whole; of a POST, its tags
+	aclRequired bool          // nothing but an ACL has allowed the request
 
 	contents // of the bucket
 
@@ -80,8 +83,13 @@ func (q *request) ctx() context.Context { return q.r.Context() }
 // header returns a header of the request without spaces around it.
 func (q *request) header(name string) string { return strings.TrimSpace(q.r.Header.Get(name)) }
 
-// owner returns the canonical id of the caller.
-func (q *request) owner() string { return q.who.CanonicalID }
+// owner returns the canonical id of the caller; "" if it is anonymous or a service.
+func (q *request) owner() string {
+	if q.who == nil {
+		return ""
+	}
+	return q.who.CanonicalID
+}
 
 // cause returns what the events of a bucket say of the request.
 func (q *request) cause(b *bucket.Bucket) (c machine.Cause) {
@@ -90,9 +98,7 @@ func (q *request) cause(b *bucket.Bucket) (c machine.Cause) {
 	}
 	c = machine.Cause{Operation: q.op.name, Request: q.id}
 	c.Address, _, _ = net.SplitHostPort(q.r.RemoteAddr)
-	if q.who != nil {
-		c.Requester = q.who.CanonicalID
-	}
+	c.Requester = q.owner()
 	return c
 }
 

@@ -22,12 +22,10 @@ type setting[T any] struct {
 }
 
 func (s setting[T]) get(q *request) error {
-	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
+	b, err := q.readBucket()
 	switch {
 	case err != nil:
 		return err
-	case b.ID != q.b.ID:
-		return s3err.New(s3err.NoSuchBucket)
 	case b.Has(s.Field):
 		return q.replyElement(b.Doc(s.Field))
 	case s.absent != "":
@@ -53,6 +51,16 @@ func (s setting[T]) put(q *request) error {
 }
 
 func (s setting[T]) delete(q *request) error { return q.setDoc(http.StatusNoContent, s.Field, nil) }
+
+// readBucket returns the newest generation of the request's bucket, and never another's that has
+// got its name since the request was authorized.
+func (q *request) readBucket() (*bucket.Bucket, error) {
+	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
+	if err == nil && b.ID != q.b.ID {
+		return nil, s3err.New(s3err.NoSuchBucket)
+	}
+	return b, err
+}
 
 // readSetting reads the request's document. A digest is checked if there is one.
 func readSetting[T any](q *request, parse func([]byte) (*T, error)) (*T, error) {

@@ -24,12 +24,9 @@ type namedSetting[T any] struct {
 
 // get answers one document, or without an id a page of them.
 func (s namedSetting[T]) get(q *request) error {
-	b, err := q.g.buckets.Read(q.ctx(), q.bucket)
+	b, err := q.readBucket()
 	if err != nil {
 		return err
-	}
-	if b.ID != q.b.ID {
-		return s3err.New(s3err.NoSuchBucket)
 	}
 	all, err := s.Of(b)
 	if err != nil {

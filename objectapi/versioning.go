@@ -164,6 +164,6 @@ func (q *request) versionElement(w *s3xml.Writer, l *listing, v *machine.Version
 	if !v.Marker {
 		q.entryElements(w, v.Entry())
 	}
-	q.ownerElement(w, "Owner")
+	q.writeOwner(w, v.Owner)
 	w.Close()
 }

@@ -27,6 +27,7 @@ type Caller struct {
 	*iam.Identity
 	Payload Payload
 	Signer  *Signer // verifies a streamed body; nil for a POST form
+	Signed  time.Time
 }
 
 // Authenticate verifies a request's signature. A request without any form of
@@ -41,7 +42,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, r *Request, now time.T
 	if err != nil {
 		return nil, err
 	}
-	return &Caller{Identity: who, Payload: c.Payload, Signer: signer}, nil
+	return &Caller{Identity: who, Payload: c.Payload, Signer: signer, Signed: c.Time}, nil
 }
 
 // Recognize refuses a request whose signature cannot be good, whatever its body is: there is
@@ -81,7 +82,7 @@ func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy s
 	if err := c.VerifyPolicy(policy, who.Secret); err != nil {
 		return nil, err
 	}
-	return &Caller{Identity: who, Payload: Unsigned}, nil
+	return &Caller{Identity: who, Payload: Unsigned, Signed: c.Time}, nil
 }
 
 // identify returns whose the claimed access key is. Nothing is verified yet.

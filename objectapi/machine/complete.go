@@ -153,6 +153,7 @@ func (m *Machine) applyComplete(t *txn, d *decoder) ([]byte, error) {
 // not part of it.
 func (c *completeCmd) commit(t *txn, up *uploadRec, head *objRec, a *assembly) ([]byte, error) {
 	rec := &objRec{Record: Record{Meta: up.Meta, Size: a.size, MD5: c.etag(), Parts: len(c.parts), Checksum: a.checksum}}
+	rec.Origin = nil
 	if err := t.stamp(c.key, rec, head, c.nonce); err != nil {
 		return nil, err
 	}

@@ -31,6 +31,7 @@ const (
 	tlvLock               tlv = 16
 	tlvTiering            tlv = 17
 	tlvReplication        tlv = 18
+	tlvOrigin             tlv = 21 // of uploads only
 
 	lastTLV = tlvReplication
 )
@@ -84,6 +85,7 @@ func (e *encoder) lastFields(m *Meta) {
 	e.opaque(tlvLock, m.lockField())
 	e.opaque(tlvTiering, m.Tiering)
 	e.text(tlvReplication, m.Replication)
+	e.pairsField(tlvOrigin, m.Origin)
 }
 
 func (e *encoder) opaque(t tlv, v []byte) {
@@ -152,6 +154,8 @@ func (m *Meta) field(tag tlv, value []byte, bad *bool) (ok bool) {
 		m.decodeLock(value, bad)
 	case tlvTiering:
 		m.Tiering = value
+	case tlvOrigin:
+		m.Origin = decodePairs(value, bad)
 	case tlvReplication:
 		m.Replication = string(value)
 	default:
@@ -176,7 +180,11 @@ func (m *Meta) check(op string, key []byte) error {
 	for _, p := range m.User {
 		user += len(p.Name) + len(p.Value)
 	}
-	if headers > MaxHeaders || user > MaxUserMeta {
+	origin := 0
+	for _, p := range m.Origin {
+		origin += len(p.Name) + len(p.Value)
+	}
+	if headers > MaxHeaders || user > MaxUserMeta || origin > maxOpaque {
 		return fail(op, key, store.KindTooLarge, ReasonMetadata, "")
 	}
 	if len(m.Owner) > maxName || len(m.StorageClass) > maxName || len(m.Replication) > maxName ||

@@ -34,6 +34,7 @@ type Meta struct {
 	ACL         []byte // empty: private
 	Tiering     []byte // of restores and access tiers
 	Replication string // x-amz-replication-status
+	Origin      []Pair // of an upload, not of its object: who began it, and how
 }
 
 // Checksum is an S3 checksum; its zero value is none. Sum is the raw value,

@@ -22,6 +22,7 @@ const (
 	InternalError                     Code = "InternalError"
 	InvalidAccessKeyID                Code = "InvalidAccessKeyId"
 	InvalidArgument                   Code = "InvalidArgument"
+	InvalidBucketACLWithOwnership     Code = "InvalidBucketAclWithObjectOwnership"
 	InvalidBucketName                 Code = "InvalidBucketName"
 	InvalidBucketState                Code = "InvalidBucketState"
 	InvalidChunkSizeError             Code = "InvalidChunkSizeError"
@@ -44,6 +45,8 @@ const (
 	KMSDisabled                       Code = "KMS.DisabledException"
 	KMSNotFound                       Code = "KMS.NotFoundException"
 	KeyTooLong                        Code = "KeyTooLongError"
+	MalformedACL                      Code = "MalformedACLError"
+	MalformedPolicy                   Code = "MalformedPolicy"
 	MalformedPOSTRequest              Code = "MalformedPOSTRequest"
 	MalformedTrailer                  Code = "MalformedTrailerError"
 	MalformedXML                      Code = "MalformedXML"
@@ -60,6 +63,7 @@ const (
 	NoSuchKey                         Code = "NoSuchKey"
 	NoSuchLifecycleConfiguration      Code = "NoSuchLifecycleConfiguration"
 	NoSuchObjectLockConfiguration     Code = "NoSuchObjectLockConfiguration"
+	NoSuchPublicAccessBlock           Code = "NoSuchPublicAccessBlockConfiguration"
 	NoSuchTagSet                      Code = "NoSuchTagSet"
 	NoSuchUpload                      Code = "NoSuchUpload"
 	NoSuchVersion                     Code = "NoSuchVersion"
@@ -69,6 +73,7 @@ const (
 	ObjectAlreadyInActiveTier         Code = "ObjectAlreadyInActiveTierError"
 	ObjectLockConfigurationNotFound   Code = "ObjectLockConfigurationNotFoundError"
 	OperationAborted                  Code = "OperationAborted"
+	OwnershipControlsNotFound         Code = "OwnershipControlsNotFoundError"
 	PreconditionFailed                Code = "PreconditionFailed"
 	QuotaExceeded                     Code = "QuotaExceeded" // not S3's: its buckets have no limits
 	ReplicationConfigurationNotFound  Code = "ReplicationConfigurationNotFoundError"
@@ -80,6 +85,8 @@ const (
 	SignatureDoesNotMatch             Code = "SignatureDoesNotMatch"
 	SlowDown                          Code = "SlowDown"
 	TooManyConfigurations             Code = "TooManyConfigurations"
+	UnexpectedContent                 Code = "UnexpectedContent"
+	UnresolvableGrantByEmailAddress   Code = "UnresolvableGrantByEmailAddress"
 	XAmzContentSHA256Mismatch         Code = "XAmzContentSHA256Mismatch"
 )
 
@@ -108,6 +115,7 @@ var table = map[Code]row{
 	InternalError:                     {500, "An internal error occurred. Try again."},
 	InvalidAccessKeyID:                {403, "The access key ID that you provided does not exist in our records."},
 	InvalidArgument:                   {400, "Invalid Argument"},
+	InvalidBucketACLWithOwnership:     {400, "A bucket cannot have an ACL while its ownership is BucketOwnerEnforced."},
 	InvalidBucketName:                 {400, "The specified bucket is not valid."},
 	InvalidBucketState:                {409, "The request is not valid for the current state of the bucket."},
 	InvalidChunkSizeError:             {400, "Only the last chunk is allowed to have a size less than 8192 bytes."},
@@ -130,6 +138,8 @@ var table = map[Code]row{
 	KMSDisabled:                       {400, "The KMS key is disabled or pending deletion."},
 	KMSNotFound:                       {400, "The KMS key does not exist."},
 	KeyTooLong:                        {400, "Your key is too long."},
+	MalformedACL:                      {400, "The ACL that you provided was not well formed or did not validate against our published schema."},
+	MalformedPolicy:                   {400, "The policy is not valid."},
 	MalformedPOSTRequest:              {400, "The body of your POST request is not well-formed multipart/form-data."},
 	MalformedTrailer:                  {400, "The request contained trailing data that was not well-formed or did not conform to our published schema."},
 	MalformedXML:                      {400, "The XML that you provided was not well formed or did not validate against our published schema."},
@@ -146,6 +156,7 @@ var table = map[Code]row{
 	NoSuchKey:                         {404, "The specified key does not exist."},
 	NoSuchLifecycleConfiguration:      {404, "The lifecycle configuration does not exist."},
 	NoSuchObjectLockConfiguration:     {404, "The specified object does not have an Object Lock configuration."},
+	NoSuchPublicAccessBlock:           {404, "The public access block configuration was not found."},
 	NoSuchTagSet:                      {404, "The TagSet does not exist."},
 	NoSuchUpload:                      {404, "The specified multipart upload does not exist. The upload ID might not be valid, or the multipart upload might have been aborted or completed."},
 	NoSuchVersion:                     {404, "The version ID specified in the request does not match an existing version."},
@@ -155,6 +166,7 @@ var table = map[Code]row{
 	ObjectAlreadyInActiveTier:         {403, "The object is not archived and needs no restore."},
 	ObjectLockConfigurationNotFound:   {404, "Object Lock configuration does not exist for this bucket."},
 	OperationAborted:                  {409, "A conflicting conditional operation is currently in progress against this resource. Try again."},
+	OwnershipControlsNotFound:         {404, "The bucket ownership controls were not found."},
 	PreconditionFailed:                {412, "At least one of the preconditions that you specified did not hold."},
 	QuotaExceeded:                     {403, "The limit of the filesystem, the directory or its user is reached. Delete data or raise the limit."},
 	ReplicationConfigurationNotFound:  {404, "There is no replication configuration for this bucket."},
@@ -166,5 +178,7 @@ var table = map[Code]row{
 	SignatureDoesNotMatch:             {403, "The request signature that the server calculated does not match the signature that you provided. Check your secret access key and signing method."},
 	SlowDown:                          {503, "Reduce your request rate."},
 	TooManyConfigurations:             {400, "You are attempting to create a new configuration but have already reached the 1,000-configuration limit."},
+	UnexpectedContent:                 {400, "This request does not support content."},
+	UnresolvableGrantByEmailAddress:   {400, "Users have no email addresses. Name the grantee by canonical id."},
 	XAmzContentSHA256Mismatch:         {400, "The provided 'x-amz-content-sha256' header does not match what was computed."},
 }

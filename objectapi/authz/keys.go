@@ -1,0 +1,239 @@
+package authz
+
+import (
+	"crypto/tls"
+	"math"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/iam"
+	"cairn/internal/uri"
+	"cairn/objectapi/s3xml"
+)
+
+// Values implements policy.Context.
+// Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/amazon-s3-policy-keys.html
+func (q *Question) Values(key string) []string {
+	if get := keys[key]; get != nil {
+		if v := get(q); v != "" {
+			return []string{v}
+		}
+		return nil
+	}
+	if name, ok := listKeys[key]; ok {
+		return q.listParameter(name)
+	}
+	return q.tagValues(key)
+}
+
+func knownKey(key string) bool {
+	family, _, _ := strings.Cut(key, "/")
+	return keys[key] != nil || listKeys[key] != "" || tagKeys[key] != nil || tagFamilies[family] != nil && family != key ||
+		slices.Contains(absentKeys, family)
+}
+
+// keys are those with one value; "" is none.
+var keys = withHeaders(map[string]func(*Question) string{
+	"aws:currenttime":     func(q *Question) string { return q.Now.UTC().Format(time.RFC3339) },
+	"aws:epochtime":       func(q *Question) string { return strconv.FormatInt(q.Now.Unix(), 10) },
+	"aws:requestedregion": func(q *Question) string { return q.Region },
+	"aws:resourceaccount": func(q *Question) string { return iam.AccountID(q.Bucket.Owner) },
+	"s3:resourceaccount":  func(q *Question) string { return iam.AccountID(q.Bucket.Owner) },
+
+	"aws:sourceip":        (*Question).sourceIP,
+	"aws:securetransport": func(q *Question) string { return strconv.FormatBool(q.tlsVersion() != "") },
+	"s3:tlsversion":       (*Question).tlsVersion,
+	"aws:useragent":       func(q *Question) string { return q.HTTP.UserAgent() },
+	"aws:referer":         func(q *Question) string { return q.HTTP.Referer() },
+
+	"aws:principaltype":    (*Question).principalType,
+	"aws:principalaccount": (*Question).account,
+	"aws:userid":           (*Question).account,
+	"aws:principalarn":     ofUser(func(q *Question) string { return iam.RootARN(q.account()) }),
+	"aws:username":         ofUser(func(q *Question) string { return q.Caller.DisplayName }),
+	"aws:viaawsservice":    ofCaller(func(*Question) string { return "false" }),
+
+	"aws:principalisawsservice": ofCaller(func(q *Question) string { return strconv.FormatBool(q.service() != nil) }),
+	"aws:principalservicename":  ofService(func(s *iam.ServiceCall) string { return s.Principal }),
+	"aws:sourcearn":             ofService(func(s *iam.ServiceCall) string { return s.SourceARN }),
+	"aws:sourceaccount":         ofService(func(s *iam.ServiceCall) string { return iam.AccountID(s.SourceOwner) }),
+
+	"s3:authtype":         ofCaller((*Question).authType),
+	"s3:signatureversion": ofCaller(func(*Question) string { return "AWS4-HMAC-SHA256" }),
+	"s3:signatureage":     ofCaller((*Question).signatureAge),
+
+	"s3:versionid":                func(q *Question) string { return q.Version },
+	"s3:x-amz-copy-source":        (*Question).copySource,
+	"s3:x-amz-metadata-directive": header("x-amz-metadata-directive"),
+	"s3:x-amz-content-sha256":     header("x-amz-content-sha256"),
+	"s3:x-amz-object-ownership":   header("x-amz-object-ownership"),
+	"s3:if-match":                 header("if-match"),
+	"s3:if-none-match":            header("if-none-match"),
+	"s3:objectcreationoperation":  (*Question).createsObject,
+
+	"s3:object-lock-mode":                     func(q *Question) string { return q.lock("PutObjectRetention", "Mode", "mode") },
+	"s3:object-lock-legal-hold":               func(q *Question) string { return q.lock("PutObjectLegalHold", "Status", "legal-hold") },
+	"s3:object-lock-retain-until-date":        (*Question).retainUntil,
+	"s3:object-lock-remaining-retention-days": (*Question).retentionDays,
+})
+
+// absentKeys are of things that Cairn does not have. Policies may test them, and no request
+// has them.
+var absentKeys = strings.Fields(`
+	aws:calledvia aws:calledviafirst aws:calledvialast aws:federatedprovider aws:multifactorauthage aws:multifactorauthpresent
+	aws:principalorgid aws:principalorgpaths aws:principalservicenameslist aws:principaltag aws:resourceorgid aws:resourceorgpaths
+	aws:sourceidentity aws:sourceorgid aws:sourceorgpaths aws:sourceowner aws:sourcevpc aws:sourcevpce aws:tokenissuetime
+	aws:vpcsourceip s3:accesspointnetworkorigin s3:dataaccesspointaccount s3:dataaccesspointarn s3:locationconstraint`)
+
+// withHeaders adds the keys that are named for a describing header.
+func withHeaders(keys map[string]func(*Question) string) map[string]func(*Question) string {
+	for _, name := range describing {
+		if name != "x-amz-tagging" && !strings.HasPrefix(name, "x-amz-object-lock-") {
+			keys["s3:"+name] = func(q *Question) string { return q.described(name) }
+		}
+	}
+	return keys
+}
+
+func header(name string) func(*Question) string {
+	return func(q *Question) string { return headerValue(q.Header, name) }
+}
+
+func ofCaller(get func(*Question) string) func(*Question) string {
+	return func(q *Question) string {
+		if q.Caller == nil {
+			return ""
+		}
+		return get(q)
+	}
+}
+
+func ofUser(get func(*Question) string) func(*Question) string {
+	return func(q *Question) string {
+		if q.user() == "" {
+			return ""
+		}
+		return get(q)
+	}
+}
+
+func ofService(get func(*iam.ServiceCall) string) func(*Question) string {
+	return func(q *Question) string {
+		if q.service() == nil {
+			return ""
+		}
+		return get(q.service())
+	}
+}
+
+var listKeys = map[string]string{"s3:prefix": "prefix", "s3:delimiter": "delimiter", "s3:max-keys": "max-keys"}
+
+// listParameter may be there and empty: policies name the top of a bucket by the prefix "".
+func (q *Question) listParameter(name string) []string {
+	if v, ok := q.Query.Lookup(name); ok && q.action.bucket != 0 && q.Key == "" {
+		return []string{v}
+	}
+	return nil
+}
+
+// sourceIP is the peer's address. Headers of proxies are not believed.
+func (q *Question) sourceIP() string {
+	host, _, _ := net.SplitHostPort(q.HTTP.RemoteAddr)
+	return host
+}
+
+// tlsVersion takes a request that has not left the process for as safe as any.
+func (q *Question) tlsVersion() string {
+	switch {
+	case q.InProcess:
+		return "1.3"
+	case q.HTTP.TLS == nil:
+		return ""
+	}
+	return strings.TrimPrefix(tls.VersionName(q.HTTP.TLS.Version), "TLS ")
+}
+
+func (q *Question) principalType() string {
+	switch {
+	case q.Caller == nil:
+		return "Anonymous"
+	case q.service() != nil:
+		return ""
+	}
+	return "Account"
+}
+
+func (q *Question) account() string {
+	if q.Caller == nil {
+		return "anonymous"
+	}
+	return q.Caller.AccountID()
+}
+
+func (q *Question) authType() string {
+	switch {
+	case q.Operation == "PostObject":
+		return "POST"
+	case q.InProcess || q.HTTP.Header.Get("Authorization") != "":
+		return "REST-HEADER"
+	}
+	return "REST-QUERY-STRING"
+}
+
+// signatureAge is in milliseconds.
+func (q *Question) signatureAge() string {
+	if q.Caller.Signed.IsZero() {
+		return ""
+	}
+	return strconv.FormatInt(max(q.Now.Sub(q.Caller.Signed).Milliseconds(), 0), 10)
+}
+
+// copySource is decoded and has no slash before it, so that one source has one spelling.
+func (q *Question) copySource() string {
+	if q.Operation != "CopyObject" && q.Operation != "UploadPartCopy" {
+		return ""
+	}
+	source, _ := uri.Decode(headerValue(q.Header, "x-amz-copy-source")) // the copy refuses what this cannot read
+	return strings.TrimPrefix(source, "/")
+}
+
+// createsObject tells the steps of an upload that cannot have If-None-Match from those that can.
+func (q *Question) createsObject() string {
+	switch q.Operation {
+	case "PutObject", "PostObject", "CopyObject", "RenameObject", "CompleteMultipartUpload":
+		return "true"
+	case "CreateMultipartUpload", "UploadPart", "UploadPartCopy":
+		return "false"
+	}
+	return ""
+}
+
+// document returns the request's XML; nil if it has none that can be read.
+func (q *Question) document() *s3xml.Node {
+	root, _ := s3xml.Parse(fact(q, q.Facts.Document)) // the operation refuses what this cannot read
+	return root
+}
+
+// lock returns a property of a lock, which one operation has as an element and the others
+// as a header.
+func (q *Question) lock(operation, element, header string) string {
+	if q.Operation == operation {
+		return q.document().Trimmed(element)
+	}
+	return q.described("x-amz-object-lock-" + header)
+}
+
+func (q *Question) retainUntil() string {
+	return q.lock("PutObjectRetention", "RetainUntilDate", "retain-until-date")
+}
+
+func (q *Question) retentionDays() string {
+	until, err := time.Parse(time.RFC3339, q.retainUntil())
+	if err != nil {
+		return ""
+	}
+	return strconv.Itoa(int(math.Ceil(until.Sub(q.Now).Hours() / 24)))
+}
