@@ -55,6 +55,10 @@ expect: 6            # nodes that must have joined before the cluster forms
 meta_groups: 3       # metadata groups it then gets
 # one_zone: zone-a   # the zone that keeps ONEZONE_IA
 
+# private: new buckets have ACLs disabled and public access blocked, as at AWS today.
+# classic: they have neither, which programs from before April 2023 may need.
+new_buckets: private
+
 # How long a node may be silent before its shards are rebuilt elsewhere.
 down_out: 10m
 

@@ -153,7 +153,7 @@ func TestBucketCreation(t *testing.T) {
 	_, err = e.alice().ListBuckets(t.Context(), &s3.ListBucketsInput{})
 	code(t, "AuthorizationHeaderMalformed", err)
 	_, err = c.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("public"), ACL: types.BucketCannedACLPublicRead})
-	code(t, "AccessControlListNotSupported", err)
+	code(t, "InvalidBucketAclWithObjectOwnership", err)
 }
 
 // TestCreateDocument sends what a creation may say, and what it may not.
@@ -193,7 +193,7 @@ func TestProbes(t *testing.T) {
 	e := newEnv(t)
 	e.bucket("probes")
 	for sub, want := range map[string]string{
-		"policy": "NoSuchBucketPolicy", "policyStatus": "NoSuchBucketPolicy", "lifecycle": "NoSuchLifecycleConfiguration",
+		"policy": "NoSuchBucketPolicy", "policyStatus": "", "lifecycle": "NoSuchLifecycleConfiguration",
 		"cors": "NoSuchCORSConfiguration", "tagging": "NoSuchTagSet", "website": "NoSuchWebsiteConfiguration",
 		"object-lock": "ObjectLockConfigurationNotFoundError",
 		"replication": "ReplicationConfigurationNotFoundError", "inventory": "NotImplemented", "analytics&id=1": "NotImplemented",

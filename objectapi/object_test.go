@@ -159,7 +159,7 @@ func TestMetadata(t *testing.T) {
 	for header, code := range map[string]string{
 		"X-Amz-Storage-Class": "InvalidStorageClass", "X-Amz-Server-Side-Encryption": "InvalidArgument",
 		"X-Amz-Object-Lock-Mode": "InvalidRequest", "X-Amz-Write-Offset-Bytes": "NotImplemented",
-		"X-Amz-Acl": "InvalidArgument", "X-Amz-Grant-Read": "AccessControlListNotSupported",
+		"X-Amz-Acl": "InvalidArgument", "X-Amz-Grant-Read": "InvalidArgument",
 	} {
 		_, body = e.raw("PUT", "/metadata/k2", nil, header, "whatever")
 		require.Equal(t, code, element(body, "Code"), header)

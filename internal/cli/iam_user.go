@@ -35,12 +35,12 @@ func newUserListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List users", Example: "  cairn iam user list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/iam/users", "USER\tCREATED\tCANONICAL ID", func(u *admin.User) string {
+			return list(g, c, "/v1/iam/users", "USER\tCREATED\tACCOUNT\tCANONICAL ID", func(u *admin.User) string {
 				note := ""
 				if u.Removing {
 					note = " (being removed)"
 				}
-				return fmt.Sprintf("%s%s\t%s\t%s", u.Name, note, u.Created.Format(time.RFC3339), u.CanonicalID)
+				return fmt.Sprintf("%s%s\t%s\t%s\t%s", u.Name, note, u.Created.Format(time.RFC3339), u.AccountID, u.CanonicalID)
 			})
 		},
 	}

@@ -13,6 +13,7 @@ import (
 type User struct {
 	Name        string    `json:"name"`
 	CanonicalID string    `json:"canonical_id"`
+	AccountID   string    `json:"account_id"` // as policies and S3 Control name the user
 	Created     time.Time `json:"created"`
 	Removing    bool      `json:"removing"` // refused; a removal was begun and not finished
 }
@@ -26,7 +27,7 @@ type Key struct {
 }
 
 func userOf(u iam.User) User {
-	return User{Name: u.Name, CanonicalID: u.CanonicalID, Created: u.Created.Std(), Removing: u.Removing}
+	return User{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
 }
 
 func keyOf(k iam.Key) Key {

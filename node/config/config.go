@@ -69,6 +69,11 @@ type Config struct {
 	// by the first node; later it is `cairn apply --one-zone` that names one.
 	OneZone string `koanf:"one_zone"`
 
+	// NewBuckets is private or classic: whether a bucket that is made through this node
+	// begins with ACLs disabled and public access blocked, as at AWS since April 2023, or
+	// with neither. All nodes should have the same.
+	NewBuckets string `koanf:"new_buckets"`
+
 	// DownOut is how long a node may be silent before its shards are rebuilt
 	// elsewhere.
 	DownOut time.Duration `koanf:"down_out"`
@@ -146,7 +151,7 @@ func Default() Config {
 	return Config{
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
 		Encryption: Encryption{Default: "sse-s3"},
-		Region:     "us-east-1", Expect: 1, MetaGroups: 3,
+		Region:     "us-east-1", NewBuckets: "private", Expect: 1, MetaGroups: 3,
 		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, LogLevel: "info",
 	}
 }
@@ -216,6 +221,9 @@ func (c *Config) Validate() error {
 	}
 	if c.ScrubInterval < time.Second {
 		bad("scrub_interval %v must be at least 1s; 336h is 14 days", c.ScrubInterval)
+	}
+	if c.NewBuckets != "private" && c.NewBuckets != "classic" {
+		bad("new_buckets %q must be private or classic", c.NewBuckets)
 	}
 	if c.LifecycleDay < time.Second || c.LifecycleDay > 24*time.Hour {
 		bad("lifecycle_day %v must be 1s to 24h", c.LifecycleDay)

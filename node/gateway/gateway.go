@@ -42,6 +42,7 @@ type Config struct {
 	Region     string
 	Domains    []string
 	Day        time.Duration           // of rules that count days; 24 hours if zero
+	Classic    bool                    // new buckets have ACLs and no public access block
 	Services   map[string]http.Handler // beside S3, by their names in a credential's scope
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
@@ -69,7 +70,7 @@ func Start(cfg Config) (*Server, error) {
 		Keys: cfg.Keys, Plain: cfg.Plain,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
 		Day:    cfg.Day,
-		Logger: cfg.Logger, Registerer: cfg.Registerer,
+		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
 		Targets: cfg.Targets,
 	})
 	if err != nil {
