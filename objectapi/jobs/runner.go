@@ -120,7 +120,7 @@ func (r *Runner) Notice(b *bucket.Bucket) {
 }
 
 // Nudge tells this runner that a job has something to do, without I/O or waiting. If it runs
-// here, it hears of it by [Turn.Nudged]; if it runs nowhere, it starts, due or not.
+// here, it hears of it by [Turn.Nudged]; else it starts, due or not, as soon as it runs nowhere.
 func (r *Runner) Nudge(b *bucket.Bucket, job string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -55,7 +55,12 @@ func (t *task) tend() {
 		if err != nil {
 			pause = t.failed(err)
 		}
-		force = t.wait(ctx, min(pause, longestPause), err == nil && !elsewhere)
+		// Who has the turn may give it up without having seen what a nudge was for.
+		owed := force && elsewhere
+		if owed {
+			pause = min(pause, watchEvery)
+		}
+		force = t.wait(ctx, min(pause, longestPause), err == nil && !owed) || owed
 	}
 }
 
@@ -67,7 +72,7 @@ func (t *task) failed(err error) (pause time.Duration) {
 	return min(time.Second<<min(t.failures-1, 6), longestPause)
 }
 
-// wait reports whether it was ended by a nudge. Those are not heard while another runs the job,
+// wait reports whether it was ended by a nudge. Those are not heard while one waits for the turn,
 // or after an error: every write may bring one.
 func (t *task) wait(ctx context.Context, d time.Duration, hear bool) (nudged bool) {
 	nudges := t.nudged
