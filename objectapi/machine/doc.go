@@ -40,6 +40,7 @@
 // If the [Rules] of a bucket want it, a command that changes a version also writes a [Change]
 // into a [Queue], so that no crash parts the two. Who passes it on removes it afterwards: at
 // least once. A [Turn] gives such work to one gateway at a time, and keeps how far it has come.
+// Events go from the outbox into a [Feed] for each receiver.
 //
 // # Freeing data
 //

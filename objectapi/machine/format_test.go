@@ -91,6 +91,14 @@ func rowFormats() []format {
 			c, err := decodeChange(b)
 			return c.encode(), err
 		}},
+		{"row feed", (&Feed{First: 1, Next: 2}).encode(), func(b []byte) ([]byte, error) {
+			f, err := decodeFeed("f", b)
+			return f.encode(), err
+		}},
+		{"row notice", (&Notice{Change{Key: "k", Seq: 1, Kind: Restored, StorageClass: "c", Tiering: []byte{2}, Details: []Pair{{"n", "v"}}}, "r"}).encode(), func(b []byte) ([]byte, error) {
+			n, err := decodeNotice(b)
+			return n.encode(), err
+		}},
 		{"row turn", (&Turn{Holder: 1, Until: 2, Due: 3, Gen: 4, State: []byte("s")}).encode(), func(b []byte) ([]byte, error) {
 			r, err := decodeTurn(b)
 			return r.encode(), err

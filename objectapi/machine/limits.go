@@ -28,6 +28,8 @@ const (
 	MaxTagValue = 256
 	// MaxPage is the most entries of one page of a listing.
 	MaxPage = 1000
+	// MaxNotices is how many notices are added to a feed, or read from it, at a time.
+	MaxNotices = 100
 
 	// maxName bounds an owner's id, a storage class and an ETag override.
 	maxName = 128

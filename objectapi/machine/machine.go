@@ -24,6 +24,9 @@ const (
 	opUpdate        opcode = 15
 	opDone          opcode = 16
 	opTurn          opcode = 17
+
+	opEnqueue opcode = 35
+	opDequeue opcode = 36
 )
 
 // The queries.
@@ -39,6 +42,9 @@ const (
 	askEvents       opcode = 136
 	askReplication  opcode = 137
 	askTurn         opcode = 138
+
+	askFeeds   opcode = 155
+	askNotices opcode = 156
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -93,6 +99,9 @@ var commands = map[opcode]command{
 	opAdopt:  {apply: plain(applyAdopt), frees: true},
 	opDone:   {apply: plain(applyDone), frees: true},
 	opTurn:   {apply: plain(applyTurn), frees: true},
+
+	opEnqueue: {apply: plain(applyEnqueue)},
+	opDequeue: {apply: plain(applyDequeue), frees: true},
 
 	opDeleteCurrent: {apply: plain(applyDeleteCurrent), frees: true},
 	opSetTags:       {apply: plain(applySetTags)},
@@ -165,6 +174,10 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readOutbox(rd, d, colEvents)
 	case askReplication:
 		return readOutbox(rd, d, colReplication)
+	case askFeeds:
+		return readFeeds(rd, d)
+	case askNotices:
+		return readNotices(rd, d)
 	case askTurn:
 		return readTurn(rd, d)
 	}

@@ -62,7 +62,8 @@ func (d *decoder) cause() Cause {
 
 // Change is a row of the outbox.
 //
-// Format 1: u8 format | u8 kind | u64 at | 12 B version | u8 versioned | u64 size | etag | cause.
+// Format 1: u8 format | u8 kind | u64 at | 12 B version | u8 versioned | u64 size | etag | cause |
+// storage class | tiering | details.
 type Change struct {
 	Key string
 	// Seq is greater than that of every change of the key before it.
@@ -74,6 +75,12 @@ type Change struct {
 	Size      int64
 	ETag      string // without quotes; empty for a marker
 	Cause
+
+	// StorageClass and Tiering are the version's afterwards, for the kinds from Transitioned on.
+	StorageClass string
+	Tiering      []byte
+	// Details are what an event of replication says about it.
+	Details []Pair
 }
 
 func (c *Change) encode() []byte {
@@ -85,12 +92,16 @@ func (c *Change) encode() []byte {
 	e.u64(uint64(c.Size))
 	e.str(c.ETag)
 	e.cause(&c.Cause)
+	e.str(c.StorageClass)
+	e.bytes(c.Tiering)
+	e.pairs(c.Details)
 	return e.b
 }
 
 func decodeChange(b []byte) (Change, error) {
 	d := newDecoder(b)
 	c := Change{Kind: ChangeKind(d.u8()), At: d.time(), Version: d.version(), Versioned: d.bool(), Size: d.size(), ETag: d.str(), Cause: d.cause()}
+	c.StorageClass, c.Tiering, c.Details = d.str(), d.bytes(), d.pairs()
 	return c, d.finish(store.KindCorrupt, "outbox row")
 }
 
@@ -107,6 +118,9 @@ func (t *txn) tell(kind ChangeKind, key []byte, r *objRec) error {
 	c := Change{Kind: kind, At: t.at, Version: r.Version, Versioned: r.Versioned, Size: r.Size, Cause: t.cause}
 	if !r.Marker {
 		c.ETag = r.ETag()
+	}
+	if kind >= Transitioned {
+		c.StorageClass, c.Tiering = r.StorageClass, r.Tiering
 	}
 	row := c.encode()
 	if t.rules.Events {

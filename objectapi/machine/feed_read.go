@@ -1,0 +1,99 @@
+package machine
+
+import (
+	"context"
+
+	"cairn/store"
+)
+
+// Feeds returns the feeds of a bucket that are not empty, by name.
+//
+// Format 1: header. Reply: u8 format | per feed: name, its row, u64 oldest.
+func (c *Client) Feeds(ctx context.Context, ns store.NS) (feeds []*Feed, err error) {
+	e := newEncoder()
+	e.u8(uint8(askFeeds))
+	reply, err := c.rows.Ask(ctx, ns, []byte{}, e.b)
+	if err != nil {
+		return nil, err
+	}
+	d := newDecoder(reply)
+	for len(d.b) > 0 {
+		f, err := decodeFeed(d.str(), d.bytes())
+		if err != nil {
+			return nil, err
+		}
+		f.Oldest = d.time()
+		feeds = append(feeds, f)
+	}
+	return feeds, d.finish(store.KindInternal, "reply")
+}
+
+func readFeeds(rd store.Reader, d *decoder) (_ []byte, err error) {
+	if err := d.finish(store.KindInvalid, feeding); err != nil {
+		return nil, err
+	}
+	it, err := rd.Iter(colFeed, []byte{}, keyAfter(nil))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = closeIter(it, err) }()
+	e := newEncoder()
+	for it.Next() {
+		f, err := decodeFeed(string(it.Suffix()), it.Value())
+		if err != nil {
+			return nil, err
+		}
+		row, err := f.notice(rd, f.First)
+		if err != nil {
+			return nil, err
+		}
+		oldest, err := decodeNotice(row)
+		if err != nil {
+			return nil, err
+		}
+		e.str(f.Name)
+		e.bytes(f.encode())
+		e.u64(uint64(oldest.At))
+	}
+	return e.b, nil
+}
+
+// Notices returns the oldest notices of a feed, at most [MaxNotices], and the position of the first.
+//
+// Format 1: header | name. Reply: u8 format | u64 first | the rows.
+func (c *Client) Notices(ctx context.Context, ns store.NS, feed string) (notices []Notice, first uint64, err error) {
+	reply, err := c.rows.Ask(ctx, ns, []byte{}, newCommand(askNotices, []byte(feed)).b)
+	if err != nil {
+		return nil, 0, err
+	}
+	d := newDecoder(reply)
+	for first = d.u64(); len(d.b) > 0; {
+		n, err := decodeNotice(d.bytes())
+		if err != nil {
+			return nil, 0, err
+		}
+		notices = append(notices, n)
+	}
+	return notices, first, d.finish(store.KindInternal, "reply")
+}
+
+func readNotices(rd store.Reader, d *decoder) ([]byte, error) {
+	name := d.feedName()
+	if err := d.finish(store.KindInvalid, feeding); err != nil {
+		return nil, err
+	}
+	f, err := loadFeed(rd, name)
+	if err != nil {
+		return nil, err
+	}
+	e := newEncoder()
+	e.u64(f.First)
+	for i := range uint64(min(f.Len(), MaxNotices)) {
+		row, err := f.notice(rd, f.First+i)
+		if err != nil {
+			return nil, err
+		}
+		e.bytes(row)
+	}
+	return e.b, nil
+}
