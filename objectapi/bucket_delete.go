@@ -23,6 +23,7 @@ const (
 func (q *request) deleteBucket() error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx()), deleteTimeout)
 	defer cancel()
+	q.g.notifier.Settle(ctx, q.b)
 	entry, err := q.g.store.ReadName(ctx, store.NameBucket, q.bucket)
 	if err != nil {
 		return bucketGone(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/iam"
+	"cairn/objectapi/notify"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 	"cairn/store"
@@ -31,6 +32,8 @@ type Config struct {
 
 	// Targets are where buckets may send events and replicas; nil: nowhere.
 	Targets *targets.Registry
+	// Connect opens the way to one of them for events; nil: there is none.
+	Connect notify.Connector
 
 	// Region is the region that signatures must name; "us-east-1" if empty.
 	Region string

@@ -15,6 +15,7 @@ import (
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/jobs"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/notify"
 	"cairn/objectapi/sse"
 	"cairn/store"
 )
@@ -52,6 +53,8 @@ type Gateway struct {
 	selects   *budget
 	inFlight  atomic.Int64
 	draining  atomic.Bool
+
+	notifier *notify.Notifier
 
 	observer *observer
 	tracer   trace.Tracer
@@ -102,6 +105,7 @@ func New(cfg Config) (*Gateway, error) {
 		stop:           stop,
 	}
 	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
+	g.startEvents(&cfg)
 	g.running.Add(2)
 	go g.runDrains(ctx)
 	go g.runResumes(ctx)

@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/objectapi/notify"
 	"cairn/objectapi/s3err"
 )
 
@@ -32,6 +33,8 @@ type observer struct {
 	received prometheus.Counter
 	sent     prometheus.Counter
 	inFlight prometheus.Gauge
+
+	events *notify.Metrics
 }
 
 func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error) {
@@ -56,12 +59,13 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "cairn_s3_requests_in_flight", Help: "S3 requests that run.",
 		}),
+		events: notify.NewMetrics(),
 	}
 	return o, o.register()
 }
 
 func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight}
+	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.events}
 }
 
 func (o *observer) register() error {

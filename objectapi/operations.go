@@ -79,13 +79,15 @@ var operations = map[route]*operation{
 	{onBucket, get, "versioning"}:     {"GetBucketVersioning", scopeRead, versioningSetting.get},
 	{onBucket, put, "versioning"}:     {"PutBucketVersioning", scopeWrite, versioningSetting.put},
 	{onBucket, get, "logging"}:        {"GetBucketLogging", scopeRead, answers("BucketLoggingStatus", nil)},
-	{onBucket, get, "notification"}:   {"GetBucketNotificationConfiguration", scopeRead, answers("NotificationConfiguration", nil)},
 	{onBucket, get, "lifecycle"}:      {"GetBucketLifecycleConfiguration", scopeRead, absent(s3err.NoSuchLifecycleConfiguration)},
 	{onBucket, get, "object-lock"}:    {"GetObjectLockConfiguration", scopeRead, lockSetting.get},
 	{onBucket, put, "object-lock"}:    {"PutObjectLockConfiguration", scopeWrite, lockSetting.put},
 	{onBucket, get, "replication"}:    {"GetBucketReplication", scopeRead, absent(s3err.ReplicationConfigurationNotFound)},
 	{onBucket, remove, "lifecycle"}:   {"DeleteBucketLifecycle", scopeWrite, nothingToDelete},
 	{onBucket, remove, "replication"}: {"DeleteBucketReplication", scopeWrite, nothingToDelete},
+
+	{onBucket, get, "notification"}: {"GetBucketNotificationConfiguration", scopeRead, notificationSetting.get},
+	{onBucket, put, "notification"}: {"PutBucketNotificationConfiguration", scopeWrite, (*request).putNotification},
 
 	{onBucket, get, "cors"}:       {"GetBucketCors", scopeRead, corsSetting.get},
 	{onBucket, put, "cors"}:       {"PutBucketCors", scopeWrite, corsSetting.put},

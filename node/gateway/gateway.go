@@ -25,6 +25,7 @@ import (
 	"cairn/iam"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
+	"cairn/objectapi/notify/sinks"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 	"cairn/store"
@@ -71,7 +72,7 @@ func Start(cfg Config) (*Server, error) {
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
 		Day:    cfg.Day,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
-		Targets: cfg.Targets,
+		Targets: cfg.Targets, Connect: sinks.Open,
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close())

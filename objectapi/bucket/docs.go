@@ -35,8 +35,9 @@ const (
 	FieldInventory    Field = 22
 	FieldNotification Field = 23
 	FieldReplication  Field = 24
+	FieldNotified     Field = 25 // there may be rows of events
 
-	fields = 25
+	fields = 26
 )
 
 // Docs are the documents of a bucket by their fields; an empty one is not set.

@@ -33,7 +33,8 @@ type Config struct {
 	Functions   []*Rule   `xml:"CloudFunctionConfiguration"`
 	EventBridge *struct{} `xml:"EventBridgeConfiguration"`
 
-	rules []*Rule // of all three lists
+	rules   []*Rule         // of all three lists
+	targets map[string]bool // all that it sends to, by name
 }
 
 // Rule sends some events about some keys to a destination. It has the ARN that its list is for.
@@ -60,7 +61,7 @@ type FilterRule struct{ Name, Value string }
 
 // Parse reads a configuration, and gives an id to each rule that has none.
 func Parse(doc []byte) (*Config, error) {
-	c := &Config{}
+	c := &Config{targets: map[string]bool{}}
 	if err := s3xml.Unmarshal(doc, Root, c); err != nil {
 		return nil, err
 	}
@@ -77,11 +78,14 @@ func Parse(doc []byte) (*Config, error) {
 			}
 		}
 	}
+	if c.EventBridge != nil {
+		c.targets[Bridge] = true
+	}
 	return c, nil
 }
 
 // Empty reports whether the configuration sends nothing.
-func (c *Config) Empty() bool { return len(c.rules) == 0 && c.EventBridge == nil }
+func (c *Config) Empty() bool { return len(c.targets) == 0 }
 
 // add refuses a rule that could match an event together with another.
 func (c *Config) add(r *Rule) error {
@@ -94,7 +98,7 @@ func (c *Config) add(r *Rule) error {
 				"Id", other.ID+", "+r.ID)
 		}
 	}
-	c.rules = append(c.rules, r)
+	c.rules, c.targets[r.to.Target] = append(c.rules, r), true
 	return nil
 }
 

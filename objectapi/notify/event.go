@@ -1,6 +1,11 @@
 package notify
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+
+	"cairn/objectapi/machine"
+)
 
 // kind is what is fixed for all events of a name.
 type kind struct {
@@ -44,4 +49,31 @@ func covers(pattern, name string) bool {
 	pattern, ok := strings.CutPrefix(pattern, "s3:")
 	family, _, several := strings.Cut(name, ":")
 	return ok && (pattern == name || several && pattern == family+":*")
+}
+
+// names are the events that changes raise. A change of a lock raises none.
+var names = map[machine.ChangeKind]string{
+	machine.Removed:        "ObjectRemoved:Delete",
+	machine.Marked:         "ObjectRemoved:DeleteMarkerCreated",
+	machine.Expired:        "LifecycleExpiration:Delete",
+	machine.MarkedExpired:  "LifecycleExpiration:DeleteMarkerCreated",
+	machine.RestoreBegun:   "ObjectRestore:Post",
+	machine.Restored:       "ObjectRestore:Completed",
+	machine.RestoreExpired: "ObjectRestore:Delete",
+	machine.Transitioned:   "LifecycleTransition",
+	machine.Tiered:         "IntelligentTiering",
+	machine.ACLSet:         "ObjectAcl:Put",
+	machine.TagsSet:        "ObjectTagging:Put",
+	machine.TagsDeleted:    "ObjectTagging:Delete",
+}
+
+// creations are the operations whose new objects are not told as a Put.
+var creations = map[string]string{"PostObject": "Post", "CopyObject": "Copy", "CompleteMultipartUpload": "CompleteMultipartUpload"}
+
+// nameOf returns the name of the event that a change raises, or "".
+func nameOf(c *machine.Change) string {
+	if c.Kind == machine.Created {
+		return "ObjectCreated:" + cmp.Or(creations[c.Operation], "Put")
+	}
+	return names[c.Kind]
 }

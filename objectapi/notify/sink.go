@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"cairn/objectapi/targets"
@@ -32,11 +33,20 @@ type Sink interface {
 // target's secrets.
 type Connector func(context.Context, *targets.Target) (Sink, error)
 
+// open is for a Connector that may be nil, and scrubs its error.
+func (connect Connector) open(ctx context.Context, t *targets.Target) (Sink, error) {
+	if connect == nil {
+		return nil, errors.New("this gateway connects to no targets")
+	}
+	s, err := connect(ctx, t)
+	return s, t.Scrub(err)
+}
+
 // Test sends a target an s3:TestEvent about a bucket, which may be "".
 func (connect Connector) Test(ctx context.Context, t *targets.Target, bucket, requestID string) error {
-	s, err := connect(ctx, t)
+	s, err := connect.open(ctx, t)
 	if err != nil {
-		return t.Scrub(err)
+		return err
 	}
 	defer s.Close()
 	body, _ := json.Marshal(struct { // strings

@@ -64,8 +64,7 @@ func (w *webhook) post(ctx context.Context, m notify.Message) error {
 	return nil
 }
 
-// refused tells nothing that the server has worded: the error may reach a bucket's owner,
-// who must not read through it what only the cluster can reach.
+// refused tells nothing that the server has worded, which would go into the log.
 func refused(r *http.Request, resp *http.Response) error {
 	return fmt.Errorf("%s answered %d %s", r.URL.Host, resp.StatusCode, http.StatusText(resp.StatusCode))
 }

@@ -1,0 +1,59 @@
+package notify
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Metrics is a collector of what one gateway delivers. The gauges of a bucket are there while
+// its job runs on that gateway, which it does on some as long as anything is owed.
+type Metrics struct {
+	delivered, failed prometheus.Counter
+	dropped           *prometheus.CounterVec
+	pending, age      *prometheus.GaugeVec
+}
+
+// NewMetrics returns metrics that are not registered.
+func NewMetrics() *Metrics {
+	feed := []string{"bucket", "target"}
+	m := &Metrics{
+		delivered: prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_s3_events_delivered_total", Help: "Events that targets have acknowledged."}),
+		failed:    prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_s3_events_failures_total", Help: "Attempts to deliver events that failed and are repeated."}),
+		dropped:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cairn_s3_events_dropped_total", Help: "Events given up undelivered."}, []string{"reason"}),
+		pending:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "cairn_s3_events_pending", Help: "Events that wait for a target."}, feed),
+		age:       prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "cairn_s3_events_oldest_seconds", Help: "Age of the oldest event that waits for a target."}, feed),
+	}
+	for _, reason := range []string{"expired", "full", "unconfigured"} { // so that the first loss is an increase
+		m.dropped.WithLabelValues(reason)
+	}
+	return m
+}
+
+func (m *Metrics) all() []prometheus.Collector {
+	return []prometheus.Collector{m.delivered, m.failed, m.dropped, m.pending, m.age}
+}
+
+// Describe implements [prometheus.Collector].
+func (m *Metrics) Describe(to chan<- *prometheus.Desc) {
+	for _, c := range m.all() {
+		c.Describe(to)
+	}
+}
+
+// Collect implements [prometheus.Collector].
+func (m *Metrics) Collect(to chan<- prometheus.Metric) {
+	for _, c := range m.all() {
+		c.Collect(to)
+	}
+}
+
+func (m *Metrics) waiting(bucket, target string, events int, age time.Duration) {
+	m.pending.WithLabelValues(bucket, target).Set(float64(events))
+	m.age.WithLabelValues(bucket, target).Set(max(age, 0).Seconds())
+}
+
+func (m *Metrics) forget(bucket string) {
+	m.pending.DeletePartialMatch(prometheus.Labels{"bucket": bucket})
+	m.age.DeletePartialMatch(prometheus.Labels{"bucket": bucket})
+}
