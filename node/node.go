@@ -267,7 +267,8 @@ func (n *Node) Store() store.Relay {
 		store.Names
 		store.NamedRows
 		store.OwnedBlobs
-	}{n.root, n.rows, n.blobs}
+		store.Classifier
+	}{n.root, n.rows, n.blobs, n.blobs}
 }
 
 // Peers connects this process to the others of a service. It may be used once the

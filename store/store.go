@@ -95,6 +95,13 @@ type Blobs interface {
 	FreeBuffer(b []byte)
 }
 
+// Classifier is offered by [Blobs] that keep some classes alike.
+type Classifier interface {
+	// InClass reports whether the blob is kept as a Put in that class would keep it now, so
+	// that a copy would gain nothing. In doubt it is false. It does not block.
+	InClass(ref Ref, class Class) bool
+}
+
 // Bytes is a read result in pooled memory.
 type Bytes struct {
 	parts   [][]byte

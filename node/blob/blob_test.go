@@ -354,3 +354,14 @@ func TestRetriedPutIsAnotherBlob(t *testing.T) {
 	b.requireZoneSafe(t, placed)
 	require.True(t, bytes.Equal(b.payload(len(p)), b.read(t, placed.Ref, 0, len(p))))
 }
+
+// Six nodes have no wider code and no archive disks, but they have an economy class.
+func TestClassesThatAreKeptAlike(t *testing.T) {
+	b := newBench(t, 2)
+	placed, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(placement.SmallBlob))
+	require.NoError(t, err)
+	require.True(t, b.InClass(placed.Ref, store.ClassWide))
+	require.True(t, b.InClass(placed.Ref, store.ClassArchive))
+	require.False(t, b.InClass(placed.Ref, store.ClassEconomy))
+	require.False(t, b.InClass(store.Ref{Blob: store.MakeBlobID(1<<30, 0, 0, 0), Len: 1}, store.ClassStandard))
+}

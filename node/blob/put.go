@@ -58,6 +58,17 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 	}
 }
 
+// InClass implements [store.Classifier].
+func (c *Client) InClass(ref store.Ref, class store.Class) bool {
+	t, err := c.current()
+	pg := c.view.PG(placement.PGID(ref.Blob.PG()))
+	if err != nil || pg == nil {
+		return false
+	}
+	p, ok := placement.Select(t.policies, class, int(ref.Len))
+	return ok && p.ID == pg.Policy
+}
+
 // maxOwnerKey is the longest key that fits a shard's header, in bytes.
 const maxOwnerKey = 1024
 

@@ -137,6 +137,15 @@ func (s failover) Owner(ctx context.Context, blob store.BlobID) (store.Owner, er
 	return on(ctx, s.cell, true, func(ctx context.Context, st store.Relay) (store.Owner, error) { return st.Owner(ctx, blob) })
 }
 
+// InClass implements [store.Classifier].
+func (s failover) InClass(ref store.Ref, class store.Class) bool {
+	if r := s.cell.serving(); r != nil {
+		c, ok := r.node.Store().(store.Classifier)
+		return ok && c.InClass(ref, class)
+	}
+	return false
+}
+
 func (s failover) Reading() (done func()) { return s.ReadingSince(0) }
 
 // ReadingSince announces the read at every node that serves, so that it stays known

@@ -24,15 +24,20 @@ const (
 
 // Class is a storage class.
 type Class struct {
-	Name      string
-	Placement store.Class // of new objects; intelligent tiering moves them on
-	MinBytes  int64       // a smaller object is accounted as this large
-	MinDays   int         // an object that goes earlier is accounted for so many days
-	Archived  bool        // compressed, and not readable until it is restored
+	Name       string
+	Placement  store.Class // of new objects; intelligent tiering moves them on
+	MinBytes   int64       // a smaller object is accounted as this large
+	ExtraBytes int64       // accounted on top of each object
+	MinDays    int         // an object that goes earlier is accounted for so many days
+	Archived   bool        // compressed, and not readable until it is restored
 }
 
-// small is the least size that the classes for infrequent access account, in bytes.
-const small = 128 << 10
+// In bytes: the least size that the classes for infrequent access account, and what the
+// archive classes add for an object's name and index.
+const (
+	small = 128 << 10
+	index = (8 + 32) << 10
+)
 
 var all = []Class{
 	{Name: Standard, Placement: store.ClassStandard},
@@ -41,8 +46,8 @@ var all = []Class{
 	{Name: StandardIA, Placement: store.ClassWide, MinBytes: small, MinDays: 30},
 	{Name: OneZoneIA, Placement: store.ClassOneZone, MinBytes: small, MinDays: 30},
 	{Name: GlacierIR, Placement: store.ClassWide, MinBytes: small, MinDays: 90},
-	{Name: Glacier, Placement: store.ClassArchive, MinDays: 90, Archived: true},
-	{Name: DeepArchive, Placement: store.ClassArchive, MinDays: 180, Archived: true},
+	{Name: Glacier, Placement: store.ClassArchive, ExtraBytes: index, MinDays: 90, Archived: true},
+	{Name: DeepArchive, Placement: store.ClassArchive, ExtraBytes: index, MinDays: 180, Archived: true},
 }
 
 // All returns the classes, from the warmest to the coldest.
@@ -57,3 +62,6 @@ func Of(name string) (c Class, ok bool) {
 	}
 	return Class{}, false
 }
+
+// Accounted returns the bytes that an object of that size is accounted with.
+func (c Class) Accounted(size int64) int64 { return max(size, c.MinBytes) + c.ExtraBytes }
