@@ -23,6 +23,7 @@ import (
 //	cairn_s3_received_bytes_total               bytes of bodies read
 //	cairn_s3_sent_bytes_total                   bytes of bodies sent
 //	cairn_s3_requests_in_flight                 requests that run
+//	cairn_s3_moved_bytes_total                  bytes of blobs written by moves between classes
 type observer struct {
 	log        *slog.Logger
 	registerer prometheus.Registerer
@@ -33,6 +34,7 @@ type observer struct {
 	received prometheus.Counter
 	sent     prometheus.Counter
 	inFlight prometheus.Gauge
+	moved    prometheus.Counter
 
 	events *notify.Metrics
 }
@@ -60,12 +62,15 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 			Name: "cairn_s3_requests_in_flight", Help: "S3 requests that run.",
 		}),
 		events: notify.NewMetrics(),
+		moved: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "cairn_s3_moved_bytes_total", Help: "Bytes of blobs written by moves between storage classes.",
+		}),
 	}
 	return o, o.register()
 }
 
 func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.events}
+	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.events}
 }
 
 func (o *observer) register() error {

@@ -86,6 +86,7 @@ func rowFormats() []format {
 		{"row object manifest", testObject(body{kind: bodyManifest}, 0).encode(), object},
 		{"row object parts", testObject(body{kind: bodyParts, upload: testUpload, pages: 3}, 1200).encode(), object},
 		{"row object version", (&Record{Meta: testExtras, Override: "o", Versioned: true}).encode(), object},
+		{"row object moving", (&Record{Size: 9, Stay: Stay{Since: 7, To: store.ClassArchive, Moved: 8}}).encode(), object},
 		{"row marker", (&Record{Marker: true}).encode(), object},
 		{"row change", (&Change{Kind: Created, At: 1, Version: VersionID{2}, Size: 3, ETag: "e", Cause: Cause{"o", "r", "a", "i"}}).encode(), func(b []byte) ([]byte, error) {
 			c, err := decodeChange(b)
@@ -156,7 +157,15 @@ func commandFormats() []format {
 		key: testKey, upload: testUpload, cond: cond, nonce: 3, size: &size, expect: Checksum{checksum.CRC32, checksum.FullObject, []byte{4, 3, 2, 1}},
 		parts: []listedPart{{number: 1, md5: [16]byte{1}}, {number: 3, md5: [16]byte{3}, alg: checksum.CRC32, sum: []byte{1, 2, 3, 4}}},
 	}
+	step := MoveStep{
+		Transition: Transition{"GLACIER", store.ClassArchive, []byte{}, &[]byte{1}, Transitioned}, Of: VersionID{2}, Was: "STANDARD_IA", From: 3, Len: 4,
+		Swaps: []Swap{{Old: testRefs[0].Blob}, {Old: testRefs[1].Blob, New: &store.Placed{Ref: testRefs[2]}, Frame: frame.Frame{Size: 5, Codec: frame.Zstd}}},
+	}
 	return []format{
+		{"command step of a move", step.encode(testKey), command(func(d *decoder) ([]byte, error) {
+			key, s, err := decodeStep(d)
+			return s.encode(key), err
+		})},
 		{"command put", put.encode(), command(func(d *decoder) ([]byte, error) { c, err := decodePut(d); return c.encode(), err })},
 		{"command create", create.encode(), command(func(d *decoder) ([]byte, error) { c, err := decodeCreate(d); return c.encode(), err })},
 		{"command put part", part.encode(), command(func(d *decoder) ([]byte, error) { c, err := decodePutPart(d); return c.encode(), err })},

@@ -72,7 +72,7 @@ type Piece struct {
 	Len  int
 
 	Frame frame.Frame // zero: none
-	Place frame.Place // set if there is a frame
+	Place frame.Place // a reply has it only with a frame
 }
 
 // Stored returns how many bytes the run takes.

@@ -48,9 +48,8 @@ func (l *locator) addBody(start int64, part int, b *body) {
 		size := int64(p.Len)
 		if from, to := l.overlap(start+offset, size); from < to {
 			p.Off, p.Len = from, to-from
-			if b.frames != nil {
-				p.Place = frame.Place{Part: part, Offset: offset, Last: i == b.runs()-1}
-			} else if p.Data != nil {
+			p.Place = frame.Place{Part: part, Offset: offset, Last: i == b.runs()-1}
+			if b.frames == nil && p.Data != nil {
 				p.Data, p.Off = p.Data[from:to], 0
 			}
 			l.pieces = append(l.pieces, p)

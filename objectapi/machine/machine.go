@@ -27,6 +27,7 @@ const (
 
 	opEnqueue opcode = 35
 	opDequeue opcode = 36
+	opMove    opcode = 25
 )
 
 // The queries.
@@ -43,8 +44,9 @@ const (
 	askReplication  opcode = 137
 	askTurn         opcode = 138
 
-	askFeeds   opcode = 155
-	askNotices opcode = 156
+	askFeeds    opcode = 155
+	askNotices  opcode = 156
+	askHoldings opcode = 145
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -86,6 +88,7 @@ var commands = map[opcode]command{
 	opPut:     {apply: plain(applyPut)},
 	opDelete:  {apply: plain(applyDelete), frees: true},
 	opUpdate:  {apply: plain(applyUpdate)},
+	opMove:    {apply: plain(applyMove)},
 	opDiscard: {apply: (*Machine).applyDiscard, frees: true},
 
 	opCreate:   {apply: plain(applyCreate)},
@@ -178,6 +181,8 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readFeeds(rd, d)
 	case askNotices:
 		return readNotices(rd, d)
+	case askHoldings:
+		return readHoldings(rd, d)
 	case askTurn:
 		return readTurn(rd, d)
 	}

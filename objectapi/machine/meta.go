@@ -32,8 +32,9 @@ const (
 	tlvTiering            tlv = 17
 	tlvReplication        tlv = 18
 	tlvOrigin             tlv = 21 // of uploads only
+	tlvStay               tlv = 25
 
-	lastTLV = tlvReplication
+	lastTLV = tlvStay
 )
 
 // texts pairs the tags of plain strings with their fields.

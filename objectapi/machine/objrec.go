@@ -71,6 +71,7 @@ func (r *objRec) encode() []byte {
 		e.bytes(inner.b)
 	}
 	e.lastFields(&r.Meta)
+	e.opaque(tlvStay, r.Stay.field())
 	return e.b
 }
 
@@ -87,6 +88,8 @@ func decodeObjRec(b []byte) (*objRec, error) {
 			r.Override = string(value)
 		case tlvChecksum:
 			r.Checksum = decodeChecksum(value, &d.bad)
+		case tlvStay:
+			r.Stay = decodeStay(value, &d.bad)
 		default:
 			return false
 		}

@@ -61,6 +61,7 @@ type Record struct {
 	Parts     int            // parts of a multipart object, else 0
 	Override  string         // ETag that is not the MD5, without quotes
 	Checksum  Checksum
+	Stay      Stay
 }
 
 // ID returns the id by which clients know the version.
