@@ -4,7 +4,8 @@ import "github.com/spf13/cobra"
 
 func newBucketCommand(g *global) *cobra.Command {
 	c := group("bucket", "Look after S3 buckets")
-	c.Example = "  cairn bucket"
+	c.Example = "  cairn bucket usage photos"
 	c.AddCommand(newBucketKeyCommand(g))
+	c.AddCommand(newBucketUsageCommand(g))
 	return c
 }

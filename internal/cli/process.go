@@ -136,7 +136,7 @@ func (p *process) startNode(ctx context.Context) error {
 		return nil
 	}
 	return p.service.startAdmin(admin.Config{
-		Addr: p.cfg.Admin, Logger: p.log, Nodes: func() []*node.Node { return []*node.Node{p.node} },
+		Addr: p.cfg.Admin, Day: p.cfg.LifecycleDay, Logger: p.log, Nodes: func() []*node.Node { return []*node.Node{p.node} },
 	})
 }
 

@@ -30,6 +30,8 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("POST /v1/apply/reencode", answer(s.reencode(true)))
 	m.HandleFunc("GET /v1/durability", answer(s.durability))
 	m.HandleFunc("GET /v1/usage", answer(s.usage))
+	m.HandleFunc("GET /v1/usage/buckets", answer(s.measurableBuckets))
+	m.HandleFunc("GET /v1/usage/buckets/{bucket}", answer(s.bucketUsage))
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))
 	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
 	m.HandleFunc("POST /v1/backup", s.backUp)

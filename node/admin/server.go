@@ -39,6 +39,8 @@ type Config struct {
 	// Nodes returns the nodes of the process that are ready, the one to ask
 	// first.
 	Nodes func() []*node.Node
+	// Day is how long a day lasts for the minimums of storage classes; 24 hours if zero.
+	Day time.Duration
 	// Cell is nil but in dev mode.
 	Cell    Cell
 	IAM     *iam.Service

@@ -1,0 +1,75 @@
+// Package usage adds up what a bucket holds, by storage class: what users see, what the
+// classes' minimums make of it, and what it takes on the disks.
+//
+// Nothing is counted as objects come and go, which would cost every write a row: a [Meter]
+// reads the rows. It goes page by page and holds nothing still, so an object that changes
+// meanwhile may be counted twice or not at all.
+package usage
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"cairn/objectapi/class"
+	"cairn/objectapi/machine"
+	"cairn/store"
+)
+
+// Meter measures buckets.
+type Meter struct {
+	Objects *machine.Client
+	// Locate tells how a blob is kept, and its bytes on the disks.
+	Locate func(store.Ref) (Code, int64)
+	Now    time.Time
+	Day    time.Duration
+}
+
+// Page measures the rows of a bucket behind a cursor (nil: from the first), a thousand or
+// so, and adds them to u. next is nil behind the last.
+func (m *Meter) Page(ctx context.Context, ns store.NS, cursor []byte, u *Usage) (next []byte, err error) {
+	page, next, err := m.Objects.Holdings(ctx, ns, cursor)
+	for i := range page {
+		m.add(u.Class(page[i].StorageClass), &page[i])
+	}
+	return next, err
+}
+
+func (m *Meter) add(c *Class, h *machine.Holding) {
+	c.Inline += h.Inline
+	for _, ref := range h.Refs {
+		code, onDisks := m.Locate(ref)
+		c.keep(Kept{Code: code, Bytes: int64(ref.Len), OnDisks: onDisks})
+	}
+	switch h.Kind {
+	case machine.HeldUpload:
+		c.Uploads.add(Count{1, 0})
+	case machine.HeldPart:
+		// The minimums begin when an upload is completed.
+		c.Uploads.add(Count{0, h.Size})
+		c.Accounted += h.Size
+	case machine.HeldCurrent:
+		c.Current.add(Count{1, h.Size})
+		m.account(c, h)
+	case machine.HeldNoncurrent:
+		c.Noncurrent.add(Count{1, h.Size})
+		m.account(c, h)
+	}
+}
+
+// account applies the minimums of its class to a version.
+func (m *Meter) account(c *Class, h *machine.Holding) {
+	rules, _ := class.Of(c.Name)
+	bytes := rules.Accounted(h.Size)
+	c.Accounted += bytes
+	age := max(m.Now.Sub(time.UnixMilli(int64(h.Since))), 0)
+	if left := float64(rules.MinDays) - float64(age)/float64(m.Day); left > 0 {
+		c.Young.add(Count{1, bytes})
+		c.Owed += left * float64(bytes)
+	}
+}
+
+// rank orders classes from the warmest to the coldest.
+func rank(name string) int {
+	return slices.IndexFunc(class.All(), func(c class.Class) bool { return c.Name == name })
+}
