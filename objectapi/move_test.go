@@ -29,9 +29,9 @@ func TestAMovedObjectIsTheSame(t *testing.T) {
 
 		after, got := e.succeeds(get, "/b-1/k", nil, m.read...)
 		require.True(t, got == string(text), m.name)
-		require.Equal(t, class.StandardIA, after.Header.Get("X-Amz-Storage-Class"))
+		require.Equal(t, class.StandardIA, after.Get("X-Amz-Storage-Class"))
 		for _, h := range []string{"ETag", "Last-Modified"} {
-			require.Equal(t, before.Header.Get(h), after.Header.Get(h), m.name)
+			require.Equal(t, before.Get(h), after.Get(h), m.name)
 		}
 	}
 }
