@@ -62,7 +62,7 @@ func (s *Server) bucketUsage(r *http.Request) (any, error) {
 		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: "cursor", Err: err}
 	}
 	view, began := n.Root().View(), time.Now()
-	meter := usage.Meter{Objects: machine.NewClient(n.Store()), Locate: locator(view), Now: began, Day: cmp.Or(s.cfg.Day, day)}
+	meter := usage.Meter{Objects: machine.NewClient(n.Store()), Locate: locator(view), Now: began, Day: cmp.Or(s.cfg.Day, 24*time.Hour)}
 	out := BucketUsage{Classes: usage.Usage{}}
 	for {
 		if cursor, err = meter.Page(r.Context(), b.NS(), cursor, &out.Classes); err != nil {
