@@ -114,6 +114,9 @@ func (s *Service) RemoveUser(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	if err := s.RemoveDevice(ctx, name); err != nil && !store.Is(err, store.KindNotFound) {
+		return err
+	}
 	return s.names.DeleteName(ctx, store.NameUser, name, n.Gen)
 }
 

@@ -31,6 +31,7 @@ type Gateway struct {
 	objects *machine.Client
 	keys    *sse.Keys
 	plain   bool
+	iam     *iam.Service
 	dirs    Directories
 	users   *iam.Service
 	auth    *sigv4.Authenticator
@@ -83,6 +84,7 @@ func New(cfg Config) (*Gateway, error) {
 		objects: machine.NewClient(present{cfg.Store}),
 		keys:    cfg.Keys,
 		plain:   cfg.Plain,
+		iam:     cfg.IAM,
 		dirs:    cfg.Directories,
 		users:   cfg.IAM,
 		classic: cfg.ClassicBuckets,

@@ -2,6 +2,7 @@ package objectapi
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -30,13 +31,18 @@ func (q *request) deleteObject() (err error) {
 		return err
 	}
 	e.Bypass = q.bypassesGovernance(q.subject())
+	if e.byID() {
+		if err := q.guardVersions(); err != nil {
+			return err
+		}
+	}
 	if q.deleteEntry(e); e.err != nil {
 		return e.err
 	}
 	if e.done.Marker {
 		q.set(markerHeader, "true")
 		q.set(versionHeader, e.done.Version.String())
-	} else if e.Of != machine.Current {
+	} else if e.byID() {
 		q.set(versionHeader, e.Of.String())
 	}
 	return q.reply(http.StatusNoContent)
@@ -81,6 +87,8 @@ type toDelete struct {
 	err  error
 }
 
+func (e toDelete) byID() bool { return e.Of != machine.Current }
+
 // deleteObjects answers DeleteObjects.
 func (q *request) deleteObjects() error {
 	doc, err := q.readDocument(true)
@@ -93,6 +101,11 @@ func (q *request) deleteObjects() error {
 	}
 	for i := range entries {
 		q.authorizeDelete(&entries[i])
+	}
+	if slices.ContainsFunc(entries, toDelete.byID) {
+		if err := q.guardVersions(); err != nil {
+			return err
+		}
 	}
 	q.deleteAll(entries)
 	w := s3xml.NewWriter("DeleteResult")

@@ -34,6 +34,7 @@ type request struct {
 	form        http.Header   // the fields of a POST, as the headers of a PUT
 	document    []byte        // the body, once it has been read whole; of a POST, its tags
 	aclRequired bool          // nothing but an ACL has allowed the request
+	mfa         bool          // the caller has given a good one-time code
 
 	contents // of the bucket
 

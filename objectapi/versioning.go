@@ -22,10 +22,8 @@ func checkVersioning(q *request, now *bucket.Bucket, v *bucket.VersioningConfig)
 		return s3err.Msg(s3err.InvalidBucketState, "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.")
 	case v.Status != bucket.Enabled && now.Has(bucket.FieldReplication):
 		return s3err.Msg(s3err.InvalidBucketState, "A replication configuration is present on this bucket, so you cannot change the versioning state. To change the versioning state, first delete the replication configuration.")
-	case v.MfaDelete == bucket.Enabled:
-		return notImplemented("MFA Delete")
 	}
-	return nil
+	return q.checkMFADelete(now, v)
 }
 
 // version returns which version of its object the request is about.

@@ -10,6 +10,9 @@ func newIAMCommand(g *global) *cobra.Command {
 	key := group("key", "Manage access keys")
 	key.Example = "  cairn iam key add alice"
 	key.AddCommand(newKeyAddCommand(g), newKeyListCommand(g), newKeyRemoveCommand(g))
-	c.AddCommand(user, key)
+	mfa := group("mfa", "Manage MFA devices")
+	mfa.Example = "  cairn iam mfa add alice"
+	mfa.AddCommand(newMFAAddCommand(g), newMFARemoveCommand(g))
+	c.AddCommand(user, key, mfa)
 	return c
 }

@@ -24,6 +24,7 @@
 //	POST   /v1/token                 an invitation for new nodes (Token)
 //	GET    /v1/iam/users             and POST, DELETE /v1/iam/users/{name}
 //	GET    /v1/iam/keys?user=        and POST, DELETE /v1/iam/keys/{id}
+//	POST   /v1/iam/mfa               and DELETE /v1/iam/mfa/{user}
 //	GET    /v1/keys                  and POST ([]MasterKey, MasterKeyRequest): of encryption at rest
 //	POST   /v1/keys/{key}/{action}   enable, disable, rotate; DELETE /v1/keys/{key}?days=
 //	GET    /v1/targets?user=         and POST ([]Target, TargetRequest), DELETE /v1/targets/{name}

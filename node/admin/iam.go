@@ -90,7 +90,7 @@ func (s *Server) keys(r *http.Request) (any, error) {
 	return out, err
 }
 
-// keyBody is the request for a new access key.
+// keyBody is the request for a new access key or MFA device.
 type keyBody struct {
 	User string `json:"user"`
 }
@@ -106,4 +106,24 @@ func (s *Server) addKey(r *http.Request) (any, error) {
 
 func (s *Server) removeKey(r *http.Request) (any, error) {
 	return OK{true}, s.cfg.IAM.RemoveKey(r.Context(), r.PathValue("id"))
+}
+
+// Device is an MFA device, in the answer that makes it.
+type Device struct {
+	Serial string `json:"serial"`
+	User   string `json:"user"`
+	Seed   string `json:"seed"`
+}
+
+func (s *Server) addDevice(r *http.Request) (any, error) {
+	var body keyBody
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.User)
+	return Device(d), err
+}
+
+func (s *Server) removeDevice(r *http.Request) (any, error) {
+	return OK{true}, s.cfg.IAM.RemoveDevice(r.Context(), r.PathValue("user"))
 }

@@ -47,6 +47,8 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("GET /v1/iam/keys", answer(s.keys))
 	m.HandleFunc("POST /v1/iam/keys", answer(s.addKey))
 	m.HandleFunc("DELETE /v1/iam/keys/{id}", answer(s.removeKey))
+	m.HandleFunc("POST /v1/iam/mfa", answer(s.addDevice))
+	m.HandleFunc("DELETE /v1/iam/mfa/{user}", answer(s.removeDevice))
 	m.HandleFunc("GET /v1/keys", answer(s.masterKeys))
 	m.HandleFunc("POST /v1/keys", answer(s.createMasterKey))
 	m.HandleFunc("POST /v1/keys/{key}/{action}", answer(s.masterKeyAction))

@@ -13,7 +13,7 @@ const deleting = "delete object"
 // a bucket that has or had versioning it adds a marker, in another it removes the object.
 type Removal struct {
 	Of   VersionID // if not [Current]: this version goes for good
-	Cond Cond      // on the version, if that is an object
+	Cond Cond      // on the version; with one, no marker is added to a key without versions
 	// Stamp, if not zero, is the [Record.Stamp] that the version must have; else the error is
 	// [store.KindConflict], [ReasonChanged].
 	Stamp  uint64
@@ -104,13 +104,13 @@ func (c *deleteCmd) run(t *txn) (Deleted, error) {
 	if err := checkStamp(deleting, c.key, r, c.Stamp); err != nil {
 		return Deleted{}, err
 	}
-	if r != nil && !r.Marker {
+	if r != nil {
 		if err := c.Cond.check(deleting, c.key, r); err != nil {
 			return Deleted{}, err
 		}
 	}
 	switch {
-	case c.Of == Current && t.rules.Versioning != Unversioned:
+	case c.Of == Current && t.rules.Versioning != Unversioned && (r != nil || c.Cond == Cond{}):
 		return c.mark(t, r)
 	case r == nil:
 		return Deleted{}, nil
