@@ -1,0 +1,94 @@
+package httpguard
+
+import (
+	"io"
+	"slices"
+	"sync"
+)
+
+// readSize is how much is read at a time while a block is not whole.
+const readSize = 4 << 10
+
+// notHTTP is neither a request, nor the line of a chunk, nor a trailer.
+const notHTTP = "!\r\n\r\n"
+
+var buffers = sync.Pool{New: func() any { return new([readSize]byte) }}
+
+// reader gives what a connection has sent, as far as the framing lets it through.
+type reader struct {
+	src io.Reader
+	framing
+
+	// ready goes out next, and held has not been judged. While there is neither, no buffer is
+	// kept: that is how an idle connection waits.
+	ready, held []byte
+	buffer      *[readSize]byte
+	refused     bool
+}
+
+// Read loses nothing when src fails: net/http interrupts reads with deadlines, and goes on.
+func (r *reader) Read(p []byte) (int, error) {
+	for len(r.ready) == 0 {
+		switch {
+		case r.refused:
+			return 0, io.EOF
+		case len(p) == 0:
+			return 0, nil
+		case r.pass > 0 && len(r.held) == 0:
+			n, err := r.src.Read(p[:min(int64(len(p)), r.pass)])
+			r.pass -= int64(n)
+			return n, err
+		case r.judge():
+		default:
+			if err := r.fill(p); err != nil {
+				return 0, err
+			}
+		}
+	}
+	n := copy(p, r.ready)
+	r.ready = r.ready[n:]
+	r.release()
+	return n, nil
+}
+
+// judge takes the next piece out of held, and reports whether there was one.
+func (r *reader) judge() bool {
+	if r.pass > 0 {
+		n := min(int64(len(r.held)), r.pass)
+		r.ready, r.held, r.pass = r.held[:n], r.held[n:], r.pass-n
+		return true
+	}
+	block, n, err := r.next(r.held)
+	if err != nil {
+		r.ready, r.held, r.refused = []byte(notHTTP), nil, true
+		return true
+	}
+	r.ready, r.held = block, r.held[n:]
+	return n > 0
+}
+
+// fill adds to held. It waits for the first bytes with the caller's buffer.
+func (r *reader) fill(scratch []byte) (err error) {
+	var n int
+	if r.release(); r.buffer == nil {
+		if n, err = r.src.Read(scratch[:min(len(scratch), readSize)]); n > 0 {
+			r.buffer = buffers.Get().(*[readSize]byte)
+			r.held = append(r.buffer[:0], scratch[:n]...)
+		}
+	} else {
+		r.held = slices.Grow(r.held, readSize/4)
+		n, err = r.src.Read(r.held[len(r.held):cap(r.held)])
+		r.held = r.held[:len(r.held)+n]
+	}
+	if n > 0 {
+		return nil // a connection repeats its error
+	}
+	return err
+}
+
+func (r *reader) release() {
+	if r.buffer != nil && len(r.ready) == 0 && len(r.held) == 0 {
+		buffers.Put(r.buffer)
+		r.ready, r.held, r.buffer = nil, nil, nil
+	}
+}
