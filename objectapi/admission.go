@@ -61,9 +61,21 @@ func (g *Gateway) admit(own bool) error {
 	}
 	if g.inFlight.Add(1) > int64(g.limits.Requests) {
 		g.inFlight.Add(-1)
-		return s3err.New(s3err.SlowDown).WithHeader("Retry-After", "1")
+		return tooBusy()
 	}
 	return nil
 }
 
 func (g *Gateway) leave() { g.inFlight.Add(-1) }
+
+// admitStranger counts an admitted request without a signature in, or refuses it. Such requests
+// get half the places, so that slow ones cannot lock the cluster's users out.
+func (g *Gateway) admitStranger() error {
+	if g.strangers.Add(1) > int64(g.limits.Requests+1)/2 {
+		g.strangers.Add(-1)
+		return tooBusy()
+	}
+	return nil
+}
+
+func tooBusy() error { return s3err.New(s3err.SlowDown).WithHeader("Retry-After", "1") }

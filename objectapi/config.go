@@ -61,7 +61,7 @@ type Config struct {
 
 // Limits bound what requests may take. Zero fields are set to their defaults.
 type Limits struct {
-	// Requests is how many requests run at once; 2,048.
+	// Requests is how many requests run at once; 2,048. Half of them may be anonymous.
 	Requests int
 	// UploadMemory and DownloadMemory bound the data buffers, in bytes; 64 and
 	// 48 MiB. Neither may be below 32 MiB.

@@ -132,6 +132,7 @@ func newEnv(t testing.TB, change ...func(*Config)) *env {
 	e.gateway.retryAfter = time.Millisecond
 	e.server = httptest.NewUnstartedServer(nil)
 	e.server.Config = NewServer(e.gateway, slog.New(slog.DiscardHandler))
+	e.server.Listener = Guard(e.server.Listener)
 	e.server.Start()
 	e.server.Client().Transport.(*http.Transport).DisableCompression = true
 	t.Cleanup(e.close)

@@ -53,6 +53,8 @@ type Gateway struct {
 	downloads *budget
 	selects   *budget
 	inFlight  atomic.Int64
+	strangers atomic.Int64 // of those in flight, the anonymous ones
+	discards  atomic.Int64 // refused requests whose bodies are still read
 	draining  atomic.Bool
 
 	notifier *notify.Notifier

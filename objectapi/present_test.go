@@ -31,7 +31,7 @@ func TestWhoHungUpChangesNothing(t *testing.T) {
 	require.NoError(t, err)
 	stopped, goes := NewServer(e.gateway, e.gateway.observer.log), make(chan struct{})
 	served := make(chan error, 1)
-	go func() { served <- stopped.Serve(late{l, goes}) }()
+	go func() { served <- stopped.Serve(Guard(late{l, goes})) }()
 	const keys = 50
 	for i := range keys {
 		c, err := net.Dial("tcp", l.Addr().String())

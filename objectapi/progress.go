@@ -54,10 +54,18 @@ func (b *watchedBody) Read(p []byte) (n int, err error) {
 	n, err = b.body.Read(p)
 	b.bytes += int64(n)
 	if err != nil {
-		b.err = bodyError(err)
+		b.err = transferError(err)
 		_ = b.conn.SetReadDeadline(time.Time{})
 	}
 	return n, b.err
+}
+
+// transferError is bodyError for what net/http reports, all of which is the client's doing.
+func transferError(err error) error {
+	if known := bodyError(err); known != err || err == io.EOF {
+		return known
+	}
+	return s3err.Msg(s3err.IncompleteBody, "The body broke off, or its transfer encoding is malformed.").Because(err)
 }
 
 // bodyError gives the failures of reading a body their S3 form.

@@ -47,6 +47,7 @@ type request struct {
 	sendArmed time.Time // when the write deadline was last set
 	late      error     // what failed although a document was sent; see slowly and visitFailed
 	received  int64     // bytes of the body that were read
+	rest      leftover  // of the body, behind an error
 }
 
 func (g *Gateway) newRequest(w http.ResponseWriter, r *http.Request) *request {

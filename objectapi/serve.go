@@ -34,6 +34,10 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	q := g.newRequest(w, r)
 	_ = q.conn.SetWriteDeadline(time.Time{}) // the previous request left one
+	if r.ContentLength != 0 {
+		// Who reads the body moves this. net/http would wait for ever for one that nobody wants.
+		_ = q.conn.SetReadDeadline(q.began.Add(g.limits.Stall))
+	}
 	g.observer.begin()
 	err := q.serve()
 	_ = q.conn.SetWriteDeadline(time.Now().Add(g.limits.Stall)) // for what is still buffered
@@ -41,7 +45,7 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	if errors.Is(err, errCut) {
 		return err
 	}
-	return nil
+	return q.discardBody()
 }
 
 // serve runs the request and answers its error, if any. It returns the error
@@ -66,6 +70,12 @@ func (q *request) run() error {
 	q.allowOrigin()
 	if err := q.authenticate(); err != nil {
 		return q.fail(err)
+	}
+	if q.who == nil {
+		if err := q.g.admitStranger(); err != nil {
+			return q.fail(err)
+		}
+		defer q.g.strangers.Add(-1)
 	}
 	if err := q.checkEndpoint(); err != nil {
 		return q.fail(err)
@@ -102,14 +112,8 @@ func (q *request) fail(err error) error {
 	case e.Code == clientGone:
 		return errors.Join(errCut, e)
 	}
-	unread := q.bodyUnread()
-	if unread {
-		_ = q.conn.EnableFullDuplex()
-	}
+	q.refuseBody(e)
 	q.writeError(e)
-	if unread {
-		q.discardBody(e.Code != s3err.RequestTimeout)
-	}
 	return e
 }
 

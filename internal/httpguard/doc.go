@@ -11,6 +11,8 @@
 // place of any other, net/http gets a line that is not HTTP: it answers 400, in order behind the
 // answers that it owes, and hangs up. net/http remains the parser; the guard only says no.
 //
+// A read that fails in the middle of a body, as when its deadline passes, ends the connection.
+//
 // One thing is changed: an Expect header other than 100-continue is dropped. net/http would
 // answer 417, where RFC 9110 leaves the choice and S3 ignores it.
 //

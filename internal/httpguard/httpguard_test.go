@@ -54,14 +54,16 @@ var ambiguous = map[string][2]string{
 
 var limits = Limits{Head: 8 << 10, Waiting: 3, Handshake: time.Minute}
 
-// interrupted fails every other read, as one does whose deadline net/http has moved.
+// interrupted fails every other read between requests, as one does whose deadline net/http has
+// moved.
 type interrupted struct {
 	io.Reader
+	of  *framing
 	now bool
 }
 
 func (r *interrupted) Read(p []byte) (int, error) {
-	if r.now = !r.now; r.now {
+	if r.now = !r.now; r.now && r.of.pass == 0 && r.of.phase == inHead {
 		return 0, os.ErrDeadlineExceeded
 	}
 	return r.Reader.Read(p)
@@ -71,7 +73,8 @@ func (r *interrupted) Read(p []byte) (int, error) {
 func through(t *testing.T, in string) string {
 	whole, err := io.ReadAll(&reader{src: strings.NewReader(in), framing: framing{limit: limits.Head}})
 	require.NoError(t, err)
-	slow := &reader{src: &interrupted{Reader: iotest.OneByteReader(strings.NewReader(in))}, framing: framing{limit: limits.Head}}
+	slow := &reader{framing: framing{limit: limits.Head}}
+	slow.src = &interrupted{Reader: iotest.OneByteReader(strings.NewReader(in)), of: &slow.framing}
 	out, p := []byte{}, make([]byte, 3)
 	for err != io.EOF {
 		var n int
@@ -91,6 +94,18 @@ func TestGoodRequestsPassAsTheyAre(t *testing.T) {
 func TestAmbiguousRequestsEndTheConnection(t *testing.T) {
 	for name, c := range ambiguous {
 		require.Equal(t, good[3]+c[0]+notHTTP, through(t, good[3]+c[0]+c[1]+hidden), name)
+	}
+}
+
+func TestNothingComesBehindABodyThatFailed(t *testing.T) {
+	for _, head := range []string{start + "Content-Length: 99\r\n\r\n", chunked} {
+		src := iotest.TimeoutReader(io.MultiReader(strings.NewReader(head), strings.NewReader(hidden))) // fails once
+		r := &reader{src: src, framing: framing{limit: limits.Head}}
+		for _, want := range []string{head, ""} {
+			got, err := io.ReadAll(r)
+			require.ErrorIs(t, err, iotest.ErrTimeout)
+			require.Equal(t, want, string(got))
+		}
 	}
 }
 
@@ -117,7 +132,7 @@ func FuzzFraming(f *testing.F) {
 			_, err = io.ReadAll(again)
 			require.NoError(t, err)
 			require.Equal(t, framing{limit: limits.Head}, again.framing)
-			require.False(t, again.refused)
+			require.NoError(t, again.end)
 		}
 	})
 }

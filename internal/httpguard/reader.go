@@ -23,19 +23,18 @@ type reader struct {
 	// kept: that is how an idle connection waits.
 	ready, held []byte
 	buffer      *[readSize]byte
-	refused     bool
+	end         error // if not nil, nothing comes behind ready but this
 }
 
-// Read loses nothing when src fails: net/http interrupts reads with deadlines, and goes on.
 func (r *reader) Read(p []byte) (int, error) {
 	for len(r.ready) == 0 {
 		switch {
-		case r.refused:
-			return 0, io.EOF
+		case r.end != nil:
+			return 0, r.end
 		case len(p) == 0:
 			return 0, nil
 		case r.pass > 0 && len(r.held) == 0:
-			n, err := r.src.Read(p[:min(int64(len(p)), r.pass)])
+			n, err := r.receive(p[:min(int64(len(p)), r.pass)])
 			r.pass -= int64(n)
 			return n, err
 		case r.judge():
@@ -51,6 +50,19 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+// receive reads src. Between requests net/http interrupts reads with deadlines, and goes on. It
+// would also go on when it has given up waiting for a body, and take the rest for a request.
+func (r *reader) receive(p []byte) (int, error) {
+	n, err := r.src.Read(p)
+	if n > 0 {
+		return n, nil // a connection repeats its error
+	}
+	if r.pass > 0 || r.phase != inHead {
+		r.end = err
+	}
+	return 0, err
+}
+
 // judge takes the next piece out of held, and reports whether there was one.
 func (r *reader) judge() bool {
 	if r.pass > 0 {
@@ -60,7 +72,7 @@ func (r *reader) judge() bool {
 	}
 	block, n, err := r.next(r.held)
 	if err != nil {
-		r.ready, r.held, r.refused = []byte(notHTTP), nil, true
+		r.ready, r.held, r.end = []byte(notHTTP), nil, io.EOF
 		return true
 	}
 	r.ready, r.held = block, r.held[n:]
@@ -71,17 +83,14 @@ func (r *reader) judge() bool {
 func (r *reader) fill(scratch []byte) (err error) {
 	var n int
 	if r.release(); r.buffer == nil {
-		if n, err = r.src.Read(scratch[:min(len(scratch), readSize)]); n > 0 {
+		if n, err = r.receive(scratch[:min(len(scratch), readSize)]); n > 0 {
 			r.buffer = buffers.Get().(*[readSize]byte)
 			r.held = append(r.buffer[:0], scratch[:n]...)
 		}
 	} else {
 		r.held = slices.Grow(r.held, readSize/4)
-		n, err = r.src.Read(r.held[len(r.held):cap(r.held)])
+		n, err = r.receive(r.held[len(r.held):cap(r.held)])
 		r.held = r.held[:len(r.held)+n]
-	}
-	if n > 0 {
-		return nil // a connection repeats its error
 	}
 	return err
 }

@@ -1,7 +1,6 @@
 package sockio
 
 import (
-	"crypto/tls"
 	"net"
 	"syscall"
 
@@ -10,10 +9,10 @@ import (
 
 // HungUp reports whether the peer has closed its end, although not all that it sent may have
 // been read. It asks the kernel, which knows this also while the process is stopped. It can
-// tell of sockets only, and of TLS upon them.
+// tell of sockets only, and of what wraps them as a tls.Conn does.
 func HungUp(conn net.Conn) bool {
-	if c, ok := conn.(*tls.Conn); ok {
-		conn = c.NetConn()
+	if c, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return HungUp(c.NetConn())
 	}
 	sc, ok := conn.(syscall.Conn)
 	if !ok {

@@ -86,7 +86,7 @@ func Start(cfg Config) (*Server, error) {
 		s.scheme = "https"
 		l = tls.NewListener(l, cfg.Cert.TLS())
 	}
-	go func() { s.served <- s.server.Serve(l) }()
+	go func() { s.served <- s.server.Serve(objectapi.Guard(l)) }()
 	return s, nil
 }
 
