@@ -196,7 +196,7 @@ func TestProbes(t *testing.T) {
 		"policy": "NoSuchBucketPolicy", "policyStatus": "", "lifecycle": "NoSuchLifecycleConfiguration",
 		"cors": "NoSuchCORSConfiguration", "tagging": "NoSuchTagSet", "website": "NoSuchWebsiteConfiguration",
 		"object-lock": "ObjectLockConfigurationNotFoundError",
-		"replication": "ReplicationConfigurationNotFoundError", "inventory": "NotImplemented", "analytics&id=1": "NotImplemented",
+		"replication": "ReplicationConfigurationNotFoundError", "inventory&id=1": "NoSuchConfiguration", "analytics&id=1": "NotImplemented",
 		"versioning": "", "location": "", "acl": "", "logging": "", "notification": "", "accelerate": "", "requestPayment": "",
 		"publicAccessBlock": "", "ownershipControls": "", "versions": "", "uploads": "", "unknown-key": "",
 	} {
@@ -204,7 +204,7 @@ func TestProbes(t *testing.T) {
 		require.Equal(t, want, element(body, "Code"), sub)
 		require.Equal(t, want == "", resp.StatusCode == 200, sub)
 	}
-	for sub, want := range map[string]int{"policy": 204, "lifecycle": 204, "cors": 204, "inventory&id=1": 501} {
+	for sub, want := range map[string]int{"policy": 204, "lifecycle": 204, "cors": 204, "analytics&id=1": 501} {
 		resp, _ := e.raw("DELETE", "/probes?"+sub, nil)
 		require.Equal(t, want, resp.StatusCode, sub)
 	}

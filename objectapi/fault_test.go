@@ -379,7 +379,7 @@ func TestObservation(t *testing.T) {
 	e.get(b, "k")
 	_, err := e.alice().GetObject(t.Context(), &s3.GetObjectInput{Bucket: &b, Key: aws.String("none")})
 	code(t, "NoSuchKey", err)
-	e.raw("GET", "/observed?inventory", nil)
+	e.raw("GET", "/observed?analytics", nil)
 	got := map[string]float64{}
 	families, err := e.metrics.Gather()
 	require.NoError(t, err)

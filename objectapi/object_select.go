@@ -1,6 +1,7 @@
 package objectapi
 
 import (
+	"context"
 	"io"
 	"net/http"
 
@@ -29,15 +30,18 @@ func (q *request) selectObject() error {
 	if err != nil {
 		return err
 	}
-	if err := q.g.selects.take(q.ctx(), sel.Memory()); err != nil {
-		return err
-	}
-	defer q.g.selects.give(sel.Memory())
 	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{Of: of})
 	if err != nil {
 		return err
 	}
-	err = sel.Run(q.ctx(), objectRanges{q, src.obj}, src.obj.Size, eventWriter{q})
+	if err := q.unlock(src); err != nil {
+		return err
+	}
+	if err := q.g.selects.take(q.ctx(), sel.Memory()); err != nil {
+		return err
+	}
+	defer q.g.selects.give(sel.Memory())
+	err = sel.Run(q.ctx(), objectRanges{q.ctx(), src}, src.obj.Size, eventWriter{q})
 	if err == nil || !q.w.started() || toS3(err).Code == clientGone {
 		return err
 	}
@@ -45,22 +49,23 @@ func (q *request) selectObject() error {
 	return s3select.WriteError(eventWriter{q}, toS3(err))
 }
 
-// objectRanges reads ranges of one version of the request's object. It holds
+// objectRanges reads ranges of the version that a source has unlocked. It holds
 // download memory only during a call, however long a select takes between calls.
 type objectRanges struct {
-	q   *request
-	obj *machine.Object
+	ctx context.Context
+	of  *source
 }
 
 // ReadAt implements io.ReaderAt for ranges within the object.
 func (o objectRanges) ReadAt(p []byte, off int64) (int, error) {
-	q := o.q
-	defer q.g.store.Reading()()
-	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{Off: off, Len: int64(len(p)), Version: o.obj.Version})
+	of := o.of
+	defer of.g.store.Reading()()
+	src, err := of.g.openSource(o.ctx, of.contents, of.key, machine.Window{Off: off, Len: int64(len(p)), Version: of.obj.Version})
 	if err != nil {
 		return 0, err
 	}
-	d := src.fetch(q.ctx())
+	src.opener, src.unlocked = of.opener, true
+	d := src.fetch(o.ctx)
 	defer d.close()
 	return io.ReadFull(d.reader(), p)
 }

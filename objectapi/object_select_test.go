@@ -3,6 +3,7 @@ package objectapi
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"runtime"
 	"strings"
 	"testing"
@@ -80,6 +81,27 @@ func TestSelect(t *testing.T) {
 	code(t, "NoSuchKey", err)
 	_, err = selected(t, e.client(e.user("bob")), in)
 	code(t, "AccessDenied", err)
+}
+
+func TestSelectReadsAsGetObjectDoes(t *testing.T) {
+	e := newEnv(t)
+	b := e.bucket("tables")
+	const request = `<SelectRequest><Expression>SELECT MAX(_1) FROM S3Object</Expression><ExpressionType>SQL</ExpressionType>
+		<InputSerialization><CSV/></InputSerialization><OutputSerialization><JSON/></OutputSerialization></SelectRequest>`
+	const target = "/tables/k?select&select-type=2"
+	e.succeeds("PUT", "/"+b+"?versioning", []byte("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"))
+	var made http.Header
+	for _, mode := range sseModes {
+		made, _ = e.succeeds("PUT", "/tables/k", append(bytes.Repeat([]byte("a\n"), 50_000), mode.name...), mode.write...)
+		_, events := e.succeeds("POST", target, []byte(request), mode.read...)
+		require.Contains(t, events, `{"_1":"`+mode.name+`"}`)
+	}
+	e.failsWith("400 InvalidRequest", "POST", target, request)
+
+	e.succeeds("DELETE", "/tables/k", nil)
+	e.failsWith("404 NoSuchKey", "POST", target, request)
+	_, events := e.succeeds("POST", target+"&versionId="+made.Get("X-Amz-Version-Id"), []byte(request), customerKey(sseHeader, 1)...)
+	require.Contains(t, events, `{"_1":"customer"}`)
 }
 
 // TestSelectNeverMixesObjects replaces the object between two reads of a select.

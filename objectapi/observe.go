@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/objectapi/inventory"
 	"cairn/objectapi/notify"
 	"cairn/objectapi/s3err"
 )
@@ -36,12 +37,13 @@ type observer struct {
 	inFlight prometheus.Gauge
 	moved    prometheus.Counter
 
-	events *notify.Metrics
+	events    *notify.Metrics
+	inventory *inventory.Metrics
 }
 
 func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error) {
 	o := &observer{
-		log: log, registerer: reg,
+		log: log, registerer: reg, inventory: inventory.NewMetrics(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cairn_s3_requests_total", Help: "S3 requests answered.",
 		}, []string{"operation", "status"}),
@@ -70,7 +72,7 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 }
 
 func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.events}
+	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.events, o.inventory}
 }
 
 func (o *observer) register() error {

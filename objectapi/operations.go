@@ -72,6 +72,10 @@ var operations = map[route]*operation{
 	{onBucket, get, "abac"}:                 {"GetBucketAbac", scopeRead, abac.get},
 	{onBucket, put, "abac"}:                 {"PutBucketAbac", scopeWrite, abac.put},
 
+	{onBucket, get, "inventory"}:    {"GetBucketInventoryConfiguration", scopeRead, inventorySetting.get},
+	{onBucket, put, "inventory"}:    {"PutBucketInventoryConfiguration", scopeWrite, inventorySetting.put},
+	{onBucket, remove, "inventory"}: {"DeleteBucketInventoryConfiguration", scopeWrite, inventorySetting.delete},
+
 	{onBucket, get, "location"}:       {"GetBucketLocation", scopeRead, (*request).getLocation},
 	{onBucket, get, "tagging"}:        {"GetBucketTagging", scopeRead, (*request).getBucketTagging},
 	{onBucket, put, "tagging"}:        {"PutBucketTagging", scopeWrite, (*request).putBucketTagging},

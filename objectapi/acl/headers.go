@@ -33,6 +33,19 @@ var groupURIs = []string{
 	LogDelivery:        "http://acs.amazonaws.com/groups/s3/LogDelivery",
 }
 
+// URI returns what S3 calls the group; "" for none.
+func (g Group) URI() string { return groupURIs[g] }
+
+// Name returns what S3 calls the permission of a grant.
+func (p Permission) Name() string {
+	for _, s := range spellings {
+		if s.Permission == p {
+			return s.name
+		}
+	}
+	return ""
+}
+
 // FromHeaders returns the list that headers give to something of owner in a bucket of
 // bucketOwner; nil if they give none.
 func FromHeaders(h http.Header, owner, bucketOwner string) (l List, err error) {

@@ -66,14 +66,10 @@ func (l List) Document(owner string, name func(id string) string) *s3xml.Writer 
 			user(g.ID)
 		} else {
 			w.OpenTyped("Grantee", "Group")
-			w.Text("URI", groupURIs[g.Group])
+			w.Text("URI", g.Group.URI())
 		}
 		w.Close()
-		for _, s := range spellings {
-			if s.Permission == g.Permission {
-				w.Text("Permission", s.name)
-			}
-		}
+		w.Text("Permission", g.Permission.Name())
 		w.Close()
 	}
 	return w

@@ -1,9 +1,9 @@
 // Package s3select answers SelectObjectContent: it runs one SQL statement over one
 // object in CSV, JSON or Parquet and writes the result as an event stream.
 //
-// [Parse] checks a request, its SQL included. [Select.Run] reads the object by
-// ranges, passes each record to the query (package sql) and each result to the
-// stream, all on the caller's goroutine. It knows neither HTTP nor the store.
+// [Parse] checks a request. [Select.Run] parses its SQL (package sql), reads the
+// object by ranges, passes each record to the query and each result to the stream,
+// all on the caller's goroutine. The package knows neither HTTP nor the store.
 //
 // # Failure
 //

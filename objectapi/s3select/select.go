@@ -21,28 +21,19 @@ const (
 // errEnough ends the reading when the query's limit is reached.
 var errEnough = errors.New("no more records are wanted")
 
-// Select is a valid request. It can be run once.
+// Select is a request that is valid but for its SQL, which takes memory to parse.
 type Select struct {
 	*request
-	query *sql.Query
-	now   func() time.Time
+	now func() time.Time
 }
 
-// Parse checks the document of a request. Its errors are *s3err.Error or those of
-// s3xml.Unmarshal.
+// Parse checks the document of a request. Its errors are *s3err.Error.
 func Parse(doc []byte, now func() time.Time) (*Select, error) {
 	r, err := parseRequest(doc)
 	if err != nil {
 		return nil, err
 	}
-	query, err := sql.Parse(r.Expression, now())
-	if err != nil {
-		return nil, err
-	}
-	if len(query.From) > 0 && r.Input.JSON == nil {
-		return nil, s3err.Errorf(s3err.UnsupportedSQLStructure, "A path behind S3Object[*] is for JSON only.")
-	}
-	return &Select{r, query, now}, nil
+	return &Select{r, now}, nil
 }
 
 // Memory returns about how many bytes Run takes at most.
@@ -57,6 +48,7 @@ func (s *Select) Memory() int {
 type run struct {
 	*Select
 	ctx      context.Context
+	query    *sql.Query
 	object   io.ReaderAt
 	size     int64
 	stream   *stream
@@ -69,14 +61,21 @@ type run struct {
 // then has no End, and may not have begun.
 func (s *Select) Run(ctx context.Context, object io.ReaderAt, size int64, w io.Writer) error {
 	began := s.now()
+	query, err := sql.Parse(s.Expression, began)
+	if err != nil {
+		return err
+	}
+	if len(query.From) > 0 && s.Input.JSON == nil {
+		return s3err.Errorf(s3err.UnsupportedSQLStructure, "A path behind S3Object[*] is for JSON only.")
+	}
 	r := &run{
-		Select: s, ctx: ctx, object: object, size: size, deadline: began.Add(maxDuration),
+		Select: s, ctx: ctx, query: query, object: object, size: size, deadline: began.Add(maxDuration),
 		stream: &stream{w: w, progress: s.RequestProgress.Enabled, last: began},
 	}
 	if err := r.read(); err != nil && err != errEnough {
 		return err
 	}
-	if err := r.emit(s.query.Finish()); err != nil {
+	if err := r.emit(query.Finish()); err != nil {
 		return err
 	}
 	return r.stream.end()

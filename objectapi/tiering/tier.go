@@ -54,14 +54,15 @@ func Monitored(rec *machine.Record) bool {
 // Read returns the state of a monitored version after a read at now, and whether
 // that is news: it is once a day.
 func (s State) Read(rec *machine.Record, now time.Time, day calendar.Day) (_ State, news bool) {
-	if !s.lastAccess(rec).Before(day.Start(now)) {
+	if !s.LastAccess(rec).Before(day.Start(now)) {
 		return s, false
 	}
 	s.Accessed = store.TimeOf(now)
 	return s, true
 }
 
-func (s State) lastAccess(rec *machine.Record) time.Time { return max(s.Accessed, rec.Modified).Std() }
+// LastAccess returns the time from which the days without access are counted.
+func (s State) LastAccess(rec *machine.Record) time.Time { return max(s.Accessed, rec.Modified).Std() }
 
 // Wanted returns the tier in which a monitored version belongs at now, given its
 // bucket's configurations. Only a restore takes a version out of an
@@ -70,7 +71,7 @@ func (s State) Wanted(key string, rec *machine.Record, configs []bucket.Entry[Co
 	if s.Restore != (Restore{}) {
 		return s.Tier
 	}
-	idle := func(days int) bool { return !now.Before(day.After(s.lastAccess(rec), days)) }
+	idle := func(days int) bool { return !now.Before(day.After(s.LastAccess(rec), days)) }
 	want := Frequent
 	switch {
 	case s.Tier >= Archive:
