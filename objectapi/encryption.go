@@ -8,6 +8,7 @@ import (
 	"cairn/kms"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/s3err"
 	"cairn/objectapi/sse"
 )
 
@@ -29,9 +30,26 @@ func (q *request) encryptNew(h http.Header) ([]byte, error) {
 	case q.home != nil:
 		return nil, q.refuseInDirectory("Server-side encryption other than the filesystem's own")
 	}
+	if c.Mode == sse.KMS && q.who == nil {
+		return nil, errUnsignedKMS
+	}
 	q.sealing, err = q.g.keys.Generate(q.ctx(), q.b, q.key, c)
 	q.customer = c.Customer
 	return q.sealing.Envelope, err
+}
+
+var errUnsignedKMS = s3err.Msg(s3err.InvalidArgument, "Requests specifying Server Side Encryption with AWS KMS managed keys require AWS Signature Version 4.")
+
+// mayUseKey refuses an object of SSE-KMS to an anonymous caller, however public it is.
+func (q *request) mayUseKey(envelope []byte) error {
+	if q.who != nil {
+		return nil
+	}
+	info, err := sse.Describe(envelope)
+	if info.Mode == sse.KMS {
+		return errUnsignedKMS
+	}
+	return err
 }
 
 // private reports whether nobody else can have read the request.
@@ -52,6 +70,9 @@ func (q *request) readCustomerKey() (err error) {
 // encryptMore opens the key of an upload for the request's body, which becomes that part.
 func (q *request) encryptMore(envelope []byte, part int) (err error) {
 	if err := q.readCustomerKey(); err != nil {
+		return err
+	}
+	if err := q.mayUseKey(envelope); err != nil {
 		return err
 	}
 	q.part = part
@@ -82,6 +103,9 @@ func (q *request) unlock(src *source) error {
 	if err := q.readCustomerKey(); err != nil {
 		return err
 	}
+	if err := q.mayUseKey(src.obj.Encryption); err != nil {
+		return err
+	}
 	return src.unlock(q.ctx(), q.customer)
 }
 
@@ -89,6 +113,9 @@ func (q *request) unlock(src *source) error {
 func (q *request) unlockCopySource(src *source) error {
 	customer, err := sse.Source.Read(q.r.Header, q.private)
 	if err != nil {
+		return err
+	}
+	if err := q.mayUseKey(src.obj.Encryption); err != nil {
 		return err
 	}
 	return src.unlock(q.ctx(), customer)

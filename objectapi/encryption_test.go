@@ -395,3 +395,24 @@ func TestUpdateObjectEncryptionMovesNoData(t *testing.T) {
 	require.NoError(t, err)
 	e.failsWith("400 KMS.DisabledException", get, "/b-1/k", "")
 }
+
+func TestAFormBringsItsKeyAndNoErrorRepeatsIt(t *testing.T) {
+	e := newEnv(t)
+	e.bucket("b-1")
+	key := customerKey(sseHeader, 1)
+	fields := []string{"key", "k", key[0], key[1], key[2], key[3], strings.ToLower(key[4]), key[5]}
+	var conditions []string
+	for pair := range slices.Chunk(fields, 2) {
+		conditions = append(conditions, fmt.Sprintf("{%q:%q}", pair[0], pair[1]))
+	}
+	resp, text := e.post("b-1", pattern(70_000), strings.Join(conditions, ","), fields...)
+	require.Equal(t, 204, resp.StatusCode, text)
+	require.Equal(t, key[5], resp.Header.Get(key[4]))
+	_, text = e.succeeds(get, "/b-1/k", nil, key...)
+	require.True(t, text == string(pattern(70_000)))
+
+	fields[5] = "other"
+	_, text = e.post("b-1", nil, strings.Join(conditions, ","), fields...)
+	require.Contains(t, text, "Policy Condition failed")
+	require.NotContains(t, text, key[3])
+}

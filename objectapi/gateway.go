@@ -111,6 +111,7 @@ func New(cfg Config) (*Gateway, error) {
 	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.startEvents(&cfg)
 	g.startInventories()
+	g.jobs.Add(g.rewrapJob())
 	g.running.Add(2)
 	go g.runDrains(ctx)
 	go g.runResumes(ctx)

@@ -25,6 +25,7 @@ import (
 //	cairn_s3_sent_bytes_total                   bytes of bodies sent
 //	cairn_s3_requests_in_flight                 requests that run
 //	cairn_s3_moved_bytes_total                  bytes of blobs written by moves between classes
+//	cairn_s3_rewrapped_keys_total               keys of objects wrapped anew after a rotation
 type observer struct {
 	log        *slog.Logger
 	registerer prometheus.Registerer
@@ -35,7 +36,9 @@ type observer struct {
 	received prometheus.Counter
 	sent     prometheus.Counter
 	inFlight prometheus.Gauge
-	moved    prometheus.Counter
+
+	rewrapped prometheus.Counter
+	moved     prometheus.Counter
 
 	events    *notify.Metrics
 	inventory *inventory.Metrics
@@ -67,12 +70,15 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 		moved: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "cairn_s3_moved_bytes_total", Help: "Bytes of blobs written by moves between storage classes.",
 		}),
+		rewrapped: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "cairn_s3_rewrapped_keys_total", Help: "Keys of objects wrapped anew after a rotation of their bucket's.",
+		}),
 	}
 	return o, o.register()
 }
 
 func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.events, o.inventory}
+	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.rewrapped, o.events, o.inventory}
 }
 
 func (o *observer) register() error {

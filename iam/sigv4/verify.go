@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -84,10 +85,14 @@ func (c *Claim) Verify(r *Request, keys *Keys, secret string) (*Signer, error) {
 			with("AWSAccessKeyId", c.AccessKey).
 			with("StringToSign", toSign).
 			with("SignatureProvided", c.signature).
-			with("CanonicalRequest", string(canonical))
+			with("CanonicalRequest", keyHeader.ReplaceAllString(string(canonical), "${1}(hidden)"))
 	}
 	return s, nil
 }
+
+// keyHeader finds a client's own key of encryption in a canonical request. Clients log the
+// errors they get.
+var keyHeader = regexp.MustCompile(`(?m)^(x-amz-[a-z-]*customer-key:).*$`)
 
 func stringToSign(at, scope string, canonical []byte) string {
 	sum := sha256.Sum256(canonical)

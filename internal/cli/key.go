@@ -20,8 +20,8 @@ func newKeyCommand(g *global) *cobra.Command {
 		newMasterKeyActionCommand(g, "rotate", "Give a key new material", `Give a key new material, which wraps data keys from now on. What was wrapped before
 stays readable, and nothing is encrypted again.`),
 		newMasterKeyActionCommand(g, "disable", "Make a key useless until it is enabled", `Make a key useless until it is enabled: volumes, snapshots and filesystems that it
-protects cannot be opened. Volumes that are in use go on until the process that serves
-them gives them up, mounts of filesystems for up to 5 minutes.`),
+protects cannot be opened, nor objects read. Volumes that are in use go on until the
+process that serves them gives them up, mounts of filesystems for up to 5 minutes.`),
 		newMasterKeyActionCommand(g, "enable", "Make a disabled key usable again", `Make a disabled key usable again, or end the deletion of one.`),
 		newMasterKeyDeleteCommand(g),
 	)
@@ -101,8 +101,8 @@ func newMasterKeyDeleteCommand(g *global) *cobra.Command {
 	var days int
 	c := &cobra.Command{
 		Use: "delete KEY", Short: "Disable a key, and delete it after some days",
-		Long: `Disable a key, and delete it after some days. All volumes, snapshots and filesystems that
-it protects are lost then; until then ` + "`cairn key enable`" + ` ends the deletion.`,
+		Long: `Disable a key, and delete it after some days. All volumes, snapshots, filesystems and
+objects that it protects are lost then; until then ` + "`cairn key enable`" + ` ends the deletion.`,
 		Example: "  cairn key delete backups --days 30", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()

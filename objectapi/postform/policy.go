@@ -155,11 +155,14 @@ func (c condition) holds(fields map[string]string) bool {
 	return value == c.value
 }
 
-// String returns the condition as it may stand in a policy.
+// String returns the condition as it may stand in a policy, but for a key of encryption.
 func (c condition) String() string {
 	kind := "eq"
 	if c.prefix {
 		kind = "starts-with"
+	}
+	if strings.HasSuffix(c.field, "-customer-key") {
+		c.value = "(hidden)"
 	}
 	return fmt.Sprintf("[%q, %q, %q]", kind, "$"+c.field, c.value)
 }

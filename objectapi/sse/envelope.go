@@ -67,7 +67,9 @@ func decodeEnvelope(b []byte) (e envelope, err error) {
 	}
 	e.Mode, e.version = mode, d.u32()
 	if mode == KMS {
-		e.BucketKey, e.KeyID, e.Context = d.u8() == 1, string(d.bytes()), string(d.bytes())
+		flag := d.u8()
+		e.BucketKey, e.KeyID, e.Context = flag == 1, string(d.bytes()), string(d.bytes())
+		d.bad = d.bad || flag > 1
 	}
 	if e.sealed = d.b; d.bad || format != envelopeFormat || mode == None {
 		return envelope{}, malformed(what)
