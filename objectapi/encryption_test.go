@@ -416,3 +416,21 @@ func TestAFormBringsItsKeyAndNoErrorRepeatsIt(t *testing.T) {
 	require.Contains(t, text, "Policy Condition failed")
 	require.NotContains(t, text, key[3])
 }
+
+// EN-3.
+func TestNoAnonymousCallerUsesAKMSKey(t *testing.T) {
+	e := newEnv(t)
+	e.succeeds(remove, "/"+e.bucket("b-1")+"?publicAccessBlock", nil)
+	e.succeeds(put, "/b-1?policy", []byte(`{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":"arn:aws:s3:::b-1/*"}]}`))
+	e.put("b-1", "s3", nil)
+	e.succeeds(put, "/b-1/kms", nil, sseHeader, "aws:kms")
+	for req, want := range map[*http.Request]int{
+		e.rawRequest(get, "/b-1/s3", nil):                        200,
+		e.rawRequest(get, "/b-1/kms", nil):                       400,
+		e.rawRequest(put, "/b-1/new", nil):                       200,
+		e.rawRequest(put, "/b-1/new", nil, sseHeader, "aws:kms"): 400,
+	} {
+		resp, text := e.send(req)
+		require.Equal(t, want, resp.StatusCode, "%s %s: %s", req.Method, req.URL, text)
+	}
+}
