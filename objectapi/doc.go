@@ -4,7 +4,7 @@
 //
 // [Gateway.ServeHTTP] admits the request or answers 503, takes its target apart,
 // finds the operation in one table (operations.go), authenticates it in one
-// place (auth.go), checks that the caller owns the bucket (access.go), and runs
+// place (auth.go), asks package authz whether the caller may (access.go), and runs
 // the operation. Whatever the operation returns as an error becomes an S3 error
 // in one place (errors.go), and every request leaves one line in the audit log,
 // its metrics and its span. A request that is signed in no form the gateway

@@ -168,11 +168,10 @@ func (q *request) posted(fields map[string]string, info *machine.Info) error {
 		redirect = fields["redirect"]
 	}
 	if u, err := url.Parse(redirect); err == nil && redirect != "" && (u.Scheme == "http" || u.Scheme == "https") {
-		v := u.Query()
-		v.Set("bucket", q.bucket)
-		v.Set("key", q.key)
-		v.Set("etag", quoted(info.ETag))
-		u.RawQuery = v.Encode()
+		if u.RawQuery != "" {
+			u.RawQuery += "&"
+		}
+		u.RawQuery += "bucket=" + q.bucket + "&key=" + url.QueryEscape(q.key) + "&etag=" + url.QueryEscape(quoted(info.ETag))
 		q.set("Location", u.String())
 		return q.reply(http.StatusSeeOther)
 	}

@@ -1,6 +1,9 @@
 package acl
 
 import (
+	"cmp"
+	"slices"
+
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
 )
@@ -59,7 +62,7 @@ func (l List) Document(owner string, name func(id string) string) *s3xml.Writer 
 	user(owner)
 	w.Close()
 	w.Open("AccessControlList")
-	for _, g := range l {
+	for _, g := range slices.SortedStableFunc(slices.Values(l), groupsFirst) {
 		w.Open("Grant")
 		if g.Group == 0 {
 			w.OpenTyped("Grantee", "CanonicalUser")
@@ -74,3 +77,5 @@ func (l List) Document(owner string, name func(id string) string) *s3xml.Writer 
 	}
 	return w
 }
+
+func groupsFirst(a, b Grant) int { return cmp.Compare(b.Group, a.Group) }

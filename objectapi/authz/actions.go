@@ -38,6 +38,7 @@ const (
 	seesTags                        // it has the keys s3:ExistingObjectTag/*
 	ofInitiator                     // who began the upload is allowed
 	creates                         // the ACL and tags of a new object come with the right to write it
+	replicates                      // it takes the place of an operation's own action
 	managesRules                    // it is about the policy itself
 
 	onObject = billed | seesTags
@@ -75,9 +76,9 @@ var actions = map[string]action{
 	BypassGovernance:            {traits: billed},
 	"s3:RestoreObject":          {traits: onObject},
 	"s3:UpdateObjectEncryption": {traits: onObject},
-	"s3:ReplicateObject":        {traits: billed},
-	"s3:ReplicateDelete":        {traits: billed},
-	"s3:ReplicateTags":          {traits: billed},
+	"s3:ReplicateObject":        {traits: billed | replicates},
+	"s3:ReplicateDelete":        {traits: billed | replicates},
+	"s3:ReplicateTags":          {traits: onObject | replicates},
 }
 
 // changesSettings reports whether an action changes what a bucket is, beyond its ACL.

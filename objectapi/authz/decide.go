@@ -138,17 +138,10 @@ func (q *Question) askPolicy() (policy.Decision, error) {
 	if p == nil {
 		return policy.Silent, err
 	}
-	r := policy.Request{Principals: p.Users[q.user()], Action: q.Action, Resource: q.Bucket.ARN(), Context: q}
-	if s := q.service(); s != nil {
-		r.Principals = []policy.Principal{{Type: policy.Service, Name: s.Principal}}
+	if q.is(replicates) && !Owns(q.Caller, q.Bucket) && q.evaluate(p, operations[q.Operation][0]) == policy.Deny {
+		return policy.Deny, q.err // anybody can call his write a replica
 	}
-	if q.Version != "" && q.action.versioned != "" {
-		r.Action = q.action.versioned
-	}
-	if q.Key != "" {
-		r.Resource += "/" + q.Key
-	}
-	said := p.compiled.Evaluate(&r)
+	said := q.evaluate(p, q.Action)
 	if q.err != nil || said != policy.Allow || !p.Public() || q.service() != nil || Owns(q.Caller, q.Bucket) {
 		return said, q.err
 	}
@@ -157,6 +150,20 @@ func (q *Question) askPolicy() (policy.Decision, error) {
 		said = policy.Silent
 	}
 	return said, err
+}
+
+func (q *Question) evaluate(p *Policy, action string) policy.Decision {
+	r := policy.Request{Principals: p.Users[q.user()], Action: action, Resource: q.Bucket.ARN(), Context: q}
+	if s := q.service(); s != nil {
+		r.Principals = []policy.Principal{{Type: policy.Service, Name: s.Principal}}
+	}
+	if versioned := actions[action].versioned; q.Version != "" && versioned != "" {
+		r.Action = versioned
+	}
+	if q.Key != "" {
+		r.Resource += "/" + q.Key
+	}
+	return p.compiled.Evaluate(&r)
 }
 
 // askObject decides an action that is the object's owner's to allow.

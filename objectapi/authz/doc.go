@@ -7,7 +7,9 @@
 //
 //  1. The bucket's owner may always read, replace and delete its policy.
 //  2. If the requester pays, another user must say that he knows; the anonymous cannot.
-//  3. A Deny of the bucket's policy denies, be it the owner who asks.
+//     Nor can they ever change a bucket's settings, but for its ACL.
+//  3. A Deny of the bucket's policy denies, be it the owner who asks. The replicas
+//     that another user sends are also denied by a Deny of the ordinary write.
 //  4. Owners are allowed: the bucket's, except to read an object or touch its ACL if ACLs
 //     are enabled and another owns the object; then that one is.
 //  5. An Allow of the policy allows, with the same exception, and unless the policy is
