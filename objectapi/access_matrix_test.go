@@ -2,7 +2,6 @@ package objectapi
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -153,7 +152,6 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 	e.key = alice.key
 	alice.can("DELETE /bkt?publicAccessBlock", "")
 	alice.setPolicy(allow("*", "*", "*"))
-	maps.DeleteFunc(forgeries, func(name string, _ authForm) bool { return strings.Contains(name, "streaming") })
 	run(forgeries)
 }
 

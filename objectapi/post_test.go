@@ -93,7 +93,7 @@ func TestPostObject(t *testing.T) {
 	require.Equal(t, "image/png", resp.Header.Get("Content-Type"))
 	resp, _ = e.post(b, []byte("x"), anyKey+`, ["starts-with", "$success_action_redirect", ""]`, "key", "up/r", "success_action_redirect", "http://example.test/done?a=1")
 	require.Equal(t, 303, resp.StatusCode)
-	require.Equal(t, "http://example.test/done?a=1&bucket=forms&etag=%229dd4e461268c8034f5c8564e155c67a6%22&key=up%2Fr", resp.Header.Get("Location"))
+	require.Equal(t, "http://example.test/done?a=1&bucket=forms&key=up%2Fr&etag=%229dd4e461268c8034f5c8564e155c67a6%22", resp.Header.Get("Location"))
 }
 
 func TestPostRefused(t *testing.T) {
