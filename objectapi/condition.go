@@ -27,8 +27,10 @@ func (q *request) readCondition() readCondition {
 }
 
 // copyCondition reads those of a copy, which are about its source.
-func (q *request) copyCondition() readCondition {
-	const p = "X-Amz-Copy-Source-If-"
+func (q *request) copyCondition() readCondition { return q.conditionOf("X-Amz-Copy-Source-If-") }
+
+// conditionOf reads the headers that begin with p, of a request that is no read.
+func (q *request) conditionOf(p string) readCondition {
 	return readCondition{
 		match: q.header(p + "Match"), noneMatch: q.header(p + "None-Match"),
 		modified: q.dateHeader(p + "Modified-Since"), unmodified: q.dateHeader(p + "Unmodified-Since"),

@@ -41,6 +41,7 @@ var rules = []rule{
 	{store.KindInvalid, machine.ReasonObjectSize, s3err.InvalidRequest},
 	{store.KindInvalid, machine.ReasonChecksum, s3err.BadDigest},
 	{store.KindInvalid, machine.ReasonChecksumType, s3err.InvalidRequest},
+	{store.KindInvalid, machine.ReasonState, s3err.InvalidRequest},
 	{store.KindInvalid, machine.ReasonTags, s3err.InvalidTag},
 	{store.KindInvalid, machine.ReasonKey, s3err.InvalidURI},
 	{store.KindTooLarge, machine.ReasonKey, s3err.KeyTooLong},

@@ -20,11 +20,18 @@ func (q *request) objectOwner() store.Owner {
 
 // putObject answers PutObject.
 func (q *request) putObject() error {
-	meta, err := q.metadata(q.r.Header)
+	if q.header(offsetHeader) != "" {
+		return q.appendObject()
+	}
+	cond, err := q.writeCondition()
 	if err != nil {
 		return err
 	}
-	cond, err := q.writeCondition()
+	return q.putIf(cond)
+}
+
+func (q *request) putIf(cond machine.Cond) error {
+	meta, err := q.metadata(q.r.Header)
 	if err != nil {
 		return err
 	}
@@ -36,10 +43,18 @@ func (q *request) putObject() error {
 	if err != nil {
 		return err
 	}
+	return q.replyPut(info)
+}
+
+// replyPut answers a PutObject.
+func (q *request) replyPut(info *machine.Info) error {
 	q.setCreated()
 	q.setEncryption(&q.sealing.Info)
 	q.set("ETag", quoted(info.ETag))
 	q.setChecksum(info.Checksum, 0)
+	if q.header(offsetHeader) != "" {
+		q.set("x-amz-object-size", strconv.FormatInt(info.Size, 10))
+	}
 	return q.reply(http.StatusOK)
 }
 

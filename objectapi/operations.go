@@ -109,6 +109,7 @@ var operations = map[route]*operation{
 
 	{onObject, put, ""}:                 {"PutObject", scopeWrite, (*request).putObject},
 	{onObject, put, copySub}:            {"CopyObject", scopeWrite, (*request).copyObject},
+	{onObject, put, "renameObject"}:     {"RenameObject", scopeWrite, (*request).renameObject},
 	{onObject, get, ""}:                 {"GetObject", scopeRead, (*request).getObject},
 	{onObject, head, ""}:                {"HeadObject", scopeRead, (*request).headObject},
 	{onObject, remove, ""}:              {"DeleteObject", scopeWrite, (*request).deleteObject},

@@ -33,8 +33,6 @@ func refuseUnoffered(method string, h http.Header) error {
 		case !strings.HasPrefix(name, "X-Amz-"):
 		case (method == get || method == head) && sse.OfWrites(name):
 			return sse.ErrNotApplicable
-		case name == "X-Amz-Write-Offset-Bytes":
-			return notImplemented("Appending (x-amz-write-offset-bytes)")
 		case name == "X-Amz-If-Match-Initiated-Time":
 			return notImplemented("The condition x-amz-if-match-initiated-time")
 		}

@@ -28,6 +28,8 @@ const (
 	colReplication store.Col = 0x18
 	// colJob has, under the empty key, the Turn of each job: suffix its name.
 	colJob store.Col = 0x19
+	// colClaim has what renamed objects left at their former keys: suffix VersionID, a claim.
+	colClaim store.Col = 0x1F
 	// colFeed has, under the empty key, each Feed: suffix its name. colNotice has what is in
 	// them: suffix u8 length, name, u64 position, a Notice.
 	colFeed   store.Col = 0x1C

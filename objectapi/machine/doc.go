@@ -11,8 +11,8 @@
 // command. When a method of Client returns without an error, its effect is
 // committed by a majority.
 //
-// A command touches about 1,300 rows and blobs at most, with one exception:
-// Complete reads the head of every part row of its upload, but copies none.
+// A command touches about 1,300 rows and blobs at most, with two exceptions:
+// Complete reads the head of every part row of its upload, and Rename moves them.
 //
 // # Rows
 //

@@ -87,6 +87,7 @@ func rowFormats() []format {
 		{"row object parts", testObject(body{kind: bodyParts, upload: testUpload, pages: 3}, 1200).encode(), object},
 		{"row object version", (&Record{Meta: testExtras, Override: "o", Versioned: true}).encode(), object},
 		{"row object moving", (&Record{Size: 9, Stay: Stay{Since: 7, To: store.ClassArchive, Moved: 8}}).encode(), object},
+		{"row object renamed", (&objRec{Record: Record{RenameToken: []byte("t")}, former: former{[]string{"a", "b"}, 7}}).encode(), object},
 		{"row marker", (&Record{Marker: true}).encode(), object},
 		{"row change", (&Change{Kind: Created, At: 1, Version: VersionID{2}, Size: 3, ETag: "e", Cause: Cause{"o", "r", "a", "i"}}).encode(), func(b []byte) ([]byte, error) {
 			c, err := decodeChange(b)
@@ -205,6 +206,14 @@ func plainCommands(t *testing.T) (out []format) {
 		}},
 		{"command update", func() error {
 			_, err := c.Update(ctx, 7, string(testKey), &Update{Of: NullVersion, Stamp: 3, Set: allAttrs, Meta: testExtras, Tell: TagsSet})
+			return err
+		}},
+		{"command rename", func() error {
+			_, err := c.Rename(ctx, 7, string(testKey), &Rename{"from", 1, 3, []byte("e"), []byte("t")})
+			return err
+		}},
+		{"command append", func() error {
+			_, err := c.Append(ctx, 7, string(testKey), 1, &PutPart{Body: Body{Inline: []byte("x")}, Number: 2, Size: 1})
 			return err
 		}},
 		{"command set rules", func() error { return c.SetRules(ctx, 7, Rules{5, Enabled, true, false, Governance, time.Hour}) }},

@@ -24,6 +24,8 @@ const (
 	opUpdate        opcode = 15
 	opDone          opcode = 16
 	opTurn          opcode = 17
+	opRename        opcode = 18
+	opAppend        opcode = 19
 
 	opEnqueue opcode = 35
 	opDequeue opcode = 36
@@ -43,6 +45,7 @@ const (
 	askEvents       opcode = 136
 	askReplication  opcode = 137
 	askTurn         opcode = 138
+	askNextPart     opcode = 139
 
 	askFeeds    opcode = 155
 	askNotices  opcode = 156
@@ -88,6 +91,8 @@ var commands = map[opcode]command{
 	opPut:     {apply: plain(applyPut)},
 	opDelete:  {apply: plain(applyDelete), frees: true},
 	opUpdate:  {apply: plain(applyUpdate)},
+	opRename:  {apply: plain(applyRename)},
+	opAppend:  {apply: plain(applyAppend)},
 	opMove:    {apply: plain(applyMove)},
 	opDiscard: {apply: (*Machine).applyDiscard, frees: true},
 
@@ -183,6 +188,8 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readNotices(rd, d)
 	case askHoldings:
 		return readHoldings(rd, d)
+	case askNextPart:
+		return readNextPart(rd, d)
 	case askTurn:
 		return readTurn(rd, d)
 	}

@@ -33,8 +33,10 @@ const (
 	tlvReplication        tlv = 18
 	tlvOrigin             tlv = 21 // of uploads only
 	tlvStay               tlv = 25
+	tlvFormer             tlv = 30
+	tlvRenameToken        tlv = 31
 
-	lastTLV = tlvStay
+	lastTLV = tlvRenameToken
 )
 
 // texts pairs the tags of plain strings with their fields.

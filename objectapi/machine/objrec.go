@@ -25,8 +25,9 @@ const (
 // 12 B version | 16 B MD5 | u16 parts | u8 body kind, body | fields.
 type objRec struct {
 	Record
-	body body
-	head bool // the row is in colHead
+	body   body
+	head   bool // the row is in colHead
+	former former
 }
 
 // encode returns the row without a body, as replies have it.
@@ -72,6 +73,8 @@ func (r *objRec) encode() []byte {
 	}
 	e.lastFields(&r.Meta)
 	e.opaque(tlvStay, r.Stay.field())
+	e.opaque(tlvFormer, r.former.field())
+	e.opaque(tlvRenameToken, r.RenameToken)
 	return e.b
 }
 
@@ -90,6 +93,10 @@ func decodeObjRec(b []byte) (*objRec, error) {
 			r.Checksum = decodeChecksum(value, &d.bad)
 		case tlvStay:
 			r.Stay = decodeStay(value, &d.bad)
+		case tlvFormer:
+			r.former = decodeFormer(value, &d.bad)
+		case tlvRenameToken:
+			r.RenameToken = value
 		default:
 			return false
 		}

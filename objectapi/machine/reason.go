@@ -9,6 +9,7 @@ const (
 	ReasonKey     = "key"     // [NotFound] no such object; [Invalid], [TooLarge] the key is empty or too long
 	ReasonVersion = "version" // [NotFound] no such version; [Invalid] no id of one
 	ReasonLocked  = "locked"  // [Denied] by a retention or a legal hold
+	ReasonState   = "state"   // [Invalid] the bucket cannot do this as it is
 	ReasonUpload  = "upload"  // [NotFound] no such upload
 
 	ReasonExists   = "exists"   // [Precondition] Cond.Absent

@@ -62,6 +62,8 @@ type Record struct {
 	Override  string         // ETag that is not the MD5, without quotes
 	Checksum  Checksum
 	Stay      Stay
+	// RenameToken is that of the last [Rename], if any.
+	RenameToken []byte
 }
 
 // ID returns the id by which clients know the version.

@@ -15,7 +15,10 @@ func (m *Machine) References(rd store.Reader, key []byte, blobs []store.BlobID) 
 	if err := w.markVersions(rd, key); err != nil {
 		return nil, err
 	}
-	return w.named, w.markParts(rd, key)
+	if err := w.markParts(rd, key); err != nil {
+		return nil, err
+	}
+	return w.named, w.markClaimed(rd, key)
 }
 
 // wanted are blobs that are looked for in rows.

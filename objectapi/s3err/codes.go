@@ -16,9 +16,11 @@ const (
 	ConditionalRequestConflict        Code = "ConditionalRequestConflict"
 	EncryptionConfigurationNotFound   Code = "ServerSideEncryptionConfigurationNotFoundError"
 	EntityTooLarge                    Code = "EntityTooLarge"
+	EncryptionTypeMismatch            Code = "EncryptionTypeMismatch"
 	EntityTooSmall                    Code = "EntityTooSmall"
 	IllegalVersioningConfiguration    Code = "IllegalVersioningConfigurationException"
 	IncompleteBody                    Code = "IncompleteBody"
+	IdempotencyParameterMismatch      Code = "IdempotencyParameterMismatch"
 	InternalError                     Code = "InternalError"
 	InvalidAccessKeyID                Code = "InvalidAccessKeyId"
 	InvalidArgument                   Code = "InvalidArgument"
@@ -42,6 +44,7 @@ const (
 	InvalidTag                        Code = "InvalidTag"
 	InvalidToken                      Code = "InvalidToken"
 	InvalidURI                        Code = "InvalidURI"
+	InvalidWriteOffset                Code = "InvalidWriteOffset"
 	KMSDisabled                       Code = "KMS.DisabledException"
 	KMSNotFound                       Code = "KMS.NotFoundException"
 	KeyTooLong                        Code = "KeyTooLongError"
@@ -85,6 +88,7 @@ const (
 	SignatureDoesNotMatch             Code = "SignatureDoesNotMatch"
 	SlowDown                          Code = "SlowDown"
 	TooManyConfigurations             Code = "TooManyConfigurations"
+	TooManyParts                      Code = "TooManyParts"
 	UnexpectedContent                 Code = "UnexpectedContent"
 	UnresolvableGrantByEmailAddress   Code = "UnresolvableGrantByEmailAddress"
 	XAmzContentSHA256Mismatch         Code = "XAmzContentSHA256Mismatch"
@@ -109,9 +113,11 @@ var table = map[Code]row{
 	ConditionalRequestConflict:        {409, "A conflicting operation occurred during this conditional request. Retry it."},
 	EncryptionConfigurationNotFound:   {404, "The server side encryption configuration was not found."},
 	EntityTooLarge:                    {400, "Your proposed upload exceeds the maximum allowed object size."},
+	EncryptionTypeMismatch:            {400, "The existing object was created with a different encryption type. Subsequent write requests must include the appropriate encryption parameters."},
 	EntityTooSmall:                    {400, "Your proposed upload is smaller than the minimum allowed object size."},
 	IllegalVersioningConfiguration:    {400, "The versioning configuration specified in the request is not valid."},
 	IncompleteBody:                    {400, "You did not provide the number of bytes specified by the Content-Length HTTP header."},
+	IdempotencyParameterMismatch:      {400, "The client token was used before, for a request with other parameters."},
 	InternalError:                     {500, "An internal error occurred. Try again."},
 	InvalidAccessKeyID:                {403, "The access key ID that you provided does not exist in our records."},
 	InvalidArgument:                   {400, "Invalid Argument"},
@@ -135,6 +141,7 @@ var table = map[Code]row{
 	InvalidTag:                        {400, "The tag provided was not a valid tag."},
 	InvalidToken:                      {400, "The provided token is malformed or otherwise not valid."},
 	InvalidURI:                        {400, "The specified URI couldn't be parsed."},
+	InvalidWriteOffset:                {400, "The write offset value that you specified does not match the current object size."},
 	KMSDisabled:                       {400, "The KMS key is disabled or pending deletion."},
 	KMSNotFound:                       {400, "The KMS key does not exist."},
 	KeyTooLong:                        {400, "Your key is too long."},
@@ -178,6 +185,7 @@ var table = map[Code]row{
 	SignatureDoesNotMatch:             {403, "The request signature that the server calculated does not match the signature that you provided. Check your secret access key and signing method."},
 	SlowDown:                          {503, "Reduce your request rate."},
 	TooManyConfigurations:             {400, "You are attempting to create a new configuration but have already reached the 1,000-configuration limit."},
+	TooManyParts:                      {400, "The object has 10,000 parts. Copy it onto itself with new metadata, which makes it one, and then append again."},
 	UnexpectedContent:                 {400, "This request does not support content."},
 	UnresolvableGrantByEmailAddress:   {400, "Users have no email addresses. Name the grantee by canonical id."},
 	XAmzContentSHA256Mismatch:         {400, "The provided 'x-amz-content-sha256' header does not match what was computed."},

@@ -1,0 +1,104 @@
+package machine
+
+import (
+	"hash/fnv"
+
+	"cairn/store"
+)
+
+// A blob carries the key that it was written for, and the scan for orphans asks that key. So an
+// object that is renamed leaves a claim there: a row which says that blobs up to some second may
+// be its own. True orphans of that key and age are kept with them, until the object goes and
+// takes its claims along. No other key is read to answer, so that may be in another range.
+//
+// Format 1 of a claim: u8 format | u32 second, as in a blob's id.
+
+// maxFormer bounds the keys that an object remembers. The claims at others stay for ever.
+const maxFormer = 16
+
+// former is what a renamed object remembers.
+//
+// Field: u64 sum | uvarint count | keys.
+type former struct {
+	keys []string // at which it has claims
+	sum  uint64   // of its blobs when it last made one
+}
+
+// blobSummary stands for a set of blobs.
+type blobSummary struct {
+	sum    uint64 // zero for none
+	newest uint32
+}
+
+func (s *blobSummary) add(refs []store.Ref) {
+	for _, r := range refs {
+		h := fnv.New64a()
+		h.Write(r.Blob[:])
+		s.sum, s.newest = s.sum+h.Sum64(), max(s.newest, r.Blob.Created())
+	}
+}
+
+// leave makes a claim at key, unless the object has got no blob while it was there.
+func (f *former) leave(tx store.Txn, key []byte, v VersionID, blobs blobSummary) {
+	if blobs.sum == f.sum {
+		return
+	}
+	e := newEncoder()
+	e.u32(blobs.newest)
+	tx.Put(colClaim, key, v[:], e.b)
+	f.keys = append(f.keys[max(len(f.keys)+1-maxFormer, 0):], string(key))
+	f.sum = blobs.sum
+}
+
+// release removes the claims of an object that goes.
+func (f *former) release(tx store.Txn, v VersionID) {
+	for _, key := range f.keys {
+		if inRange(tx, []byte(key)) {
+			tx.Delete(colClaim, []byte(key), v[:])
+		}
+	}
+}
+
+func (f *former) field() []byte {
+	if len(f.keys) == 0 {
+		return nil
+	}
+	var e encoder
+	e.u64(f.sum)
+	e.uvarint(uint64(len(f.keys)))
+	for _, key := range f.keys {
+		e.str(key)
+	}
+	return e.b
+}
+
+func decodeFormer(b []byte, bad *bool) (f former) {
+	d := decoder{b: b}
+	f.sum = d.u64()
+	for range d.count(1) {
+		f.keys = append(f.keys, d.str())
+	}
+	*bad = *bad || d.bad || len(d.b) > 0
+	return f
+}
+
+// markClaimed marks the blobs that an object which has left key may have taken along.
+func (w *wanted) markClaimed(rd store.Reader, key []byte) (err error) {
+	it, err := rd.Iter(colClaim, key, keyAfter(key))
+	if err != nil {
+		return err
+	}
+	defer func() { err = closeIter(it, err) }()
+	newest := int64(-1)
+	for it.Next() {
+		d := newDecoder(it.Value())
+		newest = max(newest, int64(d.u32()))
+		if err := d.finish(store.KindCorrupt, "claim row"); err != nil {
+			return err
+		}
+	}
+	for blob, i := range w.at {
+		w.named[i] = int64(blob.Created()) <= newest
+	}
+	return nil
+}
