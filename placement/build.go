@@ -160,7 +160,15 @@ func pointers(rows []PG) []*PG {
 
 func tooFewDisks(op string, t *Topology, p Policy) error {
 	_, _, disks := newPools(t, anywhere(p.Class)).live()
-	e := store.Errorf(store.KindInvalid, op, "%s needs %d disks, %d take shards", p.Code(), p.N(), disks)
+	kind := "disks"
+	switch h, named := inZone(t, p.Zone); {
+	case named:
+		kind = "disks in zone " + p.Zone
+		_, _, disks = newPools(t, h).live()
+	case p.Class == store.ClassArchive:
+		kind = "archive disks"
+	}
+	e := store.Errorf(store.KindInvalid, op, "%s needs %d %s, %d take shards", p.Code(), p.N(), kind, disks)
 	e.Reason, e.Hint = "too-few-disks", "add disks first"
 	return e
 }

@@ -131,7 +131,7 @@ func TestNamedZone(t *testing.T) {
 			})), policies, rows, Options{})
 		}
 		_, err := drain(func(n *Node) bool { return int(n.ID) == nodes+1 })
-		require.Error(t, err, "the code needs every node of its zone")
+		require.ErrorContains(t, err, "disks in zone b", "the code needs every node of its zone")
 		require.Empty(t, must(drain(func(n *Node) bool { return n.Zone == "b" })).Stuck, "a whole zone may leave")
 	}
 	for _, zone := range []string{"", "a", "x"} {

@@ -9,6 +9,7 @@ import (
 
 	"cairn/node/health"
 	"cairn/node/root"
+	"cairn/placement"
 )
 
 // renderStatus writes a status for people. It is pure: times are relative to the
@@ -67,6 +68,9 @@ func renderNode(w *tabwriter.Writer, s *health.Status, zone string, n health.Nod
 		health := d.Health
 		if d.State != "in" {
 			health = d.State
+		}
+		if d.Class == placement.DiskArchive.String() {
+			health += ", archive"
 		}
 		used, shards := "?", "?"
 		if d.Health != "unknown" {

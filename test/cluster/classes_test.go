@@ -3,16 +3,21 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"cairn/blockapi/control"
+	blocks "cairn/blockapi/machine"
 	"cairn/internal/testcluster"
 	"cairn/node/config"
 	"cairn/node/health"
+	"cairn/node/topology"
 	"cairn/placement"
 	"cairn/store"
 )
@@ -65,4 +70,59 @@ func TestClassesAreKeptApart(t *testing.T) {
 	for _, class := range []store.Class{store.ClassStandard, store.ClassWide, store.ClassArchive} {
 		require.NoError(t, read(class), class)
 	}
+}
+
+// Archive disks that come later are told of, taken up by a plan, and drained onto their like.
+func TestArchiveDisksAreAddedAndDrained(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: func() []store.Machine { return append(objects(), blocks.New()) }})
+	for _, name := range c.Names() {
+		c.Kill(name)
+		cfg := c.Config(name)
+		for i := range 2 {
+			cfg.Disks = append(cfg.Disks, config.Disk{Path: filepath.Join(cfg.Dir, fmt.Sprint("archive", i)), Bytes: 1 << 30, Class: "archive"})
+		}
+		c.Restart(name)
+	}
+	c.WaitReady()
+	n := c.Node("a1")
+	o, view := operator{t, c, control.New(control.Config{Store: n.Store(), Logger: testcluster.Logger(t)})}, n.Root().View()
+	unused := func() bool {
+		return slices.ContainsFunc(health.Compute(o.facts()).Conditions, func(c health.Condition) bool { return c.Name == "archive-unused" })
+	}
+	require.Eventually(t, func() bool { return len(view.Disks()) == 9 && unused() }, patience, 100*time.Millisecond)
+	require.EventuallyWithT(t, func(t *assert.CollectT) { require.NoError(t, o.reencode()) }, patience, 200*time.Millisecond)
+	o.await(func(p *topology.Progress) bool { return p.Plan == 1 && p.Complete })
+	require.False(t, unused())
+
+	var placed store.Placed
+	want := bytes.Repeat([]byte("class"), placement.SmallBlob)
+	require.EventuallyWithT(t, func(ct *assert.CollectT) {
+		var err error
+		placed, err = n.Store().Put(t.Context(), store.Owner{NS: store.MakeNS(store.KindObject, 1), Key: []byte("k")}, store.ClassArchive, want)
+		require.NoError(ct, err)
+		require.Zero(ct, placed.Missing)
+		require.Equal(ct, placement.PGNormal, view.PG(placement.PGID(placed.Blob.PG())).Class)
+	}, patience, 100*time.Millisecond)
+	group := placement.PGID(placed.Blob.PG())
+	leaves := view.PG(group).Holders[0]
+	stays := view.Node(placement.NodeID(view.Disk(leaves).Node)).Name
+	o.apply(topology.Change{Drain: []string{fmt.Sprint(leaves)}})
+	o.await(func(p *topology.Progress) bool { return len(p.Drains) == 1 && p.Drains[0].Safe })
+
+	reader := c.Node(stays)
+	require.NoError(t, reader.Root().Sync(t.Context()))
+	for _, d := range reader.Root().View().PG(group).Holders {
+		require.NotEqual(t, leaves, d)
+		require.EqualValues(t, placement.DiskArchive, view.Disk(d).Class)
+	}
+	for _, name := range c.Names() {
+		if name != stays {
+			c.Kill(name)
+		}
+	}
+	got, err := reader.Store().Get(t.Context(), placed.Ref, 0, len(want))
+	require.NoError(t, err)
+	defer got.Release()
+	require.True(t, bytes.Equal(want, bytes.Join(got.Parts(), nil)))
 }
