@@ -70,6 +70,10 @@ scrub_interval: 336h
 # encryption:
 #   key_file: /etc/cairn/root.key
 
-# How long a day lasts for rules by which files move to other tiers. To see them at work, make it
-# seconds.
+# How long a day lasts for rules by which files and objects move to other tiers or expire. To see
+# them at work, make it seconds.
 lifecycle_day: 24h
+
+# How long a Standard restore from GLACIER takes; the other tiers are in AWS's proportion to it.
+# Nothing is copied, so it may be as short as 1ms. See docs/s3/archive.md.
+restore_time: 3h

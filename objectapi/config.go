@@ -13,6 +13,7 @@ import (
 	"cairn/objectapi/notify"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
+	"cairn/objectapi/tiering"
 	"cairn/store"
 )
 
@@ -48,6 +49,8 @@ type Config struct {
 
 	// Day is how long a day lasts for rules that count days; 24 hours if zero.
 	Day time.Duration
+	// RestoreTime is how long a Standard restore from GLACIER takes; as at AWS if zero.
+	RestoreTime time.Duration
 	// Now is the clock; time.Now if nil.
 	Now func() time.Time
 
@@ -79,6 +82,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.RestoreTime <= 0 {
+		c.RestoreTime = tiering.StandardTime
 	}
 	if c.Day == 0 {
 		c.Day = 24 * time.Hour

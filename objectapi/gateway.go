@@ -14,6 +14,7 @@ import (
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/jobs"
+	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/notify"
 	"cairn/objectapi/sse"
@@ -63,10 +64,11 @@ type Gateway struct {
 	tracer   trace.Tracer
 
 	// Background work. stop ends it; running counts it and the requests.
-	jobs    *jobs.Runner
-	drains  chan drain
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	jobs      *jobs.Runner
+	lifecycle *lifecycle.Worker
+	drains    chan drain
+	stop      context.CancelFunc
+	running   sync.WaitGroup
 }
 
 // New returns a gateway. Call Close when no more requests come.
@@ -112,6 +114,7 @@ func New(cfg Config) (*Gateway, error) {
 	g.startEvents(&cfg)
 	g.startInventories()
 	g.jobs.Add(g.rewrapJob())
+	g.startLifecycle(&cfg)
 	g.running.Add(2)
 	go g.runDrains(ctx)
 	go g.runResumes(ctx)
@@ -127,6 +130,7 @@ func (g *Gateway) Drain() { g.draining.Store(true) }
 func (g *Gateway) Close() {
 	g.Drain()
 	g.jobs.Close()
+	g.lifecycle.Close()
 	g.stop()
 	g.running.Wait()
 	g.hasher.Close()

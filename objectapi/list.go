@@ -152,6 +152,7 @@ func (q *request) entryElements(w *s3xml.Writer, e *machine.Entry) {
 	}
 	w.Int("Size", e.Size)
 	w.Text("StorageClass", shownClass(e.StorageClass))
+	q.restoreElement(w, e.Tiering)
 }
 
 // makeToken hides the key that a listing goes on behind, so that no client

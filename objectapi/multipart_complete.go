@@ -54,6 +54,7 @@ func (q *request) fitToUpload(id machine.UploadID, in *machine.Complete) error {
 	if err != nil {
 		return err
 	}
+	q.createdTags = u.Tags
 	for i := range in.Parts {
 		if p := &in.Parts[i]; p.Algorithm != u.Algorithm {
 			p.Algorithm, p.Sum = checksum.None, nil

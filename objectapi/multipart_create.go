@@ -25,10 +25,14 @@ func (q *request) createUpload() error {
 	if alg == checksum.None {
 		u.Algorithm, u.Type = checksum.CRC64NVME, checksum.FullObject
 	}
+	if err := q.expectClass(meta.StorageClass); err != nil {
+		return err
+	}
 	id, err := q.objects.CreateUpload(q.ctx(), q.ns, q.key, u)
 	if err != nil {
 		return err
 	}
+	q.setAbortion(id.Initiated().Std())
 	q.setEncryption(&q.sealing.Info)
 	q.set("x-amz-checksum-algorithm", alg.String())
 	q.set("x-amz-checksum-type", typ.String())

@@ -28,6 +28,7 @@ func (q *request) listParts() error {
 	if err != nil {
 		return err
 	}
+	q.setAbortion(id.Initiated().Std())
 	w := s3xml.NewWriter("ListPartsResult")
 	w.Text("Bucket", q.bucket)
 	w.Text("Key", q.key)

@@ -39,12 +39,15 @@ func (s eventSink) Send(_ context.Context, batch []notify.Message) error {
 	return nil
 }
 
-func newEventEnv(t *testing.T) *eventEnv {
+func newEventEnv(t *testing.T, change ...func(*Config)) *eventEnv {
 	e := &eventEnv{messages: make(eventSink, 100)}
 	var registry *targets.Registry
 	e.env = newEnv(t, func(c *Config) {
 		registry = targets.New(c.Store, kms.New(c.Store, [32]byte{7}), &egress.Guard{})
 		c.Targets = registry
+		for _, f := range change {
+			f(c)
+		}
 		c.Connect = func(_ context.Context, to *targets.Target) (notify.Sink, error) {
 			if to.Name == "broken" {
 				return nil, errors.New("10.0.0.1 refuses " + to.Secret(targets.Token))

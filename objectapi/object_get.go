@@ -155,6 +155,10 @@ func (q *request) describe(obj *machine.Object, sel selection) (n int64, status 
 	}
 	q.setMetadata(&rec.Meta)
 	q.setLock(rec)
+	q.setExpiration(rec)
+	if err := q.setArchive(rec); err != nil {
+		return 0, 0, err
+	}
 	encryption, err := sse.Describe(rec.Encryption)
 	if err != nil {
 		return 0, 0, err

@@ -95,6 +95,10 @@ func (q *request) storeChecked(want *digests, class store.Class, alg checksum.Al
 
 // commitObject makes a stored body the current object of the request's key.
 func (q *request) commitObject(meta *machine.Meta, cond machine.Cond, s *stored, alg checksum.Algorithm) (*machine.Info, error) {
+	if err := q.expectClass(meta.StorageClass); err != nil {
+		return nil, err
+	}
+	q.createdTags = meta.Tags
 	info, err := q.objects.Put(q.ctx(), q.ns, q.key, &machine.Put{
 		Meta: *meta, Body: s.Body, Cond: cond, Size: s.size, MD5: s.tag,
 		Algorithm: alg, Sum: s.sums.Of(alg),

@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/objectapi/inventory"
+	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/notify"
 	"cairn/objectapi/s3err"
 )
@@ -42,6 +43,7 @@ type observer struct {
 
 	events    *notify.Metrics
 	inventory *inventory.Metrics
+	lifecycle *lifecycle.Metrics
 }
 
 func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error) {
@@ -73,12 +75,13 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 		rewrapped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "cairn_s3_rewrapped_keys_total", Help: "Keys of objects wrapped anew after a rotation of their bucket's.",
 		}),
+		lifecycle: lifecycle.NewMetrics(),
 	}
 	return o, o.register()
 }
 
 func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.rewrapped, o.events, o.inventory}
+	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.rewrapped, o.events, o.inventory, o.lifecycle}
 }
 
 func (o *observer) register() error {

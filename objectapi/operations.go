@@ -83,11 +83,9 @@ var operations = map[route]*operation{
 	{onBucket, get, "versioning"}:     {"GetBucketVersioning", scopeRead, versioningSetting.get},
 	{onBucket, put, "versioning"}:     {"PutBucketVersioning", scopeWrite, versioningSetting.put},
 	{onBucket, get, "logging"}:        {"GetBucketLogging", scopeRead, answers("BucketLoggingStatus", nil)},
-	{onBucket, get, "lifecycle"}:      {"GetBucketLifecycleConfiguration", scopeRead, absent(s3err.NoSuchLifecycleConfiguration)},
 	{onBucket, get, "object-lock"}:    {"GetObjectLockConfiguration", scopeRead, lockSetting.get},
 	{onBucket, put, "object-lock"}:    {"PutObjectLockConfiguration", scopeWrite, lockSetting.put},
 	{onBucket, get, "replication"}:    {"GetBucketReplication", scopeRead, absent(s3err.ReplicationConfigurationNotFound)},
-	{onBucket, remove, "lifecycle"}:   {"DeleteBucketLifecycle", scopeWrite, nothingToDelete},
 	{onBucket, remove, "replication"}: {"DeleteBucketReplication", scopeWrite, nothingToDelete},
 
 	{onBucket, get, "notification"}: {"GetBucketNotificationConfiguration", scopeRead, notificationSetting.get},
@@ -106,6 +104,14 @@ var operations = map[route]*operation{
 	{onBucket, put, "encryption"}:    {"PutBucketEncryption", scopeWrite, encryptionSetting.put},
 	{onBucket, remove, "encryption"}: {"DeleteBucketEncryption", scopeWrite, encryptionSetting.delete},
 	{onObject, put, "encryption"}:    {"UpdateObjectEncryption", scopeWrite, (*request).updateObjectEncryption},
+
+	{onBucket, get, "lifecycle"}:              {"GetBucketLifecycleConfiguration", scopeRead, (*request).getLifecycle},
+	{onBucket, put, "lifecycle"}:              {"PutBucketLifecycleConfiguration", scopeWrite, lifecycleSetting.put},
+	{onBucket, remove, "lifecycle"}:           {"DeleteBucketLifecycle", scopeWrite, lifecycleSetting.delete},
+	{onBucket, get, "intelligent-tiering"}:    {"GetBucketIntelligentTieringConfiguration", scopeRead, tieringSetting.get},
+	{onBucket, put, "intelligent-tiering"}:    {"PutBucketIntelligentTieringConfiguration", scopeWrite, tieringSetting.put},
+	{onBucket, remove, "intelligent-tiering"}: {"DeleteBucketIntelligentTieringConfiguration", scopeWrite, tieringSetting.delete},
+	{onObject, post, "restore"}:               {"RestoreObject", scopeWrite, (*request).restoreObject},
 
 	{onObject, put, ""}:                 {"PutObject", scopeWrite, (*request).putObject},
 	{onObject, put, copySub}:            {"CopyObject", scopeWrite, (*request).copyObject},

@@ -42,7 +42,8 @@ type request struct {
 	sealing  sse.Object       // the key of the object that is written
 	part     int              // which part of it the body is; 0: all of it
 
-	created *machine.Info // the object that the request has made
+	created     *machine.Info  // the object that the request has made
+	createdTags []machine.Pair // of that
 
 	sendArmed time.Time // when the write deadline was last set
 	late      error     // what failed although a document was sent; see slowly and visitFailed

@@ -29,10 +29,13 @@ func (s *source) unlock(ctx context.Context, customer *sse.CustomerKey) error {
 	return err
 }
 
-// openSource returns the object of key with the bytes in w.
+// openSource returns the object of key with the bytes in w, unless it is archived.
 func (g *Gateway) openSource(ctx context.Context, in contents, key string, w machine.Window) (*source, error) {
 	obj, err := in.objects.Get(ctx, in.ns, key, w)
 	if err != nil {
+		return nil, err
+	}
+	if err := g.admitRead(&in, key, &obj.Record); err != nil {
 		return nil, err
 	}
 	return &source{g: g, contents: in, key: key, obj: obj, left: obj.Pieces}, nil

@@ -95,6 +95,7 @@ func (q *request) setCreated() {
 	if q.created != nil && q.created.Versioned {
 		q.set(versionHeader, q.created.Version.String())
 	}
+	q.setNewExpiration()
 }
 
 // ofMarker returns the S3 form of finding a marker, nil for another error.

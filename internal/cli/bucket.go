@@ -7,5 +7,6 @@ func newBucketCommand(g *global) *cobra.Command {
 	c.Example = "  cairn bucket usage photos"
 	c.AddCommand(newBucketKeyCommand(g))
 	c.AddCommand(newBucketUsageCommand(g))
+	c.AddCommand(newBucketLifecycleCommand(g))
 	return c
 }

@@ -24,16 +24,17 @@ import (
 
 // devOptions are the flags of `cairn dev`.
 type devOptions struct {
-	dir        string
-	layout     local.Layout
-	s3         string
-	admin      string
-	nbd        string
-	files      string
-	logLevel   string
-	downOut    time.Duration
-	encryption config.Encryption
-	command    []string
+	dir         string
+	layout      local.Layout
+	s3          string
+	admin       string
+	nbd         string
+	files       string
+	logLevel    string
+	downOut     time.Duration
+	restoreTime time.Duration
+	encryption  config.Encryption
+	command     []string
 
 	egressAllow []string
 	guard       *egress.Guard // made of that
@@ -80,6 +81,7 @@ cairn ends with its status.`,
 	f.StringSliceVar(&o.egressAllow, "egress-allow", nil, "addresses and prefixes, besides public ones, that targets may have")
 	f.StringVar(&o.logLevel, "log-level", "info", "what goes to DIR/cairn.log: debug, info, warn or error")
 	f.StringVar(&o.encryption.Default, "encryption-default", "sse-s3", "how objects are encrypted unasked: sse-s3 or none")
+	f.DurationVar(&o.restoreTime, "restore-time", 0, "how long a Standard restore from GLACIER takes; others in proportion (default 3h)")
 	f.DurationVar(&o.downOut, "down-out", 0, "how long a node may be silent before its shards are rebuilt elsewhere (default 10m)")
 	return c
 }
@@ -159,7 +161,7 @@ func startDevServices(ctx context.Context, cell *local.Cell, o devOptions, log *
 		err = s.startDevFiles(cell, nodes[0], o, log)
 	}
 	if err == nil {
-		err = s.startS3(gateway.Config{Addr: o.s3, Plain: o.encryption.Plain(), Store: st, Region: devRegion, Logger: requestLog(log, o.logLevel)})
+		err = s.startS3(gateway.Config{Addr: o.s3, Plain: o.encryption.Plain(), RestoreTime: o.restoreTime, Store: st, Region: devRegion, Logger: requestLog(log, o.logLevel)})
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Close())

@@ -195,7 +195,8 @@ func (p *process) startServices(ctx context.Context) error {
 		err = p.service.startS3(gateway.Config{
 			Plain: p.cfg.Encryption.Plain(),
 			Addr:  p.cfg.S3, Cert: cert, Store: p.node.Store(), Region: p.cfg.Region, Domains: p.cfg.Domains, Day: p.cfg.LifecycleDay, Logger: p.log,
-			Classic: p.cfg.NewBuckets == "classic",
+			RestoreTime: p.cfg.RestoreTime,
+			Classic:     p.cfg.NewBuckets == "classic",
 		})
 		if err != nil {
 			return err

@@ -94,6 +94,7 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
+	s.admin.ServeLifecycle(s.gateway.Lifecycle())
 	return s.admin.Announce(s.gateway.URL())
 }
 

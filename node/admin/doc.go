@@ -29,6 +29,9 @@
 //	POST   /v1/keys/{key}/{action}   enable, disable, rotate; DELETE /v1/keys/{key}?days=
 //	GET    /v1/targets?user=         and POST ([]Target, TargetRequest), DELETE /v1/targets/{name}
 //	POST   /v1/targets/{name}/test   try it from this node
+//	GET    /v1/buckets/{bucket}/lifecycle           its passes (lifecycle.Status)
+//	POST   /v1/buckets/{bucket}/lifecycle/run       ask for one (LifecycleAsked)
+//	POST   /v1/buckets/{bucket}/lifecycle/preview   a page of a dry run (LifecyclePreview → lifecycle.Page)
 //	GET    /v1/volumes               and POST ([]Volume, VolumeRequest)
 //	GET    /v1/volumes/{volume}      by name or id; PATCH, and DELETE ?keep_days=&force=
 //	POST   /v1/volumes/{volume}/disconnect  cut the connections of its clients

@@ -21,6 +21,7 @@ import (
 	"cairn/kms"
 	"cairn/node"
 	"cairn/node/gateway"
+	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
 )
@@ -63,6 +64,8 @@ type Server struct {
 	served   chan error
 	block    atomic.Pointer[volumes] // nil until there are some
 	files    atomic.Pointer[gateway.Files]
+
+	lifecycle atomic.Pointer[lifecycle.Worker]
 }
 
 // volumes are the volumes that the process serves.

@@ -85,6 +85,10 @@ type Config struct {
 	// another one than 24 hours.
 	LifecycleDay time.Duration `koanf:"lifecycle_day"`
 
+	// RestoreTime is how long a Standard restore of an object in GLACIER takes. The other tiers and
+	// archives take their times in AWS's proportion to it.
+	RestoreTime time.Duration `koanf:"restore_time"`
+
 	// LogLevel is debug, info, warn or error; OTLP the address of an
 	// OpenTelemetry collector, none if empty.
 	LogLevel string `koanf:"log_level"`
@@ -152,7 +156,7 @@ func Default() Config {
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
 		Encryption: Encryption{Default: "sse-s3"},
 		Region:     "us-east-1", NewBuckets: "private", Expect: 1, MetaGroups: 3,
-		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, LogLevel: "info",
+		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, RestoreTime: 3 * time.Hour, LogLevel: "info",
 	}
 }
 
@@ -224,6 +228,9 @@ func (c *Config) Validate() error {
 	}
 	if c.NewBuckets != "private" && c.NewBuckets != "classic" {
 		bad("new_buckets %q must be private or classic", c.NewBuckets)
+	}
+	if c.RestoreTime < time.Millisecond || c.RestoreTime > 24*time.Hour {
+		bad("restore_time %v must be 1ms to 24h", c.RestoreTime)
 	}
 	if c.LifecycleDay < time.Second || c.LifecycleDay > 24*time.Hour {
 		bad("lifecycle_day %v must be 1s to 24h", c.LifecycleDay)

@@ -25,6 +25,7 @@ import (
 	"cairn/iam"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
+	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/notify/sinks"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
@@ -33,20 +34,21 @@ import (
 
 // Config is what a gateway needs.
 type Config struct {
-	Addr       string
-	Cert       *Certificate // nil: plain HTTP
-	Store      store.Store
-	IAM        *iam.Service
-	Keys       *sse.Keys
-	Plain      bool // objects are encrypted only if that is asked for
-	Targets    *targets.Registry
-	Region     string
-	Domains    []string
-	Day        time.Duration           // of rules that count days; 24 hours if zero
-	Classic    bool                    // new buckets have ACLs and no public access block
-	Services   map[string]http.Handler // beside S3, by their names in a credential's scope
-	Logger     *slog.Logger
-	Registerer prometheus.Registerer
+	Addr        string
+	Cert        *Certificate // nil: plain HTTP
+	Store       store.Store
+	IAM         *iam.Service
+	Keys        *sse.Keys
+	Plain       bool // objects are encrypted only if that is asked for
+	Targets     *targets.Registry
+	Region      string
+	Domains     []string
+	Day         time.Duration           // of rules that count days; 24 hours if zero
+	Classic     bool                    // new buckets have ACLs and no public access block
+	RestoreTime time.Duration           // see objectapi.Config
+	Services    map[string]http.Handler // beside S3, by their names in a credential's scope
+	Logger      *slog.Logger
+	Registerer  prometheus.Registerer
 }
 
 // drainTime is what running requests get when the gateway closes.
@@ -70,7 +72,7 @@ func Start(cfg Config) (*Server, error) {
 	g, err := objectapi.New(objectapi.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
-		Day:    cfg.Day,
+		Day: cfg.Day, RestoreTime: cfg.RestoreTime,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
 		Targets: cfg.Targets, Connect: sinks.Open,
 	})
@@ -92,6 +94,9 @@ func Start(cfg Config) (*Server, error) {
 
 // URL returns where clients reach the gateway.
 func (s *Server) URL() string { return s.scheme + "://" + s.listener.Addr().String() }
+
+// Lifecycle returns the worker of the buckets' lifecycle.
+func (s *Server) Lifecycle() *lifecycle.Worker { return s.gateway.Lifecycle() }
 
 // Close drains and stops.
 func (s *Server) Close() error {

@@ -34,4 +34,6 @@ const (
 	// them: suffix u8 length, name, u64 position, a Notice.
 	colFeed   store.Col = 0x1C
 	colNotice store.Col = 0x1D
+	// colReminder has the Reminder of a version: suffix its VersionID.
+	colReminder store.Col = 0x1B
 )

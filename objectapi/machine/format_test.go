@@ -105,6 +105,10 @@ func rowFormats() []format {
 			r, err := decodeTurn(b)
 			return r.encode(), err
 		}},
+		{"row reminder", reminderRow(5), func(b []byte) ([]byte, error) {
+			due, err := decodeReminderRow(b)
+			return reminderRow(due), err
+		}},
 		{"row part", (&partRec{size: 5, modified: 7, md5: [16]byte{1}, alg: checksum.CRC32, sum: []byte{1, 2, 3, 4}, body: body{kind: bodyRefs, refs: testRefs}}).encode(), part},
 		{"row part inline", (&partRec{size: 1, body: body{kind: bodyInline, inline: []byte("x")}}).encode(), part},
 		{"row upload", (&uploadRec{Meta: testMeta, initiated: 9, alg: checksum.SHA1, typ: checksum.Composite}).encode(), func(b []byte) ([]byte, error) {
@@ -218,6 +222,14 @@ func plainCommands(t *testing.T) (out []format) {
 		}},
 		{"command set rules", func() error { return c.SetRules(ctx, 7, Rules{5, Enabled, true, false, Governance, time.Hour}) }},
 		{"command done", func() error { return c.Done(ctx, 7, Events, []Change{{Key: string(testKey), Seq: 4}}) }},
+		{"command expire", func() error {
+			cmd, _ := expireCommand("o", 9, []*Expiry{{Key: string(testKey), Version: VersionID{1}, Stamp: 3, Newer: 2}})
+			_, err := c.rows.Do(ctx, 7, testKey, cmd)
+			return err
+		}},
+		{"command remind", func() error {
+			return c.Remind(ctx, 7, Reminder{string(testKey), VersionID{1}, 2}, 3, []byte{4}, Restored)
+		}},
 		{"command turn", func() error {
 			_, err := c.Move(ctx, 7, &Move{Job: "job", Step: Keep, Holder: 1, Gen: 2, For: time.Second, State: []byte("s")})
 			return err

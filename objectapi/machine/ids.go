@@ -62,6 +62,9 @@ func makeUpload(at store.Time, nonce uint64) UploadID {
 // String returns the id in hex, as clients see it.
 func (u UploadID) String() string { return hex.EncodeToString(u[:]) }
 
+// Initiated returns when the upload was begun.
+func (u UploadID) Initiated() store.Time { return store.Time(binary.BigEndian.Uint64(u[:])) }
+
 // ParseUploadID reads what [UploadID.String] wrote. Anything else names no
 // upload: [store.KindNotFound], [ReasonUpload].
 func ParseUploadID(s string) (UploadID, error) {

@@ -21,6 +21,7 @@ type Entry struct {
 	StorageClass string // empty: STANDARD
 	Algorithm    checksum.Algorithm
 	Type         checksum.Type
+	Tiering      string // as in Meta
 }
 
 // ETag returns the entity tag without quotes.
@@ -33,6 +34,8 @@ const (
 	markEnd   = 0
 	markRow   = 1
 	markGroup = 2
+	// markTiering may follow the fields of an object, with its Tiering behind it.
+	markTiering = 3
 )
 
 // readList answers one page of one range.
@@ -76,8 +79,8 @@ func (e *encoder) group(g []byte) {
 
 // listedRow is what a listing says of a head row.
 type listedRow struct {
-	rec                    objRec // its fixed fields
-	override, owner, class []byte // fields of the row, which they alias
+	rec                             objRec // its fixed fields
+	override, owner, class, tiering []byte // fields of the row, which they alias
 }
 
 // decode reads the row. It is decodeObjRec without copies of what a listing
@@ -96,6 +99,8 @@ func (r *listedRow) decode(b []byte) error {
 			r.owner = value
 		case tlvStorageClass:
 			r.class = value
+		case tlvTiering:
+			r.tiering = value
 		case tlvChecksum:
 			r.rec.Checksum = decodeChecksum(value, &d.bad)
 		default:
@@ -116,6 +121,10 @@ func (e *encoder) entry(r *listedRow) {
 	e.bytes(r.class)
 	e.u8(uint8(r.rec.Checksum.Algorithm))
 	e.u8(uint8(r.rec.Checksum.Type))
+	if len(r.tiering) > 0 {
+		e.u8(markTiering)
+		e.bytes(r.tiering)
+	}
 }
 
 func (d *decoder) entry() (x Entry) {
@@ -127,5 +136,9 @@ func (d *decoder) entry() (x Entry) {
 	x.Override = d.str()
 	x.Owner, x.StorageClass = d.str(), d.str()
 	x.Algorithm, x.Type = d.algorithm(), checksum.Type(d.u8())
+	if len(d.b) > 0 && d.b[0] == markTiering {
+		d.u8()
+		x.Tiering = d.str()
+	}
 	return x
 }

@@ -30,6 +30,7 @@ func (v *Version) Entry() *Entry {
 	return &Entry{
 		Key: v.Key, Size: v.Size, Modified: v.Modified, MD5: v.MD5, Parts: v.Parts, Override: v.Override,
 		Owner: v.Owner, StorageClass: v.StorageClass, Algorithm: v.Checksum.Algorithm, Type: v.Checksum.Type,
+		Tiering: string(v.Tiering),
 	}
 }
 

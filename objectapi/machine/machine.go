@@ -30,6 +30,8 @@ const (
 	opEnqueue opcode = 35
 	opDequeue opcode = 36
 	opMove    opcode = 25
+	opExpire  opcode = 20
+	opRemind  opcode = 21
 )
 
 // The queries.
@@ -47,9 +49,10 @@ const (
 	askTurn         opcode = 138
 	askNextPart     opcode = 139
 
-	askFeeds    opcode = 155
-	askNotices  opcode = 156
-	askHoldings opcode = 145
+	askFeeds     opcode = 155
+	askNotices   opcode = 156
+	askHoldings  opcode = 145
+	askReminders opcode = 140
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -95,6 +98,9 @@ var commands = map[opcode]command{
 	opAppend:  {apply: plain(applyAppend)},
 	opMove:    {apply: plain(applyMove)},
 	opDiscard: {apply: (*Machine).applyDiscard, frees: true},
+
+	opExpire: {apply: plain(applyExpire), frees: true},
+	opRemind: {apply: plain(applyRemind)},
 
 	opCreate:   {apply: plain(applyCreate)},
 	opPutPart:  {apply: plain(applyPutPart)},
@@ -190,6 +196,8 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readHoldings(rd, d)
 	case askNextPart:
 		return readNextPart(rd, d)
+	case askReminders:
+		return readOutbox(rd, d, colReminder)
 	case askTurn:
 		return readTurn(rd, d)
 	}

@@ -151,6 +151,9 @@ func (t *txn) destroy(key []byte, r *objRec, bypass bool) (left bool, err error)
 		return false, err
 	}
 	deleteRow(t, key, r)
+	if len(r.Tiering) > 0 {
+		t.Delete(colReminder, key, r.Version[:])
+	}
 	return freeObject(t, key, r)
 }
 
