@@ -6,6 +6,7 @@ import (
 	"cairn/iam/sigv4"
 	"cairn/objectapi/postform"
 	"cairn/objectapi/s3err"
+	"cairn/objectapi/signedurl"
 )
 
 // authenticate finds out who sent the request. It leaves q.who nil only for a
@@ -20,6 +21,9 @@ func (q *request) authenticate() (err error) {
 		// These are anonymous whatever they carry. A preflight has the URL of the request that
 		// it asks about, with a signature that is good for that one's method only.
 		return nil
+	}
+	if q.query.Has(signedurl.KeyParam) {
+		return q.authenticateSigner()
 	}
 	q.who, err = q.g.auth.Authenticate(q.ctx(), q.sigRequest(), q.g.now())
 	return err

@@ -5,20 +5,7 @@ import (
 
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
 )
-
-// answers returns an operation that answers a document which is the same for
-// every bucket.
-func answers(root string, fill func(*s3xml.Writer)) func(*request) error {
-	return func(q *request) error {
-		w := s3xml.NewWriter(root)
-		if fill != nil {
-			fill(w)
-		}
-		return q.replyXML(w)
-	}
-}
 
 // absent returns an operation that answers that a configuration is not there.
 func absent(code s3err.Code) func(*request) error {

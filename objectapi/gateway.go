@@ -11,6 +11,7 @@ import (
 
 	"cairn/iam"
 	"cairn/iam/sigv4"
+	"cairn/objectapi/accesslog"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/jobs"
@@ -60,8 +61,9 @@ type Gateway struct {
 
 	notifier *notify.Notifier
 
-	observer *observer
-	tracer   trace.Tracer
+	accessLog *accesslog.Log
+	observer  *observer
+	tracer    trace.Tracer
 
 	// Background work. stop ends it; running counts it and the requests.
 	jobs      *jobs.Runner
@@ -77,14 +79,15 @@ func New(cfg Config) (*Gateway, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	observer, err := newObserver(cfg.Logger, cfg.Registerer)
+	buckets := bucket.NewRegistry(cfg.Store)
+	observer, err := newObserver(cfg.Logger, cfg.Registerer, buckets)
 	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	g := &Gateway{
 		store:   cfg.Store,
-		buckets: bucket.NewRegistry(cfg.Store),
+		buckets: buckets,
 		objects: machine.NewClient(present{cfg.Store}),
 		keys:    cfg.Keys,
 		plain:   cfg.Plain,
@@ -110,6 +113,7 @@ func New(cfg Config) (*Gateway, error) {
 		drains:         make(chan drain, queuedDrains),
 		stop:           stop,
 	}
+	g.accessLog = accesslog.Start(accesslog.Options{Transport: g.Transport, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Lines: observer.logLines})
 	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.startEvents(&cfg)
 	g.startInventories()
@@ -131,6 +135,7 @@ func (g *Gateway) Close() {
 	g.Drain()
 	g.jobs.Close()
 	g.lifecycle.Close()
+	g.accessLog.Close()
 	g.stop()
 	g.running.Wait()
 	g.hasher.Close()

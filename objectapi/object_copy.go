@@ -53,6 +53,7 @@ func (q *request) copySource() (s copySource, err error) {
 		}
 	}
 	err = s.guard(q)
+	q.touch(touch{s.b, q.loggedOperation() + "_GET", s.key, s.version, err})
 	return s, err
 }
 

@@ -110,7 +110,9 @@ func (q *request) deleteObjects() error {
 	q.deleteAll(entries)
 	w := s3xml.NewWriter("DeleteResult")
 	for i := range entries {
-		q.deleteElement(w, &entries[i], quiet)
+		e := &entries[i]
+		q.deleteElement(w, e, quiet)
+		q.touch(touch{q.b, "BATCH.DELETE.OBJECT", e.key, e.version, e.err})
 	}
 	return q.replyXML(w)
 }

@@ -132,6 +132,7 @@ func (q *request) headObject() error {
 // the answer. It returns the length of its body and its status.
 func (q *request) describe(obj *machine.Object, sel selection) (n int64, status int, err error) {
 	rec := &obj.Record
+	q.found = rec
 	if err := q.checkMoved(rec); err != nil {
 		return 0, 0, err
 	}

@@ -11,9 +11,12 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/objectapi/accesslog"
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/inventory"
 	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/notify"
+	"cairn/objectapi/requestmetrics"
 	"cairn/objectapi/s3err"
 )
 
@@ -44,9 +47,11 @@ type observer struct {
 	events    *notify.Metrics
 	inventory *inventory.Metrics
 	lifecycle *lifecycle.Metrics
+	logLines  *prometheus.CounterVec
+	byBucket  *requestmetrics.Counter
 }
 
-func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error) {
+func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Registry) (*observer, error) {
 	o := &observer{
 		log: log, registerer: reg, inventory: inventory.NewMetrics(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -68,7 +73,9 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "cairn_s3_requests_in_flight", Help: "S3 requests that run.",
 		}),
-		events: notify.NewMetrics(),
+		events:   notify.NewMetrics(),
+		logLines: accesslog.NewLineCounter(),
+		byBucket: requestmetrics.NewCounter(buckets),
 		moved: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "cairn_s3_moved_bytes_total", Help: "Bytes of blobs written by moves between storage classes.",
 		}),
@@ -81,7 +88,10 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer) (*observer, error)
 }
 
 func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.rewrapped, o.events, o.inventory, o.lifecycle}
+	return []prometheus.Collector{
+		o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight,
+		o.moved, o.rewrapped, o.events, o.inventory, o.lifecycle, o.logLines, o.byBucket,
+	}
 }
 
 func (o *observer) register() error {

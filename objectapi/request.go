@@ -42,8 +42,10 @@ type request struct {
 	sealing  sse.Object       // the key of the object that is written
 	part     int              // which part of it the body is; 0: all of it
 
-	created     *machine.Info  // the object that the request has made
-	createdTags []machine.Pair // of that
+	created     *machine.Info   // the object that the request has made
+	createdTags []machine.Pair  // of that
+	found       *machine.Record // the one that it has read
+	touched     []touch         // for access logs
 
 	sendArmed time.Time // when the write deadline was last set
 	late      error     // what failed although a document was sent; see slowly and visitFailed

@@ -41,6 +41,7 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	g.observer.begin()
 	err := q.serve()
 	_ = q.conn.SetWriteDeadline(time.Now().Add(g.limits.Stall)) // for what is still buffered
+	q.account(err)
 	g.observer.end(q, err)
 	if errors.Is(err, errCut) {
 		return err

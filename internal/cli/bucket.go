@@ -6,6 +6,7 @@ func newBucketCommand(g *global) *cobra.Command {
 	c := group("bucket", "Look after S3 buckets")
 	c.Example = "  cairn bucket usage photos"
 	c.AddCommand(newBucketKeyCommand(g))
+	c.AddCommand(newBucketSignerCommand(g))
 	c.AddCommand(newBucketUsageCommand(g))
 	c.AddCommand(newBucketLifecycleCommand(g))
 	return c

@@ -42,6 +42,7 @@ const (
 	InvalidRetentionPeriod            Code = "InvalidRetentionPeriod"
 	InvalidStorageClass               Code = "InvalidStorageClass"
 	InvalidTag                        Code = "InvalidTag"
+	InvalidTargetBucketForLogging     Code = "InvalidTargetBucketForLogging"
 	InvalidToken                      Code = "InvalidToken"
 	InvalidURI                        Code = "InvalidURI"
 	InvalidWriteOffset                Code = "InvalidWriteOffset"
@@ -139,6 +140,7 @@ var table = map[Code]row{
 	InvalidRetentionPeriod:            {400, "The default retention period must be 1 day to 100 years."},
 	InvalidStorageClass:               {400, "The storage class that you specified is not valid."},
 	InvalidTag:                        {400, "The tag provided was not a valid tag."},
+	InvalidTargetBucketForLogging:     {400, "The target bucket for logging does not exist or is not owned by you."},
 	InvalidToken:                      {400, "The provided token is malformed or otherwise not valid."},
 	InvalidURI:                        {400, "The specified URI couldn't be parsed."},
 	InvalidWriteOffset:                {400, "The write offset value that you specified does not match the current object size."},
