@@ -146,7 +146,7 @@ func (q *request) checkGrantees(list acl.List, known ...string) error {
 		if g.Group != 0 || list[i:i+1].Only(known...) {
 			continue
 		}
-		u, err := q.g.users.Find(q.ctx(), g.ID)
+		u, err := q.g.iam.Find(q.ctx(), g.ID)
 		if err != nil && !store.Is(err, store.KindNotFound) {
 			return err
 		}
@@ -195,6 +195,6 @@ func (q *request) userName(id string) string {
 	if id == q.owner() {
 		return q.who.DisplayName
 	}
-	account, _ := q.g.users.Account(q.ctx(), id)
+	account, _ := q.g.iam.Account(q.ctx(), id)
 	return account.Name
 }

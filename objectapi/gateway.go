@@ -35,7 +35,6 @@ type Gateway struct {
 	plain   bool
 	iam     *iam.Service
 	dirs    Directories
-	users   *iam.Service
 	auth    *sigv4.Authenticator
 	classic bool // new buckets are
 	region  string
@@ -93,7 +92,6 @@ func New(cfg Config) (*Gateway, error) {
 		plain:   cfg.Plain,
 		iam:     cfg.IAM,
 		dirs:    cfg.Directories,
-		users:   cfg.IAM,
 		classic: cfg.ClassicBuckets,
 		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
 		region:  cfg.Region,

@@ -8,11 +8,16 @@ import (
 
 func (e *evaluation) matchAny(patterns []pattern, s string) bool {
 	for i := range patterns {
-		if e.match(patterns[i], s) {
+		if p := &patterns[i]; p.mayBegin(s) && e.match(*p, s) {
 			return true
 		}
 	}
 	return false
+}
+
+// mayBegin is a shortcut: most patterns fail at their first literal.
+func (p *pattern) mayBegin(s string) bool {
+	return len(p.tokens) == 0 || p.tokens[0].kind != literal || strings.HasPrefix(s, p.tokens[0].text)
 }
 
 // match reports whether all of s matches p. It goes back only to the last *, since what an

@@ -11,6 +11,7 @@ import (
 	"cairn/objectapi/acl"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/s3xml"
 )
 
 const arnPrefix = "arn:aws:s3:::"
@@ -41,7 +42,7 @@ type Facts interface {
 	Block() (iam.PublicAccessBlock, error)
 }
 
-// Question asks whether the caller may do an action.
+// Question asks whether the caller may do an action. It is asked once.
 type Question struct {
 	Request
 	Facts   Facts
@@ -51,6 +52,10 @@ type Question struct {
 	Version string // as the request names it; "": it does not
 	// New says that the object is the one which the request makes, not one that is there.
 	New bool
+
+	// What a policy asks for is made once, however many statements ask.
+	values map[string][]string
+	parsed *s3xml.Node
 
 	action action
 	err    error // of Facts, while the policy is evaluated
@@ -84,7 +89,7 @@ func Pays(who *sigv4.Caller, b *bucket.Bucket) bool {
 
 // Decide answers the question by the steps in the package comment.
 func (q *Question) Decide() (Answer, error) {
-	q.action, q.err = actions[q.Action], nil
+	q.action = actions[q.Action]
 	if q.New && q.is(creates) {
 		q.action.bucket, q.action.object = acl.Write, 0
 	}

@@ -1,6 +1,7 @@
 package authz
 
 import (
+	"cmp"
 	"crypto/tls"
 	"math"
 	"net"
@@ -17,6 +18,18 @@ import (
 // Values implements policy.Context.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/amazon-s3-policy-keys.html
 func (q *Question) Values(key string) []string {
+	values, ok := q.values[key]
+	if !ok {
+		if q.values == nil {
+			q.values = map[string][]string{}
+		}
+		values = q.compute(key)
+		q.values[key] = values
+	}
+	return values
+}
+
+func (q *Question) compute(key string) []string {
 	if get := keys[key]; get != nil {
 		if v := get(q); v != "" {
 			return []string{v}
@@ -211,10 +224,13 @@ func (q *Question) createsObject() string {
 	return ""
 }
 
-// document returns the request's XML; nil if it has none that can be read.
+// document returns the request's XML. One that cannot be read is empty: the operation refuses it.
 func (q *Question) document() *s3xml.Node {
-	root, _ := s3xml.Parse(fact(q, q.Facts.Document)) // the operation refuses what this cannot read
-	return root
+	if q.parsed == nil {
+		root, _ := s3xml.Parse(fact(q, q.Facts.Document))
+		q.parsed = cmp.Or(root, &s3xml.Node{})
+	}
+	return q.parsed
 }
 
 // lock returns a property of a lock, which one operation has as an element and the others

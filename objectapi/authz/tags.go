@@ -7,6 +7,9 @@ import (
 	"cairn/objectapi/machine"
 )
 
+// maxTags is how many tags of a request are looked at. No operation accepts as many.
+const maxTags = 64
+
 // tagFamilies are the keys of the form family/name, whose value is that of the tag.
 var tagFamilies = map[string]func(*Question) []machine.Pair{
 	"s3:existingobjecttag": (*Question).existingTags,
@@ -68,7 +71,7 @@ func (q *Question) requestedObjectTags() (tags []machine.Pair) {
 		return nil
 	}
 	params, _ := uri.ParseQuery(q.described("x-amz-tagging")) // the operation refuses what this cannot read
-	for _, p := range params {
+	for _, p := range params[:min(len(params), maxTags)] {
 		tags = append(tags, machine.Pair(p))
 	}
 	return tags
@@ -95,7 +98,7 @@ func (q *Question) documentTags(element string) (tags []machine.Pair) {
 	if set == nil {
 		return nil
 	}
-	for _, t := range set.Children {
+	for _, t := range set.Children[:min(len(set.Children), maxTags)] {
 		name, _ := t.Value("Key")
 		value, _ := t.Value("Value")
 		tags = append(tags, machine.Pair{Name: name, Value: value})
