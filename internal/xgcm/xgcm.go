@@ -48,7 +48,16 @@ func New(key [KeySize]byte) *Key {
 // Derive returns what seals messages whose nonces begin like this one. It takes the
 // second half of a nonce, and the AEAD may be used for many of them.
 func (k *Key) Derive(nonce []byte) cipher.AEAD {
-	var derived [KeySize]byte
+	derived := k.DeriveKey(nonce)
+	aead, err := cipher.NewGCM(newBlock(derived[:]))
+	if err != nil {
+		panic("xgcm: " + err.Error()) // only for another size of block
+	}
+	return aead
+}
+
+// DeriveKey returns the key of the AES-256-GCM that [Key.Derive] returns.
+func (k *Key) DeriveKey(nonce []byte) (derived [KeySize]byte) {
 	for i := range 2 {
 		b := derived[i*aes.BlockSize:][:aes.BlockSize]
 		b[1], b[2] = byte(i+1), 'X'
@@ -56,11 +65,7 @@ func (k *Key) Derive(nonce []byte) cipher.AEAD {
 		subtle.XORBytes(b, b, k.mask[:])
 		k.block.Encrypt(b, b)
 	}
-	aead, err := cipher.NewGCM(newBlock(derived[:]))
-	if err != nil {
-		panic("xgcm: " + err.Error()) // only for another size of block
-	}
-	return aead
+	return derived
 }
 
 // Seal appends a random nonce and the sealed message to dst. What is bound is not in
