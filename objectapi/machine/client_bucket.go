@@ -7,8 +7,8 @@ import (
 )
 
 // Seal closes an empty bucket for good: afterwards everything in the namespace
-// answers [store.KindNotFound], [ReasonBucket], and what uploads were left is
-// freed. A bucket with objects gives [store.KindNotEmpty], [ReasonBucket], and
+// answers [store.KindNotFound], [ReasonBucket], and what uploads and work were
+// left is freed. A bucket with objects gives [store.KindNotEmpty], [ReasonBucket], and
 // stays as it was. It may be called again after any error.
 //
 // Every range is sealed by a command of its own. They are walked until a walk
@@ -27,7 +27,10 @@ func (c *Client) Seal(ctx context.Context, ns store.NS) error {
 			return err
 		}
 		if all {
-			return c.sweep(ctx, ns, true)
+			if err := c.sweep(ctx, ns, true); err != nil {
+				return err
+			}
+			return c.clear(ctx, ns)
 		}
 	}
 }

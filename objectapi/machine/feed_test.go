@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -69,4 +70,27 @@ func TestNothingIsEnqueuedUnderOldRules(t *testing.T) {
 	require.NoError(t, e.c.SetRules(ctx, e.ns, Rules{Gen: 2}))
 	e.enqueue("a", 0, 10, 100)
 	require.Empty(t, e.feeds())
+}
+
+func TestNoWorkOutlivesItsBucket(t *testing.T) {
+	e := newEnv(t, MinPart)
+	e.s.Split(e.ns, []byte("m"))
+	watched := e.c.Under(Rules{Gen: 1, Events: true, Replicates: true}, Cause{})
+	for i := range MaxPage {
+		key := fmt.Sprint("az"[i%2:], i)
+		_, err := watched.Put(ctx, e.ns, key, e.object(key, ""))
+		require.NoError(t, err)
+		_, err = watched.Delete(ctx, e.ns, key, Removal{})
+		require.NoError(t, err)
+	}
+	for range 12 {
+		e.enqueue("a", 0, MaxNotices, 5000)
+	}
+	_, err := e.c.Move(ctx, e.ns, &Move{Job: "job", Step: Wake})
+	require.NoError(t, err)
+	rows := e.s.Stats().Rows
+	require.NoError(t, e.c.clear(ctx, e.ns))
+	require.Equal(t, rows, e.s.Stats().Rows, "an open bucket keeps all")
+	require.NoError(t, e.c.Seal(ctx, e.ns))
+	require.Equal(t, 4, e.s.Stats().Rows, "only the seal and the rules of each range are left")
 }

@@ -29,6 +29,7 @@ const (
 
 	opEnqueue opcode = 35
 	opDequeue opcode = 36
+	opClear   opcode = 37
 	opMove    opcode = 25
 	opExpire  opcode = 20
 	opRemind  opcode = 21
@@ -115,6 +116,7 @@ var commands = map[opcode]command{
 	opTurn:   {apply: plain(applyTurn), frees: true},
 
 	opEnqueue: {apply: plain(applyEnqueue)},
+	opClear:   {apply: plain(applyClear), frees: true, sealed: true},
 	opDequeue: {apply: plain(applyDequeue), frees: true},
 
 	opDeleteCurrent: {apply: plain(applyDeleteCurrent), frees: true},
