@@ -182,6 +182,9 @@ func TestRequestsRaiseEvents(t *testing.T) {
 	ok(c.CopyObject(ctx, &s3.CopyObjectInput{Bucket: &b, Key: aws.String("copy"), CopySource: aws.String("events/a%20b")}))
 	e.nextEvent("ObjectCreated:Copy", "copy")
 
+	e.post(b, []byte("x"), `{"key": "form"}, {"bucket": "events"}`, "key", "form")
+	e.nextEvent("ObjectCreated:Post", "form")
+
 	upload, err := c.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: &b, Key: &key})
 	require.NoError(t, err)
 	part, err := c.UploadPart(ctx, &s3.UploadPartInput{Bucket: &b, Key: &key, UploadId: upload.UploadId, PartNumber: aws.Int32(1), Body: strings.NewReader("x")})

@@ -18,6 +18,7 @@ import (
 func TestS3Scripts(t *testing.T) {
 	c := startCluster(t, testproc.Options{Nodes: 1, HTTPS: []string{"b1"}, Settings: []string{
 		"lifecycle_day: 2s",
+		"egress_allow: [127.0.0.1]",
 		"domains: [s3.localhost]",
 	}})
 	aws := newAWS(t, c, "a1")
