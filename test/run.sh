@@ -5,6 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 # The profile in cmd/cairn would have everything compiled twice.
 export GOFLAGS="${GOFLAGS:-} -pgo=off"
+# So would cgo, which the product is built without.
+export CGO_ENABLED=0
 
 step() { printf '\n== %s (after %d s)\n' "$*" "$SECONDS"; }
 
@@ -67,7 +69,7 @@ fuzz() {
 	local tmp dir name
 	tmp=$(mktemp -d)
 	git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u | while read -r dir; do
-		go test -c -o "$tmp/test" "./$dir"
+		go test -c -vet=off -ldflags='-s -w' -o "$tmp/test" "./$dir"
 		for name in $("$tmp/test" -test.list '^Fuzz'); do
 			echo "$dir $name"
 			(cd "$dir" && "$tmp/test" -test.run '^$' -test.fuzz "^$name\$" -test.fuzztime 10000x -test.fuzzcachedir "$tmp") >"$tmp/log" 2>&1 ||
@@ -84,10 +86,10 @@ step "form"; form
 # Nothing is taken from the cache: test/e2e builds the product, and go does not know.
 # The time limits are for hangs, and leave room for a slow machine.
 e2e=$(mktemp)
-go test -count=1 -timeout 30m ./test/e2e >"$e2e" 2>&1 &
+go test -vet=off -count=1 -timeout 30m ./test/e2e >"$e2e" 2>&1 &
 trap wait EXIT
 # test/cluster takes longest, so it comes first.
-step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -count=1 -timeout 30m ./test/cluster
+step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -vet=off -count=1 -timeout 30m ./test/cluster
 step "broken on purpose"; go run ./test/sabotage
 step "fuzz"; fuzz
 step "clients and faults"; wait $! || { cat "$e2e"; exit 1; }

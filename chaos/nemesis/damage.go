@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 )
 
 const (
@@ -135,6 +136,7 @@ func (f *Fault) scrub(ctx context.Context) error {
 		if err == nil || f.hold(ctx) != nil {
 			return err
 		}
-		f.Say("the scrub is repeated: %.100v", err)
+		said := strings.TrimSpace(err.Error()) // its progress, and in the last lines the cause
+		f.Say("the scrub is repeated: %q", said[max(len(said)-300, 0):])
 	}
 }

@@ -12,7 +12,7 @@ import (
 // of the binary, which is in dir.
 func Build(ctx context.Context, dir string) (string, error) {
 	bin := filepath.Join(dir, "cairn")
-	cmd := exec.CommandContext(ctx, "go", "build", "-pgo=off", "-o", bin, "cairn/cmd/cairn")
+	cmd := exec.CommandContext(ctx, "go", "build", "-pgo=off", "-ldflags=-w", "-o", bin, "cairn/cmd/cairn")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build cairn: %w\n%s", err, out)
