@@ -187,6 +187,9 @@ func size(n uint64) string {
 		f /= 1024
 		i++
 	}
+	if f >= 999.5 { // three digits would need an exponent
+		return fmt.Sprintf("%.0f %ciB", f, units[i])
+	}
 	return fmt.Sprintf("%.3g %ciB", f, units[i])
 }
 

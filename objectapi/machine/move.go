@@ -50,6 +50,7 @@ func Overtaken(key string) error {
 // Format 1: header | key | 12 B version | class it had | class | u16 placement | tiering |
 // condition | u8 change | u64 from | u64 len | uvarint count | per swap: 16 B blob, u8 there is
 // a copy, its frame | refs of the copies. Tiering and condition are u8 0, or u8 1 and bytes.
+// Reply: u8 format | u8 it was the last.
 type MoveStep struct {
 	Transition
 	Of        VersionID
@@ -65,15 +66,21 @@ type Swap struct {
 	Frame frame.Frame   // of New
 }
 
-// StepMove runs a step. Errors: [Overtaken]; [store.KindNotFound] if the version is gone. After
-// these the copies are discarded.
-func (c *Client) StepMove(ctx context.Context, ns store.NS, key string, s *MoveStep) error {
+// StepMove runs a step, and reports whether it was the last: the object may have been
+// appended to. Errors: [Overtaken]; [store.KindNotFound] if the version is gone. After these
+// the copies are discarded.
+func (c *Client) StepMove(ctx context.Context, ns store.NS, key string, s *MoveStep) (done bool, err error) {
 	k, copies := []byte(key), s.copies()
-	_, err := c.commit(ctx, ns, k, s.encode(k), copies)
+	reply, err := c.commit(ctx, ns, k, s.encode(k), copies)
 	if len(copies.Placed) > 0 && store.Is(err, store.KindConflict) {
 		_ = c.discard(ctx, ns, k, copies) // else they are collected as orphans
 	}
-	return err
+	if err != nil {
+		return false, err
+	}
+	d := newDecoder(reply)
+	done = d.bool()
+	return done, d.finish(store.KindInternal, "reply")
 }
 
 func (s *MoveStep) copies() *Body {
@@ -160,10 +167,11 @@ func applyMove(t *txn, d *decoder) ([]byte, error) {
 	if err := swapBlobs(t, key, r, &s); err != nil {
 		return nil, err
 	}
-	if end < r.Size {
+	e := newEncoder()
+	if e.bool(end == r.Size); end < r.Size {
 		r.Stay.To, r.Stay.Moved = s.Class, end
 		putRow(t, key, r)
-		return nil, nil
+		return e.b, nil
 	}
 	if r.Stay = (Stay{Since: r.Stay.Since}); r.StorageClass != s.StorageClass {
 		r.Stay.Since = t.at
@@ -172,5 +180,5 @@ func applyMove(t *txn, d *decoder) ([]byte, error) {
 		r.Tiering = s.Tiering
 	}
 	putRow(t, key, r)
-	return nil, t.tell(s.Tell, key, r)
+	return e.b, t.tell(s.Tell, key, r)
 }

@@ -14,6 +14,7 @@
 //   - The version is overwritten or deleted: the command is refused, the copies are discarded.
 //   - Two run at once: of two commands for the same blobs one is refused likewise. A move to
 //     another class begins at the start, and the one it overtook is refused.
+//   - The object is appended to: the move goes on to its new end.
 //   - Nobody finishes it: the version keeps its name, with some blobs in the other class.
 //   - A reader has the old refs: their blobs stay until it is done, as after an overwrite.
 //
@@ -22,6 +23,7 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 
 	"cairn/objectapi/frame"
@@ -85,13 +87,12 @@ func (m *Move) step(ctx context.Context, off int64) (next int64, done bool, err 
 	default:
 		err = m.copyPieces(ctx, o, &s)
 	}
-	// What was copied before a failure is worth keeping.
-	if err == nil || len(s.Swaps) > 0 {
-		if err := m.Objects.StepMove(ctx, m.NS, m.Key, &s); err != nil {
-			return 0, false, err
-		}
+	if err != nil && len(s.Swaps) == 0 {
+		return 0, false, err
 	}
-	return s.From + s.Len, s.From+s.Len == o.Size, err
+	// What was copied before a failure is worth keeping.
+	done, refused := m.Objects.StepMove(ctx, m.NS, m.Key, &s)
+	return s.From + s.Len, done, cmp.Or(refused, err)
 }
 
 // copyPieces adds the whole pieces of o to the step, with copies of those that need one.

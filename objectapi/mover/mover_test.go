@@ -242,6 +242,44 @@ func TestAMoveGoesOnWhereItWas(t *testing.T) {
 	require.Equal(t, 200-machine.MaxSwaps, w.copies)
 }
 
+// The first has a step behind it when another takes those blobs elsewhere, and dies.
+func TestAMoveThatWasOvertakenDoesNotFinish(t *testing.T) {
+	w := newWorld(t, machine.Unversioned)
+	v := w.put(text((machine.MaxSwaps+1)*100), 100)
+	w.meanwhile = func() error {
+		if w.copies == machine.MaxSwaps+1 {
+			w.meanwhile = func() error {
+				if o, err := w.object(v); err != nil || o.Stay.To == store.ClassOneZone {
+					return errDied
+				}
+				return nil
+			}
+			require.ErrorIs(t, w.move(v, toOneZone), errDied)
+			w.meanwhile = nil
+		}
+		return nil
+	}
+	require.Equal(t, store.KindConflict, store.KindOf(w.move(v, toGlacier)))
+	require.Zero(t, w.transitions())
+}
+
+func TestWhatIsAppendedMeanwhileMovesToo(t *testing.T) {
+	w := newWorld(t, machine.Unversioned)
+	v := w.put(text(2000), 1000)
+	w.meanwhile = func() error {
+		w.meanwhile = nil
+		r, number, err := w.objects.NextPart(ctx, ns, key)
+		require.NoError(t, err)
+		_, err = w.objects.Append(ctx, ns, key, r.Stamp(), &machine.PutPart{Body: w.body(text(500), 500), Number: number, Size: 500})
+		return err
+	}
+	require.NoError(t, w.move(v, toGlacier))
+	o, err := w.object(v)
+	require.NoError(t, err)
+	require.Equal(t, append(text(2000), text(500)...), w.read(o))
+	require.Equal(t, []any{"GLACIER", 3}, []any{o.StorageClass, w.copies})
+}
+
 func TestWhatIsKeptAlikeIsNotCopied(t *testing.T) {
 	w := newWorld(t, machine.Unversioned)
 	w.alike = true

@@ -94,12 +94,13 @@ func TestMinimumsAreAccounted(t *testing.T) {
 	b.put("moved", "", 0, 10)
 	b.now = b.now.Add(40 * day)
 	b.put("old", class.StandardIA, 0, 100)
-	require.NoError(t, b.objects.StepMove(t.Context(), ns, "moved", &machine.MoveStep{
+	_, err := b.objects.StepMove(t.Context(), ns, "moved", &machine.MoveStep{
 		Transition: machine.Transition{StorageClass: class.DeepArchive}, From: 10,
-	}))
+	})
+	require.NoError(t, err)
 	b.upload("open", class.StandardIA, 1000)
 	b.now = b.now.Add(10 * day)
-	_, err := b.objects.Delete(t.Context(), ns, "moved", machine.Removal{})
+	_, err = b.objects.Delete(t.Context(), ns, "moved", machine.Removal{})
 	require.NoError(t, err)
 
 	got, _ := b.measure()
