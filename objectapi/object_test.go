@@ -158,7 +158,7 @@ func TestMetadata(t *testing.T) {
 	require.Equal(t, "=?UTF-8?b?w7xiZXI=?=", resp.Header.Get("X-Amz-Meta-A"))
 	for header, code := range map[string]string{
 		"X-Amz-Storage-Class": "InvalidStorageClass", "X-Amz-Server-Side-Encryption": "InvalidArgument",
-		"X-Amz-Object-Lock-Mode": "InvalidRequest", "X-Amz-Write-Offset-Bytes": "NotImplemented",
+		"X-Amz-Object-Lock-Mode": "InvalidRequest", "X-Amz-Write-Offset-Bytes": "InvalidArgument",
 		"X-Amz-Acl": "InvalidArgument", "X-Amz-Grant-Read": "InvalidArgument",
 	} {
 		_, body = e.raw("PUT", "/metadata/k2", nil, header, "whatever")
