@@ -36,4 +36,7 @@ const (
 	colNotice store.Col = 0x1D
 	// colReminder has the Reminder of a version: suffix its VersionID.
 	colReminder store.Col = 0x1B
+	// colShipment has what the destinations of replication lack: suffix u64 destination,
+	// VersionID, a Shipment.
+	colShipment store.Col = 0x1A
 )

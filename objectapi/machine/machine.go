@@ -27,12 +27,15 @@ const (
 	opRename        opcode = 18
 	opAppend        opcode = 19
 
-	opEnqueue opcode = 35
-	opDequeue opcode = 36
-	opClear   opcode = 37
-	opMove    opcode = 25
-	opExpire  opcode = 20
-	opRemind  opcode = 21
+	opEnqueue  opcode = 35
+	opDequeue  opcode = 36
+	opClear    opcode = 37
+	opMove     opcode = 25
+	opExpire   opcode = 20
+	opRemind   opcode = 21
+	opReplica  opcode = 40 // part of an envelope
+	opDispatch opcode = 41
+	opSettle   opcode = 42
 )
 
 // The queries.
@@ -54,6 +57,8 @@ const (
 	askNotices   opcode = 156
 	askHoldings  opcode = 145
 	askReminders opcode = 140
+	askShipments opcode = 160
+	askBacklog   opcode = 161
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -115,9 +120,11 @@ var commands = map[opcode]command{
 	opDone:   {apply: plain(applyDone), frees: true},
 	opTurn:   {apply: plain(applyTurn), frees: true},
 
-	opEnqueue: {apply: plain(applyEnqueue)},
-	opClear:   {apply: plain(applyClear), frees: true, sealed: true},
-	opDequeue: {apply: plain(applyDequeue), frees: true},
+	opEnqueue:  {apply: plain(applyEnqueue)},
+	opClear:    {apply: plain(applyClear), frees: true, sealed: true},
+	opDequeue:  {apply: plain(applyDequeue), frees: true},
+	opDispatch: {apply: plain(applyDispatch)},
+	opSettle:   {apply: plain(applySettle), frees: true},
 
 	opDeleteCurrent: {apply: plain(applyDeleteCurrent), frees: true},
 	opSetTags:       {apply: plain(applySetTags)},
@@ -200,6 +207,10 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readNextPart(rd, d)
 	case askReminders:
 		return readOutbox(rd, d, colReminder)
+	case askShipments:
+		return readShipments(rd, d)
+	case askBacklog:
+		return readBacklog(rd, d)
 	case askTurn:
 		return readTurn(rd, d)
 	}

@@ -32,6 +32,7 @@ const (
 	tlvTiering            tlv = 17
 	tlvReplication        tlv = 18
 	tlvOrigin             tlv = 21 // of uploads only
+	tlvRevised            tlv = 24
 	tlvStay               tlv = 25
 	tlvFormer             tlv = 30
 	tlvRenameToken        tlv = 31
@@ -89,6 +90,7 @@ func (e *encoder) lastFields(m *Meta) {
 	e.opaque(tlvTiering, m.Tiering)
 	e.text(tlvReplication, m.Replication)
 	e.pairsField(tlvOrigin, m.Origin)
+	e.opaque(tlvRevised, m.Revised.field())
 }
 
 func (e *encoder) opaque(t tlv, v []byte) {
@@ -161,6 +163,8 @@ func (m *Meta) field(tag tlv, value []byte, bad *bool) (ok bool) {
 		m.Origin = decodePairs(value, bad)
 	case tlvReplication:
 		m.Replication = string(value)
+	case tlvRevised:
+		m.Revised = decodeRevisions(value, bad)
 	default:
 		return false
 	}

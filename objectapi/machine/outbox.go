@@ -37,6 +37,11 @@ const (
 	RestoreBegun   ChangeKind = 12
 	Restored       ChangeKind = 13
 	RestoreExpired ChangeKind = 14
+
+	ReplicationFailed    ChangeKind = 40
+	ReplicationOverdue   ChangeKind = 41 // it has missed the threshold
+	ReplicatedLate       ChangeKind = 42
+	ReplicationUntracked ChangeKind = 43 // it was timed, and the version is gone
 )
 
 // Cause is the request that a command was sent for; the zero value is the cluster itself.
@@ -45,6 +50,8 @@ type Cause struct {
 	Requester string // canonical id; empty: anonymous
 	Address   string // of the client
 	Request   string // its id
+	// Origin, if set, makes the command that of a replica. It is not kept with a change.
+	Origin *Origin
 }
 
 func (e *encoder) cause(c *Cause) {
@@ -55,7 +62,7 @@ func (e *encoder) cause(c *Cause) {
 }
 
 func (d *decoder) cause() Cause {
-	c := Cause{d.str(), d.str(), d.str(), d.str()}
+	c := Cause{Operation: d.str(), Requester: d.str(), Address: d.str(), Request: d.str()}
 	d.bad = d.bad || len(c.Operation)+len(c.Requester)+len(c.Address)+len(c.Request) > 4*maxName
 	return c
 }
@@ -107,7 +114,7 @@ func decodeChange(b []byte) (Change, error) {
 
 // tell writes a change of r into the queues that want it.
 func (t *txn) tell(kind ChangeKind, key []byte, r *objRec) error {
-	replicate := t.rules.Replicates && kind <= LockSet
+	replicate := t.rules.Replicates && kind.replicated() && t.cause.Origin == nil
 	if kind == 0 || !t.rules.Events && !replicate {
 		return nil
 	}
@@ -115,7 +122,7 @@ func (t *txn) tell(kind ChangeKind, key []byte, r *objRec) error {
 	if err != nil {
 		return err
 	}
-	c := Change{Kind: kind, At: t.at, Version: r.Version, Versioned: r.Versioned, Size: r.Size, Cause: t.cause}
+	c := Change{Kind: kind, At: t.at, Version: r.Version, Versioned: r.Versioned, Size: r.Size, Cause: t.cause, Details: t.details}
 	if !r.Marker {
 		c.ETag = r.ETag()
 	}

@@ -28,6 +28,10 @@ const (
 	ReasonChecksum     = "checksum"      // [Invalid] the checksum or its type is not the expected one
 	ReasonChecksumType = "checksum-type" // [Invalid] the algorithm has no such type; a part's algorithm is not the upload's
 
+	ReasonReplicated  = "replicated"  // [Precondition] the version of a replica is there already
+	ReasonUnversioned = "unversioned" // [Invalid] a replica for a bucket without versioning
+	ReasonAhead       = "ahead"       // [Invalid] a replica's time is beyond MaxAhead
+
 	ReasonMetadata  = "metadata"  // [TooLarge] user metadata or headers
 	ReasonTags      = "tags"      // [Invalid] too many, too long, empty or doubled
 	ReasonObject    = "object"    // [TooLarge] beyond MaxObject or MaxSingle

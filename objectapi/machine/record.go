@@ -28,13 +28,14 @@ type Meta struct {
 	Class              store.Class // where the data was placed
 	Retention          Retention
 	Hold               Hold
+	Replication        string    // x-amz-replication-status: [Pending] or nothing from a creator
+	Revised            Revisions // the machine sets them
 
 	// The machine keeps these and does not read them.
-	Encryption  []byte // how the data is sealed; empty: it is not
-	ACL         []byte // empty: private
-	Tiering     []byte // of restores and access tiers
-	Replication string // x-amz-replication-status
-	Origin      []Pair // of an upload, not of its object: who began it, and how
+	Encryption []byte // how the data is sealed; empty: it is not
+	ACL        []byte // empty: private
+	Tiering    []byte // of restores and access tiers
+	Origin     []Pair // of an upload, not of its object: who began it, and how
 }
 
 // Checksum is an S3 checksum; its zero value is none. Sum is the raw value,

@@ -65,9 +65,10 @@ func loadRules(rd store.Reader) (Rules, error) {
 // txn is a command's transaction with all that the command runs under.
 type txn struct {
 	store.Txn
-	at    store.Time
-	rules Rules
-	cause Cause
+	at      store.Time
+	rules   Rules
+	cause   Cause
+	details []Pair // for the changes that it tells of
 }
 
 // begin takes over rules that are newer than the range's.
@@ -87,7 +88,7 @@ func begin(tx store.Txn, at store.Time, under *envelope) (*txn, error) {
 
 // envelope is what may stand before a command.
 //
-// Format 1: u8 format | u8 opUnder | rules | cause | the command without its format byte.
+// Format 1: u8 format | u8 opUnder | rules | cause | an [Origin], if there is one | the command without its format byte.
 type envelope struct {
 	rules Rules
 	cause Cause
@@ -99,7 +100,10 @@ func (d *decoder) command() (op opcode, under envelope, err error) {
 		return op, under, err
 	}
 	under = envelope{d.rules(), d.cause()}
-	op, err = d.opcode()
+	if op, err = d.opcode(); err == nil && op == opReplica {
+		under.cause.Origin = d.origin()
+		op, err = d.opcode()
+	}
 	return op, under, err
 }
 
@@ -115,6 +119,7 @@ func (r *enveloped) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed
 	e.u8(uint8(opUnder))
 	e.rules(&r.rules)
 	e.cause(&r.cause)
+	e.origin(r.cause.Origin)
 	e.raw(cmd[1:])
 	return r.Rows.Do(ctx, ns, key, e.b, placed...)
 }

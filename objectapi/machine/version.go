@@ -88,6 +88,12 @@ func requireVersion(rd store.Reader, op string, key []byte, of VersionID) (*objR
 // stamp gives r its time and its id, which is above that of all other versions of key, also
 // within one millisecond. head is the key's head row, nil if it has none.
 func (t *txn) stamp(key []byte, r, head *objRec, nonce uint32) (err error) {
+	if t.cause.Origin != nil {
+		return t.stampReplica(key, r)
+	}
+	if !t.rules.Replicates {
+		r.Replication = "" // its gateway was behind, and nothing would end its being pending
+	}
 	r.Modified, r.Version, r.Versioned = t.at, makeVersion(t.at, nonce), t.rules.Versioning == Enabled
 	if t.rules.Versioning == Unversioned {
 		return nil
@@ -116,6 +122,7 @@ func (v VersionID) Compare(o VersionID) int { return bytes.Compare(v[:], o[:]) }
 
 // install makes r, which is stamped, the current version of key in place of head. A null
 // version ends the one before it; any other stays. It reports whether parts were left to Drain.
+// Only a replica can be older than the current version, and then goes below it.
 func (t *txn) install(key []byte, r, head *objRec) (left bool, err error) {
 	if !r.Versioned {
 		null := head
@@ -133,13 +140,17 @@ func (t *txn) install(key []byte, r, head *objRec) (left bool, err error) {
 			}
 		}
 	}
-	if head != nil {
+	overtaken, err := t.overtaken(key, r)
+	if err != nil {
+		return false, err
+	}
+	if head != nil && !overtaken {
 		t.moveRow(key, head, false)
 	}
 	if !r.Marker && r.Retention.Mode == NoRetention && t.rules.Mode != NoRetention {
 		r.Retention = Retention{t.rules.Mode, t.at + store.Time(t.rules.RetainFor.Milliseconds())}
 	}
-	r.head = !r.Marker
+	r.head = !r.Marker && !overtaken
 	putRow(t, key, r)
 	return left, nil
 }
