@@ -18,6 +18,7 @@ const (
 	NameKeyAlias   NameKind = 9  // what people call such a key
 	NameTarget     NameKind = 10 // a place outside the cluster that S3 sends to
 	NameDevice     NameKind = 16 // the MFA device of a user
+	NameBatchJob   NameKind = 14 // a job of S3 Batch Operations
 )
 
 // NameState is where a name is in its life.

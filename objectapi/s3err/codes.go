@@ -9,6 +9,7 @@ const (
 	AuthorizationHeaderMalformed      Code = "AuthorizationHeaderMalformed"
 	AuthorizationQueryParametersError Code = "AuthorizationQueryParametersError"
 	BadDigest                         Code = "BadDigest"
+	BadRequestException               Code = "BadRequestException"
 	BadRequest                        Code = "BadRequest"
 	BucketAlreadyExists               Code = "BucketAlreadyExists"
 	BucketAlreadyOwnedByYou           Code = "BucketAlreadyOwnedByYou"
@@ -19,6 +20,7 @@ const (
 	EncryptionTypeMismatch            Code = "EncryptionTypeMismatch"
 	EntityTooSmall                    Code = "EntityTooSmall"
 	IllegalVersioningConfiguration    Code = "IllegalVersioningConfigurationException"
+	IdempotencyException              Code = "IdempotencyException"
 	IncompleteBody                    Code = "IncompleteBody"
 	IdempotencyParameterMismatch      Code = "IdempotencyParameterMismatch"
 	InternalError                     Code = "InternalError"
@@ -32,6 +34,7 @@ const (
 	InvalidEncryptionAlgorithm        Code = "InvalidEncryptionAlgorithmError"
 	InvalidLocationConstraint         Code = "InvalidLocationConstraint"
 	InvalidObjectState                Code = "InvalidObjectState"
+	InvalidNextTokenException         Code = "InvalidNextTokenException"
 	InvalidPart                       Code = "InvalidPart"
 	InvalidPartNumber                 Code = "InvalidPartNumber"
 	InvalidPartOrder                  Code = "InvalidPartOrder"
@@ -48,6 +51,7 @@ const (
 	InvalidWriteOffset                Code = "InvalidWriteOffset"
 	KMSDisabled                       Code = "KMS.DisabledException"
 	KMSNotFound                       Code = "KMS.NotFoundException"
+	JobStatusException                Code = "JobStatusException"
 	KeyTooLong                        Code = "KeyTooLongError"
 	MalformedACL                      Code = "MalformedACLError"
 	MalformedPolicy                   Code = "MalformedPolicy"
@@ -72,6 +76,7 @@ const (
 	NoSuchUpload                      Code = "NoSuchUpload"
 	NoSuchVersion                     Code = "NoSuchVersion"
 	NoSuchWebsiteConfiguration        Code = "NoSuchWebsiteConfiguration"
+	NotFoundException                 Code = "NotFoundException"
 	NotImplemented                    Code = "NotImplemented"
 	NotModified                       Code = "NotModified"
 	ObjectAlreadyInActiveTier         Code = "ObjectAlreadyInActiveTierError"
@@ -83,6 +88,7 @@ const (
 	ReplicationConfigurationNotFound  Code = "ReplicationConfigurationNotFoundError"
 	RequestHeaderSectionTooLarge      Code = "RequestHeaderSectionTooLarge"
 	RequestTimeTooSkewed              Code = "RequestTimeTooSkewed"
+	TooManyRequestsException          Code = "TooManyRequestsException"
 	RequestTimeout                    Code = "RequestTimeout"
 	RestoreAlreadyInProgress          Code = "RestoreAlreadyInProgress"
 	ServiceUnavailable                Code = "ServiceUnavailable"
@@ -107,6 +113,7 @@ var table = map[Code]row{
 	AuthorizationHeaderMalformed:      {400, "The authorization header that you provided is not valid."},
 	AuthorizationQueryParametersError: {400, "The authorization query parameters that you provided are not valid."},
 	BadDigest:                         {400, "The Content-MD5 or checksum value that you specified did not match what the server received."},
+	BadRequestException:               {400, "The request is not valid."},
 	BadRequest:                        {400, "Bad Request"},
 	BucketAlreadyExists:               {409, "The requested bucket name is not available. The bucket namespace is shared by all users of the system. Select a different name and try again."},
 	BucketAlreadyOwnedByYou:           {409, "The bucket that you tried to create already exists, and you own it."},
@@ -117,6 +124,7 @@ var table = map[Code]row{
 	EncryptionTypeMismatch:            {400, "The existing object was created with a different encryption type. Subsequent write requests must include the appropriate encryption parameters."},
 	EntityTooSmall:                    {400, "Your proposed upload is smaller than the minimum allowed object size."},
 	IllegalVersioningConfiguration:    {400, "The versioning configuration specified in the request is not valid."},
+	IdempotencyException:              {400, "The token was used for another request."},
 	IncompleteBody:                    {400, "You did not provide the number of bytes specified by the Content-Length HTTP header."},
 	IdempotencyParameterMismatch:      {400, "The client token was used before, for a request with other parameters."},
 	InternalError:                     {500, "An internal error occurred. Try again."},
@@ -130,6 +138,7 @@ var table = map[Code]row{
 	InvalidEncryptionAlgorithm:        {400, "The encryption request that you specified is not valid. The valid value is AES256."},
 	InvalidLocationConstraint:         {400, "The specified location constraint is not valid."},
 	InvalidObjectState:                {403, "The operation is not valid for the object's storage class. Restore the object first."},
+	InvalidNextTokenException:         {400, "The token is not valid. List again from the beginning."},
 	InvalidPart:                       {400, "One or more of the specified parts could not be found. The part might not have been uploaded, or the specified entity tag might not match the part's entity tag."},
 	InvalidPartNumber:                 {416, "The requested partnumber is not satisfiable."},
 	InvalidPartOrder:                  {400, "The list of parts was not in ascending order. The parts list must be specified in order by part number."},
@@ -146,6 +155,7 @@ var table = map[Code]row{
 	InvalidWriteOffset:                {400, "The write offset value that you specified does not match the current object size."},
 	KMSDisabled:                       {400, "The KMS key is disabled or pending deletion."},
 	KMSNotFound:                       {400, "The KMS key does not exist."},
+	JobStatusException:                {400, "The job cannot change to that status."},
 	KeyTooLong:                        {400, "Your key is too long."},
 	MalformedACL:                      {400, "The ACL that you provided was not well formed or did not validate against our published schema."},
 	MalformedPolicy:                   {400, "The policy is not valid."},
@@ -170,6 +180,7 @@ var table = map[Code]row{
 	NoSuchUpload:                      {404, "The specified multipart upload does not exist. The upload ID might not be valid, or the multipart upload might have been aborted or completed."},
 	NoSuchVersion:                     {404, "The version ID specified in the request does not match an existing version."},
 	NoSuchWebsiteConfiguration:        {404, "The specified bucket does not have a website configuration."},
+	NotFoundException:                 {404, "The specified resource does not exist."},
 	NotImplemented:                    {501, "A header or operation that you provided implies functionality that is not implemented."},
 	NotModified:                       {304, "Not Modified"},
 	ObjectAlreadyInActiveTier:         {403, "The object is not archived and needs no restore."},
@@ -181,6 +192,7 @@ var table = map[Code]row{
 	ReplicationConfigurationNotFound:  {404, "There is no replication configuration for this bucket."},
 	RequestHeaderSectionTooLarge:      {400, "Your request headers exceed the maximum allowed size of 8192 bytes."},
 	RequestTimeTooSkewed:              {403, "The difference between the request time and the server's time is too large."},
+	TooManyRequestsException:          {429, "There are too many requests."},
 	RequestTimeout:                    {400, "Your socket connection to the server was not read from or written to within the timeout period."},
 	RestoreAlreadyInProgress:          {409, "Object restore is already in progress."},
 	ServiceUnavailable:                {503, "Service is unable to handle the request. Retry later."},

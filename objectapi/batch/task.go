@@ -1,0 +1,69 @@
+package batch
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/objectapi/s3client"
+)
+
+const (
+	sliceTasks = 1000
+	// parallel is how many tasks run at a time.
+	parallel = 8
+	// tries is how often a task is sent that fails with an internal error.
+	tries = 3
+)
+
+// result is what became of a task.
+type result struct {
+	task
+	ran bool
+	err error
+}
+
+// runTasks returns the results of those tasks that ran: all, unless the job is cancelled.
+func (t *turn) runTasks(ctx context.Context, op *Operation, tasks []task) []result {
+	name, a := op.action()
+	results := make([]result, len(tasks))
+	var running errgroup.Group
+	running.SetLimit(parallel)
+	for i := range tasks {
+		running.Go(func() error {
+			if results[i] = t.runTask(ctx, a, tasks[i]); results[i].ran {
+				t.tasks.WithLabelValues(name, results[i].status()).Inc()
+			}
+			return nil
+		})
+	}
+	_ = running.Wait() // errors are in the results
+	return slices.DeleteFunc(results, func(r result) bool { return !r.ran })
+}
+
+// runTask waits as long as the cluster says that it is busy: that is no fault of the object.
+func (t *turn) runTask(ctx context.Context, a action, k task) result {
+	for try := 1; t.wanted.Err() == nil; try++ {
+		_, err := t.client.Do(ctx, a.request(k), nil)
+		if !s3client.Temporary(err) || try >= tries && s3client.Status(err) != http.StatusServiceUnavailable {
+			return result{k, true, err}
+		}
+		select {
+		case <-t.wanted.Done():
+		case <-time.After(50 * time.Millisecond << min(try, 7)):
+		}
+	}
+	return result{}
+}
+
+const succeeded, failed = "succeeded", "failed"
+
+func (r *result) status() string {
+	if r.err != nil {
+		return failed
+	}
+	return succeeded
+}
