@@ -7,14 +7,6 @@ import (
 	"cairn/objectapi/s3err"
 )
 
-// absent returns an operation that answers that a configuration is not there.
-func absent(code s3err.Code) func(*request) error {
-	return func(q *request) error { return s3err.New(code).With("BucketName", q.bucket) }
-}
-
-// nothingToDelete answers the deletion of a configuration that no bucket has.
-func nothingToDelete(q *request) error { return q.reply(http.StatusNoContent) }
-
 // getBucketTagging answers GetBucketTagging.
 func (q *request) getBucketTagging() error {
 	b, err := q.readBucket()

@@ -31,6 +31,12 @@ var controlOperations = map[controlRoute]*operation{
 	{get, "configuration/publicAccessBlock"}:    {"GetAccountPublicAccessBlock", scopeUser, (*request).getAccountBlock},
 	{put, "configuration/publicAccessBlock"}:    {"PutAccountPublicAccessBlock", scopeUser, (*request).putAccountBlock},
 	{remove, "configuration/publicAccessBlock"}: {"DeleteAccountPublicAccessBlock", scopeUser, (*request).deleteAccountBlock},
+
+	{post, "jobs"}:            {"CreateJob", scopeUser, (*request).createJob},
+	{get, "jobs"}:             {"ListJobs", scopeUser, (*request).listJobs},
+	{get, "jobs/*"}:           {"DescribeJob", scopeUser, (*request).describeJob},
+	{post, "jobs/*/status"}:   {"UpdateJobStatus", scopeUser, (*request).updateJobStatus},
+	{post, "jobs/*/priority"}: {"UpdateJobPriority", scopeUser, (*request).updateJobPriority},
 }
 
 func (q *request) isControl() bool {

@@ -44,6 +44,8 @@ var rules = []rule{
 	{store.KindInvalid, machine.ReasonState, s3err.InvalidRequest},
 	{store.KindInvalid, machine.ReasonTags, s3err.InvalidTag},
 	{store.KindInvalid, machine.ReasonKey, s3err.InvalidURI},
+	{store.KindInvalid, machine.ReasonUnversioned, s3err.InvalidBucketState},
+	{store.KindInvalid, machine.ReasonAhead, s3err.RequestTimeTooSkewed},
 	{store.KindTooLarge, machine.ReasonKey, s3err.KeyTooLong},
 	{store.KindTooLarge, machine.ReasonMetadata, s3err.MetadataTooLarge},
 	{store.KindTooLarge, machine.ReasonObject, s3err.EntityTooLarge},
@@ -82,7 +84,7 @@ func toS3(err error) *s3err.Error {
 	switch {
 	case code == s3err.PreconditionFailed:
 		return e.With("Condition", conditions[reason])
-	case code == s3err.InvalidRequest || code == s3err.InvalidTag || reason == machine.ReasonLocked:
+	case code == s3err.InvalidRequest || code == s3err.InvalidTag || reason == machine.ReasonLocked || reason == machine.ReasonAhead:
 		var se *store.Error
 		if errors.As(err, &se) && se.Hint != "" {
 			e.Message = se.Hint

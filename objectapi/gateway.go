@@ -12,12 +12,14 @@ import (
 	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/objectapi/accesslog"
+	"cairn/objectapi/batch"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/jobs"
 	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/notify"
+	"cairn/objectapi/replication"
 	"cairn/objectapi/sse"
 	"cairn/store"
 )
@@ -65,11 +67,13 @@ type Gateway struct {
 	tracer    trace.Tracer
 
 	// Background work. stop ends it; running counts it and the requests.
-	jobs      *jobs.Runner
-	lifecycle *lifecycle.Worker
-	drains    chan drain
-	stop      context.CancelFunc
-	running   sync.WaitGroup
+	jobs       *jobs.Runner
+	lifecycle  *lifecycle.Worker
+	drains     chan drain
+	stop       context.CancelFunc
+	running    sync.WaitGroup
+	replicator *replication.Job
+	batch      *batch.Worker
 }
 
 // New returns a gateway. Call Close when no more requests come.
@@ -120,6 +124,7 @@ func New(cfg Config) (*Gateway, error) {
 	g.running.Add(2)
 	go g.runDrains(ctx)
 	go g.runResumes(ctx)
+	g.startCopiers(ctx, &cfg)
 	return g, nil
 }
 

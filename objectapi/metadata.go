@@ -119,6 +119,7 @@ func (q *request) setMetadata(m *machine.Meta) {
 	q.set("Expires", m.Expires)
 	q.set("x-amz-website-redirect-location", m.Redirect)
 	q.set("x-amz-storage-class", m.StorageClass)
+	q.set("x-amz-replication-status", m.Replication)
 	for _, p := range m.User {
 		q.w.Header()["x-amz-meta-"+p.Name] = []string{printable(p.Value)}
 	}

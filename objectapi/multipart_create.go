@@ -1,6 +1,7 @@
 package objectapi
 
 import (
+	"cmp"
 	"net/http"
 
 	"cairn/objectapi/authz"
@@ -18,6 +19,9 @@ func (q *request) createUpload() error {
 	}
 	alg, typ, err := q.uploadChecksum()
 	if err != nil {
+		return err
+	}
+	if err := cmp.Or(q.markPending(&meta), q.refuseSecondReplica()); err != nil {
 		return err
 	}
 	meta.Origin = authz.Origin(q.who, meta.Owner, q.r.Header)

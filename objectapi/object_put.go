@@ -99,6 +99,9 @@ func (q *request) commitObject(meta *machine.Meta, cond machine.Cond, s *stored,
 		return nil, err
 	}
 	q.createdTags = meta.Tags
+	if err := q.markPending(meta); err != nil {
+		return nil, err
+	}
 	info, err := q.objects.Put(q.ctx(), q.ns, q.key, &machine.Put{
 		Meta: *meta, Body: s.Body, Cond: cond, Size: s.size, MD5: s.tag,
 		Algorithm: alg, Sum: s.sums.Of(alg),

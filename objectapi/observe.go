@@ -12,10 +12,12 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/objectapi/accesslog"
+	"cairn/objectapi/batch"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/inventory"
 	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/notify"
+	"cairn/objectapi/replication"
 	"cairn/objectapi/requestmetrics"
 	"cairn/objectapi/s3err"
 )
@@ -49,11 +51,14 @@ type observer struct {
 	lifecycle *lifecycle.Metrics
 	logLines  *prometheus.CounterVec
 	byBucket  *requestmetrics.Counter
+	replicas  *replication.Metrics
+	tasks     *prometheus.CounterVec // of batch jobs
 }
 
 func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Registry) (*observer, error) {
 	o := &observer{
 		log: log, registerer: reg, inventory: inventory.NewMetrics(),
+		replicas: replication.NewMetrics(), tasks: batch.NewTaskCounter(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cairn_s3_requests_total", Help: "S3 requests answered.",
 		}, []string{"operation", "status"}),
@@ -90,7 +95,7 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Re
 func (o *observer) collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight,
-		o.moved, o.rewrapped, o.events, o.inventory, o.lifecycle, o.logLines, o.byBucket,
+		o.moved, o.rewrapped, o.events, o.inventory, o.lifecycle, o.logLines, o.byBucket, o.replicas, o.tasks,
 	}
 }
 

@@ -30,11 +30,12 @@ type request struct {
 	target
 	op *operation
 
-	who         *sigv4.Caller // nil: anonymous
-	form        http.Header   // the fields of a POST, as the headers of a PUT
-	document    []byte        // the body, once it has been read whole; of a POST, its tags
-	aclRequired bool          // nothing but an ACL has allowed the request
-	mfa         bool          // the caller has given a good one-time code
+	who         *sigv4.Caller   // nil: anonymous
+	form        http.Header     // the fields of a POST, as the headers of a PUT
+	document    []byte          // the body, once it has been read whole; of a POST, its tags
+	aclRequired bool            // nothing but an ACL has allowed the request
+	mfa         bool            // the caller has given a good one-time code
+	origin      *machine.Origin // nil unless it is the write of a replica
 
 	contents // of the bucket
 
@@ -98,10 +99,10 @@ func (q *request) owner() string {
 
 // cause returns what the events of a bucket say of the request.
 func (q *request) cause(b *bucket.Bucket) (c machine.Cause) {
-	if !b.Has(bucket.FieldNotification) {
+	if c.Origin = q.origin; !b.Has(bucket.FieldNotification) {
 		return c
 	}
-	c = machine.Cause{Operation: q.op.name, Request: q.id}
+	c.Operation, c.Request = q.op.name, q.id
 	c.Address, _, _ = net.SplitHostPort(q.r.RemoteAddr)
 	c.Requester = q.owner()
 	return c

@@ -81,6 +81,9 @@ func (q *request) run() error {
 	if err := q.checkEndpoint(); err != nil {
 		return q.fail(err)
 	}
+	if err := q.readOrigin(); err != nil {
+		return q.fail(err)
+	}
 	if err := q.authorize(); err != nil {
 		return q.fail(err)
 	}
@@ -90,6 +93,7 @@ func (q *request) run() error {
 	if err := q.op.run(q); err != nil {
 		return q.fail(err)
 	}
+	q.nudgeReplication()
 	return nil
 }
 

@@ -17,8 +17,8 @@ const (
 	NameKey        NameKind = 8  // a key that data keys are sealed under
 	NameKeyAlias   NameKind = 9  // what people call such a key
 	NameTarget     NameKind = 10 // a place outside the cluster that S3 sends to
-	NameDevice     NameKind = 16 // the MFA device of a user
 	NameBatchJob   NameKind = 14 // a job of S3 Batch Operations
+	NameDevice     NameKind = 16 // the MFA device of a user
 )
 
 // NameState is where a name is in its life.

@@ -9,5 +9,6 @@ func newBucketCommand(g *global) *cobra.Command {
 	c.AddCommand(newBucketSignerCommand(g))
 	c.AddCommand(newBucketUsageCommand(g))
 	c.AddCommand(newBucketLifecycleCommand(g))
+	c.AddCommand(newBucketReplicationCommand(g))
 	return c
 }

@@ -44,6 +44,7 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("GET /v1/bucket-signers/{bucket}", answer(s.signers))
 	m.HandleFunc("POST /v1/bucket-signers/{bucket}", answer(s.addSigner))
 	m.HandleFunc("DELETE /v1/bucket-signers/{bucket}/{id}", answer(s.removeSigner))
+	m.HandleFunc("GET /v1/buckets/{bucket}/replication", answer(s.bucketReplication))
 	m.HandleFunc("GET /v1/iam/users", answer(s.users))
 	m.HandleFunc("POST /v1/iam/users", answer(s.addUser))
 	m.HandleFunc("DELETE /v1/iam/users/{name}", answer(s.removeUser))

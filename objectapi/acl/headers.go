@@ -74,6 +74,25 @@ func FromHeaders(h http.Header, owner, bucketOwner string) (l List, err error) {
 	}
 }
 
+// SetHeaders sets the headers that [FromHeaders] reads as l.
+func (l List) SetHeaders(h http.Header) {
+	for _, s := range spellings {
+		var to []string
+		for _, g := range l {
+			switch {
+			case g.Permission != s.Permission:
+			case g.Group == 0:
+				to = append(to, "id="+g.ID)
+			default:
+				to = append(to, "uri="+groupURIs[g.Group])
+			}
+		}
+		if to != nil {
+			h.Set(s.header, strings.Join(to, ","))
+		}
+	}
+}
+
 func canned(name, owner, bucketOwner string) (l List, err error) {
 	switch name {
 	case "private", "aws-exec-read": // there is no EC2 that reads images

@@ -79,6 +79,7 @@ var actions = map[string]action{
 	"s3:ReplicateObject":        {traits: billed | replicates},
 	"s3:ReplicateDelete":        {traits: billed | replicates},
 	"s3:ReplicateTags":          {traits: onObject | replicates},
+	"s3:InitiateReplication":    {traits: billed},
 }
 
 // changesSettings reports whether an action changes what a bucket is, beyond its ACL.
@@ -91,6 +92,6 @@ func changesSettings(name string) bool {
 var idleActions = strings.Fields(`
 	s3:ListAllMyBuckets s3:CreateBucket s3:GetObjectTorrent s3:GetObjectVersionTorrent
 	s3:GetAnalyticsConfiguration s3:PutAnalyticsConfiguration
-	s3:GetObjectVersionForReplication s3:ObjectOwnerOverrideToBucketOwner s3:InitiateReplication s3:PauseReplication
+	s3:GetObjectVersionForReplication s3:ObjectOwnerOverrideToBucketOwner s3:PauseReplication
 	s3:CreateBucketMetadataTableConfiguration s3:GetBucketMetadataTableConfiguration s3:DeleteBucketMetadataTableConfiguration
 	s3:UpdateBucketMetadataInventoryTableConfiguration s3:UpdateBucketMetadataJournalTableConfiguration`)

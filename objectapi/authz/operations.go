@@ -12,6 +12,9 @@ import (
 // one that this package does not know, which is for the bucket's owner alone.
 func ActionsOf(operation string, h http.Header) []string {
 	if len(h[replicaHeader]) > 0 && replicating[operation] != nil {
+		if h.Get("X-Amz-Tagging") != "" {
+			return append(slices.Clone(replicating[operation]), "s3:ReplicateTags")
+		}
 		return replicating[operation]
 	}
 	return operations[operation]
@@ -32,6 +35,7 @@ var operations = byOperation(map[string]string{
 	"DeleteObject":             "DeleteObject DeleteObjects",
 	"AbortMultipartUpload":     "AbortMultipartUpload",
 	"ListMultipartUploadParts": "ListParts",
+	"InitiateReplication":      "InitiateReplication",
 	"RestoreObject":            "RestoreObject",
 	"UpdateObjectEncryption":   "UpdateObjectEncryption",
 	"GetObjectAcl":             "GetObjectAcl",
@@ -97,9 +101,10 @@ var operations = byOperation(map[string]string{
 const replicaHeader = "X-Amz-Cairn-Replica"
 
 var replicating = byOperation(map[string]string{
-	"ReplicateObject": "PutObject CreateMultipartUpload UploadPart CompleteMultipartUpload",
+	"ReplicateObject": "PutObject CreateMultipartUpload UploadPart CompleteMultipartUpload " +
+		"PutObjectAcl PutObjectRetention PutObjectLegalHold",
 	"ReplicateDelete": "DeleteObject",
-	"ReplicateTags":   "PutObjectTagging DeleteObjectTagging",
+	"ReplicateTags":   "PutObjectTagging",
 })
 
 // byOperation turns a table of actions with the operations that need them around.

@@ -36,8 +36,9 @@ const (
 	FieldNotification Field = 23
 	FieldReplication  Field = 24
 	FieldNotified     Field = 25 // there may be rows of events
+	FieldUnreplicated Field = 26 // its replication was deleted, and has left work to be wound up
 
-	fields = 26
+	fields = 27
 )
 
 // Docs are the documents of a bucket by their fields; an empty one is not set.

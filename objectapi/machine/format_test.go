@@ -89,7 +89,7 @@ func rowFormats() []format {
 		{"row object moving", (&Record{Size: 9, Stay: Stay{Since: 7, To: store.ClassArchive, Moved: 8}}).encode(), object},
 		{"row object renamed", (&objRec{Record: Record{RenameToken: []byte("t")}, former: former{[]string{"a", "b"}, 7}}).encode(), object},
 		{"row marker", (&Record{Marker: true}).encode(), object},
-		{"row change", (&Change{Kind: Created, At: 1, Version: VersionID{2}, Size: 3, ETag: "e", Cause: Cause{"o", "r", "a", "i"}}).encode(), func(b []byte) ([]byte, error) {
+		{"row change", (&Change{Kind: Created, At: 1, Version: VersionID{2}, Size: 3, ETag: "e", Cause: Cause{Operation: "o", Requester: "r", Address: "a", Request: "i"}}).encode(), func(b []byte) ([]byte, error) {
 			c, err := decodeChange(b)
 			return c.encode(), err
 		}},

@@ -65,6 +65,11 @@ var names = map[machine.ChangeKind]string{
 	machine.ACLSet:         "ObjectAcl:Put",
 	machine.TagsSet:        "ObjectTagging:Put",
 	machine.TagsDeleted:    "ObjectTagging:Delete",
+
+	machine.ReplicationFailed:    "Replication:OperationFailedReplication",
+	machine.ReplicationOverdue:   "Replication:OperationMissedThreshold",
+	machine.ReplicatedLate:       "Replication:OperationReplicatedAfterThreshold",
+	machine.ReplicationUntracked: "Replication:OperationNotTracked",
 }
 
 // creations are the operations whose new objects are not told as a Put.

@@ -1,0 +1,168 @@
+package objectapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"cairn/objectapi/bucket"
+	"cairn/objectapi/machine"
+	"cairn/objectapi/replication"
+	"cairn/objectapi/s3err"
+	"cairn/store"
+)
+
+var replicationSetting = setting[replication.Config]{
+	Setting: replication.Setting, root: "ReplicationConfiguration", absent: s3err.ReplicationConfigurationNotFound, check: checkReplication,
+}
+
+// checkReplication refuses a source without versions, and destinations that cannot be (RP-1).
+func checkReplication(q *request, now *bucket.Bucket, c *replication.Config) error {
+	if err := q.refuseInDirectory("Replication"); err != nil {
+		return err
+	}
+	if !keepsVersions(now) {
+		return invalidRequest("Versioning must be 'Enabled' on the bucket to apply a replication configuration")
+	}
+	for _, arn := range c.Destinations() {
+		if err := q.checkDestination(q.ctx(), arn); err != nil {
+			return err
+		}
+	}
+	before, err := replication.Setting.Of(now)
+	if c.Since = now.Gen; before != nil {
+		c.Since = before.Since
+	}
+	return err
+}
+
+func keepsVersions(b *bucket.Bucket) bool {
+	rules, err := b.Rules()
+	return err == nil && rules.Versioning == machine.Enabled
+}
+
+func (q *request) checkDestination(ctx context.Context, arn string) error {
+	to, _ := replication.ParseARN(arn)
+	if to.Target != "" {
+		_, err := replication.OpenTarget(ctx, q.g.replicator.Targets, q.b.Owner, to.Target)
+		if store.Is(err, store.KindNotFound) || store.Is(err, store.KindInvalid) {
+			return invalidRequest("The bucket's owner has no target of the kind s3 that is named %s. Add it with: cairn target add", to.Target)
+		}
+		return err
+	}
+	switch b, err := q.g.buckets.Read(ctx, to.Bucket); {
+	case store.Is(err, store.KindNotFound):
+		return invalidRequest("Destination bucket must exist.")
+	case err != nil:
+		return err
+	case b.ID == q.b.ID:
+		return invalidRequest("Destination bucket cannot be the same as the source bucket.")
+	case !keepsVersions(b):
+		return invalidRequest("Destination bucket must have versioning enabled.")
+	}
+	return nil
+}
+
+// deleteReplication answers DeleteBucketReplication. The job goes on until no version is pending.
+func (q *request) deleteReplication() error {
+	return q.changeBucket(http.StatusNoContent, func(now *bucket.Bucket, docs *bucket.Docs) error {
+		if now.Has(bucket.FieldReplication) {
+			docs[bucket.FieldReplication], docs[bucket.FieldUnreplicated] = nil, []byte{1}
+		}
+		return nil
+	})
+}
+
+// getVersioning answers GetBucketVersioning, by which a source finds out that this is a Cairn.
+func (q *request) getVersioning() error {
+	q.set(replication.SupportHeader, "1")
+	return versioningSetting.get(q)
+}
+
+// markPending gives a new object its status of replication.
+func (q *request) markPending(m *machine.Meta) error {
+	c, err := replication.Setting.Of(q.b)
+	if c != nil && c.Wants(q.key, m) {
+		m.Replication = machine.Pending
+	}
+	return err
+}
+
+// nudgeReplication has the job look at once, if it runs here, at what a request has changed.
+func (q *request) nudgeReplication() {
+	if q.b != nil && q.op.scope == scopeWrite && q.b.Has(bucket.FieldReplication) {
+		q.g.jobs.Nudge(q.b, replication.JobName)
+	}
+}
+
+// initiateReplication queues a version for all its destinations again. It is Cairn's own, and
+// what a batch job's S3ReplicateObject does.
+func (q *request) initiateReplication() error {
+	c, err := replication.Setting.Of(q.b)
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		return s3err.New(s3err.ReplicationConfigurationNotFound)
+	}
+	rec, err := q.record()
+	if m, ok := errors.AsType[*machine.MarkerError](err); ok {
+		rec = m.Marker
+	} else if err != nil {
+		return err
+	}
+	again := c.Again(q.key, rec, store.TimeOf(q.g.now()))
+	if again == nil {
+		return invalidRequest("No rule of the bucket replicates this version.")
+	}
+	rows, err := q.g.rowsOf(q.b, machine.Cause{})
+	if err == nil {
+		err = rows.Dispatch(q.ctx(), q.ns, again)
+	}
+	if err != nil {
+		return err
+	}
+	return q.reply(http.StatusAccepted)
+}
+
+// ofReplicas are the operations that can be those of a replica, and whether they must name a
+// version. Each needs one of the actions s3:Replicate… then, instead of its own.
+var ofReplicas = map[string]bool{
+	"PutObject": false, "DeleteObject": false,
+	"CreateMultipartUpload": false, "UploadPart": false, "CompleteMultipartUpload": false, "AbortMultipartUpload": false,
+	"PutObjectTagging": true, "PutObjectAcl": true, "PutObjectRetention": true, "PutObjectLegalHold": true,
+}
+
+// readOrigin reads the header of a replica's write. Such a write can only add a version or change
+// the one that it names: s3:ReplicateDelete must not remove anything for good.
+func (q *request) readOrigin() error {
+	values := q.r.Header[replication.OriginHeader]
+	if values == nil {
+		return nil
+	}
+	o, err := replication.ParseOrigin(values[0])
+	if err != nil {
+		return err
+	}
+	named, offered := ofReplicas[q.op.name]
+	if id, has := q.query.Lookup("versionId"); !offered || has != named || named && id != o.Version.String() {
+		return invalidRequest("This request cannot be that of a replica.")
+	}
+	q.origin = &o
+	return nil
+}
+
+// refuseSecondReplica spares a source the parts of a version that is here already.
+func (q *request) refuseSecondReplica() error {
+	if q.origin == nil {
+		return nil
+	}
+	_, err := q.g.objects.Get(q.ctx(), q.ns, q.key, machine.Window{Of: q.origin.Version})
+	switch {
+	case err == nil:
+		return s3err.Msg(s3err.PreconditionFailed, "The version is here already.")
+	case store.Is(err, store.KindNotFound):
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+package replication
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"cairn/objectapi/bucket"
+	"cairn/objectapi/machine"
+	"cairn/store"
+)
+
+// state is what the job keeps in its turn.
+//
+// Format 1: this struct as JSON.
+type state struct {
+	Format int
+	Lanes  map[machine.Destination]laneState
+	Walk   walkState
+}
+
+const stateFormat = 1
+
+// laneState is what is known of a destination.
+type laneState struct {
+	Lag               machine.Lag // at the last survey
+	Delivered, Failed int64
+	LastFailure       string `json:",omitempty"` // the last version that was refused, and why
+
+	Trouble string `json:",omitempty"` // why something has to be tried again
+	// Resume is the key at which the next sweep begins, so that keys which always fail cannot
+	// keep it from the rest.
+	Resume []byte `json:",omitempty"`
+}
+
+func decodeState(b []byte) (s state, err error) {
+	const op = "read the state of replication"
+	if len(b) == 0 {
+		return state{Format: stateFormat}, nil
+	}
+	switch err := json.Unmarshal(b, &s); {
+	case s.Format > stateFormat:
+		return s, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "a newer version wrote it; upgrade this node"}
+	case err != nil || s.Format != stateFormat:
+		return s, &store.Error{Op: op, Kind: store.KindCorrupt, Err: err}
+	}
+	return s, nil
+}
+
+// Status is how the replication of a bucket is doing.
+type Status struct {
+	Bucket       string              `json:"bucket"`
+	Destinations []DestinationStatus `json:"destinations"`
+}
+
+// DestinationStatus is how one destination is doing.
+type DestinationStatus struct {
+	ARN               string `json:"arn"`
+	PendingOperations int64  `json:"pending_operations"`
+	PendingBytes      int64  `json:"pending_bytes"`
+	// LatencySeconds is how long the oldest of them has waited.
+	LatencySeconds float64 `json:"latency_seconds"`
+	// Completed and Failed count operations. Those just before a gateway's death may be missing.
+	Completed int64 `json:"completed"`
+	Failed    int64 `json:"failed"`
+	// Existing is "walking" or "queued" if a rule wants the objects that were there before it.
+	Existing    string `json:"existing,omitempty"`
+	Trouble     string `json:"trouble,omitempty"` // what is being tried again
+	LastFailure string `json:"last_failure,omitempty"`
+}
+
+// StatusOf returns the status of a bucket as its job has last saved it, about once a second.
+// Without a configuration the error is [store.KindNotFound].
+func StatusOf(ctx context.Context, objects *machine.Client, b *bucket.Bucket, now time.Time) (*Status, error) {
+	c, err := Setting.Of(b)
+	if err != nil {
+		return nil, err
+	}
+	if c == nil {
+		return nil, &store.Error{Op: "find replication", Kind: store.KindNotFound, Resource: b.Name, Hint: "configure it with `aws s3api put-bucket-replication`"}
+	}
+	turn, err := objects.Turn(ctx, b.NS(), JobName)
+	if err != nil {
+		return nil, err
+	}
+	s, err := decodeState(turn.State)
+	return s.status(b.Name, c, now), err
+}
+
+func (s *state) status(name string, c *Config, now time.Time) *Status {
+	out := &Status{Bucket: name}
+	walks := c.walks()
+	for _, arn := range c.Destinations() {
+		l := s.Lanes[idOf(arn)]
+		d := DestinationStatus{
+			ARN: arn, PendingOperations: l.Lag.Operations, PendingBytes: l.Lag.Bytes,
+			Completed: l.Delivered, Failed: l.Failed, Trouble: l.Trouble, LastFailure: l.LastFailure,
+		}
+		if l.Lag.Operations > 0 {
+			d.LatencySeconds = max(0, now.Sub(l.Lag.Oldest.Std()).Seconds())
+		}
+		if walk, wanted := walks[arn]; slices.Contains(s.Walk.Done, walk) {
+			d.Existing = "queued"
+		} else if wanted {
+			d.Existing = "walking"
+		}
+		out.Destinations = append(out.Destinations, d)
+	}
+	return out
+}
