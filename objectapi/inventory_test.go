@@ -86,6 +86,8 @@ func TestInventory(t *testing.T) {
 	e.put(b, "a b+\"é\"/,", []byte("1"))
 	e.succeeds("PUT", "/source?versioning", []byte("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"))
 	e.succeeds("PUT", "/source?object-lock", []byte("<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"))
+	e.succeeds("PUT", "/source?lifecycle", []byte(`<LifecycleConfiguration><Rule><Status>Enabled</Status>
+		<Filter><Prefix>kept</Prefix></Filter><Expiration><Days>10</Days></Expiration></Rule></LifecycleConfiguration>`))
 	gone := *e.put(b, "gone", []byte("22")).VersionId
 	marker, _ := e.succeeds("DELETE", "/source/gone", nil)
 	e.succeeds("PUT", "/source/kept", []byte("333"), "X-Amz-Storage-Class", "INTELLIGENT_TIERING", sseHeader, "aws:kms",
@@ -105,7 +107,8 @@ func TestInventory(t *testing.T) {
 
 	c := inventoryOf("current", "Parquet", "Current", "Size", "LastModifiedDate", "StorageClass", "IsMultipartUploaded", "ReplicationStatus",
 		"EncryptionStatus", "ObjectLockRetainUntilDate", "ObjectLockMode", "ObjectLockLegalHoldStatus", "IntelligentTieringAccessTier",
-		"BucketKeyStatus", "ChecksumAlgorithm", "ObjectAccessControlList", "ObjectOwner", "IntelligentTieringReferenceDate")
+		"BucketKeyStatus", "ChecksumAlgorithm", "ObjectAccessControlList", "ObjectOwner", "LifecycleExpirationDate",
+		"IntelligentTieringReferenceDate")
 	arn, _ := e.kmsKey("alias/reports")
 	c.Destination.S3BucketDestination.Encryption = &types.InventoryEncryption{SSEKMS: &types.SSEKMS{KeyId: &arn}}
 	e.putInventory(b, c)
@@ -122,9 +125,9 @@ func TestInventory(t *testing.T) {
 	owner := element(acl, "ID")
 	owned := b64([]byte(`{"grants":[{"canonicalId":"`+owner+`","permission":"FULL_CONTROL","type":"CanonicalUser"}],`+
 		`"status":"AVAILABLE","version":"2022-11-10"}`)) + "," + owner
-	require.Equal(t, `source,"a b+""é""/,",1,2130-01-02T03:04:05.000Z,STANDARD,false,,SSE-S3,,,OFF,,DISABLED,CRC64NVME,`+owned+",\n"+
+	require.Equal(t, `source,"a b+""é""/,",1,2130-01-02T03:04:05.000Z,STANDARD,false,,SSE-S3,,,OFF,,DISABLED,CRC64NVME,`+owned+",,\n"+
 		"source,kept,3,2130-01-02T03:04:05.000Z,INTELLIGENT_TIERING,false,,SSE-KMS,2131-01-01T00:00:00.000Z,GOVERNANCE,ON,FREQUENT,ENABLED,CRC32,"+
-		owned+",2130-01-02T03:04:05.000Z\n", got)
+		owned+",2130-01-13T00:00:00.000Z,2130-01-02T03:04:05.000Z\n", got)
 
 	c = inventoryOf("filtered", "CSV", "Current")
 	c.Filter = &types.InventoryFilter{Prefix: aws.String("k")}

@@ -7,6 +7,7 @@ import (
 
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3select"
+	"cairn/store"
 )
 
 // selectMemory is shared by the selects of a gateway: it lets 16 run at once on
@@ -67,7 +68,11 @@ func (o objectRanges) ReadAt(p []byte, off int64) (int, error) {
 	src.opener, src.unlocked = of.opener, true
 	d := src.fetch(o.ctx)
 	defer d.close()
-	return io.ReadFull(d.reader(), p)
+	n, err := io.ReadFull(d.reader(), p)
+	if err == io.EOF || err == io.ErrUnexpectedEOF { // it must not pass for the object's end
+		err = store.Errorf(store.KindCorrupt, "select", "%d bytes are missing", len(p)-n)
+	}
+	return n, err
 }
 
 // eventWriter sends each event at once; the first begins the answer.

@@ -102,6 +102,9 @@ func TestSelectReadsAsGetObjectDoes(t *testing.T) {
 	e.failsWith("404 NoSuchKey", "POST", target, request)
 	_, events := e.succeeds("POST", target+"&versionId="+made.Get("X-Amz-Version-Id"), []byte(request), customerKey(sseHeader, 1)...)
 	require.Contains(t, events, `{"_1":"customer"}`)
+
+	e.succeeds("PUT", "/tables/k", []byte("cold"), "X-Amz-Storage-Class", "GLACIER")
+	e.failsWith("403 InvalidObjectState", "POST", target, request) // RS-1
 }
 
 // TestSelectNeverMixesObjects replaces the object between two reads of a select.

@@ -82,6 +82,7 @@ var (
 		plain("ChecksumAlgorithm", "checksum_algorithm", checksumAlgorithm),
 		decoded("ObjectAccessControlList", "object_access_control_list", accessControlList),
 		plain("ObjectOwner", "object_owner", owner).withMarkers(),
+		decoded("LifecycleExpirationDate", "lifecycle_expiration_date", expirationDate),
 		decoded("IntelligentTieringReferenceDate", "intelligent_tiering_reference_date", referenceDate),
 	}
 )

@@ -8,8 +8,10 @@ import (
 	"cairn/objectapi/acl"
 	"cairn/objectapi/authz"
 	"cairn/objectapi/bucket"
+	"cairn/objectapi/calendar"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/class"
+	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/tiering"
@@ -63,6 +65,15 @@ func referenceDate(e entry) (time.Time, error) {
 	}
 	state, err := tiering.Parse(e.Tiering)
 	return state.LastAccess(&e.Record), err
+}
+
+// expirationDate is the date of x-amz-expiration, which only current versions have.
+func expirationDate(e entry) (time.Time, error) {
+	rules, err := lifecycle.Setting.Of(e.bucket)
+	if rules == nil || !e.Latest {
+		return time.Time{}, err
+	}
+	return rules.Expiry(e.Key, &e.Record, calendar.Real).At, nil
 }
 
 var encryptionNames = map[sse.Mode]string{sse.None: "NOT-SSE", sse.S3: "SSE-S3", sse.KMS: "SSE-KMS", sse.Customer: "SSE-C"}

@@ -40,7 +40,7 @@ func (s *jsonScanner) more() bool {
 		default:
 			return true
 		}
-		s.in.skip(1)
+		s.skip(1)
 	}
 	return false
 }
@@ -76,7 +76,7 @@ func (s *jsonScanner) follow(path []sql.Step) {
 
 func (s *jsonScanner) emit(record value.Value) {
 	if s.err == nil {
-		s.err = s.each(record)
+		s.fail(s.each(record))
 	}
 }
 
@@ -86,9 +86,12 @@ func (s *jsonScanner) value(keep bool) (v value.Value) {
 	case '{':
 		o := &value.Object{}
 		s.members(func(name string) {
-			if member := s.value(keep); keep {
-				o.Names, o.Values = append(o.Names, name), append(o.Values, member)
+			if !keep {
+				s.value(false)
+				return
 			}
+			s.checkSize()
+			o.Names, o.Values = append(o.Names, name), append(o.Values, s.value(true))
 		})
 		v = o
 	case '[':
@@ -104,8 +107,15 @@ func (s *jsonScanner) value(keep bool) (v value.Value) {
 	default:
 		v = s.literal()
 	}
-	if keep && s.in.off-s.start > value.MaxRecord {
-		s.fail(value.ErrTooLarge)
+	if keep {
+		s.checkSize()
 	}
 	return v
+}
+
+// checkSize fails if what was read of the record is too much.
+func (s *jsonScanner) checkSize() {
+	if s.in.off-s.start > value.MaxRecord {
+		s.fail(value.ErrTooLarge)
+	}
 }

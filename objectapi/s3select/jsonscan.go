@@ -17,6 +17,7 @@ const endOfText = -1
 // seems to be at its end.
 type jsonScanner struct {
 	in    *text
+	ahead []byte // taken from in, and not yet read
 	each  func(value.Value) error
 	line  int64 // where the line of the current top-level value begins
 	start int64 // where the current record begins
@@ -26,8 +27,8 @@ type jsonScanner struct {
 }
 
 func (s *jsonScanner) fail(err error) {
-	if s.err == nil {
-		s.err = err
+	if s.err == nil && err != nil {
+		s.err, s.ahead = err, nil
 	}
 }
 
@@ -35,23 +36,30 @@ func (s *jsonScanner) expected(what string) {
 	s.fail(s3err.Errorf(s3err.JSONParsingError, "The object is not valid JSON: expected %s near byte %d.", what, s.in.off))
 }
 
-// buffered returns the next bytes; none at the end.
-func (s *jsonScanner) buffered() []byte {
+// fill makes s.ahead the next bytes of the text, and reports whether there are any.
+func (s *jsonScanner) fill() bool {
 	if s.err != nil {
-		return nil
+		return false
 	}
-	b, err := s.in.Peek(max(s.in.Buffered(), 1))
-	if err != io.EOF {
+	if _, err := s.in.Peek(1); err != io.EOF {
 		s.err = err
 	}
-	return b
+	s.ahead, _ = s.in.Peek(s.in.Buffered())
+	_, _ = s.in.Discard(len(s.ahead)) // they stay where they are until the next Peek
+	return len(s.ahead) > 0
 }
 
 func (s *jsonScanner) peek() int {
-	if b := s.buffered(); len(b) > 0 {
-		return int(b[0])
+	if len(s.ahead) > 0 || s.fill() {
+		return int(s.ahead[0])
 	}
 	return endOfText
+}
+
+// skip passes n bytes of s.ahead.
+func (s *jsonScanner) skip(n int) {
+	s.ahead = s.ahead[n:]
+	s.in.off += int64(n)
 }
 
 // token passes white space and returns the byte behind it.
@@ -60,24 +68,24 @@ func (s *jsonScanner) token() int {
 		if c := s.peek(); c != ' ' && c != '\n' && c != '\t' && c != '\r' {
 			return c
 		}
-		s.in.skip(1)
+		s.skip(1)
 	}
 }
 
 func (s *jsonScanner) accept(c byte) bool {
 	ok := s.token() == int(c)
 	if ok {
-		s.in.skip(1)
+		s.skip(1)
 	}
 	return ok
 }
 
 // sequence reads from an opening bracket to the closing one, each item with item.
 func (s *jsonScanner) sequence(closing byte, item func()) {
+	s.skip(1)
 	if s.depth++; s.depth > value.MaxDepth {
 		s.fail(s3err.Errorf(s3err.JSONParsingError, "The JSON is nested more than %d deep near byte %d.", value.MaxDepth, s.in.off))
 	}
-	s.in.skip(1)
 	if !s.accept(closing) {
 		for more := s.err == nil; more; more = s.accept(',') {
 			item()
@@ -115,13 +123,13 @@ func (s *jsonScanner) elements(element func(i int64)) {
 
 // gather appends to s.buf up to the first byte that is in stop, or the end.
 func (s *jsonScanner) gather(stop *[256]bool) {
-	for b := s.buffered(); len(b) > 0; b = s.buffered() {
-		n := 0
+	for s.peek() != endOfText {
+		b, n := s.ahead, 0
 		for n < len(b) && !stop[b[n]] {
 			n++
 		}
 		s.buf = append(s.buf, b[:n]...)
-		s.in.skip(n)
+		s.skip(n)
 		if len(s.buf) > value.MaxRecord {
 			s.fail(value.ErrTooLarge)
 		}
@@ -165,7 +173,7 @@ func (s *jsonScanner) string() string {
 func (s *jsonScanner) move() {
 	if c := s.peek(); c != endOfText {
 		s.buf = append(s.buf, byte(c))
-		s.in.skip(1)
+		s.skip(1)
 	}
 }
 

@@ -215,6 +215,7 @@ func TestRecordsAreBounded(t *testing.T) {
 	count.fails(t, s3err.OverMaxRecordSize, `"`+most+`"`)
 	count.fails(t, s3err.OverMaxRecordSize, document)
 	count.fails(t, s3err.JSONParsingError, strings.Repeat("[", len(most)))
+	count.fails(t, s3err.OverMaxRecordSize, strings.Repeat(`{"`+most[:len(most)/2]+`":`, 3))
 	count.sql += "[*][*]"
 	require.Equal(t, "131073\n", count.must(t, document).records, "the bound is on records, not on the document")
 

@@ -117,18 +117,13 @@ func (r *run) openText(last int64) (*text, error) {
 func (t *text) skipMark() error {
 	b, err := t.Peek(len(byteOrderMark))
 	if bytes.Equal(b, byteOrderMark) {
-		t.skip(len(b))
+		_, _ = t.Discard(len(b))
+		t.off += int64(len(b))
 	}
 	if err == io.EOF {
 		return nil
 	}
 	return err
-}
-
-// skip passes n bytes that are buffered.
-func (t *text) skip(n int) {
-	_, _ = t.Discard(n)
-	t.off += int64(n)
 }
 
 // seek moves to the first record that begins at first or later, unless the text

@@ -1,7 +1,7 @@
 package sql
 
 import (
-	"slices"
+	"strings"
 	"time"
 
 	"cairn/objectapi/s3err"
@@ -21,6 +21,8 @@ type Query struct {
 	left       int64 // results until the limit; negative: no limit
 	references []*reference
 	aggregates []*aggregate
+	uses       map[string]bool // members of a record, folded
+	usesAll    bool            // a reference is to the record itself
 
 	env    env
 	result value.Object
@@ -31,7 +33,7 @@ func Parse(text string, now time.Time) (*Query, error) {
 	if len(text) > maxText {
 		return nil, s3err.Errorf(s3err.ExpressionTooLong, "The SQL expression has %d bytes; the most is %d.", len(text), maxText)
 	}
-	q := &Query{left: -1, env: env{now: now}}
+	q := &Query{left: -1, uses: map[string]bool{}, env: env{now: now}}
 	p := &parser{text: text, query: q}
 	p.next()
 	p.statement()
@@ -42,12 +44,10 @@ func Parse(text string, now time.Time) (*Query, error) {
 }
 
 // Uses reports whether the query may look at this member of a record.
-func (q *Query) Uses(name string) bool {
-	return q.all || slices.ContainsFunc(q.references, func(r *reference) bool {
-		steps := r.inRecord()
-		return len(steps) == 0 || steps[0].Matches(name)
-	})
-}
+func (q *Query) Uses(name string) bool { return q.all || q.usesAll || q.uses[fold(name)] }
+
+// fold makes names the same that differ only in case.
+func fold(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
 // Done reports whether the limit is reached, so that no record matters any more.
 func (q *Query) Done() bool { return q.left == 0 }

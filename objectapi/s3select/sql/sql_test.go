@@ -93,6 +93,16 @@ func TestBounds(t *testing.T) {
 	require.Equal(t, int64(100_001), v)
 }
 
+func TestUses(t *testing.T) {
+	for list, want := range map[string][]bool{
+		"COUNT(*)": {false, false}, "s.A.b": {true, false}, `a || "B"`: {true, true}, "s": {true, true}, "s.*": {true, true},
+	} {
+		q, err := Parse("SELECT "+list+" FROM S3Object s", now)
+		require.NoError(t, err)
+		require.Equal(t, want, []bool{q.Uses("a"), q.Uses("B")}, list)
+	}
+}
+
 func TestLikeAgreesWithRegexp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.StringOfN(rapid.RuneFrom([]rune("abé")), 0, 8, -1).Draw(t, "s")

@@ -106,6 +106,11 @@ func (p *parser) from() (alias string) {
 // bind finishes a reference, now that the name of a record is known.
 func (p *parser) bind(r *reference, alias string) {
 	r.qualified = r.steps[0].Matches(alias)
+	if steps := r.inRecord(); len(steps) == 0 {
+		p.query.usesAll = true
+	} else {
+		p.query.uses[fold(steps[0].Name)] = true
+	}
 	if r.whole && r.qualified && len(r.steps) == 2 {
 		return
 	}
