@@ -183,7 +183,9 @@ func TestEveryOperationIsAllowedByItsActionsAlone(t *testing.T) {
 		resp, body := nobody.do(c.request, "", c.headers...)
 		require.Less(t, resp.StatusCode, 500, "%s: %s", c.op.name, body)
 		_, body = bob.do(c.request, "", c.headers...)
-		require.NotContains(t, []string{"AccessDenied", "InternalError"}, element(body, "Code"), "%s: %s", c.op.name, body)
+		if c.op.name != "PutBucketLogging" { // which is the owner's alone, as at AWS
+			require.NotContains(t, []string{"AccessDenied", "InternalError"}, element(body, "Code"), "%s: %s", c.op.name, body)
+		}
 		alice.can("DELETE /bkt?publicAccessBlock", "")
 	}
 }
