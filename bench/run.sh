@@ -28,6 +28,12 @@ other() {
 	wait "$pid" || true
 }
 
+# lifecycle: a pass over a million keys. It is a test, so that it can fill the bucket below S3.
+lifecycle() {
+	TMPDIR=$work go test ./test/cluster -count 1 -timeout 1h -v -run '^TestLifecyclePass$' -lifecycle-keys "${LIFECYCLE_KEYS:-1000000}" |
+		tee "$work/lifecycle.log" | sed -n 's/^.*lifecycle: //p' || { cat "$work/lifecycle.log" >&2; return 1; }
+}
+
 others() {
 	truncate -s 1G "$work/disk"
 	other "nbdkit memory" nbdkit --foreground --ipaddr 127.0.0.1 --port 17800 memory 1G
@@ -51,6 +57,8 @@ results=bench/RESULTS.md
 	one_process "$cairn" bench block
 	printf '```\n\n## Files, six nodes in one process\n\nLOOPBACK is what FUSE costs: that of go-fuse, which syncs and copies nothing.\n\n```\n'
 	one_process "$cairn" bench files --dir "$work"
+	printf '```\n\n## A lifecycle pass, six nodes in one process\n\n```\n'
+	lifecycle
 	printf '```\n\n## Six processes\n\n```\n'
 	six_processes
 	"$cairn" --admin "$work/a1" bench objects

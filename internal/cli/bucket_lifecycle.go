@@ -97,8 +97,8 @@ func awaitLifecycle(ctx context.Context, api *client, path string, asked uint64)
 		switch err := api.get(ctx, path, s); {
 		case err != nil, asked == 0, s.Last != nil && s.Last.Asked >= asked:
 			return s, err
-		case !s.Active:
-			return nil, fmt.Errorf("the rules of %s were removed before the pass had ended", s.Bucket)
+		case !s.Active, s.Paused && s.Running.Asked >= asked:
+			return nil, fmt.Errorf("the rules of %s were changed before the pass had ended", s.Bucket)
 		}
 		if err := pause(ctx, wait); err != nil {
 			return nil, err
@@ -115,6 +115,9 @@ func lifecycleText(s *lifecycle.Status) string {
 	if p := s.Running; p != nil {
 		fmt.Fprintf(w, "running     since %s, at key %q\n", p.Began.Format(time.RFC3339), p.Cursor.Key)
 		writePass(w, p)
+	}
+	if s.Paused {
+		fmt.Fprintln(w, "paused      the rules have changed; it goes on when the next pass is due, or with --run")
 	}
 	if p := s.Last; p != nil {
 		fmt.Fprintf(w, "last pass   %s, took %s\n", p.Began.Format(time.RFC3339), p.Ended.Sub(p.Began).Round(time.Millisecond))

@@ -24,6 +24,7 @@
 // and neither a stale cursor nor a second worker can do harm. Time is that of the
 // bucket's metadata group, which also dated the objects.
 //
+// Passes begin at midnight UTC, or when an operator asks (progress.go).
 // A version gets one action a pass: a marker that a pass leaves alone goes in the next.
 // A move or abort that fails is counted and tried again in the next pass, so that one
 // object cannot hold up a bucket.

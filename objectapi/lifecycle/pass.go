@@ -23,8 +23,7 @@ const actionsAtOnce = 4
 // errOutdated ends a run whose bucket has changed; the runner begins another.
 var errOutdated = errors.New("the bucket's settings have changed")
 
-// runPass is the job: it goes on with the pass that runs, or begins one that is due. The first
-// pass of a bucket is not due at once: as at AWS, a wrong rule can be taken back until midnight.
+// runPass is the job: it goes on with the pass that runs, or begins one that is due.
 func (w *Worker) runPass(ctx context.Context, b *bucket.Bucket, turn *jobs.Turn) (time.Duration, error) {
 	progress, err := decodeProgress(turn.State())
 	if err != nil {
@@ -35,16 +34,9 @@ func (w *Worker) runPass(ctx context.Context, b *bucket.Bucket, turn *jobs.Turn)
 		return 0, err
 	}
 	now := turn.Now()
-	if progress.Next.IsZero() {
-		progress.Next = w.Pace.Day.Next(now)
-	}
-	asked := m.Asked > 0 && (progress.Last == nil || progress.Last.Asked < m.Asked)
-	switch {
-	case progress.Running != nil:
-	case asked || !now.Before(progress.Next):
-		progress.Running, progress.Next = &Pass{Began: now, Asked: m.Asked}, w.Pace.Day.Next(now)
-	default:
-		return progress.Next.Sub(now), turn.Save(ctx, progress.encode())
+	due := progress.schedule(digest(b), m.Asked, now, w.Pace.Day)
+	if err := turn.Save(ctx, progress.encode()); err != nil || !due {
+		return progress.Next.Sub(now), err
 	}
 	walk, err := w.walkOf(b)
 	if err != nil {

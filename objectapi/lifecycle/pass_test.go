@@ -140,7 +140,7 @@ func TestPassesBeginAtMidnightOnOneGateway(t *testing.T) {
 		c.setRules(rule(el("Prefix", "now"), atOnce), rule(el("Prefix", "tomorrow"), expire(1)))
 		w, _ := c.start(), c.start()
 		s := c.after(time.Hour-time.Millisecond, w)
-		require.Equal(t, Progress{Next: midnight}, s.Progress, "a rule can be taken back until then")
+		require.Equal(t, Progress{Next: midnight, Digest: s.Digest}, s.Progress, "a rule can be taken back until then")
 
 		s = c.after(time.Millisecond, w)
 		require.Equal(t, &Pass{Began: midnight, Ended: midnight, Tally: Tally{2, map[Kind]Count{KindExpire: {Count: 1}}}}, s.Last)
@@ -192,6 +192,25 @@ func TestARuleThatIsRemovedDoesNotGetAnotherPage(t *testing.T) {
 		require.Len(t, c.versions(), 1100)
 		_, err := w.Ask(t.Context(), "b")
 		require.True(t, store.Is(err, store.KindPrecondition))
+	})
+}
+
+func TestChangedRulesWaitForMidnightAlsoInTheMiddleOfAPass(t *testing.T) {
+	inCell(t, func(c *cell) {
+		c.fill("", 1100)
+		c.setRules(rule(all, atOnce))
+		c.before = func(nth int32) error {
+			if nth == 1 {
+				c.setRules(rule(el("ID", "another"), all, atOnce))
+			}
+			return nil
+		}
+		w := c.start()
+		c.run(w)
+		require.True(t, c.after(day-time.Millisecond, w).Paused)
+		require.Len(t, c.versions(), 100)
+		require.False(t, c.after(time.Millisecond, w).Paused)
+		require.Empty(t, c.versions())
 	})
 }
 

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -70,6 +71,7 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 	next := store.TimeOf(turn.Now().Add(remindersEvery))
 	var after machine.Reminder
 	var reading time.Duration
+	var failed error // does not hold up the pages behind it
 	for more := true; more; {
 		var page []machine.Reminder
 		began := time.Now()
@@ -77,9 +79,7 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 			return 0, err
 		}
 		reading += time.Since(began)
-		if err := w.remind(ctx, rows, b.NS(), page, store.TimeOf(turn.Now())); err != nil {
-			return 0, err
-		}
+		failed = cmp.Or(failed, w.remind(ctx, rows, b.NS(), page, store.TimeOf(turn.Now())))
 		for _, after = range page {
 			if after.Due != 0 {
 				next = min(next, after.Due)
@@ -90,7 +90,7 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 	case <-ctx.Done():
 	case <-time.After(restShare * reading):
 	}
-	return next.Std().Sub(turn.Now()), nil
+	return next.Std().Sub(turn.Now()), failed
 }
 
 // remind sees to the reminders that are due at now, and notes in each when it is due again.

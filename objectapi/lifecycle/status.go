@@ -2,73 +2,11 @@ package lifecycle
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	"cairn/objectapi/bucket"
 	"cairn/store"
 )
-
-// Progress is what the job of a bucket keeps from one run to the next.
-//
-// Format 1: u8 format | this as JSON.
-type Progress struct {
-	Next    time.Time `json:"next,omitzero"` // when a pass begins, unless one is asked for sooner
-	Running *Pass     `json:"running,omitempty"`
-	Last    *Pass     `json:"last,omitempty"`
-}
-
-// Pass is a walk through a bucket that acts.
-type Pass struct {
-	Began time.Time `json:"began"`
-	Ended time.Time `json:"ended,omitzero"`
-	// Asked is how many passes had been asked for when it began; see [Worker.Ask].
-	Asked  uint64 `json:"asked"`
-	Cursor Cursor `json:"cursor,omitzero"`
-	Tally
-	Failed  int64  `json:"failed"`            // actions, which the next pass tries again
-	Failure string `json:"failure,omitempty"` // the last of them
-}
-
-// Tally counts what a walk has seen, and what it has done or would do.
-type Tally struct {
-	Examined int64          `json:"examined"`
-	Actions  map[Kind]Count `json:"actions,omitempty"`
-}
-
-// Count is a number of actions, and the size of the versions that they are about.
-type Count struct {
-	Count int64 `json:"count"`
-	Bytes int64 `json:"bytes"`
-}
-
-// Add counts an action.
-func (t *Tally) Add(a *Action) {
-	if t.Actions == nil {
-		t.Actions = map[Kind]Count{}
-	}
-	c := t.Actions[a.Kind]
-	t.Actions[a.Kind] = Count{c.Count + 1, c.Bytes + a.Bytes}
-}
-
-const progressFormat = 1
-
-func (p *Progress) encode() []byte {
-	b, _ := json.Marshal(p) // fails only for types that it has not
-	return append([]byte{progressFormat}, b...)
-}
-
-func decodeProgress(b []byte) (p Progress, err error) {
-	const op = "read the progress of lifecycle"
-	switch {
-	case len(b) == 0:
-	case b[0] != progressFormat:
-		return p, store.Errorf(store.KindUnknownFormat, op, "format %d is that of a newer version of Cairn", b[0])
-	case json.Unmarshal(b[1:], &p) != nil:
-		return p, store.Errorf(store.KindCorrupt, op, "it is not what was written")
-	}
-	return p, nil
-}
 
 // Status is how the lifecycle of a bucket stands.
 type Status struct {
@@ -96,7 +34,7 @@ func (w *Worker) Status(ctx context.Context, name string) (*Status, error) {
 		}
 	}
 	if s.Progress, err = decodeProgress(turn.State); !s.Active {
-		s.Next, s.Running = time.Time{}, nil
+		s.Progress = Progress{Last: s.Last}
 	}
 	return s, err
 }

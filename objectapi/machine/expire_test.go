@@ -139,6 +139,9 @@ func TestAReminderGoesWithItsVersion(t *testing.T) {
 	}
 	require.Equal(t, []Reminder{r}, reminders())
 	require.Equal(t, []byte{1}, e.allVersions()[0].Tiering)
-	e.put("k", "2")
+	_, err := e.c.Rename(ctx, e.ns, "other", &Rename{From: "k", Stamp: e.allVersions()[0].Stamp()})
+	require.NoError(t, err)
+	require.Equal(t, []Reminder{{"other", v.Version, 5}}, reminders())
+	e.put("other", "2")
 	require.Empty(t, reminders())
 }

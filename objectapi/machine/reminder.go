@@ -64,6 +64,16 @@ func applyRemind(t *txn, d *decoder) ([]byte, error) {
 	return nil, nil
 }
 
+// moveReminder has the reminder of a version, if it has one, follow it to another key.
+func (t *txn) moveReminder(from, to []byte, v VersionID) error {
+	row, ok, err := t.Get(colReminder, from, v[:])
+	if ok {
+		t.Put(colReminder, to, v[:], row)
+		t.Delete(colReminder, from, v[:])
+	}
+	return err
+}
+
 func reminderRow(due store.Time) []byte {
 	e := newEncoder()
 	e.u64(uint64(due))

@@ -95,6 +95,9 @@ func (t *txn) rename(from, to []byte, r, old *objRec) (left bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if err := t.moveReminder(from, to, r.Version); err != nil {
+		return false, err
+	}
 	r.former.leave(t, from, r.Version, blobs)
 	deleteRow(t, from, r)
 	putRow(t, to, r)

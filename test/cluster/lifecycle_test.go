@@ -1,0 +1,94 @@
+package cluster
+
+import (
+	"flag"
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
+
+	"cairn/iam"
+	"cairn/node/local"
+	"cairn/objectapi"
+	s3bucket "cairn/objectapi/bucket"
+	"cairn/objectapi/lifecycle"
+	object "cairn/objectapi/machine"
+	"cairn/objectapi/sse"
+	"cairn/store"
+)
+
+var lifecycleKeys = flag.Int("lifecycle-keys", 2500, "keys in the bucket of TestLifecyclePass")
+
+// TestLifecyclePass has one pass find nothing due among many keys, and another expire them all.
+// `make bench` runs it with a million and shows the rates.
+func TestLifecyclePass(t *testing.T) {
+	ctx, keys := t.Context(), int64(*lifecycleKeys)
+	cell, err := local.Open(ctx, local.Config{
+		Dir: t.TempDir(), Layout: local.Layout{Zones: 3, Nodes: 2}, Machines: []store.Machine{object.New()}, Logger: slog.New(slog.DiscardHandler),
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, cell.Close()) })
+	require.NoError(t, cell.WaitReady(ctx))
+	st := cell.Store()
+	g, err := objectapi.New(objectapi.Config{Store: st, IAM: iam.New(st, [32]byte{}), Keys: sse.New(st, [32]byte{})})
+	require.NoError(t, err)
+	t.Cleanup(g.Close)
+	name, err := st.CreateName(ctx, store.Name{Kind: store.NameBucket, Name: "many", Owner: "owner"})
+	require.NoError(t, err)
+	b, err := s3bucket.Open(name)
+	require.NoError(t, err)
+	report := func(what string, took time.Duration) {
+		t.Logf("lifecycle: %-20s %d keys in %.1f s, %.0f a second", what, keys, took.Seconds(), float64(keys)/took.Seconds())
+	}
+
+	began, rows := time.Now(), object.NewClient(st)
+	fillBucket(t, rows, b.NS(), keys)
+	report("filling", time.Since(began))
+
+	kept := passWith(t, g.Lifecycle(), b, "<Days>30</Days>")
+	require.Equal(t, lifecycle.Tally{Examined: keys}, kept.Tally)
+	report("a pass, nothing due", kept.Ended.Sub(kept.Began))
+
+	expired := passWith(t, g.Lifecycle(), b, "<Date>2020-01-01T00:00:00Z</Date>")
+	left, err := rows.List(ctx, b.NS(), object.List{Max: 1})
+	require.NoError(t, err)
+	require.Empty(t, left.Entries)
+	report("a pass, all expire", expired.Ended.Sub(expired.Began))
+}
+
+// fillBucket puts objects whose bytes are in their rows, by enough writers to fill Raft's entries.
+func fillBucket(t *testing.T, rows *object.Client, ns store.NS, keys int64) {
+	const writers = 512
+	put := &object.Put{Meta: object.Meta{ContentType: "text/plain", Owner: "owner"}, Body: object.Body{Inline: make([]byte, 100)}, Size: 100}
+	g, ctx := errgroup.WithContext(t.Context())
+	for first := range int64(writers) {
+		g.Go(func() (err error) {
+			for i := first; i < keys && err == nil; i += writers {
+				_, err = rows.Put(ctx, ns, fmt.Sprintf("logs/%04d/%08d.log", i/1000, i), put)
+			}
+			return err
+		})
+	}
+	require.NoError(t, g.Wait())
+}
+
+// passWith runs a pass under the one rule that everything expires so.
+func passWith(t *testing.T, w *lifecycle.Worker, b *s3bucket.Bucket, expiration string) *lifecycle.Pass {
+	_, err := w.Buckets.Update(t.Context(), b, func(_ *s3bucket.Bucket, docs *s3bucket.Docs) error {
+		docs[s3bucket.FieldLifecycle] = []byte("<LifecycleConfiguration><Rule><ID>all</ID><Filter/><Status>Enabled</Status><Expiration>" +
+			expiration + "</Expiration></Rule></LifecycleConfiguration>")
+		return nil
+	})
+	require.NoError(t, err)
+	asked, err := w.Ask(t.Context(), b.Name)
+	require.NoError(t, err)
+	var s *lifecycle.Status
+	require.Eventually(t, func() bool {
+		s, err = w.Status(t.Context(), b.Name)
+		return err == nil && s.Last != nil && s.Last.Asked >= asked
+	}, 3*time.Minute+time.Duration(*lifecycleKeys)*time.Millisecond, 50*time.Millisecond)
+	return s.Last
+}
