@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"time"
 
+	"cairn/objectapi/accesslog"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/calendar"
 	"cairn/objectapi/lifecycle"
@@ -21,10 +22,22 @@ var lifecycleSetting = setting[lifecycle.Config]{Setting: lifecycle.Setting, roo
 // startLifecycle needs the gateway's jobs.
 func (g *Gateway) startLifecycle(cfg *Config) {
 	g.lifecycle = lifecycle.Start(lifecycle.Options{
-		Buckets: g.buckets, Jobs: g.jobs, Rows: g.rowsOf, Move: g.move,
+		Buckets: g.buckets, Jobs: g.jobs, Rows: g.rowsOf, Move: g.move, Done: g.logAction,
 		Pace: tiering.Pace{Day: calendar.Day(cfg.Day), Standard: cfg.RestoreTime}, Now: cfg.Now,
 		Logger: cfg.Logger, Metrics: g.observer.lifecycle,
 	})
+}
+
+// logAction adds what a rule has done to the bucket's access log, if it has one.
+func (g *Gateway) logAction(b *bucket.Bucket, a *lifecycle.Action) {
+	if !b.Has(bucket.FieldLogging) || a.Logged() == "" {
+		return
+	}
+	l := accesslog.Line{Began: g.now(), RequestID: newID(), Requester: "AmazonS3", Operation: a.Logged(), Key: a.Key, Size: -1}
+	if a.Kind != lifecycle.KindAbort {
+		l.Version, l.Size = a.ID, a.Bytes
+	}
+	g.accessLog.Add(b, &l)
 }
 
 // Lifecycle returns the worker, for operators to ask and to command.

@@ -3,6 +3,7 @@ package objectapi
 import (
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -69,6 +70,11 @@ func (e *agingEnv) setRules(rules ...string) {
 func (e *agingEnv) passAt(when string) {
 	e.t.Helper()
 	e.at(when)
+	e.pass()
+}
+
+func (e *agingEnv) pass() {
+	e.t.Helper()
 	asked, err := e.gateway.lifecycle.Ask(e.t.Context(), "aging")
 	require.NoError(e.t, err)
 	var s *lifecycle.Status
@@ -209,4 +215,20 @@ func TestLifecycleConfiguration(t *testing.T) {
 	require.NotContains(t, []string{"", "three days"}, element(got, "ID"))
 	e.do(204, remove, "?lifecycle", "")
 	e.do(404, get, "?lifecycle", "")
+}
+
+// LC-17
+func TestActionsAreInTheAccessLog(t *testing.T) {
+	e := &agingEnv{eventEnv: newEventEnv(t)}
+	e.clock.Store(time.Now().UnixMilli())
+	e.bucket("aging")
+	e.configure("/"+e.bucket("logs")+"?policy", logsFrom("aging"))
+	e.put("aging", "k", []byte("data"))
+	e.setRules("<Filter/><Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration>")
+	require.NoError(t, e.setLogging("aging", logTarget("logs")))
+	e.pass()
+	_, lines := e.deliveredLog()
+	at := slices.IndexFunc(lines, func(l []string) bool { return l[6] == "S3.EXPIRE.OBJECT" })
+	require.GreaterOrEqual(t, at, 0, "%v", lines)
+	require.Equal(t, []string{"AmazonS3", "k", `"-"`, "4"}, []string{lines[at][4], lines[at][7], lines[at][8], lines[at][12]})
 }

@@ -17,7 +17,7 @@ import (
 // Line is what is logged of a request. What is empty or negative is written as "-".
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/LogFormat.html
 type Line struct {
-	HTTP              *http.Request
+	HTTP              *http.Request // nil: the cluster did it by itself
 	Began             time.Time
 	Took              time.Duration
 	RequestID, HostID string
@@ -35,7 +35,11 @@ type Line struct {
 }
 
 func (l *Line) append(b []byte, source *bucket.Bucket) []byte {
-	r := l.HTTP
+	r, request := &http.Request{}, ""
+	if l.HTTP != nil {
+		r = l.HTTP
+		request = r.Method + " " + withoutSecrets(r.RequestURI) + " " + r.Proto
+	}
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	var cipher, protocol, aclRequired string
 	if r.TLS != nil {
@@ -48,7 +52,7 @@ func (l *Line) append(b []byte, source *bucket.Bucket) []byte {
 	b = appendWords(b, source.Owner, source.Name)
 	b = l.Began.UTC().AppendFormat(b, "[02/Jan/2006:15:04:05 -0700] ")
 	b = appendWords(b, address, l.Requester, l.RequestID, l.Operation, string(uri.AppendEncodedPath(nil, l.Key)))
-	b = appendQuoted(b, r.Method+" "+withoutSecrets(r.RequestURI)+" "+r.Proto)
+	b = appendQuoted(b, request)
 	b = appendWords(b, number(int64(l.Status), 1), l.Code, number(l.Sent, 1), number(l.Size, 0), number(l.Took.Milliseconds(), 0), turnAround)
 	b = appendQuoted(appendQuoted(b, withoutSecrets(r.Referer())), r.UserAgent())
 	b = appendWords(b, l.Version, l.HostID, l.Signature, cipher, l.AuthType, r.Host, protocol, accessPoint, aclRequired)

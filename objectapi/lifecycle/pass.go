@@ -206,6 +206,7 @@ func (r *run) checkUnchanged(ctx context.Context, v *machine.Version) error {
 }
 
 func (r *run) count(a *Action) {
+	r.Done(r.b, a)
 	r.actions.WithLabelValues(string(a.Kind)).Inc()
 	r.counting.Lock()
 	defer r.counting.Unlock()

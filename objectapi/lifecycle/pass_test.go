@@ -82,6 +82,7 @@ func (c *cell) start() *Worker {
 		Move: func(_ context.Context, _ *bucket.Bucket, key string, _ machine.VersionID, _ machine.Transition) error {
 			return c.move(key)
 		},
+		Done: func(*bucket.Bucket, *Action) {},
 		Pace: tiering.Pace{Day: calendar.Real, Standard: tiering.StandardTime}, Now: time.Now, Logger: log, Metrics: NewMetrics(),
 	})
 	c.t.Cleanup(w.Close)

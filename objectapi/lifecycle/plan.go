@@ -11,37 +11,6 @@ import (
 	"cairn/store"
 )
 
-// Kind is a kind of action. The names are stored, and are labels of metrics.
-type Kind string
-
-// The kinds.
-const (
-	KindExpire       Kind = "expire"        // a version goes for good
-	KindAddMarker    Kind = "add-marker"    // the current version gets a delete marker
-	KindRemoveMarker Kind = "remove-marker" // a delete marker with nothing behind it goes
-	KindTransition   Kind = "transition"    // a version moves to another storage class
-	KindTier         Kind = "tier"          // it moves to another tier of INTELLIGENT_TIERING
-	KindAbort        Kind = "abort"         // a multipart upload is aborted
-)
-
-// Kinds are all of them, in the order in which they are shown.
-var Kinds = []Kind{KindExpire, KindAddMarker, KindRemoveMarker, KindTransition, KindTier, KindAbort}
-
-// Action is what is due for a version or an upload.
-type Action struct {
-	Kind  Kind   `json:"action"`
-	Key   string `json:"key"`
-	ID    string `json:"id"` // of the version or the upload
-	Bytes int64  `json:"bytes"`
-	To    string `json:"to,omitempty"`   // the class or tier
-	Rule  string `json:"rule,omitempty"` // its id
-
-	version *machine.Version
-	newer   int          // as machine.Expiry has it
-	tier    tiering.Tier // for KindTier
-	upload  machine.UploadID
-}
-
 // place is where a noncurrent version stands among those of its key.
 type place struct {
 	Since store.Time `json:"since,omitempty"` // when its successor was made
@@ -148,7 +117,7 @@ func (p *planner) planVersion(v *machine.Version, at place, now time.Time) (Acti
 	return Action{}, nil
 }
 
-func replicating(v *machine.Version) bool { return v.Replication == "PENDING" }
+func replicating(v *machine.Version) bool { return v.Replication == machine.Pending }
 
 func (p *planner) expiration(v *machine.Version, at place, now time.Time) (a Action) {
 	if v.Latest {

@@ -34,7 +34,7 @@ func current(v *machine.Version) { v.Latest = true }
 func marker(v *machine.Version)  { v.Marker, v.Size = true, 0 }
 func null(v *machine.Version)    { v.Versioned = false }
 func held(v *machine.Version)    { v.Hold = machine.HoldOn }
-func pending(v *machine.Version) { v.Replication = "PENDING" }
+func pending(v *machine.Version) { v.Replication = machine.Pending }
 func ancient(v *machine.Version) { v.Modified = 1 }
 
 func sized(n int64) change { return func(v *machine.Version) { v.Size = n } }

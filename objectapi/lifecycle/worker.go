@@ -30,6 +30,8 @@ type Options struct {
 	// Move moves the data of a version. A version that is gone is [store.KindNotFound], one that
 	// something else has changed [store.KindConflict].
 	Move func(ctx context.Context, b *bucket.Bucket, key string, v machine.VersionID, to machine.Transition) error
+	// Done is told of each action that was carried out. It must not wait.
+	Done func(*bucket.Bucket, *Action)
 	Pace tiering.Pace
 	Now  func() time.Time
 
