@@ -27,8 +27,8 @@
 //
 // A data file is named by its contents, so one who has lost the turn without
 // knowing it cannot spoil another's file; and since a manifest is made from saved
-// state, both would write the same. manifest.checksum comes last: where it is, the
-// report is whole.
+// state, both would write the same (unless the report has more files than a turn
+// can list). manifest.checksum comes last: where it is, the report is whole.
 //
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/storage-inventory.html
 package inventory

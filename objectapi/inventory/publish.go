@@ -1,21 +1,16 @@
 package inventory
 
 import (
-	"bytes"
 	"context"
 	"crypto/md5"
-	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
-	"encoding/xml"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 
 	"cairn/iam"
-	"cairn/internal/uri"
+	"cairn/objectapi/s3client"
 )
 
 // manifest is manifest.json.
@@ -44,7 +39,7 @@ func (r *report) publish(ctx context.Context) error {
 		CreationTimestamp: strconv.FormatInt(began.UnixMilli(), 10),
 		FileFormat:        to.Format, FileSchema: r.format.schema(r.columns), Files: []manifestFile{},
 	}
-	var symlink []byte
+	symlink := []byte{}
 	for _, f := range r.state.Current.Files {
 		m.Files = append(m.Files, manifestFile{r.keyOf(f), f.Size, hex.EncodeToString(f.MD5)})
 		symlink = fmt.Appendf(symlink, "s3://%s/%s\n", to.bucket(), r.keyOf(f))
@@ -63,37 +58,18 @@ func (r *report) publish(ctx context.Context) error {
 	return r.put(ctx, dated+"manifest.checksum", "text/plain", fmt.Appendf(nil, "%x", md5.Sum(doc)))
 }
 
-// errRefused says that trying again will not help until somebody changes something.
-var errRefused = errors.New("refused")
-
 // put writes an object to the destination.
 func (r *report) put(ctx context.Context, key, contentType string, body []byte) error {
 	to := &r.Destination.S3
-	path := uri.AppendEncodedPath(nil, "/"+to.bucket()+"/"+key)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPut, "http://localhost"+string(path), bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	to.setHeaders(req.Header)
-	sum := md5.Sum(body) // a bucket with a default retention demands it
-	req.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
-	req.Header.Set("Content-Type", contentType)
+	header := http.Header{"Content-Type": {contentType}}
+	to.setHeaders(header)
 	service := iam.ServiceCall{Principal: iam.S3Service, SourceARN: r.source.ARN(), SourceOwner: r.source.Owner}
-	resp, err := r.w.Transport(service.Identity()).RoundTrip(req)
+	client := s3client.Client{Transport: r.w.Transport(service.Identity())}
+	_, err := client.Do(ctx, s3client.Request{Method: http.MethodPut, Bucket: to.bucket(), Key: key, Header: header, Document: body}, nil)
 	if err != nil {
-		return err
+		return fmt.Errorf("put s3://%s/%s: %w", to.bucket(), key, err)
 	}
-	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusOK {
-		return nil
-	}
-	var answer struct{ Code, Message string }
-	_ = xml.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&answer) // the status says enough
-	err = fmt.Errorf("put s3://%s/%s: %s: %s: %s", to.bucket(), key, resp.Status, answer.Code, answer.Message)
-	if status := resp.StatusCode; status < 500 && status != http.StatusConflict || status == http.StatusNotImplemented {
-		return fmt.Errorf("%w: %w", errRefused, err)
-	}
-	return err
+	return nil
 }
 
 func (d *Destination) setHeaders(h http.Header) {

@@ -2,7 +2,6 @@ package inventory
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"cairn/objectapi/calendar"
 	"cairn/objectapi/jobs"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/s3client"
 	"cairn/store"
 )
 
@@ -83,7 +83,7 @@ func (w *Worker) deliver(ctx context.Context, r *report, id string) error {
 	err := r.write(ctx)
 	period := time.Duration(periods[r.Schedule.Frequency]) * time.Duration(w.Day)
 	result, due := delivered, w.Day.Start(s.Current.Began.Std()).Add(period)
-	if errors.Is(err, errRefused) {
+	if err != nil && !s3client.Temporary(err) {
 		w.Logger.Warn("an inventory was not delivered; check that its destination exists and lets s3.amazonaws.com write",
 			"bucket", r.source.Name, "inventory", r.ID, "cause", err)
 		result, due = refused, r.turn.Now().Add(max(w.Day.Scale(afterRefusal), time.Second))
