@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"net/http"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -27,7 +28,7 @@ func (q *request) renameObject() error {
 	if err != nil {
 		return err
 	}
-	if err := q.checkNoBody(); err != nil {
+	if err := q.checkNothingNew(); err != nil {
 		return err
 	}
 	rows, err := q.g.rowsOf(q.b, q.cause(q.b))
@@ -44,8 +45,17 @@ func (q *request) renameObject() error {
 	return s3err.New(s3err.ConditionalRequestConflict)
 }
 
-// checkNoBody refuses a body, which would be lost.
-func (q *request) checkNoBody() error {
+// attributeHeaders begin the headers that give a new object its attributes.
+var attributeHeaders = []string{"X-Amz-Server-Side-", "X-Amz-Acl", "X-Amz-Grant-", "X-Amz-Tagging", "X-Amz-Storage-Class", "X-Amz-Website-", "X-Amz-Meta-"}
+
+// checkNothingNew refuses a body and attributes. They would be lost, and a policy that demands
+// them would take the object to have them.
+func (q *request) checkNothingNew() error {
+	for name := range q.r.Header {
+		if slices.ContainsFunc(attributeHeaders, func(p string) bool { return strings.HasPrefix(name, p) }) {
+			return invalidRequest("A rename keeps the object as it is, and cannot have %s.", strings.ToLower(name))
+		}
+	}
 	doc, err := q.readDocument(false)
 	if len(doc) > 0 {
 		return invalidRequest("This request has no body.")

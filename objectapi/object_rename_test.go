@@ -22,6 +22,7 @@ func TestRename(t *testing.T) {
 	const source = "X-Amz-Rename-Source"
 	e.expect(412, put, "/ren/taken?renameObject", "", source, "a%20b", "If-None-Match", "*")
 	e.expect(412, put, "/ren/taken?renameObject", "", source, "a%20b", source+"-If-Match", "other")
+	e.expect(400, put, "/ren/taken?renameObject", "", source, "a%20b", "X-Amz-Server-Side-Encryption", "aws:kms")
 	e.expect(404, put, "/ren/taken?renameObject", "", source, "none")
 	for range 2 {
 		e.expect(200, put, "/ren/taken?renameObject", "", source, "/ren/a%20b", "X-Amz-Client-Token", "t")
