@@ -10,6 +10,10 @@
 // its metrics and its span. A request that is signed in no form the gateway
 // knows never reaches an operation.
 //
+// One address has several faces (endpoint.go). The host's name tells a website, where
+// everybody is anonymous and errors are HTML, and the endpoint of acceleration; path and
+// a header tell S3 Control, which has a table of its own (control.go). All take the path above.
+//
 // # Writing
 //
 // A body is read once. While it is read it is decoded, hashed and placed:
@@ -56,5 +60,6 @@
 //
 // A request's goroutines end before the request. Two more run until
 // [Gateway.Close]: one frees what commands left to be drained, one finishes
-// deletions of buckets that dead processes left.
+// deletions of buckets that dead processes left. So does that of the access log, whose last
+// lines Close delivers.
 package objectapi

@@ -64,6 +64,10 @@ func (q *request) checkLogTarget(t *accesslog.Target) error {
 	return err
 }
 
+// lateLookup bounds how long an answer is held up for its line. Only a name that this node does
+// not know takes time, and that much only without a quorum.
+const lateLookup = time.Second
+
 // account tells the access logs and the metrics of buckets of a request that was answered.
 func (q *request) account(err error) {
 	var code s3err.Code
@@ -73,7 +77,9 @@ func (q *request) account(err error) {
 	b := q.b
 	if b == nil && code != s3err.NoSuchBucket && validBucketName(q.bucket) {
 		// It was refused before its bucket was looked up, which is what a log is read for.
-		b, _ = q.g.buckets.Lookup(context.WithoutCancel(q.ctx()), q.bucket)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx()), lateLookup)
+		defer cancel()
+		b, _ = q.g.buckets.Lookup(ctx, q.bucket)
 	}
 	if b == nil {
 		return
@@ -133,6 +139,8 @@ func (q *request) logLine(code s3err.Code) accesslog.Line {
 		l.Requester, l.AuthType = "signer:"+q.who.AccessKey, "QueryString"
 	case q.query.Has("X-Amz-Signature"):
 		l.Requester, l.Signature, l.AuthType = q.owner(), "SigV4", "QueryString"
+	case q.form != nil:
+		l.Requester, l.Signature, l.AuthType = q.owner(), "SigV4", "HtmlForm"
 	case q.ownCaller() != nil:
 		l.Requester = q.owner()
 	default:

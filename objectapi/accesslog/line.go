@@ -24,7 +24,7 @@ type Line struct {
 
 	Requester   string
 	Signature   string // "SigV4"
-	AuthType    string // "AuthHeader", "QueryString"
+	AuthType    string // "AuthHeader", "QueryString", "HtmlForm"
 	ACLRequired bool
 
 	Operation    string // such as REST.PUT.OBJECT
