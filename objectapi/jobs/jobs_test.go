@@ -140,3 +140,22 @@ func TestNudgesDoNotHurryAJobThatFails(t *testing.T) {
 		require.EqualValues(t, 5, runs.Load()) // after 0, 1, 3, 7 and 15 s
 	})
 }
+
+func TestANudgeWaitsForTheTurnOfAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		var runs atomic.Int32
+		run := func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
+			runs.Add(1)
+			time.Sleep(5 * time.Second)
+			return time.Hour, nil
+		}
+		c.runner(nil, run)
+		time.Sleep(2 * time.Second)
+		c.runner(nil, run).Nudge(c.b, "job")
+		time.Sleep(3 * time.Second)
+		require.EqualValues(t, 1, runs.Load())
+		time.Sleep(3 * time.Second)
+		require.EqualValues(t, 2, runs.Load())
+	})
+}
