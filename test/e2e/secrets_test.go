@@ -16,7 +16,6 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
@@ -79,9 +78,12 @@ func TestPlantedSecrets(t *testing.T) {
 	answers := &recorder{}
 	defer answers.CloseIdleConnections()
 	client := newSDK(t, c, "a1", func(o *s3.Options) { o.HTTPClient = answers })
+	forger := newSDK(t, c, "a1", func(o *s3.Options) {
+		o.HTTPClient, o.Credentials = answers, credentials.NewStaticCredentialsProvider(keys.AccessKey, "wrong", "")
+	})
 	text, marker := plant("an object's bytes"), rand.Text() // that one is no secret, and must be found
 	client.createBucket(t, "secrets")
-	writeSecrets(t, client, text, plant("a client's key"), marker)
+	writeSecrets(t, client, forger, text, plant("a client's key"), marker)
 
 	restart(fmt.Sprintf("%x\n%x\n", newRoot, oldRoot))
 	cairn("bucket", "key", "rewrap")
@@ -117,7 +119,7 @@ func TestPlantedSecrets(t *testing.T) {
 
 // writeSecrets stores text in every mode, in rows and in blobs, and has requests with the
 // client's key fail.
-func writeSecrets(t *testing.T, client sdk, text, key []byte, marker string) {
+func writeSecrets(t *testing.T, client, forger sdk, text, key []byte, marker string) {
 	sum := md5.Sum(key)
 	withKey := func(in s3.PutObjectInput) *s3.PutObjectInput {
 		in.SSECustomerAlgorithm = aws.String("AES256")
@@ -134,11 +136,7 @@ func writeSecrets(t *testing.T, client sdk, text, key []byte, marker string) {
 		}
 	}
 	in := withKey(s3.PutObjectInput{Bucket: bucket, Key: aws.String("refused")})
-	_, err := client.PutObject(t.Context(), in, func(o *s3.Options) {
-		right, _ := o.Credentials.Retrieve(t.Context())
-		o.Credentials = credentials.NewStaticCredentialsProvider(right.AccessKeyID, "wrong", "")
-		o.HTTPSignerV4 = v4.NewSigner() // the client's remembers the right key
-	})
+	_, err := forger.PutObject(t.Context(), in)
 	require.ErrorContains(t, err, "SignatureDoesNotMatch")
 	in.SSECustomerKeyMD5 = aws.String("AAAAAAAAAAAAAAAAAAAAAA==")
 	_, err = client.PutObject(t.Context(), in)
