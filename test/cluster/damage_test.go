@@ -16,6 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"cairn/internal/testcluster"
+	"cairn/objectapi/machine"
+	"cairn/store"
 )
 
 // Bits rot on a disk: the reader gets the right bytes, and the shard is
@@ -26,13 +28,11 @@ func TestRotIsReadAroundAndMended(t *testing.T) {
 	cl := gateway(t, c, "a1")
 	_, err := cl.CreateBucket(context.Background(), &s3.CreateBucketInput{Bucket: aws.String(bucket)})
 	require.NoError(t, err)
-	const mark = "the first bytes of a data shard, which parity does not repeat"
 	body := make([]byte, 4<<20)
 	rand.NewChaCha8([32]byte{}).Read(body)
-	copy(body, mark)
 	_, err = cl.PutObject(context.Background(), &s3.PutObjectInput{Bucket: aws.String(bucket), Key: aws.String("k"), Body: bytes.NewReader(body)})
 	require.NoError(t, err)
-	name := rotOne(t, c, mark)
+	name := rotOne(t, c, firstStoredBytes(t, c.Node("a1").Store(), "k"))
 
 	require.Eventually(t, func() bool { // until a read has met the damage
 		out, err := cl.GetObject(context.Background(), &s3.GetObjectInput{Bucket: aws.String(bucket), Key: aws.String("k")})
@@ -43,6 +43,19 @@ func TestRotIsReadAroundAndMended(t *testing.T) {
 		return c.Damaged(name) > 0
 	}, patience, 50*time.Millisecond)
 	require.Eventually(t, func() bool { return c.Damaged(name) == 0 }, patience, 100*time.Millisecond)
+}
+
+// firstStoredBytes returns how an object begins when it is sealed: the first bytes of a data
+// shard, which parity does not repeat.
+func firstStoredBytes(t *testing.T, st store.Store, key string) string {
+	name, err := st.ReadName(t.Context(), store.NameBucket, bucket)
+	require.NoError(t, err)
+	o, err := machine.NewClient(st).Get(t.Context(), store.MakeNS(store.KindObject, name.ID), key, machine.Whole)
+	require.NoError(t, err)
+	b, err := st.Get(t.Context(), o.Pieces[0].Ref, 0, 64)
+	require.NoError(t, err)
+	defer b.Release()
+	return string(bytes.Join(b.Parts(), nil))
 }
 
 // rotOne flips a bit of a shard that holds text, on the first node that has one,
