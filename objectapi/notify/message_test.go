@@ -34,6 +34,9 @@ func TestMessages(t *testing.T) {
 		}
 		name := nameOf(&c)
 		require.Contains(t, kinds, name)
+		if strings.HasPrefix(name, "Replication:") {
+			c.Details = []machine.Pair{{Name: "replicationRuleId", Value: "r"}}
+		}
 		for _, rule := range []string{"rule", ""} {
 			if rule == "" && kinds[name].detailType == "" {
 				continue
