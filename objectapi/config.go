@@ -67,7 +67,8 @@ type Limits struct {
 	// Requests is how many requests run at once; 2,048. Half of them may be anonymous.
 	Requests int
 	// UploadMemory and DownloadMemory bound the data buffers, in bytes; 64 and
-	// 48 MiB. Neither may be below 32 MiB.
+	// 48 MiB. Neither may be below 32 MiB. Blobs that are being written take
+	// as much again for their sealed form.
 	UploadMemory, DownloadMemory int64
 	// Stall is how long a connection may make no progress; 30 s. A body must
 	// also arrive at 1 KiB/s or more over that time.

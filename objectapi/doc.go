@@ -29,6 +29,9 @@
 //     the client does not know and repeats.
 //   - An answer of success means that the row and its blobs are durable.
 //
+// On its way to Blobs.Put a buffer is sealed into another, under a key that is
+// drawn for this version and kept, wrapped, in its row (packages sse and frame).
+//
 // Conditions on writes (If-Match, If-None-Match) are evaluated by the command.
 //
 // # Reading

@@ -19,6 +19,7 @@
 // All rows of an object have its key as key, and so are in one range. The
 // current object is one head row: metadata, and the body up to 4 KiB or the
 // refs of up to 4 blobs. A PUT of more blobs has its refs in one manifest row.
+// Data that is sealed or compressed has a frame beside each ref (package frame).
 //
 // A multipart object keeps the part rows of its upload where they are: the head
 // row names the upload, and pages of 512 parts each (number and size) index
