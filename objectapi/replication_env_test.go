@@ -27,12 +27,15 @@ type peer struct {
 	ahead atomic.Int64 // nanoseconds
 }
 
-func newPeer(t testing.TB) *peer {
+func newPeer(t testing.TB, change ...func(*Config)) *peer {
 	s := &peer{}
 	s.env = newEnv(t, func(c *Config) {
 		guard, err := egress.New([]string{"127.0.0.1"})
 		require.NoError(t, err)
 		c.Targets, c.Now = targets.New(c.Store, kms.New(c.Store, [32]byte{7}), guard), s.now
+		for _, f := range change {
+			f(c)
+		}
 		s.cfg = *c
 	})
 	s.mem.SetClock(s.now)

@@ -93,6 +93,11 @@ func rowFormats() []format {
 			c, err := decodeChange(b)
 			return c.encode(), err
 		}},
+		{"row object revised", (&Record{Meta: Meta{Replication: Pending, Revised: Revisions{1, 2, 3, 300}}}).encode(), object},
+		{"row shipment", (&Shipment{Since: 1, Size: 2, Data: true, Late: true}).row(), func(b []byte) ([]byte, error) {
+			s, err := decodeShipment(nil, (&Shipment{}).suffix(), b)
+			return s.row(), err
+		}},
 		{"row feed", (&Feed{First: 1, Next: 2}).encode(), func(b []byte) ([]byte, error) {
 			f, err := decodeFeed("f", b)
 			return f.encode(), err
