@@ -264,8 +264,8 @@ func TestCallingAWriteAReplicaEvadesNoDeny(t *testing.T) {
 	e := newEnv(t)
 	alice, bob, _ := e.cast()
 	alice.setPolicy(allow("bob", "*", "*"), deny("bob", "DeleteObject PutObject", "/*"))
-	bob.cannot("DELETE /bkt/k", "", "x-amz-cairn-replica", "1")
-	bob.cannot("PUT /bkt/k", "x", "x-amz-cairn-replica", "1")
+	bob.cannot("DELETE /bkt/k", "", "x-amz-cairn-replica", originAt(e.gateway.now()))
+	bob.cannot("PUT /bkt/k", "x", "x-amz-cairn-replica", originAt(e.gateway.now()))
 }
 
 func TestServicesWriteOnlyForWhomThePolicyNames(t *testing.T) {

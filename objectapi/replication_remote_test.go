@@ -196,6 +196,27 @@ func TestDeadDestinationHoldsUpNoOther(t *testing.T) {
 	require.Equal(t, s.history("src"), far.history("dst"))
 }
 
+func TestStalledDestinationHoldsNoMemoryOfClients(t *testing.T) {
+	far, s := newPeer(t), newPeer(t)
+	s.versioned("src")
+	far.versioned("dst")
+	stalled, goOn := make(chan struct{}, 1), make(chan struct{})
+	s.connect("far", far, func(w http.ResponseWriter, r *http.Request, g http.Handler) {
+		if r.Method == put {
+			stalled <- struct{}{}
+			<-goOn
+		}
+		g.ServeHTTP(w, r)
+	})
+	s.replicate("src", toBucket(toFar))
+	s.put("src", "k", pattern(17<<20))
+	<-stalled
+	s.until("the memory", func() bool { return s.gateway.downloads.used.Load() == 0 })
+	close(goOn)
+	s.drained("src")
+	require.Equal(t, s.history("src"), far.history("dst"))
+}
+
 // RP-7.
 func TestTwoWayReplicationConverges(t *testing.T) {
 	a, b := newPeer(t), newPeer(t)

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -46,9 +47,26 @@ type Cursor struct {
 
 // file is an object with rows.
 type file struct {
-	*object
+	*s3client.Reader
 	md5 string // in hex, of a file of an inventory, which is compressed
 }
+
+// explain returns why the file could not be read or understood: a [*Failure], unless it may
+// work another time.
+func (f file) explain(err error) error {
+	name := "s3://" + f.Bucket + "/" + f.Key
+	switch {
+	case f.Err == nil:
+		return fail("InvalidManifestContent", "%s: %v", name, err)
+	case s3client.Temporary(f.Err):
+		return fmt.Errorf("read %s: %w", name, f.Err)
+	case s3client.Status(f.Err) == http.StatusPreconditionFailed:
+		return fail("ManifestETagMismatch", "%s has not the ETag %s.", name, f.ETag)
+	}
+	return fail("ManifestNotReadable", "%s: %v", name, f.Err)
+}
+
+func bare(etag string) string { return strings.Trim(etag, `"`) }
 
 // rows reads the tasks of a manifest in order.
 type rows struct {
@@ -64,26 +82,27 @@ type rows struct {
 // openRows opens a manifest at a place. etags, if there are any, are those its files must have.
 // Errors, also those of next, are a [*Failure] unless they may pass.
 func openRows(ctx context.Context, c s3client.Client, m *Manifest, etags []string, at Cursor) (*rows, error) {
-	o := &object{ctx: ctx, client: c, version: m.Location.VersionID, etag: bare(m.Location.ETag)}
-	o.bucket, o.key = cutARN(m.Location.ObjectArn)
+	span := s3client.Span{Version: m.Location.VersionID, ETag: bare(m.Location.ETag), Len: -1}
+	span.Bucket, span.Key = cutARN(m.Location.ObjectArn)
+	named := file{Reader: c.Read(ctx, span)}
 	r := &rows{at: at, fields: bufio.NewReader(nil)}
 	if m.Spec.Format == formatCSV {
-		r.files = []file{{object: o}}
+		r.files = []file{named}
 		r.columns, _ = columnsOf(m.Spec.Fields)
 		return r, nil
 	}
-	if err := r.readIndex(o); err != nil {
-		return nil, o.explain(err)
+	if err := r.readIndex(ctx, c, named); err != nil {
+		return nil, named.explain(err)
 	}
 	for i := range min(len(etags), len(r.files)) {
-		r.files[i].etag = etags[i]
+		r.files[i].ETag = etags[i]
 	}
 	return r, nil
 }
 
 // readIndex reads the manifest.json of an inventory.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/storage-inventory-location.html
-func (r *rows) readIndex(o *object) error {
+func (r *rows) readIndex(ctx context.Context, c s3client.Client, o file) error {
 	var index struct {
 		FileFormat, FileSchema string
 		Files                  []struct{ Key, MD5checksum string }
@@ -100,7 +119,7 @@ func (r *rows) readIndex(o *object) error {
 		if f.Key == "" || f.MD5checksum == "" {
 			return errors.New("a file of the inventory has no key or no MD5checksum")
 		}
-		r.files = append(r.files, file{&object{ctx: o.ctx, client: o.client, bucket: o.bucket, key: f.Key}, f.MD5checksum})
+		r.files = append(r.files, file{c.Read(ctx, s3client.Span{Bucket: o.Bucket, Key: f.Key, Len: -1}), f.MD5checksum})
 	}
 	return nil
 }
@@ -108,7 +127,7 @@ func (r *rows) readIndex(o *object) error {
 // etags returns those of the files, once all have been read.
 func (r *rows) etags() (all []string) {
 	for _, f := range r.files {
-		all = append(all, f.etag)
+		all = append(all, f.ETag)
 	}
 	return all
 }
@@ -125,7 +144,7 @@ func (r *rows) next() (task, error) {
 		case f.md5 != "" && !strings.EqualFold(f.md5, hex.EncodeToString(r.sum.Sum(nil))):
 			return t, f.explain(errors.New("it has not the MD5 that the inventory names"))
 		}
-		f.buffered, r.lines, r.at = nil, nil, Cursor{File: r.at.File + 1}
+		r.lines, r.at = nil, Cursor{File: r.at.File + 1}
 	}
 	return task{}, io.EOF
 }
@@ -160,7 +179,7 @@ func (r *rows) nextOf(f file) (task, error) {
 // open goes to the cursor: at once in plain text, from the start in a compressed file.
 func (r *rows) open(f file) error {
 	if f.md5 == "" {
-		f.off, r.lines = r.at.Offset, bufio.NewReaderSize(f, maxLine)
+		f.Off, r.lines = r.at.Offset, bufio.NewReaderSize(f, maxLine)
 		return nil
 	}
 	r.sum = md5.New()

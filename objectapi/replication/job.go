@@ -145,7 +145,7 @@ func (r *run) wake() {
 	}
 }
 
-// lane returns that of a destination. It counts on from the last run, but tries at once: the
+// lane returns that of a destination. It counts on from the last run, but tries at once: a
 // change of the bucket may have mended what was wrong.
 func (r *run) lane(id machine.Destination) *lane {
 	if r.lanes[id] == nil {

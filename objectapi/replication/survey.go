@@ -17,6 +17,8 @@ const (
 	// destination that is down for long costs a fixed share of the time.
 	surveyPause = 100 * time.Millisecond
 	rowPause    = 20 * time.Microsecond
+	// troubleLasts is after how long without another failure a lane is well again.
+	troubleLasts = 2 * stall
 )
 
 // survey counts what waits, if that is due; tells of what is late; and begins the sweeps that
@@ -78,11 +80,12 @@ func (r *run) overdue(ctx context.Context, s machine.Shipment) error {
 func (l *lane) surveyed(lag machine.Lag) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch l.Lag = lag; {
-	case lag.Operations == 0:
-		l.Trouble, l.down, l.backoff, l.retry, l.Resume = "", false, 0, time.Time{}, nil
-	case l.sweep == nil && !l.Now().Before(l.retry) && (l.workers == 0 || l.Now().Sub(l.swept) >= time.Second):
-		l.sweep, l.swept, l.Resume, l.failures = &machine.Position{Key: l.Resume}, l.Now(), nil, 0
+	now := l.Now()
+	if l.Lag = lag; lag.Operations == 0 || now.Sub(l.retry) > troubleLasts {
+		l.Trouble, l.down, l.backoff, l.retry = "", false, 0, time.Time{}
+	}
+	if lag.Operations > 0 && l.sweep == nil && !now.Before(l.retry) && (l.workers == 0 || now.Sub(l.swept) >= time.Second) {
+		l.sweep, l.swept, l.Resume, l.failures = &machine.Position{Key: l.Resume}, now, nil, 0
 	}
 }
 

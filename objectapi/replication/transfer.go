@@ -115,19 +115,13 @@ func (t *transfer) vouch(h http.Header, md5 []byte, alg checksum.Algorithm, sum 
 
 // stream sends a request with n bytes of the version as its body.
 func (t *transfer) stream(ctx context.Context, r s3client.Request, off, n int64) (http.Header, error) {
-	get := s3client.Request{
-		Method: http.MethodGet, Bucket: t.bucket.Name, Key: t.key,
-		Query: url.Values{"versionId": {t.v.ID().String()}}, Header: http.Header{},
-	}
-	if n > 0 {
-		get.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", off, off+n-1))
-	}
-	source, err := t.owner.Open(ctx, get)
-	if err != nil {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // a transport may go on reading after an early answer
+	source := t.owner.Read(ctx, s3client.Span{Bucket: t.bucket.Name, Key: t.key, Version: t.v.ID().String(), Off: off, Len: n})
+	if err := source.Fill(); err != nil {
 		return nil, judge("SrcGetObjectNotPermitted", fmt.Errorf("read the source: %w", err))
 	}
-	defer source.Body.Close()
-	r.Stream, r.Size = source.Body, n
+	r.Stream, r.Size = source, n
 	return t.to.client.Do(ctx, r, nil)
 }
 

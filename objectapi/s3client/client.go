@@ -3,7 +3,7 @@
 // understand, where an SDK would have them name every field and hold a body to hash it.
 //
 // Buckets are addressed by path. Nothing is retried: [Temporary] tells what is worth it. What is
-// read of an answer without the caller asking for its body is bounded. A Client has no state and
+// read of an answer is bounded. A Client has no state and
 // may be used concurrently.
 package s3client
 
@@ -73,9 +73,9 @@ func Temporary(err error) bool {
 		e.Code == "RequestTimeout" || e.Code == "IncompleteBody" || e.Code == "OperationAborted"
 }
 
-// Open sends a request and returns an answer of success, whose body the caller closes. Any other
+// open sends a request and returns an answer of success, whose body the caller closes. Any other
 // answer is an [*Error].
-func (c Client) Open(ctx context.Context, r Request) (*http.Response, error) {
+func (c Client) open(ctx context.Context, r Request) (*http.Response, error) {
 	req, err := c.build(ctx, r)
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (c Client) Open(ctx context.Context, r Request) (*http.Response, error) {
 // is read into result, unless that is nil. An error behind the status 200, as copies and
 // completions have it, is an [*Error] of the status 500.
 func (c Client) Do(ctx context.Context, r Request, result any) (http.Header, error) {
-	resp, err := c.Open(ctx, r)
+	resp, err := c.open(ctx, r)
 	if err != nil {
 		return nil, err
 	}
