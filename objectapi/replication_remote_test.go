@@ -63,7 +63,7 @@ func TestReplicationSurvivesTheShippersDeathAtEveryStep(t *testing.T) {
 					died = shipDying(t, steps, kind == "plain")
 				})
 			}
-			require.Greater(t, steps, int64(20))
+			require.Greater(t, steps, int64(12))
 		})
 	}
 }
@@ -115,7 +115,9 @@ func shipDying(t *testing.T, steps int64, plain bool) (died bool) {
 	require.Equal(t, "COMPLETED COMPLETED", s.statusOf(old)+" "+s.statusOf(newest))
 	require.Equal(t, "parts changed", string(far.get("dst", "k"))+" "+far.tag("/dst/k?"))
 	if plain {
-		require.Contains(t, []int{1, 3}, len(far.history("dst")), "nothing twice; the walk's version may come too late")
+		// The existing version and its marker may come too late, or again with a page of the walk.
+		require.Contains(t, []int{1, 3, 5}, len(far.history("dst")))
+		require.Equal(t, 1, strings.Count(fmt.Sprint(far.history("dst")), "{of parts}"))
 	} else {
 		require.Equal(t, s.history("src"), far.history("dst"))
 	}

@@ -94,7 +94,7 @@ func rowFormats() []format {
 			return c.encode(), err
 		}},
 		{"row object revised", (&Record{Meta: Meta{Replication: Pending, Revised: Revisions{1, 2, 3, 300}}}).encode(), object},
-		{"row shipment", (&Shipment{Since: 1, Size: 2, Data: true, Late: true}).row(), func(b []byte) ([]byte, error) {
+		{"row shipment", (&Shipment{Since: 1, Size: 2, Data: true, Late: true, Asked: 3}).row(), func(b []byte) ([]byte, error) {
 			s, err := decodeShipment(nil, (&Shipment{}).suffix(), b)
 			return s.row(), err
 		}},

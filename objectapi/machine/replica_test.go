@@ -93,6 +93,10 @@ func TestVersionIsCompletedByItsLastShipmentOnly(t *testing.T) {
 	dispatch(true)
 	require.Equal(t, Pending, read(1)(Delivered))
 	require.Equal(t, Pending, settle(Delivered), "the data was asked for meanwhile")
+	settle = read(3)
+	dispatch(true)
+	require.Equal(t, Pending, read(1)(Delivered))
+	require.Equal(t, Pending, settle(Delivered), "and asked for again")
 	require.Equal(t, Completed, read(3)(Delivered))
 
 	dispatch(false)

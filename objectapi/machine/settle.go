@@ -70,8 +70,8 @@ func (s *Settlement) run(t *txn, key []byte, now *Shipment) error {
 		now.Late = true
 		now.put(t)
 		return s.tell(t, first, ReplicationOverdue, r)
-	case now.Data && !s.Data:
-		return nil // the version itself was asked for meanwhile
+	case now.Asked != s.Asked:
+		return nil
 	case s.Outcome == Refused:
 		t.Delete(colShipment, key, s.suffix())
 		if r.Replication != Replica {

@@ -17,7 +17,7 @@ type Destination uint64
 // A version is [Pending] while it has any.
 //
 // Format 1: suffix u64 destination | 12 B version; u8 format | u64 since | u64 size | u8 data |
-// u8 timed | u8 late.
+// u8 timed | u8 late | uvarint asked.
 type Shipment struct {
 	Key     string
 	To      Destination
@@ -25,8 +25,11 @@ type Shipment struct {
 	Since   store.Time
 	Size    int64 // of the data that it lacks
 	Data    bool  // it lacks the version itself
-	Timed   bool  // it is under Replication Time Control,
-	Late    bool  // and has missed the threshold
+	// Asked counts how often the version itself was asked for. If that happens while it is on its
+	// way it is sent again, for it may have to follow an older one that was asked for with it.
+	Asked uint64
+	Timed bool // it is under Replication Time Control,
+	Late  bool // and has missed the threshold
 }
 
 func (s *Shipment) suffix() []byte { return append(s.To.prefix(), s.Version[:]...) }
@@ -46,6 +49,7 @@ func (s *Shipment) row() []byte {
 	e.bool(s.Data)
 	e.bool(s.Timed)
 	e.bool(s.Late)
+	e.uvarint(s.Asked)
 	return e.b
 }
 
@@ -55,6 +59,7 @@ func (d *decoder) shipment(key string) Shipment {
 		d.unknown(format)
 	}
 	s.Since, s.Size, s.Data, s.Timed, s.Late = d.time(), d.size(), d.bool(), d.bool(), d.bool()
+	s.Asked = d.uvarint()
 	return s
 }
 
@@ -170,7 +175,7 @@ func (x *Dispatch) add(t *txn, route Route, size int64) error {
 		s = had
 	}
 	if x.Data {
-		s.Data, s.Size = true, size
+		s.Data, s.Size, s.Asked = true, size, s.Asked+1
 	}
 	s.put(t)
 	return nil

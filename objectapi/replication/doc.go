@@ -24,7 +24,7 @@
 // store gets the id as metadata, and is asked for that before each write, so that it is not sent
 // what it has, or something older. A death in the middle of a multipart upload leaves the upload
 // at the destination. What the job keeps in its turn, but for the walk's cursor, is only advice
-// and statistics; a page of the walk that is repeated makes shipments that find nothing to do.
+// and statistics; a page of the walk that is repeated makes its shipments again, in their order.
 //
 // # Two ways
 //
