@@ -15,6 +15,7 @@ import (
 	"cairn/store"
 )
 
+// S3-01.
 func TestBucketLife(t *testing.T) {
 	e := newEnv(t)
 	c, bob := e.alice(), e.client(e.user("bob"))
@@ -135,6 +136,7 @@ func TestBucketNames(t *testing.T) {
 	code(t, "InvalidBucketName", err)
 }
 
+// S3-01.
 func TestBucketCreation(t *testing.T) {
 	e := newEnv(t, func(c *Config) { c.Region = "eu-test-1" })
 	c := e.alice(func(o *s3.Options) { o.Region = "eu-test-1" })

@@ -98,6 +98,7 @@ func md5Tag(b []byte) string {
 }
 
 // EN-1, EN-3, EN-4 and the ETags of A.6.2.
+// It proves S3-08.
 func TestEveryModeSealsEverySize(t *testing.T) {
 	e := newEnv(t)
 	e.bucket("b-1")

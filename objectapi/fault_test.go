@@ -285,6 +285,7 @@ func TestMemoryBudget(t *testing.T) {
 }
 
 // TestExpectContinue refuses a request before its body is sent.
+// It proves S3-02.
 func TestExpectContinue(t *testing.T) {
 	e := newEnv(t)
 	e.bucket("expect")

@@ -160,6 +160,7 @@ func TestNotificationConfiguration(t *testing.T) {
 	require.Nil(t, get().EventBridgeConfiguration)
 }
 
+// S3-12.
 func TestRequestsRaiseEvents(t *testing.T) {
 	e := newEventEnv(t)
 	b, key, ctx, c := e.bucket("events"), "a b", t.Context(), e.alice()

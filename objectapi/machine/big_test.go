@@ -204,3 +204,24 @@ func TestLargestPut(t *testing.T) {
 	require.Equal(t, MaxRefs, e.s.Stats().Referenced)
 	require.NoError(t, e.s.Audit())
 }
+
+// S3-02: 5 TiB, and not a byte more.
+func TestTheLargestObject(t *testing.T) {
+	var have []Part
+	in := &Complete{}
+	add := func(size int64) (*Record, error) {
+		have = append(have, Part{Number: len(have) + 1, Size: size})
+		in.Parts = append(in.Parts, CompletePart{Number: len(have), ETag: have[0].ETag()})
+		rec, _, err := in.Assemble("k", &Upload{}, have)
+		return rec, err
+	}
+	for range 1023 {
+		_, err := add(MaxSingle)
+		require.NoError(t, err)
+	}
+	rec, err := add(MaxSingle)
+	require.NoError(t, err)
+	require.EqualValues(t, 5_497_558_138_880, rec.Size)
+	_, err = add(1)
+	requireFails(t, err, store.KindTooLarge, ReasonObject)
+}

@@ -59,6 +59,7 @@ type chaosRun struct {
 // for going on. Nothing acknowledged is lost or reads as anything else, no
 // request fails that its client's retries could save, leaders are replaced at
 // once, and the cluster becomes clean by itself.
+// It proves S3-03.
 func TestKill(t *testing.T) {
 	r := newChaosRun(t, startCluster(t, chaosOptions()))
 	space := rate.Inf

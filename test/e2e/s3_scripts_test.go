@@ -30,6 +30,7 @@ func TestS3Scripts(t *testing.T) {
 			e.Vars = append(e.Vars, aws.env...)
 			e.Setenv("PATH", filepath.Dir(cairnBinary)+":"+os.Getenv("PATH"))
 			e.Setenv("AWS_MAX_ATTEMPTS", "1")
+			e.Setenv("AWS_CONFIG_FILE", os.DevNull)
 			e.Setenv("HTTPS", c.Node("b1").S3)
 			e.Setenv("CAIRN_ADMIN", c.Node("a1").Dir)
 			return nil
