@@ -58,7 +58,7 @@ func TestAnArchivedObjectGivesNoBytes(t *testing.T) {
 	e.do(404, post, "/none?restore", restoreRequest("1", "Bulk"))
 }
 
-// RS-2, RS-3, RS-5, RS-6, RS-7, RS-8, RS-9
+// S3-05, RS-2, RS-3, RS-5, RS-6, RS-7, RS-8, RS-9
 func TestARestoreFromBeginningToEnd(t *testing.T) {
 	e := newAgingEnv(t, "s3:ObjectRestore:*")
 	e.do(200, put, "/k", "data", "X-Amz-Storage-Class", "GLACIER")

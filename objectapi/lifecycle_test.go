@@ -98,7 +98,7 @@ func (e *agingEnv) setVersioning(status string) {
 
 const inThreeDays = "<ID>three days</ID><Filter/><Expiration><Days>3</Days></Expiration>"
 
-// LC-1, LC-4, LC-16, LC-17
+// S3-10, LC-1, LC-4, LC-16, LC-17
 // It proves S3-10.
 func TestAnObjectExpiresAtTheMidnightItWasPromised(t *testing.T) {
 	e := newAgingEnv(t, "s3:LifecycleExpiration:*")
