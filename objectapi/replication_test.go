@@ -294,6 +294,15 @@ func TestRefusedVersionIsFailedUntilItIsSentAgain(t *testing.T) {
 	require.Len(t, s.history("other"), 1)
 }
 
+func TestMetadataThatNoHeaderCanCarryFailsAtOnce(t *testing.T) {
+	s := newPeer(t)
+	s.versioned("src", "dst")
+	_, err := machine.NewClient(s.mem).Put(t.Context(), s.ns("src"), "k", &machine.Put{Meta: machine.Meta{Owner: s.aliceID(), User: []machine.Pair{{Name: "a b"}}}})
+	require.NoError(t, err)
+	s.replicate("src", toBucket(toDst, wantExisting))
+	s.until("the refusal", func() bool { return s.statusOf("/src/k") == "FAILED" })
+}
+
 func TestGrantsAreReplicatedWithinTheCluster(t *testing.T) {
 	s := newPeer(t)
 	s.versioned("src", "dst", "enforced")

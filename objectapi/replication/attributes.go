@@ -31,6 +31,12 @@ func set(h http.Header, name, value string) {
 	}
 }
 
+// unsendable reports whether the name of metadata, which a form may have given, is no token
+// (RFC 9110, 5.6.2).
+func unsendable(p machine.Pair) bool {
+	return strings.ContainsFunc(p.Name, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r) })
+}
+
 // describe sets the headers that make an object like the version (RP-2), with what the rule changes.
 func (t *transfer) describe(h http.Header, now time.Time) {
 	v, to := t.v, &t.rule.Destination

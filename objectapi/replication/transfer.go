@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"cairn/objectapi/checksum"
@@ -86,6 +87,9 @@ func (t *transfer) do(ctx context.Context, r s3client.Request, result any) error
 func (t *transfer) sendData(ctx context.Context) error {
 	if encryptionOf(t.v) == sse.Customer {
 		return &refusal{"SrcGetObjectNotPermitted", errors.New("it is encrypted with a key that only the client has (SSE-C)")}
+	}
+	if slices.ContainsFunc(t.v.User, unsendable) {
+		return &refusal{"SrcMetadataNotValid", errors.New("a name of its metadata cannot be that of a header")}
 	}
 	t.carried = t.v.Revised
 	if t.carried.ACL = 0; !t.tagsFit() {
