@@ -335,3 +335,20 @@ func TestRunningJobIsCancelledOrGivenUp(t *testing.T) {
 	require.LessOrEqual(t, done, 1000)
 	require.Equal(t, fmt.Sprintf("Cancelled 1001 %d 0", done), s.state(id))
 }
+
+// An inventory leaves the id of a null version out, which must not be taken for the current one.
+func TestAJobTakesAnInventoryAsItIsWritten(t *testing.T) {
+	s := newBatchPeer(t)
+	s.reportsBucket()
+	s.put(s.bucket("source"), "a b", []byte("null"))
+	s.must(put, "/source?versioning", versioningOn)
+	current := s.write("/source/a%20b", "current")
+	s.putInventory("source", inventoryOf("all", "CSV", "All"))
+	s.awaitReport("all")
+	_, list := s.must(get, "/reports?prefix=inv/source/all/2", "")
+	index := strings.TrimSuffix(element(list, "Key"), "checksum") + "json"
+	h, _ := s.must(head, "/reports/"+index, "")
+	require.Equal(t, "Complete 2 2 0", s.run(tagWith("v"), "<Manifest><Spec><Format>S3InventoryReport_CSV_20161130</Format></Spec>"+
+		"<Location><ObjectArn>arn:aws:s3:::reports/"+index+"</ObjectArn><ETag>"+h.Get("ETag")+"</ETag></Location></Manifest>"))
+	require.Equal(t, "v v", s.tag("/source/a%20b?versionId=null")+" "+s.tag(current))
+}

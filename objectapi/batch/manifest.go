@@ -3,6 +3,7 @@ package batch
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/md5"
@@ -72,6 +73,7 @@ func bare(etag string) string { return strings.Trim(etag, `"`) }
 type rows struct {
 	files   []file
 	columns columns
+	unnamed string // what an empty VersionId stands for; "": the current version
 	at      Cursor // of the next row
 
 	lines  *bufio.Reader // of the file at the cursor, nil until it is opened
@@ -111,6 +113,7 @@ func (r *rows) readIndex(ctx context.Context, c s3client.Client, o file) error {
 		return fmt.Errorf("it is not the manifest.json of an inventory: %w", err)
 	}
 	var ok bool
+	r.unnamed = "null"
 	r.columns, ok = columnsOf(strings.Split(strings.ReplaceAll(index.FileSchema, " ", ""), ","))
 	if !ok || index.FileFormat != "CSV" || len(index.Files) > maxFiles {
 		return fmt.Errorf("the inventory must be of CSV, with Bucket and Key, in at most %d files", maxFiles)
@@ -202,7 +205,7 @@ func (r *rows) parse(line []byte) (t task, err error) {
 	}
 	t.bucket = row[r.columns.bucket]
 	if r.columns.version >= 0 {
-		t.version = row[r.columns.version]
+		t.version = cmp.Or(row[r.columns.version], r.unnamed)
 	}
 	// Without a key the request would be one for the bucket.
 	if t.key, err = uri.DecodeForm(row[r.columns.key]); err != nil || t.key == "" || t.bucket == "" || strings.Contains(t.bucket, "/") {
