@@ -61,8 +61,14 @@
 //
 // # Goroutines
 //
-// A request's goroutines end before the request. Two more run until
-// [Gateway.Close]: one frees what commands left to be drained, one finishes
-// deletions of buckets that dead processes left. So does that of the access log, whose last
-// lines Close delivers.
+// A request's goroutines end before the request. Until [Gateway.Close] there are one that frees
+// what commands left to be drained, one that finishes deletions of buckets that dead processes
+// left, and those of packages jobs, batch and accesslog, whose last lines Close delivers.
+//
+// # Where things are
+//
+// This package has the handlers, a file for each feature. What a feature knows and does is in a
+// package of its own below it, which does not import this one: its settings are documents of
+// package bucket, its background work is a job of package jobs, and that reads and writes
+// objects as a client does, through [Gateway.Transport].
 package objectapi

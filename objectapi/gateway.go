@@ -38,7 +38,7 @@ type Gateway struct {
 	iam     *iam.Service
 	dirs    Directories
 	auth    *sigv4.Authenticator
-	classic bool // new buckets are
+	classic bool // [Config.ClassicBuckets]
 	region  string
 	hosts   hosts
 	day     time.Duration
@@ -60,8 +60,6 @@ type Gateway struct {
 	discards  atomic.Int64 // refused requests whose bodies are still read
 	draining  atomic.Bool
 
-	notifier *notify.Notifier
-
 	accessLog *accesslog.Log
 	observer  *observer
 	tracer    trace.Tracer
@@ -69,11 +67,12 @@ type Gateway struct {
 	// Background work. stop ends it; running counts it and the requests.
 	jobs       *jobs.Runner
 	lifecycle  *lifecycle.Worker
+	notifier   *notify.Notifier
+	replicator *replication.Job
+	batch      *batch.Worker
 	drains     chan drain
 	stop       context.CancelFunc
 	running    sync.WaitGroup
-	replicator *replication.Job
-	batch      *batch.Worker
 }
 
 // New returns a gateway. Call Close when no more requests come.

@@ -12,7 +12,7 @@ const (
 	flagInline       = 1 << 1
 	flagPacked       = 1 << 2 // kept for the packer
 	flagMultipart    = 1 << 3
-	flagEncrypted    = 1 << 4 // kept for server-side encryption
+	flagEncrypted    = 1 << 4 // not used: a field tells
 	flagDegraded     = 1 << 5 // kept; missing shards are in the host's hint rows
 	flagVersioned    = 1 << 6
 
