@@ -3,10 +3,11 @@
 # code, run every test, prove that broken builds are caught, fuzz a little.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# The profile in cmd/cairn would have everything compiled twice.
-export GOFLAGS="${GOFLAGS:-} -pgo=off"
-# So would cgo, which the product is built without.
-export CGO_ENABLED=0
+# The profile in cmd/cairn would have everything compiled twice, and so would cgo, which the
+# product is built without. Compiling is a third of the time: it makes nothing for a debugger,
+# and collects its garbage less often. The tests do that as the product does.
+export GOFLAGS="${GOFLAGS:-} -pgo=off -gcflags=all=-dwarf=false" CGO_ENABLED=0 GOGC=400
+gotest() { go test -vet=off -count=1 -timeout 30m -exec 'env -u GOGC' "$@"; }
 
 step() { printf '\n== %s (after %d s)\n' "$*" "$SECONDS"; }
 
@@ -14,6 +15,7 @@ install() {
 	[ "$(id -u)" = 0 ] || { echo "not root: the client tests use what is on PATH"; return; }
 	local want=()
 	command -v aws >/dev/null || want+=(awscli)
+	command -v openssl >/dev/null || want+=(openssl)
 	command -v s3cmd >/dev/null || want+=(s3cmd)
 	command -v rclone >/dev/null || want+=(rclone)
 	command -v restic >/dev/null || want+=(restic)
@@ -86,10 +88,10 @@ step "form"; form
 # Nothing is taken from the cache: test/e2e builds the product, and go does not know.
 # The time limits are for hangs, and leave room for a slow machine.
 e2e=$(mktemp)
-go test -vet=off -count=1 -timeout 30m ./test/e2e >"$e2e" 2>&1 &
+gotest ./test/e2e >"$e2e" 2>&1 &
 trap wait EXIT
 # test/cluster takes longest, so it comes first.
-step "tests"; go list ./... | grep -v '/test/\(e2e\|cluster\)$' | xargs go test -vet=off -count=1 -timeout 30m ./test/cluster
+step "tests"; mapfile -t others < <(go list ./... | grep -v '/test/\(e2e\|cluster\)$'); gotest ./test/cluster "${others[@]}"
 step "broken on purpose"; go run ./test/sabotage
 step "fuzz"; fuzz
 step "clients and faults"; wait $! || { cat "$e2e"; exit 1; }

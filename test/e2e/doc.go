@@ -1,6 +1,6 @@
 // Package e2e tests the product from outside: six real processes in three zones,
 // real S3 clients, and faults as they happen to machines. It needs aws, s3cmd,
-// rclone, restic and curl on PATH; one that is missing fails the test.
+// rclone, restic, curl, openssl and python3 on PATH; one that is missing fails the test.
 //
 //	go test ./test/e2e                          what CI runs
 //	go test ./test/e2e -run Large -long         one object of 5 GiB

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,13 +9,15 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/stretchr/testify/require"
 
 	"cairn/internal/testproc"
 )
 
 // TestS3Scripts runs testdata/s3: the aws command line, as root, against one cluster in which a
 // day lasts two seconds. Every script has buckets of its own. $HTTPS is a gateway that speaks
-// that, and `cairn` finds the cluster by itself.
+// that, and `cairn` finds the cluster by itself. The condition [recent] holds of an aws of 2025 or
+// later, which sends checksums unasked.
 func TestS3Scripts(t *testing.T) {
 	c := startCluster(t, testproc.Options{Nodes: 1, HTTPS: []string{"b1"}, Settings: []string{
 		"lifecycle_day: 2s",
@@ -22,13 +25,21 @@ func TestS3Scripts(t *testing.T) {
 		"domains: [s3.localhost]",
 	}})
 	aws := newAWS(t, c, "a1")
+	path := aws.shim(t) + ":" + filepath.Dir(cairnBinary) + ":" + os.Getenv("PATH")
+	sums := strings.Contains(aws.run(t, "s3api", "put-object", "--generate-cli-skeleton"), "CRC64NVME")
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", "s3"),
 		RequireExplicitExec: true,
 		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"keep": keep, "until": until},
+		Condition: func(name string) (bool, error) {
+			if name != "recent" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return sums, nil
+		},
 		Setup: func(e *testscript.Env) error {
 			e.Vars = append(e.Vars, aws.env...)
-			e.Setenv("PATH", filepath.Dir(cairnBinary)+":"+os.Getenv("PATH"))
+			e.Setenv("PATH", path)
 			e.Setenv("AWS_MAX_ATTEMPTS", "1")
 			e.Setenv("AWS_CONFIG_FILE", os.DevNull)
 			e.Setenv("HTTPS", c.Node("b1").S3)
@@ -36,6 +47,15 @@ func TestS3Scripts(t *testing.T) {
 			return nil
 		},
 	})
+}
+
+// shim returns a directory with an aws that is told its endpoint. An older one, such as Debian's,
+// does not read $AWS_ENDPOINT_URL, and would go to AWS.
+func (a *awsCLI) shim(t *testing.T) string {
+	dir := t.TempDir()
+	script := fmt.Sprintf("#!/bin/sh\nexec %q --endpoint-url \"$AWS_ENDPOINT_URL\" \"$@\"\n", a.path)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "aws"), []byte(script), 0o755))
+	return dir
 }
 
 // keep is `keep NAME`: what the last program printed becomes the value of $NAME.
