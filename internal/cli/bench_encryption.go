@@ -32,15 +32,15 @@ func newBenchEncryptionCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "encryption",
 		Short: "Measure what SSE-S3 adds to the CPU of PUT and GET",
-		Long: `Store and read the same objects in a plain bucket and in one with SSE-S3, in turn,
-and print the servers' CPU for both. The cluster must run with encryption.default
-none. The buckets are removed at the end.`,
+		Long: `Store and read the same objects plain and with SSE-S3, in turn, and print the
+servers' CPU for both. The cluster must run with encryption.default none. The bucket
+is removed at the end.`,
 		Example: "  cairn dev --dir /tmp/b --encryption-default none -- cairn bench encryption",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchEncryption(c.Context(), g, o) },
 	}
 	c.Flags().StringVar(&o.endpoint, "endpoint", "", "address of S3 (default $AWS_ENDPOINT_URL, then the cluster's)")
-	c.Flags().IntVar(&o.rounds, "rounds", 9, "rounds; medians are taken over them")
+	c.Flags().IntVar(&o.rounds, "rounds", 15, "rounds; medians are taken over them")
 	return c
 }
 
@@ -56,21 +56,26 @@ func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err err
 	if err != nil {
 		return err
 	}
+	// One bucket for both: another might be led by another node, which counts for more than SSE-S3.
+	bucket := "bench-" + strings.ToLower(rand.Text())
+	if err := client.createBucket(ctx, bucket); err != nil {
+		return fmt.Errorf("make bucket %s: %w", bucket, err)
+	}
+	defer func() { err = errors.Join(err, client.emptyBucket(context.WithoutCancel(ctx), bucket)) }()
+	if _, err := client.s3.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &bucket}); err == nil {
+		return usagef("this cluster encrypts every object; start one with --encryption-default none")
+	}
 	var pair [2]*bench // plain, sealed
 	for i := range pair {
-		b := &bench{g: g, o: o, usage: api.usage, s3: client, bucket: "bench-" + strings.ToLower(rand.Text()), samples: map[string][]sample{}}
-		if err := client.createBucket(ctx, b.bucket); err != nil {
-			return fmt.Errorf("make bucket %s: %w", b.bucket, err)
-		}
-		defer func() { err = errors.Join(err, client.emptyBucket(context.WithoutCancel(ctx), b.bucket)) }()
-		pair[i] = b
-	}
-	if err := client.encryptOnly(ctx, pair[1].bucket, pair[0].bucket); err != nil {
-		return err
+		pair[i] = &bench{g: g, o: o, usage: api.usage, s3: client, bucket: bucket, samples: map[string][]sample{}, made: i * o.rounds * o.small}
 	}
 	for round := range o.rounds {
 		for i := range pair { // neither is always the first
-			if err := pair[(i+round)%2].round(ctx, round); err != nil {
+			which := (i + round) % 2
+			if err := client.setEncryption(ctx, bucket, which == 1); err != nil {
+				return err
+			}
+			if err := pair[which].round(ctx, round); err != nil {
 				return err
 			}
 		}
@@ -78,16 +83,17 @@ func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err err
 	return g.showEncryptionCosts(encryptionCosts(pair[0], pair[1]))
 }
 
-// encryptOnly gives one bucket SSE-S3, and sees that the other has none.
-func (c *benchClient) encryptOnly(ctx context.Context, sealed, plain string) error {
-	if _, err := c.s3.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &plain}); err == nil {
-		return usagef("this cluster encrypts every object; start one with --encryption-default none")
+// setEncryption has new objects of a bucket stored with SSE-S3, or plain.
+func (c *benchClient) setEncryption(ctx context.Context, bucket string, sealed bool) error {
+	if !sealed {
+		_, err := c.s3.DeleteBucketEncryption(ctx, &s3.DeleteBucketEncryptionInput{Bucket: &bucket})
+		return err
 	}
 	rule := types.ServerSideEncryptionRule{
 		ApplyServerSideEncryptionByDefault: &types.ServerSideEncryptionByDefault{SSEAlgorithm: types.ServerSideEncryptionAes256},
 	}
 	_, err := c.s3.PutBucketEncryption(ctx, &s3.PutBucketEncryptionInput{
-		Bucket: &sealed, ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{rule}},
+		Bucket: &bucket, ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{rule}},
 	})
 	return err
 }

@@ -26,6 +26,8 @@ type Config struct {
 	// DownOut is how long a node may be silent before its shards are rebuilt;
 	// 0 means the usual time.
 	DownOut time.Duration
+	// Clock is that of all nodes; nil: the machine's.
+	Clock func() time.Time
 }
 
 // Cell is a running cell.

@@ -53,7 +53,7 @@ func (m *member) start() error {
 	r := &run{net: m.cell.network.Join(id.Node)}
 	r.life, r.end = context.WithCancel(context.Background())
 	r.node, err = node.Open(m.cfg, node.Options{
-		Fabric: r.net, Logger: m.cell.cfg.Logger, Machines: m.cell.cfg.Machines,
+		Fabric: r.net, Logger: m.cell.cfg.Logger, Machines: m.cell.cfg.Machines, Clock: m.cell.cfg.Clock,
 		OnFatal: func(err error) { m.failed(r, err) },
 	})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,18 +23,22 @@ import (
 
 var lifecycleKeys = flag.Int("lifecycle-keys", 2500, "keys in the bucket of TestLifecyclePass")
 
-// TestLifecyclePass has one pass find nothing due among many keys, and another expire them all.
+// TestLifecyclePass has many keys expire after 30 days, on a clock that it puts forward: a pass
+// on the day before finds nothing due, and one behind the midnight leaves nothing.
 // `make bench` runs it with a million and shows the rates.
 func TestLifecyclePass(t *testing.T) {
 	ctx, keys := t.Context(), int64(*lifecycleKeys)
+	var days atomic.Int64
+	clock := func() time.Time { return time.Now().UTC().AddDate(0, 0, int(days.Load())) }
 	cell, err := local.Open(ctx, local.Config{
 		Dir: t.TempDir(), Layout: local.Layout{Zones: 3, Nodes: 2}, Machines: []store.Machine{object.New()}, Logger: slog.New(slog.DiscardHandler),
+		Clock: clock,
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cell.Close()) })
 	require.NoError(t, cell.WaitReady(ctx))
 	st := cell.Store()
-	g, err := objectapi.New(objectapi.Config{Store: st, IAM: iam.New(st, [32]byte{}), Keys: sse.New(st, [32]byte{})})
+	g, err := objectapi.New(objectapi.Config{Store: st, IAM: iam.New(st, [32]byte{}), Keys: sse.New(st, [32]byte{}), Now: clock})
 	require.NoError(t, err)
 	t.Cleanup(g.Close)
 	name, err := st.CreateName(ctx, store.Name{Kind: store.NameBucket, Name: "many", Owner: "owner"})
@@ -48,15 +53,25 @@ func TestLifecyclePass(t *testing.T) {
 	fillBucket(t, rows, b.NS(), keys)
 	report("filling", time.Since(began))
 
-	kept := passWith(t, g.Lifecycle(), b, "<Days>30</Days>")
+	_, err = g.Lifecycle().Buckets.Update(ctx, b, func(_ *s3bucket.Bucket, docs *s3bucket.Docs) error {
+		docs[s3bucket.FieldLifecycle] = []byte("<LifecycleConfiguration><Rule><ID>all</ID><Filter/><Status>Enabled</Status>" +
+			"<Expiration><Days>30</Days></Expiration></Rule></LifecycleConfiguration>")
+		return nil
+	})
+	require.NoError(t, err)
+
+	days.Store(29)
+	kept := pass(t, g.Lifecycle(), b)
 	require.Equal(t, lifecycle.Tally{Examined: keys}, kept.Tally)
 	report("a pass, nothing due", kept.Ended.Sub(kept.Began))
 
-	expired := passWith(t, g.Lifecycle(), b, "<Date>2020-01-01T00:00:00Z</Date>")
+	days.Store(31)
+	began = time.Now() // the pass of that midnight may come before the one that is asked for
+	pass(t, g.Lifecycle(), b)
+	report("a pass, all expire", time.Since(began))
 	left, err := rows.List(ctx, b.NS(), object.List{Max: 1})
 	require.NoError(t, err)
 	require.Empty(t, left.Entries)
-	report("a pass, all expire", expired.Ended.Sub(expired.Began))
 }
 
 // fillBucket puts objects whose bytes are in their rows, by enough writers to fill Raft's entries.
@@ -75,14 +90,8 @@ func fillBucket(t *testing.T, rows *object.Client, ns store.NS, keys int64) {
 	require.NoError(t, g.Wait())
 }
 
-// passWith runs a pass under the one rule that everything expires so.
-func passWith(t *testing.T, w *lifecycle.Worker, b *s3bucket.Bucket, expiration string) *lifecycle.Pass {
-	_, err := w.Buckets.Update(t.Context(), b, func(_ *s3bucket.Bucket, docs *s3bucket.Docs) error {
-		docs[s3bucket.FieldLifecycle] = []byte("<LifecycleConfiguration><Rule><ID>all</ID><Filter/><Status>Enabled</Status><Expiration>" +
-			expiration + "</Expiration></Rule></LifecycleConfiguration>")
-		return nil
-	})
-	require.NoError(t, err)
+// pass asks for one, and returns it when it has ended.
+func pass(t *testing.T, w *lifecycle.Worker, b *s3bucket.Bucket) *lifecycle.Pass {
 	asked, err := w.Ask(t.Context(), b.Name)
 	require.NoError(t, err)
 	var s *lifecycle.Status
