@@ -143,7 +143,7 @@ func (o *observer) end(q *request, err error) {
 // its clients are not.
 func (o *observer) audit(q *request, err error, e *s3err.Error, took time.Duration) {
 	level := slog.LevelInfo
-	if q.w.status >= 500 || errors.Is(err, errCut) {
+	if q.w.status >= 500 || errors.Is(err, errCut) && (e == nil || e.Code != clientGone) {
 		level = slog.LevelError
 	}
 	if !o.log.Enabled(q.ctx(), level) {

@@ -93,7 +93,7 @@ func (q *request) send(b []byte) error {
 			_ = q.conn.SetWriteDeadline(now.Add(q.g.limits.Stall))
 		}
 		if _, err := q.w.Write(step); err != nil {
-			return err
+			return s3err.New(clientGone).Because(err)
 		}
 		b = b[len(step):]
 	}
