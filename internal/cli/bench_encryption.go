@@ -28,7 +28,8 @@ type encryptionCost struct {
 }
 
 func newBenchEncryptionCommand(g *global) *cobra.Command {
-	o := benchOptions{large: 24, small: 2000, clients: 64}
+	// Many short rounds: a shared machine changes its speed within seconds, by more than is sought.
+	o := benchOptions{large: 8, small: 800, clients: 64}
 	c := &cobra.Command{
 		Use:   "encryption",
 		Short: "Measure what SSE-S3 adds to the CPU of PUT and GET",
@@ -40,7 +41,7 @@ is removed at the end.`,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchEncryption(c.Context(), g, o) },
 	}
 	c.Flags().StringVar(&o.endpoint, "endpoint", "", "address of S3 (default $AWS_ENDPOINT_URL, then the cluster's)")
-	c.Flags().IntVar(&o.rounds, "rounds", 15, "rounds; medians are taken over them")
+	c.Flags().IntVar(&o.rounds, "rounds", 41, "rounds; medians are taken over them")
 	return c
 }
 
