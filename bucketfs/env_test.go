@@ -73,7 +73,7 @@ func newEnv(t testing.TB) *env {
 	e := &env{t: t}
 	mem := memstore.New(objects.New())
 	users := iam.New(mem, [32]byte{7})
-	_, err := users.CreateUser(ctx, "alice")
+	_, err := users.CreateAccount(ctx, "alice")
 	require.NoError(t, err)
 	key, err := users.CreateKey(ctx, "alice")
 	require.NoError(t, err)

@@ -90,7 +90,7 @@ func newEnv(t testing.TB) *env {
 }
 
 func (e *env) user(name string) *s3.Client {
-	_, err := e.iam.CreateUser(e.t.Context(), name)
+	_, err := e.iam.CreateAccount(e.t.Context(), name)
 	require.NoError(e.t, err)
 	key, err := e.iam.CreateKey(e.t.Context(), name)
 	require.NoError(e.t, err)

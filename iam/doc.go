@@ -1,7 +1,7 @@
 // Package iam keeps users and their access keys, and says whose an access key
 // is.
 //
-// Both live in the cluster's registry of names: a user as a store.NameUser whose
+// Both live in the cluster's registry of names: a user as a store.NameAccount whose
 // owner is the user's canonical id, an access key as a store.NameAccessKey whose
 // owner is the user's name. A secret is kept because Signature Version 4 needs
 // it; it is sealed with AES-256-GCM under a key of the cluster, bound to the

@@ -17,10 +17,10 @@ func newService(t *testing.T) (*Service, *memstore.Store) {
 func TestKeyLife(t *testing.T) {
 	ctx := t.Context()
 	s, st := newService(t)
-	alice, err := s.CreateUser(ctx, "alice")
+	alice, err := s.CreateAccount(ctx, "alice")
 	require.NoError(t, err)
 	require.Len(t, alice.CanonicalID, 64)
-	_, err = s.CreateUser(ctx, "alice")
+	_, err = s.CreateAccount(ctx, "alice")
 	require.True(t, store.Is(err, store.KindExists))
 
 	key, err := s.CreateKey(ctx, "alice")
@@ -47,7 +47,7 @@ func TestKeyLife(t *testing.T) {
 func TestSecretIsBound(t *testing.T) {
 	ctx := t.Context()
 	s, st := newService(t)
-	_, err := s.CreateUser(ctx, "alice")
+	_, err := s.CreateAccount(ctx, "alice")
 	require.NoError(t, err)
 	key, err := s.CreateKey(ctx, "alice")
 	require.NoError(t, err)
@@ -62,8 +62,8 @@ func TestSecretIsBound(t *testing.T) {
 	require.True(t, store.Is(err, store.KindCorrupt))
 	require.NoError(t, s.RemoveKey(ctx, "AKIAOTHER"))
 
-	require.NoError(t, s.RemoveUser(ctx, "alice"))
-	_, err = s.CreateUser(ctx, "alice")
+	require.NoError(t, s.RemoveAccount(ctx, "alice"))
+	_, err = s.CreateAccount(ctx, "alice")
 	require.NoError(t, err)
 	_, err = st.CreateName(ctx, row) // as a key made while the user was removed
 	require.NoError(t, err)
@@ -71,26 +71,26 @@ func TestSecretIsBound(t *testing.T) {
 	require.True(t, store.Is(err, store.KindNotFound))
 }
 
-func TestRemoveUser(t *testing.T) {
+func TestRemoveAccount(t *testing.T) {
 	ctx := t.Context()
 	s, st := newService(t)
-	alice, err := s.CreateUser(ctx, "alice")
+	alice, err := s.CreateAccount(ctx, "alice")
 	require.NoError(t, err)
 	key, err := s.CreateKey(ctx, "alice")
 	require.NoError(t, err)
 	for _, kind := range []store.NameKind{store.NameBucket, store.NameFilesystem} {
 		owned, err := st.CreateName(ctx, store.Name{Kind: kind, Name: "b", Owner: alice.CanonicalID})
 		require.NoError(t, err)
-		require.True(t, store.Is(s.RemoveUser(ctx, "alice"), store.KindNotEmpty))
+		require.True(t, store.Is(s.RemoveAccount(ctx, "alice"), store.KindNotEmpty))
 		require.NoError(t, st.DeleteName(ctx, kind, "b", owned.Gen))
 	}
-	require.NoError(t, s.RemoveUser(ctx, "alice"))
+	require.NoError(t, s.RemoveAccount(ctx, "alice"))
 	_, err = s.Authenticate(ctx, key.ID)
 	require.True(t, store.Is(err, store.KindNotFound))
 	keys, err := s.Keys(ctx, "")
 	require.NoError(t, err)
 	require.Empty(t, keys)
-	users, err := s.Users(ctx)
+	users, err := s.Accounts(ctx)
 	require.NoError(t, err)
 	require.Empty(t, users)
 }
@@ -105,14 +105,14 @@ func TestEnsureRoot(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, id.Root())
 	require.Equal(t, "second-secret", id.Secret)
-	require.True(t, store.Is(s.RemoveUser(ctx, RootUser), store.KindNotEmpty))
+	require.True(t, store.Is(s.RemoveAccount(ctx, RootAccount), store.KindNotEmpty))
 }
 
 func TestBadInput(t *testing.T) {
 	ctx := t.Context()
 	s, _ := newService(t)
 	for _, name := range []string{"", "a b", "a/b", string(make([]byte, 65))} {
-		_, err := s.CreateUser(ctx, name)
+		_, err := s.CreateAccount(ctx, name)
 		require.True(t, store.Is(err, store.KindInvalid), "%q", name)
 	}
 	for _, id := range []string{"", "ab", "a/bc", "a,bc", "a bc", "ab\x00"} {

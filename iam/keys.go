@@ -11,48 +11,48 @@ import (
 // Key is an access key. Secret is filled in only by what makes keys.
 type Key struct {
 	ID      string
-	User    string
+	Account string
 	Secret  string
 	Created store.Time
 }
 
-// CreateKey gives a user a new access key. The result is the only time that
+// CreateKey gives an account a new access key. The result is the only time that
 // the secret is told.
-func (s *Service) CreateKey(ctx context.Context, user string) (Key, error) {
-	return s.AddKey(ctx, user, newKeyID(), newSecret())
+func (s *Service) CreateKey(ctx context.Context, account string) (Key, error) {
+	return s.AddKey(ctx, account, newKeyID(), newSecret())
 }
 
-// AddKey gives a user an access key with a chosen id (3 to 128 printable ASCII
+// AddKey gives an account an access key with a chosen id (3 to 128 printable ASCII
 // bytes but "/", "," and space) and secret (8 to 128 bytes).
-// Errors: [store.KindExists], [store.KindNotFound] for the user.
-func (s *Service) AddKey(ctx context.Context, user, id, secret string) (Key, error) {
+// Errors: [store.KindExists], [store.KindNotFound] for the account.
+func (s *Service) AddKey(ctx context.Context, account, id, secret string) (Key, error) {
 	if !validKeyID(id) || len(secret) < 8 || len(secret) > 128 {
 		return Key{}, &store.Error{
 			Op: "add access key", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.40q", id),
 			Hint: `an id has 3 to 128 printable bytes without "/", "," and space; a secret 8 to 128 bytes`,
 		}
 	}
-	u, err := s.names.ReadName(ctx, store.NameUser, user)
+	u, err := s.names.ReadName(ctx, store.NameAccount, account)
 	if err != nil {
 		return Key{}, err
 	}
 	if u.State != store.NameActive {
-		return Key{}, &store.Error{Op: "add access key", Kind: store.KindConflict, Resource: user, Hint: "the user is being removed"}
+		return Key{}, &store.Error{Op: "add access key", Kind: store.KindConflict, Resource: account, Hint: "the account is being removed"}
 	}
 	n, err := s.names.CreateName(ctx, store.Name{
-		Kind: store.NameAccessKey, Name: id, Owner: user, Attrs: s.seal(id, u.ID, secret),
+		Kind: store.NameAccessKey, Name: id, Owner: account, Attrs: s.seal(id, u.ID, secret),
 	})
 	if err != nil {
 		return Key{}, err
 	}
-	return Key{ID: id, User: user, Secret: secret, Created: n.Created}, nil
+	return Key{ID: id, Account: account, Secret: secret, Created: n.Created}, nil
 }
 
-// Keys lists the access keys of a user, or of all users if user is "".
-func (s *Service) Keys(ctx context.Context, user string) ([]Key, error) {
+// Keys lists the access keys of an account, or of all accounts if account is "".
+func (s *Service) Keys(ctx context.Context, account string) ([]Key, error) {
 	var keys []Key
-	err := s.each(ctx, store.NameAccessKey, user, func(n store.Name) error {
-		keys = append(keys, Key{ID: n.Name, User: n.Owner, Created: n.Created})
+	err := s.each(ctx, store.NameAccessKey, account, func(n store.Name) error {
+		keys = append(keys, Key{ID: n.Name, Account: n.Owner, Created: n.Created})
 		return nil
 	})
 	return keys, err
@@ -68,21 +68,21 @@ func (s *Service) RemoveKey(ctx context.Context, id string) error {
 }
 
 // keyFormat is the first byte of an access key's attributes:
-// u8 format | u64 number of the user | 12 B nonce | sealed secret.
+// u8 format | u64 number of the account | 12 B nonce | sealed secret.
 const keyFormat = 1
 
 const sealedAt = 1 + 8
 
 // seal returns the attributes of an access key.
-func (s *Service) seal(id string, userID uint64, secret string) []byte {
-	b := binary.BigEndian.AppendUint64([]byte{keyFormat}, userID)
+func (s *Service) seal(id string, accountID uint64, secret string) []byte {
+	b := binary.BigEndian.AppendUint64([]byte{keyFormat}, accountID)
 	nonce := randomBytes(s.sealed.NonceSize())
 	bound := append(b[:sealedAt:sealedAt], id...)
 	return s.sealed.Seal(append(b, nonce...), nonce, []byte(secret), bound)
 }
 
 // open undoes seal.
-func (s *Service) open(key store.Name) (userID uint64, secret string, err error) {
+func (s *Service) open(key store.Name) (accountID uint64, secret string, err error) {
 	b := key.Attrs
 	if len(b) > 0 && b[0] != keyFormat {
 		return 0, "", &store.Error{Op: "open access key", Kind: store.KindUnknownFormat, Resource: key.Name, Hint: "a newer version made this key; upgrade this node"}

@@ -13,12 +13,12 @@ import (
 	"cairn/store"
 )
 
-// Device is the virtual MFA device of a user: a seed of time-based one-time codes.
+// Device is the virtual MFA device of an account: a seed of time-based one-time codes.
 // Source: RFC 6238, with SHA-1, six digits and steps of 30 seconds.
 type Device struct {
-	Serial string
-	User   string
-	Seed   string // in base 32, as authenticators take it
+	Serial  string
+	Account string
+	Seed    string // in base 32, as authenticators take it
 }
 
 const (
@@ -28,7 +28,7 @@ const (
 	guessSteps = 10
 )
 
-// deviceRow is the attributes of a store.NameDevice, which has its user's name.
+// deviceRow is the attributes of a store.NameDevice, which has its account's name.
 //
 // Format 1: u8 format | u64 step of the last good code | u64 window | u8 wrong codes in it |
 // the seed, sealed as the secret of an access key is.
@@ -43,33 +43,33 @@ func (r deviceRow) encode(sealed []byte) []byte {
 	return append(b, sealed...)
 }
 
-func serialOf(canonicalID, user string) string {
-	return "arn:aws:iam::" + AccountID(canonicalID) + ":mfa/" + user
+func serialOf(canonicalID, account string) string {
+	return "arn:aws:iam::" + AccountID(canonicalID) + ":mfa/" + account
 }
 
-// CreateDevice gives a user its MFA device. The result is the only time that the seed is told.
-// Errors: [store.KindExists], [store.KindNotFound] for the user.
-func (s *Service) CreateDevice(ctx context.Context, user string) (Device, error) {
-	u, err := s.names.ReadName(ctx, store.NameUser, user)
+// CreateDevice gives an account its MFA device. The result is the only time that the seed is told.
+// Errors: [store.KindExists], [store.KindNotFound] for the account.
+func (s *Service) CreateDevice(ctx context.Context, account string) (Device, error) {
+	u, err := s.names.ReadName(ctx, store.NameAccount, account)
 	if err != nil {
 		return Device{}, err
 	}
-	seed, serial := randomBytes(sha1.Size), serialOf(u.Owner, user)
+	seed, serial := randomBytes(sha1.Size), serialOf(u.Owner, account)
 	attrs := deviceRow{Format: 1}.encode(s.seal(serial, u.ID, string(seed)))
-	_, err = s.names.CreateName(ctx, store.Name{Kind: store.NameDevice, Name: user, Attrs: attrs})
+	_, err = s.names.CreateName(ctx, store.Name{Kind: store.NameDevice, Name: account, Attrs: attrs})
 	if store.Is(err, store.KindExists) {
-		return Device{}, &store.Error{Op: "add MFA device", Kind: store.KindExists, Resource: user, Hint: "remove the one that the user has: cairn iam mfa remove " + user}
+		return Device{}, &store.Error{Op: "add MFA device", Kind: store.KindExists, Resource: account, Hint: "remove the one that the account has: cairn iam mfa remove " + account}
 	}
-	return Device{serial, user, base32.StdEncoding.EncodeToString(seed)}, err
+	return Device{serial, account, base32.StdEncoding.EncodeToString(seed)}, err
 }
 
-// RemoveDevice removes the MFA device of a user.
-func (s *Service) RemoveDevice(ctx context.Context, user string) error {
-	n, err := s.names.ReadName(ctx, store.NameDevice, user)
+// RemoveDevice removes the MFA device of an account.
+func (s *Service) RemoveDevice(ctx context.Context, account string) error {
+	n, err := s.names.ReadName(ctx, store.NameDevice, account)
 	if err != nil {
 		return err
 	}
-	return s.names.DeleteName(ctx, store.NameDevice, user, n.Gen)
+	return s.names.DeleteName(ctx, store.NameDevice, account, n.Gen)
 }
 
 // CheckCode returns nil if code is one that the device of who shows within a step of now. A code
@@ -78,7 +78,7 @@ func (s *Service) RemoveDevice(ctx context.Context, user string) error {
 func (s *Service) CheckCode(ctx context.Context, who *Identity, serial, code string, now time.Time) error {
 	n, err := s.names.ReadName(ctx, store.NameDevice, who.DisplayName)
 	if store.Is(err, store.KindNotFound) || err == nil && serial != serialOf(who.CanonicalID, who.DisplayName) {
-		return badCode("the user has no MFA device of that serial number; `cairn iam mfa add` makes one")
+		return badCode("the account has no MFA device of that serial number; `cairn iam mfa add` makes one")
 	}
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ func TestCodesOfRFC6238(t *testing.T) {
 // MFA-5.
 func TestACodeIsGoodOnceAndGuessingIsSlow(t *testing.T) {
 	s := New(memstore.New(), [32]byte{1})
-	u, err := s.CreateUser(t.Context(), "alice")
+	u, err := s.CreateAccount(t.Context(), "alice")
 	require.NoError(t, err)
 	d, err := s.CreateDevice(t.Context(), "alice")
 	require.NoError(t, err)
@@ -40,6 +40,6 @@ func TestACodeIsGoodOnceAndGuessingIsSlow(t *testing.T) {
 	now = now.Add(guessSteps * codeStep)
 	require.True(t, good(codeStep))
 
-	require.NoError(t, s.RemoveUser(t.Context(), "alice"))
+	require.NoError(t, s.RemoveAccount(t.Context(), "alice"))
 	require.True(t, store.Is(s.RemoveDevice(t.Context(), "alice"), store.KindNotFound))
 }

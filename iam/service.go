@@ -13,8 +13,8 @@ import (
 	"cairn/store"
 )
 
-// RootUser is the name of the user that administers the cluster.
-const RootUser = "root"
+// RootAccount is the name of the account that administers the cluster.
+const RootAccount = "root"
 
 // pageSize is how many names are listed at a time.
 const pageSize = 500
@@ -24,9 +24,9 @@ type Service struct {
 	names  store.Names
 	sealed cipher.AEAD
 
-	// userNames has the names of the canonical ids that Account was asked for; "" if the
-	// user is gone. Neither ever changes.
-	userNames sync.Map
+	// accountNames has the names of the canonical ids that Account was asked for; "" if the
+	// account is gone. Neither ever changes.
+	accountNames sync.Map
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every
@@ -45,19 +45,19 @@ func New(names store.Names, clusterKey [32]byte) *Service {
 
 // Identity is who an access key belongs to, or a service of the cluster.
 type Identity struct {
-	CanonicalID string // 64 hex digits, the owner of what the user makes
-	DisplayName string // the user's name
+	CanonicalID string // 64 hex digits, the owner of what the account makes
+	DisplayName string // the account's name
 	AccessKey   string
 	Secret      string
 
-	Service *ServiceCall // nil for a user
+	Service *ServiceCall // nil for an account
 }
 
-// Root reports whether the identity is the cluster's root user.
-func (i *Identity) Root() bool { return i.DisplayName == RootUser }
+// Root reports whether the identity is the cluster's root account.
+func (i *Identity) Root() bool { return i.DisplayName == RootAccount }
 
 // Authenticate returns whose an access key is. Errors: [store.KindNotFound] if
-// there is no such key or its user is gone, [store.KindCorrupt] if its secret
+// there is no such key or its account is gone, [store.KindCorrupt] if its secret
 // cannot be opened with the cluster's key.
 func (s *Service) Authenticate(ctx context.Context, accessKey string) (*Identity, error) {
 	if !validKeyID(accessKey) {
@@ -67,22 +67,22 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (*Identity
 	if err != nil {
 		return nil, err
 	}
-	user, err := s.names.Lookup(ctx, store.NameUser, key.Owner)
+	account, err := s.names.Lookup(ctx, store.NameAccount, key.Owner)
 	if err != nil {
 		return nil, err
 	}
-	userID, secret, err := s.open(key)
+	accountID, secret, err := s.open(key)
 	if err != nil {
 		return nil, err
 	}
-	if user.ID != userID || user.State != store.NameActive {
+	if account.ID != accountID || account.State != store.NameActive {
 		return nil, noSuchKey("authenticate", accessKey)
 	}
-	return &Identity{CanonicalID: user.Owner, DisplayName: user.Name, AccessKey: accessKey, Secret: secret}, nil
+	return &Identity{CanonicalID: account.Owner, DisplayName: account.Name, AccessKey: accessKey, Secret: secret}, nil
 }
 
 func noSuchKey(op, id string) error {
-	return &store.Error{Op: op, Kind: store.KindNotFound, Reason: "access-key", Resource: id, Hint: "list the keys of a user with: cairn iam key list"}
+	return &store.Error{Op: op, Kind: store.KindNotFound, Reason: "access-key", Resource: id, Hint: "list the keys of an account with: cairn iam key list"}
 }
 
 // randomBytes returns n bytes from the system.

@@ -6,9 +6,9 @@ import (
 	"cairn/store"
 )
 
-// Account is what others need to know of the owner of something.
-type Account struct {
-	Name  string             // of its user
+// Settings are what others need to know of the owner of something.
+type Settings struct {
+	Name  string             // of the account
 	Block *PublicAccessBlock // nil: it has none
 }
 
@@ -51,75 +51,75 @@ func blockOf(bits byte) *PublicAccessBlock {
 	return b
 }
 
-// userFormat is the first byte of a user's attributes, which are empty or:
+// accountFormat is the first byte of an account's attributes, which are empty or:
 // u8 format | u8 public access block, its first field in the lowest bit.
-const userFormat = 1
+const accountFormat = 1
 
-// Account returns the account of a canonical id. But for the first time it answers from
+// Settings returns those of the account of a canonical id. But for the first time it answers from
 // this node's copy of the registry. Every id is remembered, so it is not for those that a
 // client makes up. Error: [store.KindNotFound].
-func (s *Service) Account(ctx context.Context, canonicalID string) (Account, error) {
-	name, ok := s.userNames.Load(canonicalID)
+func (s *Service) Settings(ctx context.Context, canonicalID string) (Settings, error) {
+	name, ok := s.accountNames.Load(canonicalID)
 	if !ok {
 		u, err := s.Find(ctx, canonicalID)
 		if err != nil && !store.Is(err, store.KindNotFound) {
-			return Account{}, err
+			return Settings{}, err
 		}
 		name = u.Name
-		s.userNames.Store(canonicalID, name)
+		s.accountNames.Store(canonicalID, name)
 	}
 	if name != "" {
-		n, err := s.names.Lookup(ctx, store.NameUser, name.(string))
+		n, err := s.names.Lookup(ctx, store.NameAccount, name.(string))
 		switch {
 		case err == nil && n.Owner == canonicalID:
-			return accountOf(n)
+			return settingsOf(n)
 		case err != nil && !store.Is(err, store.KindNotFound):
-			return Account{}, err
+			return Settings{}, err
 		}
 	}
-	return Account{}, &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: canonicalID}
+	return Settings{}, &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: canonicalID}
 }
 
-// ReadAccount is Account for a caller's own, answered linearizably.
-func (s *Service) ReadAccount(ctx context.Context, who *Identity) (Account, error) {
-	n, err := s.readUser(ctx, who)
+// ReadSettings is Settings for a caller's own, answered linearizably.
+func (s *Service) ReadSettings(ctx context.Context, who *Identity) (Settings, error) {
+	n, err := s.readAccount(ctx, who)
 	if err != nil {
-		return Account{}, err
+		return Settings{}, err
 	}
-	return accountOf(n)
+	return settingsOf(n)
 }
 
 // SetPublicAccessBlock replaces the block of a caller's account; nil removes it. A change by
 // another in the meantime is [store.KindConflict].
 func (s *Service) SetPublicAccessBlock(ctx context.Context, who *Identity, b *PublicAccessBlock) error {
-	n, err := s.readUser(ctx, who)
+	n, err := s.readAccount(ctx, who)
 	if err != nil {
 		return err
 	}
-	if _, err := accountOf(n); err != nil {
+	if _, err := settingsOf(n); err != nil {
 		return err
 	}
 	if n.Attrs = nil; b != nil {
-		n.Attrs = []byte{userFormat, b.bits()}
+		n.Attrs = []byte{accountFormat, b.bits()}
 	}
 	_, err = s.names.UpdateName(ctx, n)
 	return err
 }
 
-func (s *Service) readUser(ctx context.Context, who *Identity) (store.Name, error) {
-	n, err := s.names.ReadName(ctx, store.NameUser, who.DisplayName)
+func (s *Service) readAccount(ctx context.Context, who *Identity) (store.Name, error) {
+	n, err := s.names.ReadName(ctx, store.NameAccount, who.DisplayName)
 	if err == nil && n.Owner != who.CanonicalID {
-		err = &store.Error{Op: "read account", Kind: store.KindDenied, Resource: who.DisplayName, Hint: "the user was removed"}
+		err = &store.Error{Op: "read account", Kind: store.KindDenied, Resource: who.DisplayName, Hint: "the account was removed"}
 	}
 	return n, err
 }
 
-func accountOf(n store.Name) (Account, error) {
+func settingsOf(n store.Name) (Settings, error) {
 	switch {
 	case len(n.Attrs) == 0:
-		return Account{Name: n.Name}, nil
-	case len(n.Attrs) == 2 && n.Attrs[0] == userFormat:
-		return Account{Name: n.Name, Block: blockOf(n.Attrs[1])}, nil
+		return Settings{Name: n.Name}, nil
+	case len(n.Attrs) == 2 && n.Attrs[0] == accountFormat:
+		return Settings{Name: n.Name, Block: blockOf(n.Attrs[1])}, nil
 	}
-	return Account{}, &store.Error{Op: "read account", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
+	return Settings{}, &store.Error{Op: "read account", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
 }

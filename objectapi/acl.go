@@ -195,6 +195,6 @@ func (q *request) userName(id string) string {
 	if id == q.owner() {
 		return q.who.DisplayName
 	}
-	account, _ := q.g.iam.Account(q.ctx(), id)
+	account, _ := q.g.iam.Settings(q.ctx(), id)
 	return account.Name
 }

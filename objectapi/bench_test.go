@@ -146,7 +146,7 @@ func benchmark(b *testing.B, method string, size, clients int, plain bool) {
 }
 
 func owner(e *env) string {
-	users, err := e.iam.Users(context.Background())
+	users, err := e.iam.Accounts(context.Background())
 	require.NoError(e.t, err)
 	return users[0].CanonicalID
 }

@@ -153,7 +153,7 @@ func (e *env) close() {
 }
 
 func (e *env) user(name string) iam.Key {
-	_, err := e.iam.CreateUser(context.Background(), name)
+	_, err := e.iam.CreateAccount(context.Background(), name)
 	require.NoError(e.t, err)
 	key, err := e.iam.CreateKey(context.Background(), name)
 	require.NoError(e.t, err)

@@ -36,7 +36,7 @@ func (q *request) putPolicy() error {
 		return err
 	}
 	p, err := readSetting(q, func(text []byte) (*authz.Policy, error) {
-		users, err := q.g.iam.Users(q.ctx())
+		users, err := q.g.iam.Accounts(q.ctx())
 		if err != nil {
 			return nil, err
 		}

@@ -54,7 +54,7 @@ func TestPrincipalsNameOneUserForEver(t *testing.T) {
 		bob.cannot("GET /bkt", "", "x-amz-expected-bucket-owner", account)
 		carol.cannot("GET /bkt", "")
 	}
-	require.NoError(t, e.iam.RemoveUser(t.Context(), "bob"))
+	require.NoError(t, e.iam.RemoveAccount(t.Context(), "bob"))
 	e.actor(e.user("bob")).cannot("GET /bkt", "")
 }
 

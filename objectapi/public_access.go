@@ -16,7 +16,7 @@ func (q *request) effectiveBlock(b *bucket.Bucket) (iam.PublicAccessBlock, error
 	if err != nil || !b.Has(bucket.FieldPublicAccess) { // it blocks all by itself
 		return own.Union(nil), err
 	}
-	account, err := q.g.iam.Account(q.ctx(), b.Owner)
+	account, err := q.g.iam.Settings(q.ctx(), b.Owner)
 	return own.Union(account.Block), err
 }
 
@@ -57,7 +57,7 @@ func (q *request) deleteBlock() error {
 
 // getAccountBlock answers GetPublicAccessBlock of S3 Control.
 func (q *request) getAccountBlock() error {
-	account, err := q.g.iam.ReadAccount(q.ctx(), q.who.Identity)
+	account, err := q.g.iam.ReadSettings(q.ctx(), q.who.Identity)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ const (
 	NameBucket     NameKind = 1
 	NameVolume     NameKind = 2
 	NameFilesystem NameKind = 3
-	NameUser       NameKind = 4
+	NameAccount    NameKind = 4
 	NameAccessKey  NameKind = 5
 	NameExport     NameKind = 6  // what a user calls a volume
 	NameBlock      NameKind = 7  // what the block service keeps of its users
@@ -19,6 +19,14 @@ const (
 	NameTarget     NameKind = 10 // a place outside the cluster that S3 sends to
 	NameBatchJob   NameKind = 14 // a job of S3 Batch Operations
 	NameDevice     NameKind = 16 // the MFA device of a user
+
+	NameUser            NameKind = 17 // this and the next six are what IAM has in an account
+	NameGroup           NameKind = 18
+	NameRole            NameKind = 19
+	NamePolicy          NameKind = 20
+	NameInstanceProfile NameKind = 21
+	NameProvider        NameKind = 22 // of identities, by OIDC or SAML
+	NameAccountAlias    NameKind = 23
 )
 
 // NameState is where a name is in its life.

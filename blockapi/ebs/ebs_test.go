@@ -37,7 +37,7 @@ func newEnv(t testing.TB) *env {
 	mem := memstore.New(machine.New())
 	users := iam.New(mem, [32]byte{1})
 	key := func(name string) iam.Key {
-		_, err := users.CreateUser(context.Background(), name)
+		_, err := users.CreateAccount(context.Background(), name)
 		require.NoError(t, err)
 		k, err := users.CreateKey(context.Background(), name)
 		require.NoError(t, err)

@@ -37,7 +37,7 @@ func newEnv(t testing.TB) *env {
 	users := iam.New(e.mem, [32]byte{1})
 	var names []string
 	for _, name := range []string{"alice", "bob"} {
-		u, err := users.CreateUser(ctx, name)
+		u, err := users.CreateAccount(ctx, name)
 		require.NoError(t, err)
 		e.keys[name], err = users.CreateKey(ctx, name)
 		require.NoError(t, err)

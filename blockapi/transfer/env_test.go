@@ -62,7 +62,7 @@ func newEnv(t testing.TB) *env {
 	e := &env{t: t}
 	mem := memstore.New(machine.New())
 	users := iam.New(mem, [32]byte{7})
-	_, err := users.CreateUser(t.Context(), "alice")
+	_, err := users.CreateAccount(t.Context(), "alice")
 	require.NoError(t, err)
 	key, err := users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)

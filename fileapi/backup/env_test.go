@@ -48,7 +48,7 @@ type site struct {
 func newSite(t *testing.T, key *offsite.Key) *site {
 	mem := memstore.New(objects.New())
 	users := iam.New(mem, [32]byte{7})
-	must(users.CreateUser(ctx, "alice"))
+	must(users.CreateAccount(ctx, "alice"))
 	access := must(users.CreateKey(ctx, "alice"))
 	service := must(objectapi.New(objectapi.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})}))
 	t.Cleanup(func() { service.Close() })

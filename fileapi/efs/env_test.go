@@ -31,7 +31,7 @@ func newEnv(t testing.TB) *env {
 	users := iam.New(mem, [32]byte{1})
 	e := &env{t: t, keys: map[string]iam.Key{}, files: catalog.New(mem, log), kms: kms.New(mem, [32]byte{1}), mem: mem}
 	for _, name := range []string{"alice", "bob"} {
-		_, err := users.CreateUser(t.Context(), name)
+		_, err := users.CreateAccount(t.Context(), name)
 		require.NoError(t, err)
 		e.keys[name], err = users.CreateKey(t.Context(), name)
 		require.NoError(t, err)

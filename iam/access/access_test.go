@@ -38,7 +38,7 @@ type env struct {
 func newEnv(t *testing.T, unsigned bool, reg prometheus.Registerer) *env {
 	e := &env{t: t}
 	users := iam.New(memstore.New(), [32]byte{1})
-	_, err := users.CreateUser(t.Context(), "alice")
+	_, err := users.CreateAccount(t.Context(), "alice")
 	require.NoError(t, err)
 	e.key, err = users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)

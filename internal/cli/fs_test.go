@@ -37,7 +37,7 @@ func runFilesystemScripts(t *testing.T, folder string, env ...string) {
 	made, _, err := gateway.RootKeys(t.Context(), users, filepath.Join(dir, "credentials"))
 	require.NoError(t, err)
 	root := sigv4.AccessKey{ID: made.AccessKey, Secret: made.Secret}
-	_, err = users.CreateUser(t.Context(), "alice")
+	_, err = users.CreateAccount(t.Context(), "alice")
 	require.NoError(t, err)
 	log := slog.New(slog.DiscardHandler)
 	s, err := admin.Start(admin.Config{

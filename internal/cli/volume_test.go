@@ -36,7 +36,7 @@ func TestExportScripts(t *testing.T) { runVolumeScripts(t, "exports", serveS3(t)
 func runVolumeScripts(t *testing.T, folder string, env ...string) {
 	st := memstore.New(machine.New())
 	users := iam.New(st, [32]byte{1})
-	_, err := users.CreateUser(t.Context(), iam.RootUser)
+	_, err := users.CreateAccount(t.Context(), iam.RootAccount)
 	require.NoError(t, err)
 	log := slog.New(slog.DiscardHandler)
 	dir := t.TempDir()
@@ -71,7 +71,7 @@ func runVolumeScripts(t *testing.T, folder string, env ...string) {
 func serveS3(t *testing.T) []string {
 	st := memstore.New(objects.New())
 	users := iam.New(st, [32]byte{1})
-	_, err := users.CreateUser(t.Context(), "alice")
+	_, err := users.CreateAccount(t.Context(), "alice")
 	require.NoError(t, err)
 	key, err := users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)

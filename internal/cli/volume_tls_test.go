@@ -38,7 +38,7 @@ func TestLinesWithTLS(t *testing.T) {
 
 	st := memstore.New(machine.New())
 	users, log := iam.New(st, [32]byte{1}), slog.New(slog.DiscardHandler)
-	_, err = users.CreateUser(t.Context(), iam.RootUser)
+	_, err = users.CreateAccount(t.Context(), iam.RootAccount)
 	require.NoError(t, err)
 	v, err := gateway.StartVolumes(gateway.VolumesConfig{
 		Addr: "127.0.0.1:0", TLS: tls, Store: st, Journals: memstore.NewJournals(1, 1, 1), Peers: memstore.NewPeers().Start("a1"),
@@ -82,7 +82,7 @@ func rootCertificate(t *testing.T) string {
 	der, err := x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key)
 	write("ca-cert.pem", "CERTIFICATE", der, err)
 	root := &x509.Certificate{
-		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: iam.RootUser}, NotAfter: expiry, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: iam.RootAccount}, NotAfter: expiry, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 	}
 	der, err = x509.CreateCertificate(rand.Reader, root, ca, key.Public(), key)

@@ -144,7 +144,7 @@ func (s *Server) startSnapshot(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	root, err := s.cfg.IAM.Find(r.Context(), iam.RootUser)
+	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
 	if err != nil {
 		return nil, err
 	}

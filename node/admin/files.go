@@ -189,7 +189,7 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.User, iam.RootUser))
+	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.User, iam.RootAccount))
 	if err != nil {
 		return nil, err
 	}

@@ -26,16 +26,16 @@ type Key struct {
 	Created time.Time `json:"created"`
 }
 
-func userOf(u iam.User) User {
+func userOf(u iam.Account) User {
 	return User{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
 }
 
 func keyOf(k iam.Key) Key {
-	return Key{ID: k.ID, User: k.User, Secret: k.Secret, Created: k.Created.Std()}
+	return Key{ID: k.ID, User: k.Account, Secret: k.Secret, Created: k.Created.Std()}
 }
 
 func (s *Server) users(r *http.Request) (any, error) {
-	list, err := s.cfg.IAM.Users(r.Context())
+	list, err := s.cfg.IAM.Accounts(r.Context())
 	out := []User{}
 	for _, u := range list {
 		out = append(out, userOf(u))
@@ -53,7 +53,7 @@ func (s *Server) addUser(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	u, err := s.cfg.IAM.CreateUser(r.Context(), body.Name)
+	u, err := s.cfg.IAM.CreateAccount(r.Context(), body.Name)
 	return userOf(u), err
 }
 
@@ -61,7 +61,7 @@ func (s *Server) removeUser(r *http.Request) (any, error) {
 	if err := s.ownsNoVolumes(r.Context(), r.PathValue("name")); err != nil {
 		return nil, err
 	}
-	return OK{true}, s.cfg.IAM.RemoveUser(r.Context(), r.PathValue("name"))
+	return OK{true}, s.cfg.IAM.RemoveAccount(r.Context(), r.PathValue("name"))
 }
 
 // ownsNoVolumes refuses the removal of a user that owns volumes or snapshots: nobody

@@ -29,19 +29,19 @@ func targetOf(i targets.Info, user string) Target {
 }
 
 // targetOwner returns the user that the query names, or root.
-func (s *Server) targetOwner(r *http.Request) (iam.User, error) {
-	return s.cfg.IAM.Find(r.Context(), cmp.Or(r.URL.Query().Get("user"), iam.RootUser))
+func (s *Server) targetOwner(r *http.Request) (iam.Account, error) {
+	return s.cfg.IAM.Find(r.Context(), cmp.Or(r.URL.Query().Get("user"), iam.RootAccount))
 }
 
 func (s *Server) listTargets(r *http.Request) (any, error) {
-	var only iam.User
+	var only iam.Account
 	if r.URL.Query().Get("user") != "" {
 		var err error
 		if only, err = s.targetOwner(r); err != nil {
 			return nil, err
 		}
 	}
-	users, err := s.cfg.IAM.Users(r.Context())
+	users, err := s.cfg.IAM.Accounts(r.Context())
 	if err != nil {
 		return nil, err
 	}

@@ -246,7 +246,7 @@ func (s *Server) volumeView(ctx context.Context, c *control.Service) (func(*cont
 // userNames returns the names of users by their canonical ids.
 func (s *Server) userNames(ctx context.Context) (map[string]string, error) {
 	names := map[string]string{}
-	users, err := s.cfg.IAM.Users(ctx)
+	users, err := s.cfg.IAM.Accounts(ctx)
 	for _, u := range users {
 		names[u.CanonicalID] = u.Name
 	}

@@ -63,7 +63,7 @@ func principal(ctx context.Context, users *iam.Service, name string) (string, er
 		return "", err
 	case u.Name != name || u.Removing:
 		return "", &store.Error{Op: "find user", Kind: store.KindDenied, Resource: fmt.Sprintf("%.80q", name)}
-	case u.Name == iam.RootUser:
+	case u.Name == iam.RootAccount:
 		return host.Root, nil
 	}
 	return u.CanonicalID, nil

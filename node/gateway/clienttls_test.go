@@ -82,15 +82,15 @@ func TestClientsAreUsers(t *testing.T) {
 	})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, v.Close()) }()
-	for _, name := range []string{"alice", "bob", iam.RootUser} {
-		u, err := users.CreateUser(t.Context(), name)
+	for _, name := range []string{"alice", "bob", iam.RootAccount} {
+		u, err := users.CreateAccount(t.Context(), name)
 		require.NoError(t, err)
 		if name == "alice" {
 			_, err = v.Create(t.Context(), u.CanonicalID, &control.CreateVolume{Name: "db", Attributes: machine.Attributes{Spec: machine.Spec{Size: 1}}})
 			require.NoError(t, err)
 		}
 	}
-	for name, allowed := range map[string]bool{"alice": true, iam.RootUser: true, "bob": false, "nobody": false} {
+	for name, allowed := range map[string]bool{"alice": true, iam.RootAccount: true, "bob": false, "nobody": false} {
 		require.NoError(t, os.Mkdir(file(name), 0o700))
 		require.NoError(t, os.Symlink(file("ca.pem"), file(name, "ca-cert.pem")))
 		a.issue(t, name, file(name, "client-cert.pem"), file(name, "client-key.pem"))

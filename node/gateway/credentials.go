@@ -39,7 +39,7 @@ func RootKeys(ctx context.Context, users *iam.Service, path string) (c Credentia
 		return c, fresh, err
 	}
 	if err == nil {
-		if _, err = users.Find(ctx, iam.RootUser); store.Is(err, store.KindNotFound) { // another cluster's file
+		if _, err = users.Find(ctx, iam.RootAccount); store.Is(err, store.KindNotFound) { // another cluster's file
 			err = users.EnsureRoot(ctx, c.AccessKey, c.Secret)
 		}
 	}

@@ -31,7 +31,7 @@ import (
 func startAll(t *testing.T) (url string, key iam.Key) {
 	st := memstore.New(machine.New(), block.New())
 	users := iam.New(st, [32]byte{1})
-	_, err := users.CreateUser(t.Context(), "alice")
+	_, err := users.CreateAccount(t.Context(), "alice")
 	require.NoError(t, err)
 	key, err = users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)

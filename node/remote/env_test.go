@@ -59,7 +59,7 @@ func inMemory(t testing.TB) (*cluster, *memstore.Store) {
 
 // user makes a user with an access key.
 func (c *cluster) user(name string) (id string, key sigv4.AccessKey) {
-	u, err := c.users.CreateUser(context.Background(), name)
+	u, err := c.users.CreateAccount(context.Background(), name)
 	require.NoError(c.t, err)
 	k, err := c.users.CreateKey(context.Background(), name)
 	require.NoError(c.t, err)

@@ -127,7 +127,7 @@ func TestOthersAreOutOfReach(t *testing.T) {
 	require.Equal(t, store.MakeNS(store.KindFile, n.ID), a.NS())
 	_, err = a.ReadName(ctx, store.NameFilesystem, "b")
 	denies(t, err)
-	_, err = a.Lookup(ctx, store.NameUser, "alice")
+	_, err = a.Lookup(ctx, store.NameAccount, "alice")
 	denies(t, err)
 	_, err = a.Do(ctx, b.NS(), []byte("k"), add("k"))
 	denies(t, err)

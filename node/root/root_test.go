@@ -116,7 +116,7 @@ func TestViewsAgree(t *testing.T) {
 	defer late.Close()
 	for i := range 300 {
 		_, err := s.CreateName(context.Background(), store.Name{
-			Kind: store.NameUser, Name: string(rune('a'+i%26)) + time.Duration(i).String(), Attrs: make([]byte, 20<<10),
+			Kind: store.NameAccount, Name: string(rune('a'+i%26)) + time.Duration(i).String(), Attrs: make([]byte, 20<<10),
 		})
 		require.NoError(t, err)
 	}
@@ -125,7 +125,7 @@ func TestViewsAgree(t *testing.T) {
 	defer fresh.Close()
 	require.NoError(t, fresh.Sync(context.Background()))
 	for _, c := range []*Client{late, fresh} {
-		require.Equal(t, s.View().NameCount(store.NameUser), c.View().NameCount(store.NameUser))
+		require.Equal(t, s.View().NameCount(store.NameAccount), c.View().NameCount(store.NameAccount))
 	}
 }
 

@@ -52,7 +52,7 @@ func (p *Policy) Public() bool { return p.compiled.Public() }
 
 // NewPolicy reads a policy for a bucket. What it names must exist, since a mistake in a Deny
 // would else go unnoticed. Error: MalformedPolicy.
-func NewPolicy(text []byte, bucketName string, users []iam.User) (*Policy, error) {
+func NewPolicy(text []byte, bucketName string, users []iam.Account) (*Policy, error) {
 	compiled, err := policy.Parse(text)
 	if err != nil {
 		return nil, malformed("The policy is not valid: %v.", err)
@@ -78,7 +78,7 @@ func NewPolicy(text []byte, bucketName string, users []iam.User) (*Policy, error
 
 // canonicalIDs returns whom each principal that exists names. The forms with a user's name
 // are not AWS's; Ceph has the second.
-func canonicalIDs(users []iam.User) map[policy.Principal]string {
+func canonicalIDs(users []iam.Account) map[policy.Principal]string {
 	ids := map[policy.Principal]string{}
 	add := func(id string, names ...string) {
 		for _, name := range names {

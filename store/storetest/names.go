@@ -44,7 +44,7 @@ func (s *suite) testNames(t *testing.T) {
 
 func (s *suite) testNameConflicts(t *testing.T) {
 	ctx := deadline(t)
-	n, err := s.CreateName(ctx, store.Name{Kind: store.NameUser, Name: s.unique("name"), Owner: "a"})
+	n, err := s.CreateName(ctx, store.Name{Kind: store.NameAccount, Name: s.unique("name"), Owner: "a"})
 	require.NoError(t, err)
 
 	first, second := n, n
@@ -75,7 +75,7 @@ func (s *suite) testNameConflicts(t *testing.T) {
 	won := make([]bool, 8)
 	for i := range won {
 		wg.Go(func() {
-			_, err := s.CreateName(ctx, store.Name{Kind: store.NameUser, Name: name})
+			_, err := s.CreateName(ctx, store.Name{Kind: store.NameAccount, Name: name})
 			won[i] = err == nil
 		})
 	}

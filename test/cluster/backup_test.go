@@ -41,7 +41,7 @@ func TestRestoreRefusals(t *testing.T) {
 	d, ctx := startDrill(t, 1), t.Context()
 	const users = 12 // more than a page
 	for i := range users {
-		_, err := d.st.CreateName(ctx, store.Name{Kind: store.NameUser, Name: fmt.Sprint(i), Attrs: make([]byte, 250<<10)})
+		_, err := d.st.CreateName(ctx, store.Name{Kind: store.NameAccount, Name: fmt.Sprint(i), Attrs: make([]byte, 250<<10)})
 		require.NoError(t, err)
 	}
 	key, cfg := d.Node("a1").ClusterKey(), d.Config("a1")
@@ -87,7 +87,7 @@ func TestRestoreRefusals(t *testing.T) {
 	}
 	require.ErrorContains(t, refusal, "its restore broke off")
 	d.resume("a1")
-	require.Equal(t, users, d.Node("a1").Root().View().NameCount(store.NameUser))
+	require.Equal(t, users, d.Node("a1").Root().View().NameCount(store.NameAccount))
 
 	first, newer := d.name(store.NameBucket, "again"), d.backUp(func(backup.Object) {})
 	d.lose("a1")
@@ -122,7 +122,7 @@ func TestBackupPinsAnewWhenTheRootChanges(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		if pins--; pins == 0 {
-			d.name(store.NameUser, "meanwhile")
+			d.name(store.NameAccount, "meanwhile")
 		}
 	}}
 	m, err := c.Take(t.Context(), func(backup.Object) error { return nil })

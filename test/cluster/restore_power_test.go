@@ -58,7 +58,7 @@ func TestRestoreLosesItsPower(t *testing.T) {
 			meta = c.meta.CrashClone(vfs.CrashCloneCfg{})
 			d.resume("a1")
 			require.Equal(t, want, d.read("kept"))
-			d.name(store.NameUser, "new")
+			d.name(store.NameAccount, "new")
 			d.Kill("a1")
 		}
 	}

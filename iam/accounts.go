@@ -7,31 +7,31 @@ import (
 	"cairn/store"
 )
 
-// User is a person or a program with a name of its own.
-type User struct {
+// Account is a person or a program with a name of its own.
+type Account struct {
 	Name        string
 	CanonicalID string
 	Created     store.Time
 	Removing    bool // refused; a removal was begun and not finished
 }
 
-// CreateUser adds a user without access keys. Names have 1 to 64 of the bytes
+// CreateAccount adds an account without access keys. Names have 1 to 64 of the bytes
 // A-Z a-z 0-9 + = , . @ _ - (as in AWS IAM). Error: [store.KindExists].
-func (s *Service) CreateUser(ctx context.Context, name string) (User, error) {
-	if !validUserName(name) {
-		return User{}, &store.Error{
-			Op: "create user", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.80q", name),
+func (s *Service) CreateAccount(ctx context.Context, name string) (Account, error) {
+	if !validAccountName(name) {
+		return Account{}, &store.Error{
+			Op: "create account", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.80q", name),
 			Hint: "use 1 to 64 letters, digits and +=,.@_-",
 		}
 	}
-	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameUser, Name: name, Owner: newCanonicalID()})
-	return userOf(n), err
+	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameAccount, Name: name, Owner: newCanonicalID()})
+	return accountOf(n), err
 }
 
-// EnsureRoot makes the root user and gives it the access key, unless it has it.
+// EnsureRoot makes the root account and gives it the access key, unless it has it.
 // It is idempotent, and every node may call it at its start.
 func (s *Service) EnsureRoot(ctx context.Context, accessKey, secret string) error {
-	if _, err := s.CreateUser(ctx, RootUser); err != nil && !store.Is(err, store.KindExists) {
+	if _, err := s.CreateAccount(ctx, RootAccount); err != nil && !store.Is(err, store.KindExists) {
 		return err
 	}
 	have, err := s.Authenticate(ctx, accessKey)
@@ -45,8 +45,8 @@ func (s *Service) EnsureRoot(ctx context.Context, accessKey, secret string) erro
 			return err
 		}
 	}
-	_, err = s.AddKey(ctx, RootUser, accessKey, secret)
-	if store.Is(err, store.KindExists) { // another node was faster, or it is another user's
+	_, err = s.AddKey(ctx, RootAccount, accessKey, secret)
+	if store.Is(err, store.KindExists) { // another node was faster, or it is another account's
 		if have, aerr := s.Authenticate(ctx, accessKey); aerr == nil && have.Root() && have.Secret == secret {
 			return nil
 		}
@@ -54,37 +54,37 @@ func (s *Service) EnsureRoot(ctx context.Context, accessKey, secret string) erro
 	return err
 }
 
-// Users lists all users by name.
-func (s *Service) Users(ctx context.Context) ([]User, error) {
-	var users []User
-	err := s.each(ctx, store.NameUser, "", func(n store.Name) error {
-		users = append(users, userOf(n))
+// Accounts lists all accounts by name.
+func (s *Service) Accounts(ctx context.Context) ([]Account, error) {
+	var accounts []Account
+	err := s.each(ctx, store.NameAccount, "", func(n store.Name) error {
+		accounts = append(accounts, accountOf(n))
 		return nil
 	})
-	return users, err
+	return accounts, err
 }
 
-// Find returns the user of a canonical id, or of a name. Error:
+// Find returns the account of a canonical id, or of a name. Error:
 // [store.KindNotFound].
-func (s *Service) Find(ctx context.Context, idOrName string) (User, error) {
+func (s *Service) Find(ctx context.Context, idOrName string) (Account, error) {
 	if idOrName == "" { // as an owner, that is everyone
-		return User{}, &store.Error{Op: "find user", Kind: store.KindNotFound}
+		return Account{}, &store.Error{Op: "find account", Kind: store.KindNotFound}
 	}
-	found, err := s.names.ListNames(ctx, store.NameUser, idOrName, "", 1)
+	found, err := s.names.ListNames(ctx, store.NameAccount, idOrName, "", 1)
 	if err != nil {
-		return User{}, err
+		return Account{}, err
 	}
 	if len(found) > 0 {
-		return userOf(found[0]), nil
+		return accountOf(found[0]), nil
 	}
-	n, err := s.names.Lookup(ctx, store.NameUser, idOrName)
-	return userOf(n), err
+	n, err := s.names.Lookup(ctx, store.NameAccount, idOrName)
+	return accountOf(n), err
 }
 
-// RemoveUser removes a user and its access keys. A user that owns buckets, filesystems or
+// RemoveAccount removes an account and its access keys. An account that owns buckets, filesystems or
 // targets stays: [store.KindNotEmpty].
-func (s *Service) RemoveUser(ctx context.Context, name string) error {
-	n, err := s.names.ReadName(ctx, store.NameUser, name)
+func (s *Service) RemoveAccount(ctx context.Context, name string) error {
+	n, err := s.names.ReadName(ctx, store.NameAccount, name)
 	if err != nil {
 		return err
 	}
@@ -96,10 +96,10 @@ func (s *Service) RemoveUser(ctx context.Context, name string) error {
 		}
 		owned = owned || len(some) > 0
 	}
-	if owned || name == RootUser {
+	if owned || name == RootAccount {
 		return &store.Error{
-			Op: "remove user", Kind: store.KindNotEmpty, Resource: name,
-			Hint: "delete the user's buckets, filesystems and targets first; root stays",
+			Op: "remove account", Kind: store.KindNotEmpty, Resource: name,
+			Hint: "delete the account's buckets, filesystems and targets first; root stays",
 		}
 	}
 	if n.State != store.NameDeleting {
@@ -117,7 +117,7 @@ func (s *Service) RemoveUser(ctx context.Context, name string) error {
 	if err := s.RemoveDevice(ctx, name); err != nil && !store.Is(err, store.KindNotFound) {
 		return err
 	}
-	return s.names.DeleteName(ctx, store.NameUser, name, n.Gen)
+	return s.names.DeleteName(ctx, store.NameAccount, name, n.Gen)
 }
 
 // each calls f for every name of a kind that an owner has ("": anyone).
@@ -140,11 +140,11 @@ func (s *Service) each(ctx context.Context, kind store.NameKind, owner string, f
 	}
 }
 
-func userOf(n store.Name) User {
-	return User{Name: n.Name, CanonicalID: n.Owner, Created: n.Created, Removing: n.State == store.NameDeleting}
+func accountOf(n store.Name) Account {
+	return Account{Name: n.Name, CanonicalID: n.Owner, Created: n.Created, Removing: n.State == store.NameDeleting}
 }
 
-func validUserName(s string) bool {
+func validAccountName(s string) bool {
 	if len(s) == 0 || len(s) > 64 {
 		return false
 	}
