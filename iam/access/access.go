@@ -26,6 +26,8 @@ const (
 	maxRunning = 128
 	// maxDocument bounds a body that is a short document, in bytes.
 	maxDocument = 1 << 20
+	// maxGuestBody bounds that of a request without a signature: a SAML assertion fits.
+	maxGuestBody = 160 << 10
 	// bodyTime and replyTime bound how long a body may take to come, and an answer
 	// to go.
 	bodyTime  = 30 * time.Second
@@ -37,7 +39,11 @@ type Config struct {
 	Service string // in the credential's scope, the log and the metrics
 	// Unsigned allows signatures that leave the body out without saying so, as the
 	// clients of some services make them over TLS.
-	Unsigned   bool
+	Unsigned bool
+	// Anonymous lets requests without a signature in, with a nil Who. They wait for places
+	// of their own, so that they take none from others.
+	Anonymous  bool
+	Global     bool // see [sigv4.Authenticator]
 	IAM        *iam.Service
 	Region     string
 	Logger     *slog.Logger
@@ -49,6 +55,7 @@ type Gate struct {
 	cfg     Config
 	auth    *sigv4.Authenticator
 	slots   chan struct{}
+	guests  chan struct{} // the slots of requests without a signature
 	answers *prometheus.CounterVec
 }
 
@@ -60,6 +67,7 @@ func New(cfg Config) (*Gate, error) {
 			Name: "cairn_" + cfg.Service + "_requests_total", Help: "Requests answered by the " + cfg.Service + " API.",
 		}, []string{"operation", "status"}),
 	}
+	g.auth.Global, g.guests = cfg.Global, make(chan struct{}, maxRunning)
 	if cfg.Registerer == nil {
 		return g, nil
 	}
@@ -83,6 +91,10 @@ type Request struct {
 	Body  []byte
 	Sum   [sha256.Size]byte // of the body
 	path  string            // as it was sent
+
+	// What was asked and answered, as far as the protocol got in decoding it.
+	Operation     string
+	Input, Output any
 }
 
 // Reply is an answer.
@@ -102,22 +114,27 @@ type Reply struct {
 func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byte, answer func(*Request, error) *Reply) {
 	began := time.Now()
 	q := &Request{Request: r, ID: newID()}
-	err := g.recognize(q)
+	conn := http.NewResponseController(w)
+	err, slots := g.recognize(q), g.slots
+	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned
+	if guest { // its body comes first, or anybody could hold all places by sending slowly
+		r.Body = http.MaxBytesReader(w, r.Body, maxGuestBody)
+		err, slots = q.receive(conn, buffer), g.guests
+	}
 	if err == nil {
 		select {
-		case g.slots <- struct{}{}:
-			defer func() { <-g.slots }()
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
 		case <-r.Context().Done():
 			return
 		}
+	} else {
+		_ = conn.SetReadDeadline(time.Now().Add(bodyTime)) // the server may read what is left
 	}
-	conn := http.NewResponseController(w)
-	_ = conn.SetReadDeadline(time.Now().Add(bodyTime)) // unsupported only in tests without a connection
-	if err == nil {
-		err = q.read(buffer)
-		_ = conn.SetReadDeadline(time.Time{}) // or it would look like the connection's end
+	if err == nil && !guest {
+		err = q.receive(conn, buffer)
 	}
-	if err == nil {
+	if err == nil && !guest {
 		err = g.identify(q)
 	}
 	a := answer(q, err)

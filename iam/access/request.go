@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"time"
 
 	"cairn/iam/sigv4"
@@ -38,8 +39,10 @@ func (q *Request) signed(hash string) *sigv4.Request {
 	}
 }
 
-// read reads the body.
-func (q *Request) read(buffer func() []byte) (err error) {
+// receive reads the body.
+func (q *Request) receive(conn *http.ResponseController, buffer func() []byte) (err error) {
+	_ = conn.SetReadDeadline(time.Now().Add(bodyTime)) // unsupported only in tests without a connection
+	defer conn.SetReadDeadline(time.Time{})            // or it would look like the connection's end
 	if buffer == nil {
 		q.Body, err = io.ReadAll(io.LimitReader(q.Request.Body, maxDocument+1))
 		if len(q.Body) > maxDocument {

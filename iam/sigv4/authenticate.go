@@ -11,6 +11,10 @@ import (
 // Authenticator finds out who signs the requests to one service. Its methods may
 // be called concurrently.
 type Authenticator struct {
+	// Global, set before the first request, is for a service that AWS has once for all regions.
+	// Its clients sign for us-east-1 whatever their region is, or for none.
+	Global bool
+
 	users           *iam.Service
 	region, service string
 	keys            Keys
@@ -51,7 +55,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, r *Request, now time.T
 func (a *Authenticator) Recognize(ctx context.Context, r *Request, now time.Time) error {
 	c, _, err := a.claim(ctx, r, now)
 	if err == nil && c == nil {
-		return fail(AccessDenied, "The request is not signed.")
+		return ErrNotSigned
 	}
 	return err
 }
@@ -63,7 +67,11 @@ func (a *Authenticator) claim(ctx context.Context, r *Request, now time.Time) (*
 	if err != nil || c == nil {
 		return nil, nil, err
 	}
-	if err := c.Check(a.region, a.service, now); err != nil {
+	region := a.region
+	if a.Global && (c.Region == "us-east-1" || c.Region == "aws-global" || c.Region == "") {
+		region = c.Region
+	}
+	if err := c.Check(region, a.service, now); err != nil {
 		return nil, nil, err
 	}
 	who, err := a.identify(ctx, c)

@@ -29,6 +29,10 @@ type Error struct {
 	Fields  []Field // what else the client may want to know
 }
 
+// ErrNotSigned is what [Authenticator.Recognize] says of a request without any form of
+// authentication. Compare with ==: to errors.Is, all errors of one code are equal.
+var ErrNotSigned error = fail(AccessDenied, "The request is not signed.")
+
 // Field is a detail of an [Error].
 type Field struct{ Name, Value string }
 

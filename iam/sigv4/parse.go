@@ -156,12 +156,18 @@ func parsePresigned(r *Request) (*Claim, error) {
 }
 
 // presignedPayload takes the payload from the query, or from a header if that
-// is signed.
+// is signed. Without either, clients of all services but S3 sign the body's hash.
 func (c *Claim) presignedPayload(r *Request) error {
+	if r.BodyHash != "" {
+		c.Payload = Payload(r.BodyHash)
+	}
 	if v := r.Query.Get("X-Amz-Content-Sha256"); v != "" {
 		c.Payload = Payload(v)
 	} else if v := r.Header.Get(headerPayload); v != "" && slices.Contains(c.signedHeaders, headerPayload) {
 		c.Payload = Payload(v)
+	}
+	if c.Payload.Hash() != nil && r.BodyHash != "" && string(c.Payload) != r.BodyHash && r.BodyHash != string(Unsigned) {
+		return fail(SignatureDoesNotMatch, "The body is not the one that x-amz-content-sha256 was computed of.")
 	}
 	return c.Payload.validate()
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/xml"
 	"net/http"
 	"strings"
+
+	"cairn/internal/uri"
 )
 
 // router gives each request to the service that it is signed for.
@@ -15,7 +17,7 @@ type router struct {
 
 // ServeHTTP implements http.Handler.
 func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name := signedFor(r.Header.Get("Authorization"))
+	name := serviceOf(r)
 	if name == "" || name == "s3" {
 		t.s3.ServeHTTP(w, r)
 	} else if h := t.others[name]; h != nil {
@@ -25,7 +27,28 @@ func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// signedFor returns the service in the scope of an Authorization header's credential,
+// serviceOf returns the service that a request is meant for; "" means S3. Without a header of
+// authorization only a request for "/" can be another's: one that is presigned, or a form for
+// STS, which takes tokens of other issuers in place of a signature. S3's own forms are multipart.
+func serviceOf(r *http.Request) string {
+	if authorization := r.Header.Get("Authorization"); authorization != "" || r.URL.Path != "/" {
+		return signedFor(authorization)
+	}
+	query, _ := uri.ParseQuery(r.URL.RawQuery) // S3 says what is wrong with it
+	switch {
+	case query.Has("X-Amz-Credential"):
+		return signedFor(query.Get("X-Amz-Credential"))
+	case query.Has("Action") && query.Has("Version"), len(query) == 0 && r.Method == http.MethodPost && isForm(r):
+		return "sts"
+	}
+	return ""
+}
+
+func isForm(r *http.Request) bool {
+	return strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded")
+}
+
+// signedFor returns the service in the scope of a credential,
 // KEY/DATE/REGION/SERVICE/aws4_request; "" if there is none. It believes what stands
 // there: the service verifies it.
 func signedFor(authorization string) string {
@@ -41,7 +64,7 @@ func signedFor(authorization string) string {
 func refuse(w http.ResponseWriter, r *http.Request, service string) {
 	const code = "NotImplemented"
 	message := "Cairn does not offer the service " + service + "."
-	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+	if isForm(r) {
 		w.Header().Set("Content-Type", "text/xml")
 		w.WriteHeader(http.StatusNotImplemented)
 		_ = xml.NewEncoder(w).Encode(struct { // the client sees a short answer if this fails
