@@ -887,6 +887,7 @@ type RootCommand struct {
 	//	*RootCommand_ApplyPlan
 	//	*RootCommand_StepPlan
 	//	*RootCommand_AcceptRestore
+	//	*RootCommand_CommitNames
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1046,6 +1047,15 @@ func (x *RootCommand) GetAcceptRestore() *AcceptRestore {
 	return nil
 }
 
+func (x *RootCommand) GetCommitNames() *CommitNames {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_CommitNames); ok {
+			return x.CommitNames
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1102,6 +1112,10 @@ type RootCommand_AcceptRestore struct {
 	AcceptRestore *AcceptRestore `protobuf:"bytes,13,opt,name=accept_restore,json=acceptRestore,proto3,oneof"`
 }
 
+type RootCommand_CommitNames struct {
+	CommitNames *CommitNames `protobuf:"bytes,14,opt,name=commit_names,json=commitNames,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1127,6 +1141,8 @@ func (*RootCommand_ApplyPlan) isRootCommand_Cmd() {}
 func (*RootCommand_StepPlan) isRootCommand_Cmd() {}
 
 func (*RootCommand_AcceptRestore) isRootCommand_Cmd() {}
+
+func (*RootCommand_CommitNames) isRootCommand_Cmd() {}
 
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1904,6 +1920,103 @@ func (x *DeleteName) GetGen() uint64 {
 	return 0
 }
 
+// CommitNames is a transaction on names; see store.NameChange.
+type CommitNames struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Changes       []*NameChange          `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitNames) Reset() {
+	*x = CommitNames{}
+	mi := &file_root_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitNames) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitNames) ProtoMessage() {}
+
+func (x *CommitNames) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
+func (*CommitNames) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *CommitNames) GetChanges() []*NameChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+type NameChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Op            uint32                 `protobuf:"varint,1,opt,name=op,proto3" json:"op,omitempty"`
+	Name          *NameRow               `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NameChange) Reset() {
+	*x = NameChange{}
+	mi := &file_root_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NameChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NameChange) ProtoMessage() {}
+
+func (x *NameChange) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
+func (*NameChange) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NameChange) GetOp() uint32 {
+	if x != nil {
+		return x.Op
+	}
+	return 0
+}
+
+func (x *NameChange) GetName() *NameRow {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
 // Calls. Propose carries a RootCommand and answers with its reply bytes.
 type ProposeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1917,7 +2030,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2042,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2055,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -1983,7 +2096,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2108,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2121,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -2036,7 +2149,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2161,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2174,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2090,7 +2203,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2215,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2228,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2157,7 +2270,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2282,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2295,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2214,13 +2327,14 @@ type ReadNamesRequest struct {
 	Owner         string                 `protobuf:"bytes,3,opt,name=owner,proto3" json:"owner,omitempty"`
 	After         string                 `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
 	Limit         uint32                 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	MaxBytes      uint32                 `protobuf:"varint,6,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"` // if set, the answer ends with the row that passes it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2346,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2359,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2283,17 +2397,25 @@ func (x *ReadNamesRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *ReadNamesRequest) GetMaxBytes() uint32 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
 type ReadNamesReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Names         []*NameRow             `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	More          bool                   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"` // it ended for max_bytes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2305,7 +2427,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2318,7 +2440,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2333,6 +2455,13 @@ func (x *ReadNamesReply) GetEpoch() uint64 {
 		return x.Epoch
 	}
 	return 0
+}
+
+func (x *ReadNamesReply) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
 }
 
 // Heartbeat tells the root leader that a node lives and how its disks are; the
@@ -2352,7 +2481,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +2493,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +2506,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2448,7 +2577,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2589,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2602,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -2564,7 +2693,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +2705,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +2718,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -2628,7 +2757,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2769,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2782,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -2716,7 +2845,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2728,7 +2857,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2741,7 +2870,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -2778,7 +2907,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2919,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2932,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -2844,7 +2973,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2985,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2998,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -2888,7 +3017,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2900,7 +3029,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +3042,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -2936,7 +3065,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3077,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3090,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -3088,7 +3217,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
 	"\x0fSuccessorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x91\x05\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xca\x05\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -3108,7 +3237,8 @@ const file_root_proto_rawDesc = "" +
 	"\n" +
 	"apply_plan\x18\v \x01(\v2\x10.cairn.ApplyPlanH\x00R\tapplyPlan\x12.\n" +
 	"\tstep_plan\x18\f \x01(\v2\x0f.cairn.StepPlanH\x00R\bstepPlan\x12=\n" +
-	"\x0eaccept_restore\x18\r \x01(\v2\x14.cairn.AcceptRestoreH\x00R\racceptRestoreB\x05\n" +
+	"\x0eaccept_restore\x18\r \x01(\v2\x14.cairn.AcceptRestoreH\x00R\racceptRestore\x127\n" +
+	"\fcommit_names\x18\x0e \x01(\v2\x12.cairn.CommitNamesH\x00R\vcommitNamesB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -3157,7 +3287,13 @@ const file_root_proto_rawDesc = "" +
 	"DeleteName\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
-	"\x03gen\x18\x03 \x01(\x04R\x03gen\"d\n" +
+	"\x03gen\x18\x03 \x01(\x04R\x03gen\":\n" +
+	"\vCommitNames\x12+\n" +
+	"\achanges\x18\x01 \x03(\v2\x11.cairn.NameChangeR\achanges\"@\n" +
+	"\n" +
+	"NameChange\x12\x0e\n" +
+	"\x02op\x18\x01 \x01(\rR\x02op\x12\"\n" +
+	"\x04name\x18\x02 \x01(\v2\x0e.cairn.NameRowR\x04name\"d\n" +
 	"\x0eProposeRequest\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\x04R\x06client\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x10\n" +
@@ -3179,16 +3315,18 @@ const file_root_proto_rawDesc = "" +
 	"\x03Row\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
-	"\adeleted\x18\x03 \x01(\bR\adeleted\"|\n" +
+	"\adeleted\x18\x03 \x01(\bR\adeleted\"\x99\x01\n" +
 	"\x10ReadNamesRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05owner\x18\x03 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05after\x18\x04 \x01(\tR\x05after\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\rR\x05limit\"L\n" +
+	"\x05limit\x18\x05 \x01(\rR\x05limit\x12\x1b\n" +
+	"\tmax_bytes\x18\x06 \x01(\rR\bmaxBytes\"`\n" +
 	"\x0eReadNamesReply\x12$\n" +
 	"\x05names\x18\x01 \x03(\v2\x0e.cairn.NameRowR\x05names\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"\xfa\x01\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x12\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\xfa\x01\n" +
 	"\x10HeartbeatRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\fR\vincarnation\x12%\n" +
@@ -3260,7 +3398,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*CountersRow)(nil),      // 1: cairn.CountersRow
@@ -3288,28 +3426,30 @@ var file_root_proto_goTypes = []any{
 	(*StepPlan)(nil),         // 23: cairn.StepPlan
 	(*CreateName)(nil),       // 24: cairn.CreateName
 	(*DeleteName)(nil),       // 25: cairn.DeleteName
-	(*ProposeRequest)(nil),   // 26: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 27: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 28: cairn.WatchRequest
-	(*WatchReply)(nil),       // 29: cairn.WatchReply
-	(*Row)(nil),              // 30: cairn.Row
-	(*ReadNamesRequest)(nil), // 31: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 32: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 33: cairn.HeartbeatRequest
-	(*DiskBeat)(nil),         // 34: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 35: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 36: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 37: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 38: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 39: cairn.RenewRequest
-	(*RenewReply)(nil),       // 40: cairn.RenewReply
-	(*JoinReply)(nil),        // 41: cairn.JoinReply
-	nil,                      // 42: cairn.Reencoding.SuccessorsEntry
+	(*CommitNames)(nil),      // 26: cairn.CommitNames
+	(*NameChange)(nil),       // 27: cairn.NameChange
+	(*ProposeRequest)(nil),   // 28: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 29: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 30: cairn.WatchRequest
+	(*WatchReply)(nil),       // 31: cairn.WatchReply
+	(*Row)(nil),              // 32: cairn.Row
+	(*ReadNamesRequest)(nil), // 33: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 34: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 35: cairn.HeartbeatRequest
+	(*DiskBeat)(nil),         // 36: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 37: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 38: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 39: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 40: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 41: cairn.RenewRequest
+	(*RenewReply)(nil),       // 42: cairn.RenewReply
+	(*JoinReply)(nil),        // 43: cairn.JoinReply
+	nil,                      // 44: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
 	5,  // 0: cairn.GroupRow.members:type_name -> cairn.GroupMember
 	9,  // 1: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	42, // 2: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	44, // 2: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
 	0,  // 3: cairn.RootCommand.init:type_name -> cairn.ClusterRow
 	11, // 4: cairn.RootCommand.register:type_name -> cairn.RegisterNode
 	14, // 5: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
@@ -3323,34 +3463,37 @@ var file_root_proto_depIdxs = []int32{
 	22, // 13: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
 	23, // 14: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
 	13, // 15: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	2,  // 16: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	3,  // 17: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	17, // 18: cairn.Form.policies:type_name -> cairn.PolicyRow
-	18, // 19: cairn.Form.pgs:type_name -> cairn.PGRow
-	4,  // 20: cairn.Form.groups:type_name -> cairn.GroupRow
-	18, // 21: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	4,  // 22: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	8,  // 23: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	4,  // 24: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	17, // 25: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	18, // 26: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	18, // 27: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	7,  // 28: cairn.CreateName.name:type_name -> cairn.NameRow
-	30, // 29: cairn.WatchReply.rows:type_name -> cairn.Row
-	7,  // 30: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	34, // 31: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	35, // 32: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	37, // 33: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	34, // 34: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	2,  // 35: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	3,  // 36: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	12, // 37: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	2,  // 38: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	39, // [39:39] is the sub-list for method output_type
-	39, // [39:39] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	26, // 16: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	2,  // 17: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	3,  // 18: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	17, // 19: cairn.Form.policies:type_name -> cairn.PolicyRow
+	18, // 20: cairn.Form.pgs:type_name -> cairn.PGRow
+	4,  // 21: cairn.Form.groups:type_name -> cairn.GroupRow
+	18, // 22: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	4,  // 23: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	8,  // 24: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	4,  // 25: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	17, // 26: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	18, // 27: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	18, // 28: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	7,  // 29: cairn.CreateName.name:type_name -> cairn.NameRow
+	27, // 30: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	7,  // 31: cairn.NameChange.name:type_name -> cairn.NameRow
+	32, // 32: cairn.WatchReply.rows:type_name -> cairn.Row
+	7,  // 33: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	36, // 34: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	37, // 35: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	39, // 36: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	36, // 37: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	2,  // 38: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	3,  // 39: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	12, // 40: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	2,  // 41: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -3372,6 +3515,7 @@ func file_root_proto_init() {
 		(*RootCommand_ApplyPlan)(nil),
 		(*RootCommand_StepPlan)(nil),
 		(*RootCommand_AcceptRestore)(nil),
+		(*RootCommand_CommitNames)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3379,7 +3523,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,6 +1,9 @@
 package store
 
-import "context"
+import (
+	"context"
+	"fmt"
+)
 
 // NameKind is a space of names. Names are unique within their kind.
 type NameKind uint8
@@ -18,7 +21,7 @@ const (
 	NameKeyAlias   NameKind = 9  // what people call such a key
 	NameTarget     NameKind = 10 // a place outside the cluster that S3 sends to
 	NameBatchJob   NameKind = 14 // a job of S3 Batch Operations
-	NameDevice     NameKind = 16 // the MFA device of a user
+	NameDevice     NameKind = 16 // an MFA device
 
 	NameUser            NameKind = 17 // this and the next six are what IAM has in an account
 	NameGroup           NameKind = 18
@@ -77,4 +80,70 @@ type Names interface {
 
 	// DeleteName removes the entry if its Gen is still gen, else [KindConflict].
 	DeleteName(ctx context.Context, kind NameKind, name string, gen uint64) error
+
+	// CommitNames makes all of the changes or none, in one linearizable step. If any
+	// entry is not as its change expects the error is [KindConflict]. Other errors:
+	// those of [CheckNameChanges].
+	CommitNames(ctx context.Context, changes ...NameChange) error
+}
+
+// NameOp is what a [NameChange] does to an entry.
+type NameOp uint8
+
+// The operations. Numbers are stored.
+const (
+	NameCheck  NameOp = 0 // nothing: the entry only has to be as expected
+	NamePut    NameOp = 1 // creates it, or replaces its Owner, State and Attrs
+	NameDelete NameOp = 2
+)
+
+// NameChange is one part of a transaction on the registry. It expects that the entry of
+// Name's Kind and Name has Name's ID and Gen; if these are zero, that there is none. So an
+// entry that was deleted and made again is never taken for the one that was read.
+type NameChange struct {
+	Op   NameOp
+	Name Name
+}
+
+// The bounds of the registry.
+const (
+	MaxNameLength  = 255       // bytes
+	MaxNameAttrs   = 256 << 10 // bytes
+	MaxNameChanges = 256       // in one transaction
+	MaxCommitBytes = 768 << 10 // of the names of a transaction, and the owners and attributes that it puts
+)
+
+// CheckNameChanges refuses a transaction that no registry takes. It is [KindTooLarge] beyond
+// the bounds; [KindInvalid] if a name is empty or stands twice, or if an entry is to be
+// deleted that is expected to be absent.
+func CheckNameChanges(changes []NameChange) error {
+	const op = "commit names"
+	if len(changes) > MaxNameChanges {
+		return Errorf(KindTooLarge, op, "%d changes; the limit is %d", len(changes), MaxNameChanges)
+	}
+	type key struct {
+		kind NameKind
+		name string
+	}
+	seen, size := make(map[key]bool, len(changes)), 0
+	for _, c := range changes {
+		n := c.Name
+		k := key{n.Kind, n.Name}
+		if n.Name == "" || len(n.Name) > MaxNameLength || seen[k] || c.Op > NameDelete || c.Op == NameDelete && n.ID == 0 {
+			return &Error{Op: op, Kind: KindInvalid, Resource: fmt.Sprintf("%.80q", n.Name)}
+		}
+		seen[k] = true
+		size += len(n.Name)
+		if c.Op != NamePut {
+			continue
+		}
+		if len(n.Attrs) > MaxNameAttrs {
+			return &Error{Op: op, Kind: KindTooLarge, Resource: n.Name, Hint: "attributes may have 256 KiB"}
+		}
+		size += len(n.Owner) + len(n.Attrs)
+	}
+	if size > MaxCommitBytes {
+		return Errorf(KindTooLarge, op, "%d bytes; the limit is %d", size, MaxCommitBytes)
+	}
+	return nil
 }

@@ -98,6 +98,13 @@ func (s failover) DeleteName(ctx context.Context, kind store.NameKind, name stri
 	return err
 }
 
+func (s failover) CommitNames(ctx context.Context, changes ...store.NameChange) error {
+	_, err := on(ctx, s.cell, false, func(ctx context.Context, st store.Relay) (none, error) {
+		return none{}, st.CommitNames(ctx, changes...)
+	})
+	return err
+}
+
 func (s failover) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
 	return on(ctx, s.cell, false, func(ctx context.Context, st store.Relay) ([]byte, error) {
 		return st.Do(ctx, ns, key, cmd, placed...)

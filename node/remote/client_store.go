@@ -169,3 +169,8 @@ func (c *Client) UpdateName(context.Context, store.Name) (store.Name, error) {
 func (c *Client) DeleteName(context.Context, store.NameKind, string, uint64) error {
 	return denied("delete name")
 }
+
+// CommitNames is denied.
+func (c *Client) CommitNames(context.Context, ...store.NameChange) error {
+	return denied("commit names")
+}

@@ -82,6 +82,8 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return ch.updateName(c.UpdateName)
 	case *pb.RootCommand_DeleteName:
 		return nil, ch.deleteName(c.DeleteName)
+	case *pb.RootCommand_CommitNames:
+		return nil, ch.commitNames(c.CommitNames.GetChanges())
 	}
 	return nil, &store.Error{
 		Op: "root command", Kind: store.KindUnknownFormat, Resource: "a command of a newer version",

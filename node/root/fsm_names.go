@@ -2,17 +2,12 @@ package root
 
 import (
 	"fmt"
+	"math"
 
 	"google.golang.org/protobuf/proto"
 
 	pb "cairn/proto"
 	"cairn/store"
-)
-
-// maxAttrs bounds a name's settings, in bytes; maxNameLen its name.
-const (
-	maxAttrs   = 256 << 10
-	maxNameLen = 255
 )
 
 func nameError(op string, k store.ErrKind, row *pb.NameRow) error {
@@ -22,7 +17,7 @@ func nameError(op string, k store.ErrKind, row *pb.NameRow) error {
 // createName adds a name, and a range for it if it owns a namespace. The reply is
 // the new row.
 func (ch *change) createName(n *pb.NameRow) (proto.Message, error) {
-	if n == nil || n.Name == "" || len(n.Name) > maxNameLen || len(n.Attrs) > maxAttrs {
+	if n == nil || n.Name == "" || len(n.Name) > store.MaxNameLength || len(n.Attrs) > store.MaxNameAttrs {
 		return nil, nameError("create name", store.KindInvalid, n)
 	}
 	key := keyName(store.NameKind(n.Kind), n.Name)
@@ -104,7 +99,7 @@ func (ch *change) current(op string, kind uint32, name string, gen uint64) (*pb.
 }
 
 func (ch *change) updateName(n *pb.NameRow) (proto.Message, error) {
-	if len(n.Attrs) > maxAttrs {
+	if len(n.Attrs) > store.MaxNameAttrs {
 		return nil, nameError("update name", store.KindTooLarge, n)
 	}
 	row, err := ch.current("update name", n.Kind, n.Name, n.Gen)
@@ -139,4 +134,42 @@ func (ch *change) deleteName(d *pb.DeleteName) error {
 		ch.tx.Delete(append([]byte(nil), it.Key()...))
 	}
 	return it.Close()
+}
+
+// commitNames makes the changes of a transaction. No name stands twice, so each can be checked
+// when its turn comes; an error takes back what the command has written.
+func (ch *change) commitNames(rows []*pb.NameChange) error {
+	changes := make([]store.NameChange, len(rows))
+	for i, c := range rows {
+		if c.GetName() == nil || c.Op > math.MaxUint8 {
+			return nameError("commit names", store.KindInvalid, c.GetName())
+		}
+		changes[i] = store.NameChange{Op: store.NameOp(c.Op), Name: NameOf(c.Name)}
+	}
+	if err := store.CheckNameChanges(changes); err != nil {
+		return err
+	}
+	for _, c := range rows {
+		if err := ch.changeName(store.NameOp(c.Op), c.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (ch *change) changeName(op store.NameOp, n *pb.NameRow) error {
+	var have pb.NameRow
+	_, err := ch.get(keyName(store.NameKind(n.Kind), n.Name), &have)
+	switch {
+	case err != nil:
+	case have.Id != n.Id || have.Gen != n.Gen:
+		err = nameError("commit names", store.KindConflict, n)
+	case op == store.NameDelete:
+		err = ch.deleteName(&pb.DeleteName{Kind: n.Kind, Name: n.Name, Gen: n.Gen})
+	case op == store.NamePut && n.Id == 0:
+		_, err = ch.createName(n)
+	case op == store.NamePut:
+		_, err = ch.updateName(n)
+	}
+	return err
 }

@@ -59,20 +59,25 @@ func (c *Client) ReadName(ctx context.Context, kind store.NameKind, name string)
 	return NameOf(reply.Names[0]), nil
 }
 
-// ListNames implements [store.Names].
+// ListNames implements [store.Names]. Large entries are fetched in several calls, for one
+// answer holds only so much.
 func (c *Client) ListNames(ctx context.Context, kind store.NameKind, owner, after string, limit int) ([]store.Name, error) {
-	var reply pb.ReadNamesReply
-	err := c.atLeader(ctx, MethodReadNames, &pb.ReadNamesRequest{
-		Kind: uint32(kind), Owner: owner, After: after, Limit: uint32(max(limit, 0)),
-	}, &reply)
-	if err != nil {
-		return nil, err
+	out := []store.Name{}
+	for {
+		var reply pb.ReadNamesReply
+		err := c.atLeader(ctx, MethodReadNames, &pb.ReadNamesRequest{
+			Kind: uint32(kind), Owner: owner, After: after, Limit: uint32(max(limit-len(out), 0)), MaxBytes: namesBytes,
+		}, &reply)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range reply.Names {
+			out, after = append(out, NameOf(r)), r.Name
+		}
+		if !reply.More {
+			return out, nil
+		}
 	}
-	out := make([]store.Name, 0, len(reply.Names))
-	for _, r := range reply.Names {
-		out = append(out, NameOf(r))
-	}
-	return out, nil
 }
 
 // UpdateName implements [store.Names].
@@ -90,4 +95,20 @@ func (c *Client) DeleteName(ctx context.Context, kind store.NameKind, name strin
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_DeleteName{DeleteName: &pb.DeleteName{
 		Kind: uint32(kind), Name: name, Gen: gen,
 	}}}, nil)
+}
+
+// CommitNames implements [store.Names].
+func (c *Client) CommitNames(ctx context.Context, changes ...store.NameChange) error {
+	if err := store.CheckNameChanges(changes); err != nil {
+		return err
+	}
+	commit := &pb.CommitNames{}
+	for _, change := range changes {
+		n := change.Name
+		if change.Op != store.NamePut {
+			n = store.Name{Kind: n.Kind, Name: n.Name, ID: n.ID, Gen: n.Gen}
+		}
+		commit.Changes = append(commit.Changes, &pb.NameChange{Op: uint32(change.Op), Name: RowOfName(n)})
+	}
+	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_CommitNames{CommitNames: commit}}, nil)
 }

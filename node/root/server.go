@@ -3,6 +3,7 @@ package root
 import (
 	"context"
 	"encoding/binary"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -132,7 +133,9 @@ func grows(cmd []byte) bool {
 	if len(cmd) == 0 || proto.Unmarshal(cmd[1:], &c) != nil {
 		return true // the state machine refuses it
 	}
-	return c.GetCreateName() != nil
+	return c.GetCreateName() != nil || slices.ContainsFunc(c.GetCommitNames().GetChanges(), func(c *pb.NameChange) bool {
+		return c.GetOp() == uint32(store.NamePut) && c.GetName().GetId() == 0
+	})
 }
 
 // watch answers with the changes since an epoch, waiting for the first one.
@@ -224,40 +227,46 @@ func (s *Server) readNames(ctx context.Context, _ fabric.Peer, req *fabric.Messa
 		reply.Epoch = binary.BigEndian.Uint64(v)
 	}
 	if r.Kind != 0 {
-		if reply.Names, err = selectNames(snap, &r); err != nil {
+		if reply.Names, reply.More, err = selectNames(snap, &r); err != nil {
 			return nil, err
 		}
 	}
 	return encode(reply)
 }
 
-// maxNames bounds one answer of readNames.
-const maxNames = 10_000
+// maxNames bounds one answer of readNames; namesBytes keeps it within what the fabric carries.
+const (
+	maxNames   = 10_000
+	namesBytes = 3 << 20
+)
 
-func selectNames(rows raftgroup.Rows, r *pb.ReadNamesRequest) ([]*pb.NameRow, error) {
+func selectNames(rows raftgroup.Rows, r *pb.ReadNamesRequest) (out []*pb.NameRow, more bool, err error) {
 	kind := store.NameKind(r.Kind)
 	if r.Name != "" {
 		v, ok, err := rows.Get(keyName(kind, r.Name))
 		if err != nil || !ok {
-			return nil, err
+			return nil, false, err
 		}
 		row := &pb.NameRow{}
-		return []*pb.NameRow{row}, decodeRow(v, row)
+		return []*pb.NameRow{row}, false, decodeRow(v, row)
 	}
 	it, err := rows.Iter(append(keyName(kind, r.After), 0), keyName(kind+1, ""))
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	defer it.Close()
-	var out []*pb.NameRow
+	size := 0
 	for limit := min(int(r.Limit), maxNames); len(out) < limit && it.Next(); {
+		if r.MaxBytes > 0 && size > int(r.MaxBytes) {
+			return out, true, it.Close()
+		}
 		row := &pb.NameRow{}
 		if err := decodeRow(it.Value(), row); err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		if r.Owner == "" || row.Owner == r.Owner {
-			out = append(out, row)
+			out, size = append(out, row), size+len(it.Value())
 		}
 	}
-	return out, it.Close()
+	return out, false, it.Close()
 }

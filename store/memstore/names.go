@@ -10,9 +10,6 @@ import (
 	"cairn/store"
 )
 
-// maxAttrs bounds [store.Name.Attrs], in bytes.
-const maxAttrs = 256 << 10
-
 // registry is the state behind [store.Names].
 type registry struct {
 	mu     sync.Mutex
@@ -36,7 +33,7 @@ func noSuchName(op, name string) error {
 }
 
 func checkAttrs(op string, n store.Name) error {
-	if len(n.Attrs) > maxAttrs {
+	if len(n.Attrs) > store.MaxNameAttrs {
 		return &store.Error{Op: op, Kind: store.KindTooLarge, Resource: n.Name, Hint: "attributes may have 256 KiB"}
 	}
 	return nil
@@ -60,13 +57,17 @@ func (s *Store) CreateName(ctx context.Context, n store.Name) (store.Name, error
 	if have, ok := r.byKind[n.Kind][n.Name]; ok {
 		return copyName(have), &store.Error{Op: op, Kind: store.KindExists, Resource: n.Name}
 	}
+	return r.createLocked(n, store.TimeOf(s.clock())), nil
+}
+
+func (r *registry) createLocked(n store.Name, now store.Time) store.Name {
 	if r.byKind[n.Kind] == nil {
 		r.byKind[n.Kind] = make(map[string]store.Name)
 	}
 	r.nextID[n.Kind]++
-	n.ID, n.Gen, n.Created = r.nextID[n.Kind], 1, store.TimeOf(s.clock())
+	n.ID, n.Gen, n.Created = r.nextID[n.Kind], 1, now
 	r.byKind[n.Kind][n.Name] = copyName(n)
-	return copyName(n), nil
+	return copyName(n)
 }
 
 // Lookup implements [store.Names].
@@ -123,10 +124,14 @@ func (s *Store) UpdateName(ctx context.Context, n store.Name) (store.Name, error
 	if err != nil {
 		return store.Name{}, err
 	}
+	return r.updateLocked(have, n), nil
+}
+
+func (r *registry) updateLocked(have, n store.Name) store.Name {
 	have.Owner, have.State, have.Attrs = n.Owner, n.State, bytes.Clone(n.Attrs)
 	have.Gen++
 	r.byKind[n.Kind][n.Name] = have
-	return copyName(have), nil
+	return copyName(have)
 }
 
 // DeleteName implements [store.Names].
@@ -141,6 +146,35 @@ func (s *Store) DeleteName(ctx context.Context, kind store.NameKind, name string
 		return err
 	}
 	delete(r.byKind[kind], name)
+	return nil
+}
+
+// CommitNames implements [store.Names].
+func (s *Store) CommitNames(ctx context.Context, changes ...store.NameChange) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := store.CheckNameChanges(changes); err != nil {
+		return err
+	}
+	r := &s.names
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range changes {
+		if have := r.byKind[c.Name.Kind][c.Name.Name]; have.ID != c.Name.ID || have.Gen != c.Name.Gen {
+			return &store.Error{Op: "commit names", Kind: store.KindConflict, Resource: c.Name.Name, Hint: "it was changed meanwhile; read it again"}
+		}
+	}
+	for _, c := range changes {
+		switch n := c.Name; {
+		case c.Op == store.NameDelete:
+			delete(r.byKind[n.Kind], n.Name)
+		case c.Op == store.NamePut && n.ID == 0:
+			r.createLocked(n, store.TimeOf(s.clock()))
+		case c.Op == store.NamePut:
+			r.updateLocked(r.byKind[n.Kind][n.Name], n)
+		}
+	}
 	return nil
 }
 

@@ -113,3 +113,18 @@ func (s *suite) testNameList(t *testing.T) {
 	require.Equal(t, []string{base + "d"}, list(owner, base+"c", 2))
 	require.Equal(t, []string{base + "b"}, list("", base+"a", 1))
 }
+
+// A page may be larger than any one message between nodes.
+func (s *suite) testLargeNames(t *testing.T) {
+	ctx, owner := deadline(t), s.unique("owner")
+	const count = 17
+	for range count {
+		_, err := s.CreateName(ctx, store.Name{Kind: store.NamePolicy, Name: s.unique("large"), Owner: owner, Attrs: make([]byte, store.MaxNameAttrs)})
+		require.NoError(t, err)
+	}
+	for _, limit := range []int{count + 1, count - 1} {
+		names, err := s.ListNames(ctx, store.NamePolicy, owner, "", limit)
+		require.NoError(t, err)
+		require.Equal(t, min(limit, count), len(names))
+	}
+}
