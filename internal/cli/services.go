@@ -16,6 +16,7 @@ import (
 	file "cairn/fileapi/machine"
 	"cairn/iam"
 	"cairn/internal/egress"
+	"cairn/internal/table"
 	"cairn/kms"
 	"cairn/kms/rootkey"
 	"cairn/node"
@@ -50,7 +51,9 @@ func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egre
 }
 
 // machines are what the services bring to the metadata's hosts.
-func machines() []store.Machine { return []store.Machine{object.New(), block.New(), file.New()} }
+func machines() []store.Machine {
+	return []store.Machine{object.New(), block.New(), file.New(), table.Machine{}}
+}
 
 // startAdmin needs no quorum: how a cluster is must be told above all when it is
 // not well.

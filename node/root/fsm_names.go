@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/table"
 	pb "cairn/proto"
 	"cairn/store"
 )
@@ -50,6 +51,8 @@ func namespaceKind(k store.NameKind) (store.Kind, bool) {
 		return store.KindFile, true
 	case store.NameVolume:
 		return store.KindBlock, true
+	case table.NameKind:
+		return table.Kind, true
 	}
 	return 0, false
 }
