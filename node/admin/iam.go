@@ -121,7 +121,7 @@ func (s *Server) addDevice(r *http.Request) (any, error) {
 		return nil, err
 	}
 	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.User)
-	return Device(d), err
+	return Device{Serial: d.Serial, User: d.Account, Seed: d.Seed}, err
 }
 
 func (s *Server) removeDevice(r *http.Request) (any, error) {
