@@ -11,7 +11,8 @@ import (
 	"cairn/store"
 )
 
-var errUnsigned = &access.Error{Status: http.StatusForbidden, Code: "MissingAuthenticationToken", Message: "Request is missing Authentication Token"}
+// ErrUnsigned refuses a request without a signature.
+var ErrUnsigned = &access.Error{Status: http.StatusForbidden, Code: "MissingAuthenticationToken", Message: "Request is missing Authentication Token"}
 
 // What is wrong with the cluster, with the names and addresses of its nodes, is for its log.
 const tryAgain = "The request cannot be carried out at the moment. Try again."
@@ -32,10 +33,10 @@ var kinds = map[store.ErrKind]access.Error{
 	store.KindCanceled:    {Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable", Message: tryAgain},
 }
 
-// word returns any error as the client is to read it.
-func (a *API) word(err error) *access.Error {
-	if a.Errors != nil {
-		if e := a.Errors(err); e != nil {
+// Word returns any error as the client is to read it. own is [API.Errors].
+func Word(err error, own func(error) *access.Error) *access.Error {
+	if own != nil {
+		if e := own(err); e != nil {
 			return e
 		}
 	}
@@ -74,7 +75,7 @@ func ofSignature(e *sigv4.Error) *access.Error {
 		return access.Errorf(forbidden, "SignatureDoesNotMatch", "Signature expired: the request's time is more than 15 minutes from the server's.")
 	case sigv4.AccessDenied:
 		if e == sigv4.ErrNotSigned {
-			return errUnsigned
+			return ErrUnsigned
 		}
 		return access.Errorf(forbidden, "AccessDenied", "%s", e.Message)
 	}
@@ -83,7 +84,7 @@ func ofSignature(e *sigv4.Error) *access.Error {
 
 // refusal answers an error.
 func (a *API) refusal(r *access.Request, err error) *access.Reply {
-	e, fault := a.word(err), "Sender"
+	e, fault := Word(err, a.Errors), "Sender"
 	if e.Status >= http.StatusInternalServerError {
 		fault = "Receiver"
 	}

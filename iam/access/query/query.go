@@ -90,7 +90,7 @@ func (a *API) run(r *access.Request, refused error) error {
 	case err != nil:
 		return err
 	case r.Who == nil && !op.unsigned:
-		return errUnsigned
+		return ErrUnsigned
 	case !known:
 		return access.Errorf(http.StatusBadRequest, "InvalidAction", "The action %.64q is not valid for this web service, or not offered by Cairn.", form.child("Action").text())
 	}
@@ -98,11 +98,17 @@ func (a *API) run(r *access.Request, refused error) error {
 	if err := form.decode(reflect.ValueOf(in).Elem()); err != nil {
 		return err
 	}
+	return op.Run(r, in)
+}
+
+// Run validates an input and runs the operation. It sets the request's Input and Output as far
+// as it gets.
+func (o Operation) Run(r *access.Request, in any) error {
 	if err := access.Validate(in); err != nil {
 		return err
 	}
 	r.Input = in
-	out, err := op.run(r, in)
+	out, err := o.run(r, in)
 	if err == nil {
 		r.Output = out
 	}
