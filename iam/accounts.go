@@ -2,12 +2,27 @@ package iam
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
+	"strings"
 
 	"cairn/store"
 )
 
-// Account is a person or a program with a name of its own.
+// AccountID returns the 12 digits by which AWS's APIs name the account of a canonical id.
+// Policies hold these numbers, so the derivation must never change.
+func AccountID(canonicalID string) string {
+	sum := sha256.Sum256([]byte(canonicalID))
+	return fmt.Sprintf("%012d", binary.BigEndian.Uint64(sum[:])%1_000_000_000_000)
+}
+
+func validAccountID(s string) bool { return len(s) == 12 && strings.Trim(s, "0123456789") == "" }
+
+// RootARN returns the ARN of an account's root.
+func RootARN(accountID string) string { return "arn:aws:iam::" + accountID + ":root" }
+
+// Account is a tenant: it owns buckets, volumes, filesystems and keys, and has users and roles.
 type Account struct {
 	Name        string
 	CanonicalID string
@@ -79,6 +94,30 @@ func (s *Service) Find(ctx context.Context, idOrName string) (Account, error) {
 	}
 	n, err := s.names.Lookup(ctx, store.NameAccount, idOrName)
 	return accountOf(n), err
+}
+
+// AccountByID returns the account of a number. Error: [store.KindNotFound].
+func (s *Service) AccountByID(ctx context.Context, accountID string) (Account, error) {
+	id, ok := s.accountIDs.Load(accountID)
+	if !ok && validAccountID(accountID) {
+		err := s.each(ctx, store.NameAccount, "", func(n store.Name) error {
+			s.accountIDs.Store(AccountID(n.Owner), n.Owner)
+			return nil
+		})
+		if err != nil {
+			return Account{}, err
+		}
+		id, ok = s.accountIDs.Load(accountID)
+	}
+	if !ok {
+		return Account{}, noAccount(accountID)
+	}
+	n, err := s.accountRow(ctx, id.(string))
+	return accountOf(n), err
+}
+
+func noAccount(id string) error {
+	return &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", id), Hint: "`cairn account list` shows those that exist"}
 }
 
 // RemoveAccount removes an account and its access keys. An account that owns buckets, filesystems or

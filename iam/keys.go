@@ -19,7 +19,7 @@ type Key struct {
 // CreateKey gives an account a new access key. The result is the only time that
 // the secret is told.
 func (s *Service) CreateKey(ctx context.Context, account string) (Key, error) {
-	return s.AddKey(ctx, account, newKeyID(), newSecret())
+	return s.AddKey(ctx, account, NewID("AKIA"), newSecret())
 }
 
 // AddKey gives an account an access key with a chosen id (3 to 128 printable ASCII

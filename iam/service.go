@@ -1,7 +1,6 @@
 package iam
 
 import (
-	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
@@ -13,7 +12,7 @@ import (
 	"cairn/store"
 )
 
-// RootAccount is the name of the account that administers the cluster.
+// RootAccount is the name of the account whose root administers the cluster.
 const RootAccount = "root"
 
 // pageSize is how many names are listed at a time.
@@ -23,16 +22,37 @@ const pageSize = 500
 type Service struct {
 	names  store.Names
 	sealed cipher.AEAD
+	tokens tokenKey
 
-	// accountNames has the names of the canonical ids that Account was asked for; "" if the
-	// account is gone. Neither ever changes.
-	accountNames sync.Map
+	// accountNames has the names of the canonical ids that Settings was asked for, "" if the
+	// account is gone; accountIDs the canonical ids of accounts' numbers. Neither ever changes.
+	accountNames, accountIDs sync.Map
+
+	budgets sync.Map // *budget by canonical id
+
+	settings             *rowCache[Settings]
+	keys                 *rowCache[openKey]
+	users, groups, roles *rowCache[holder]
+	policies             *rowCache[Source]
+	sessions             memo[string, *claims] // by their tokens
+	sessionPolicies      memo[string, *Source] // by their documents
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every
 // node of the cluster must be given the same.
 func New(names store.Names, clusterKey [32]byte) *Service {
-	block, err := aes.NewCipher(clusterKey[:])
+	s := &Service{
+		names: names, sealed: newAEAD(clusterKey), tokens: clusterKey,
+		users: holders(store.NameUser, "user"), groups: holders(store.NameGroup, "group"), roles: holders(store.NameRole, "role"),
+		policies: &rowCache[Source]{kind: store.NamePolicy, prepare: prepareManaged},
+		settings: &rowCache[Settings]{kind: store.NameAccount, prepare: settingsOf},
+	}
+	s.keys = &rowCache[openKey]{kind: store.NameAccessKey, prepare: s.prepareKey}
+	return s
+}
+
+func newAEAD(key [32]byte) cipher.AEAD {
+	block, err := aes.NewCipher(key[:])
 	if err != nil {
 		panic("iam: " + err.Error()) // only for a wrong key length
 	}
@@ -40,49 +60,7 @@ func New(names store.Names, clusterKey [32]byte) *Service {
 	if err != nil {
 		panic("iam: " + err.Error())
 	}
-	return &Service{names: names, sealed: aead}
-}
-
-// Identity is who an access key belongs to, or a service of the cluster.
-type Identity struct {
-	CanonicalID string // 64 hex digits, the owner of what the account makes
-	DisplayName string // the account's name
-	AccessKey   string
-	Secret      string
-
-	Service *ServiceCall // nil for an account
-}
-
-// Root reports whether the identity is the cluster's root account.
-func (i *Identity) Root() bool { return i.DisplayName == RootAccount }
-
-// Authenticate returns whose an access key is. Errors: [store.KindNotFound] if
-// there is no such key or its account is gone, [store.KindCorrupt] if its secret
-// cannot be opened with the cluster's key.
-func (s *Service) Authenticate(ctx context.Context, accessKey string) (*Identity, error) {
-	if !validKeyID(accessKey) {
-		return nil, noSuchKey("authenticate", accessKey)
-	}
-	key, err := s.names.Lookup(ctx, store.NameAccessKey, accessKey)
-	if err != nil {
-		return nil, err
-	}
-	account, err := s.names.Lookup(ctx, store.NameAccount, key.Owner)
-	if err != nil {
-		return nil, err
-	}
-	accountID, secret, err := s.open(key)
-	if err != nil {
-		return nil, err
-	}
-	if account.ID != accountID || account.State != store.NameActive {
-		return nil, noSuchKey("authenticate", accessKey)
-	}
-	return &Identity{CanonicalID: account.Owner, DisplayName: account.Name, AccessKey: accessKey, Secret: secret}, nil
-}
-
-func noSuchKey(op, id string) error {
-	return &store.Error{Op: op, Kind: store.KindNotFound, Reason: "access-key", Resource: id, Hint: "list the keys of an account with: cairn iam key list"}
+	return aead
 }
 
 // randomBytes returns n bytes from the system.
@@ -94,10 +72,9 @@ func randomBytes(n int) []byte {
 
 func newCanonicalID() string { return hex.EncodeToString(randomBytes(32)) }
 
-// newKeyID returns an id of 20 letters and digits, as AWS's are.
-func newKeyID() string {
-	return "AKIA" + base32.StdEncoding.EncodeToString(randomBytes(10))
-}
+// NewID returns an id of 20 letters and digits, as AWS's are. Its prefix tells of what: AIDA a user,
+// AGPA a group, AROA a role, ANPA a policy, AKIA an access key, ASIA that of a session.
+func NewID(prefix string) string { return prefix + base32.StdEncoding.EncodeToString(randomBytes(10)) }
 
 // newSecret returns a secret of 40 characters.
 func newSecret() string { return base64.StdEncoding.EncodeToString(randomBytes(30)) }

@@ -59,7 +59,7 @@ func (q *request) authenticateForm(form *postform.Form) (*postform.Policy, error
 		return nil, err
 	}
 	claim.Token = f["x-amz-security-token"]
-	if q.who, err = q.g.auth.AuthenticateForm(q.ctx(), claim, f["policy"]); err != nil {
+	if q.who, err = q.g.auth.AuthenticateForm(q.ctx(), claim, f["policy"], q.g.now()); err != nil {
 		return nil, err
 	}
 	return postform.ParsePolicy(f["policy"])

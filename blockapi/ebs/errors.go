@@ -83,7 +83,7 @@ func toEBS(err error) *apiError {
 func ofSignature(e *sigv4.Error) *apiError {
 	exception := "InvalidSignatureException"
 	switch e.Code {
-	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
+	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken, sigv4.ExpiredToken:
 		exception = "UnrecognizedClientException"
 	case sigv4.AccessDenied:
 		exception = "MissingAuthenticationTokenException"

@@ -104,7 +104,7 @@ func ofSignature(e *sigv4.Error) *apiError {
 	switch e.Code {
 	case sigv4.RequestTimeTooSkewed:
 		return &apiError{"RequestExpired", "Request has expired."}
-	case sigv4.SignatureDoesNotMatch, sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
+	case sigv4.SignatureDoesNotMatch, sigv4.InvalidAccessKeyID, sigv4.InvalidToken, sigv4.ExpiredToken:
 		return &apiError{"AuthFailure", "AWS was not able to validate the provided access credentials"}
 	}
 	return &apiError{"AuthFailure", e.Error()}

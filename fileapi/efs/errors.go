@@ -73,7 +73,7 @@ func toEFS(err error) *apiError {
 func ofSignature(e *sigv4.Error) *apiError {
 	code := "InvalidSignatureException"
 	switch e.Code {
-	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
+	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken, sigv4.ExpiredToken:
 		code = "UnrecognizedClientException"
 	case sigv4.AccessDenied:
 		code = "MissingAuthenticationTokenException"

@@ -84,13 +84,14 @@ func (g *Gate) Close() {
 // Request is a signed request with its body.
 type Request struct {
 	*http.Request
-	ID    string // as the answer's header has it
-	Who   *iam.Identity
-	Path  string // decoded once
-	Query uri.Query
-	Body  []byte
-	Sum   [sha256.Size]byte // of the body
-	path  string            // as it was sent
+	ID     string // as the answer's header has it
+	Who    *iam.Identity
+	Origin *iam.Origin
+	Path   string // decoded once
+	Query  uri.Query
+	Body   []byte
+	Sum    [sha256.Size]byte // of the body
+	path   string            // as it was sent
 
 	// What was asked and answered, as far as the protocol got in decoding it.
 	Operation     string
@@ -113,7 +114,7 @@ type Reply struct {
 // [*store.Error].
 func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byte, answer func(*Request, error) *Reply) {
 	began := time.Now()
-	q := &Request{Request: r, ID: newID()}
+	q := &Request{Request: r, ID: newID(), Origin: iam.OriginOf(r, g.cfg.Region, began)}
 	conn := http.NewResponseController(w)
 	err, slots := g.recognize(q), g.slots
 	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"time"
 
+	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/internal/uri"
 	"cairn/store"
@@ -90,7 +91,14 @@ func (g *Gate) identify(q *Request) error {
 		return err
 	}
 	q.Who = who.Identity
+	q.Request = q.WithContext(iam.WithCaller(q.Context(), q.Who, q.Origin))
 	return nil
+}
+
+// Authorize is [iam.Identity.Authorize] of the request's caller and origin.
+func (q *Request) Authorize(r iam.Request) error {
+	r.Origin = q.Origin
+	return q.Who.Authorize(&r)
 }
 
 // newID returns a random id of the form that AWS gives its answers.

@@ -7,6 +7,7 @@ import (
 
 // condition is one operator with one key.
 type condition struct {
+	operator   string // as it was written
 	key        string // in lower case
 	values     []value
 	quantifier quantifier
@@ -32,7 +33,7 @@ type value struct {
 }
 
 func parseCondition(name, key string, texts []string, variables bool) (condition, error) {
-	c := condition{key: strings.ToLower(key)}
+	c := condition{operator: name, key: strings.ToLower(key)}
 	base, ifExists := strings.CutSuffix(name, "IfExists")
 	if rest, ok := strings.CutPrefix(base, "ForAnyValue:"); ok {
 		base, c.quantifier = rest, forAny

@@ -1,4 +1,4 @@
-// Package policy reads and evaluates resource policies in the language of AWS IAM.
+// Package policy reads and evaluates policies in the language of AWS IAM.
 //
 // [Parse] is strict, because a statement that is misread fails open: an unknown or
 // repeated element, an unknown operator and a value that is not of its operator's type

@@ -6,8 +6,25 @@ import (
 	"strings"
 )
 
-// MaxSize is the size of the largest policy, in bytes.
-const MaxSize = 20 << 10
+// Kind is what a policy is attached to.
+type Kind uint8
+
+// The kinds.
+const (
+	OfBucket     Kind = iota // statements name principals and resources
+	OfIdentity               // of a user, group, role or session: they name no principal
+	OfTrust                  // who may assume a role: they name no resource
+	OfKey                    // they name principals and resources
+	OfFilesystem             // they name principals, and may name resources
+)
+
+// MaxSize returns the size of the largest policy of the kind, in bytes.
+func (k Kind) MaxSize() int {
+	if k == OfKey || k == OfIdentity {
+		return 32 << 10
+	}
+	return 20 << 10
+}
 
 // The versions of the language. The first, which is the default, has no variables.
 const (
@@ -15,10 +32,10 @@ const (
 	version2012 = "2012-10-17"
 )
 
-// Parse compiles a resource policy. Its errors are for the policy's author.
-func Parse(doc []byte) (*Policy, error) {
-	if len(doc) > MaxSize {
-		return nil, fmt.Errorf("the policy has %d bytes; at most %d are allowed", len(doc), MaxSize)
+// Parse compiles a policy. Its errors are for the policy's author.
+func Parse(kind Kind, doc []byte) (*Policy, error) {
+	if len(doc) > kind.MaxSize() {
+		return nil, fmt.Errorf("the policy has %d bytes; at most %d are allowed", len(doc), kind.MaxSize())
 	}
 	root, err := decode(doc)
 	if err != nil {
@@ -37,12 +54,13 @@ func Parse(doc []byte) (*Policy, error) {
 	}
 	p := &Policy{}
 	for i, v := range oneOrMany(statements) {
-		s := parser{variables: version == version2012}
+		s := parser{kind: kind, variables: version == version2012}
 		if err := s.parse(v); err != nil {
 			return nil, fmt.Errorf("statement %d: %w", i+1, err)
 		}
+		s.Effect, s.Public = s.effect, kind != OfIdentity && s.public()
+		p.public = p.public || s.Public
 		p.statements, p.outlines = append(p.statements, s.statement), append(p.outlines, s.Outline)
-		p.public = p.public || s.public()
 	}
 	return p, nil
 }
@@ -60,6 +78,7 @@ func optionalText(o object, name string) error {
 type parser struct {
 	statement
 	Outline
+	kind      Kind
 	variables bool
 }
 
@@ -71,6 +90,9 @@ func (p *parser) parse(v any) error {
 	err := o.only("Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
 	if err := errors.Join(err, optionalText(o, "Sid")); err != nil {
 		return err
+	}
+	if sid, given := o.get("Sid"); given {
+		p.Sid = sid.(string)
 	}
 	for _, step := range []func(object) error{p.parseEffect, p.parsePrincipals, p.parseActions, p.parseResources, p.parseConditions} {
 		if err := step(o); err != nil {
@@ -93,6 +115,16 @@ func either(o object, name string) (v any, not bool, err error) {
 	return v, not, nil
 }
 
+// without refuses the element of that name, and the one with Not before it.
+func without(o object, name, where string) error {
+	for _, element := range []string{name, "Not" + name} {
+		if _, given := o.get(element); given {
+			return fmt.Errorf("%s has no %s", where, element)
+		}
+	}
+	return nil
+}
+
 func (p *parser) parseEffect(o object) error {
 	v, _ := o.get("Effect")
 	switch effect, _ := v.(string); effect {
@@ -107,6 +139,10 @@ func (p *parser) parseEffect(o object) error {
 }
 
 func (p *parser) parsePrincipals(o object) error {
+	if p.kind == OfIdentity {
+		p.everyone = true
+		return without(o, "Principal", "the policy of an identity")
+	}
 	v, not, err := either(o, "Principal")
 	if err != nil {
 		return err
@@ -115,7 +151,7 @@ func (p *parser) parsePrincipals(o object) error {
 		return errors.New("NotPrincipal with Allow would let in everybody else; use it with Deny")
 	}
 	if s, _ := v.(string); s == "*" {
-		p.everyone = true
+		p.everyone, p.Everyone = true, true
 		return nil
 	}
 	types, _ := v.(object)
@@ -138,7 +174,7 @@ func (p *parser) parsePrincipals(o object) error {
 			}
 		}
 	}
-	p.Principals = p.principals
+	p.Principals, p.Everyone = p.principals, p.everyone
 	return nil
 }
 
@@ -157,6 +193,10 @@ func (p *parser) parseActions(o object) (err error) {
 }
 
 func (p *parser) parseResources(o object) (err error) {
+	if err := without(o, "Resource", "a trust policy"); p.kind == OfTrust || p.kind == OfFilesystem && err == nil {
+		p.notResource = true // none is left out
+		return err
+	}
 	if p.Resources, p.notResource, err = eitherTexts(o, "Resource"); err != nil {
 		return err
 	}

@@ -39,6 +39,10 @@ const (
 
 // Outline is what one statement names, be it with or without Not.
 type Outline struct {
+	Sid        string
+	Effect     Decision    // [Allow] or [Deny]
+	Everyone   bool        // "*" is among the principals
+	Public     bool        // see [Policy.Public]
 	Principals []Principal // without "*"
 	Actions    []string
 	Resources  []string
@@ -50,7 +54,9 @@ func (p *Policy) Outlines() []Outline { return p.outlines }
 
 // Request is what a policy is asked.
 type Request struct {
-	Principals []Principal // all names of the caller; none if it is anonymous
+	Principals []Principal // the names of the caller itself; none if it is anonymous
+	Role       []Principal // of the role that it has assumed
+	Account    []Principal // of the account that it is part of
 	Action     string      // such as "s3:GetObject"
 	Resource   string      // an ARN
 	Context    Context
@@ -64,18 +70,19 @@ type Context interface {
 	Values(key string) []string
 }
 
-// Decision is what a policy says to a request.
+// Decision is what a policy says to a request. Of two, the greater counts.
 type Decision uint8
 
 // The decisions.
 const (
-	Silent Decision = iota // no statement applies: the implicit deny
+	Silent       Decision = iota // no statement applies: the implicit deny
+	AllowAccount                 // the caller's account may, and has to say who in it does
+	AllowRole                    // the caller's role may, within the limits of the session
 	Allow
 	Deny // explicit: it overrides every Allow, of whichever policy
 )
 
-// Evaluate returns Deny if a statement that denies applies, else Allow if one that
-// allows does.
+// Evaluate returns the greatest decision of the statements that apply.
 func (p *Policy) Evaluate(r *Request) Decision {
 	e := evaluation{context: r.Context, steps: maxSteps}
 	action := strings.ToLower(r.Action)
@@ -85,21 +92,82 @@ func (p *Policy) Evaluate(r *Request) Decision {
 		if s.effect == decision {
 			continue
 		}
-		if e.matchAny(s.actions, action) != s.notAction && s.names(r.Principals) &&
-			e.matchAny(s.resources, r.Resource) != s.notResource && e.holdAll(s.conditions) {
-			decision = s.effect
-		}
-		if decision == Deny || e.exhausted() {
+		said, _ := e.apply(s, action, r)
+		if decision = max(decision, said); decision == Deny || e.exhausted() {
 			return Deny
 		}
 	}
 	return decision
 }
 
-// names reports whether the statement is about a caller.
+// mismatch is the first element of a statement that keeps it from applying.
+type mismatch uint8
+
+const (
+	applies mismatch = iota
+	otherAction
+	otherPrincipal
+	otherResource
+	conditionFails
+)
+
+// apply returns what one statement says. action is the request's in lower case.
+func (e *evaluation) apply(s *statement, action string, r *Request) (Decision, mismatch) {
+	if e.matchAny(s.actions, action) == s.notAction {
+		return Silent, otherAction
+	}
+	reach := s.reach(r)
+	switch {
+	case reach == Silent:
+		return Silent, otherPrincipal
+	case e.matchAny(s.resources, r.Resource) == s.notResource:
+		return Silent, otherResource
+	case !e.holdAll(s.conditions):
+		return Silent, conditionFails
+	case s.effect == Deny:
+		return Deny, applies
+	}
+	return reach, applies
+}
+
+// reach returns what the statement would allow by how it names the caller. NotPrincipal spares
+// whom it names or whose role it names: to name an account spares its root alone.
+func (s *statement) reach(r *Request) Decision {
+	reach := Silent
+	switch {
+	case s.everyone || s.names(r.Principals):
+		reach = Allow
+	case s.names(r.Role):
+		reach = AllowRole
+	case s.names(r.Account):
+		reach = AllowAccount
+	}
+	switch {
+	case !s.notPrincipal:
+		return reach
+	case reach >= AllowRole:
+		return Silent
+	}
+	return Allow
+}
+
 func (s *statement) names(caller []Principal) bool {
-	named := s.everyone || slices.ContainsFunc(caller, func(p Principal) bool { return slices.Contains(s.principals, p) })
-	return named != s.notPrincipal
+	return slices.ContainsFunc(caller, func(p Principal) bool { return slices.Contains(s.principals, p) })
+}
+
+// Bind returns the policy with other names for some principals of type [AWS]. Its outlines stay.
+func (p *Policy) Bind(names map[string]string) *Policy {
+	bound := &Policy{statements: slices.Clone(p.statements), outlines: p.outlines, public: p.public}
+	for i := range bound.statements {
+		s := &bound.statements[i]
+		s.principals = slices.Clone(s.principals)
+		for j, old := range s.principals {
+			if name, ok := names[old.Name]; ok && old.Type == AWS {
+				s.principals[j].Name = name
+			}
+		}
+	}
+	return bound
 }
 
 // maxSteps bounds an evaluation to about a millisecond. A step compares one token of a

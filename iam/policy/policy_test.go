@@ -20,7 +20,7 @@ func document(statements ...string) []byte {
 
 func mustParse(t testing.TB, statements ...string) *Policy {
 	t.Helper()
-	p, err := Parse(document(statements...))
+	p, err := Parse(OfBucket, document(statements...))
 	require.NoError(t, err)
 	return p
 }
@@ -133,7 +133,7 @@ func TestAllOperatorsAndKeysMustHold(t *testing.T) {
 }
 
 func TestTheFirstVersionHasNoVariables(t *testing.T) {
-	p, err := Parse([]byte(`{"Statement":{"Effect":"Allow","Principal":"*","Action":"*","Resource":"arn:${k:v}"}}`))
+	p, err := Parse(OfBucket, []byte(`{"Statement":{"Effect":"Allow","Principal":"*","Action":"*","Resource":"arn:${k:v}"}}`))
 	require.NoError(t, err)
 	require.Equal(t, Allow, p.Evaluate(&Request{Resource: "arn:${k:v}"}))
 }
@@ -142,30 +142,30 @@ func TestRefused(t *testing.T) {
 	with := func(old, new string) string { return string(document(strings.Replace(allowAll, old, new, 1))) }
 	condition := func(c string) string { return string(document(allowIf(c))) }
 	for doc, want := range map[string]string{
-		``:                                  "not valid JSON",
-		`[]`:                                "one JSON object",
-		`{"Statement"}`:                     "not valid JSON",
-		string(document(allowAll)) + "{}":   "one JSON object",
-		"{\"Id\":\"\xff\"}":                 "UTF-8",
-		strings.Repeat("[", 9000):           "too deeply",
-		strings.Repeat(" ", MaxSize+1):      "at most 20480",
-		`{"Version":"2020-01-01"}`:          "Version",
-		`{"Version":{}}`:                    "Version",
-		`{"Statement":[]}`:                  "no Statement",
-		`{"Statement":[1]}`:                 "must be an object",
-		with(`"Effect"`, `"effect"`):        `unknown element "effect"`,
-		with(`"Allow"`, `"allow"`):          "Allow or Deny",
-		with(`{`, `{"Effect":"Deny",`):      "twice",
-		with(`{`, `{"NotAction":"x:y",`):    "either Action or NotAction",
-		with(`"Principal":"*",`, ``):        "either Principal",
-		with(`"Principal`, `"NotPrincipal`): "use it with Deny",
-		with(`l":"*"`, `l":"bob"`):          "a principal is",
-		with(`l":"*"`, `l":{"AWS":"a*"}`):   "without wildcards",
-		with(`l":"*"`, `l":{"AWS":[]}`):     "empty",
-		with(`n":"*"`, `n":"Get"`):          "no action",
-		with(`n":"*"`, `n":[1]`):            "list of strings",
-		with(`e":"*"`, `e":"b/*"`):          "no ARN",
-		with(`e":"*"`, `e":"arn:${k:v"`):    "variable",
+		``:                                "not valid JSON",
+		`[]`:                              "one JSON object",
+		`{"Statement"}`:                   "not valid JSON",
+		string(document(allowAll)) + "{}": "one JSON object",
+		"{\"Id\":\"\xff\"}":               "UTF-8",
+		strings.Repeat("[", 9000):         "too deeply",
+		strings.Repeat(" ", OfBucket.MaxSize()+1): "at most 20480",
+		`{"Version":"2020-01-01"}`:                "Version",
+		`{"Version":{}}`:                          "Version",
+		`{"Statement":[]}`:                        "no Statement",
+		`{"Statement":[1]}`:                       "must be an object",
+		with(`"Effect"`, `"effect"`):              `unknown element "effect"`,
+		with(`"Allow"`, `"allow"`):                "Allow or Deny",
+		with(`{`, `{"Effect":"Deny",`):            "twice",
+		with(`{`, `{"NotAction":"x:y",`):          "either Action or NotAction",
+		with(`"Principal":"*",`, ``):              "either Principal",
+		with(`"Principal`, `"NotPrincipal`):       "use it with Deny",
+		with(`l":"*"`, `l":"bob"`):                "a principal is",
+		with(`l":"*"`, `l":{"AWS":"a*"}`):         "without wildcards",
+		with(`l":"*"`, `l":{"AWS":[]}`):           "empty",
+		with(`n":"*"`, `n":"Get"`):                "no action",
+		with(`n":"*"`, `n":[1]`):                  "list of strings",
+		with(`e":"*"`, `e":"b/*"`):                "no ARN",
+		with(`e":"*"`, `e":"arn:${k:v"`):          "variable",
 
 		condition(`"StringEqual":{"k:k":"a"}`):         "no condition operator",
 		condition(`"NullIfExists":{"k:k":true}`):       "no condition operator",
@@ -177,7 +177,7 @@ func TestRefused(t *testing.T) {
 		condition(`"DateEquals":{"k:k":"today"}`):      "no date",
 		condition(`"IpAddress":{"k:k":"10.0.0.0/33"}`): "no address",
 	} {
-		_, err := Parse([]byte(doc))
+		_, err := Parse(OfBucket, []byte(doc))
 		require.ErrorContains(t, err, want, "%.200s", doc)
 	}
 }
@@ -225,7 +225,7 @@ func TestAnEvaluationThatTakesTooLongDenies(t *testing.T) {
 // followed to its resources and every fourth to its conditions.
 func BenchmarkEvaluate(b *testing.B) {
 	var statements []string
-	for i := 0; len(document(statements...)) < MaxSize-300; i++ {
+	for i := 0; len(document(statements...)) < OfBucket.MaxSize()-300; i++ {
 		resource := fmt.Sprintf("team-%d/*", i)
 		if i%4 == 0 {
 			resource = "*/reports/*.csv"
@@ -250,7 +250,7 @@ func FuzzPolicy(f *testing.F) {
 	f.Add(document(allowIf(`"IpAddress":{"aws:SourceIp":"10.0.0.0/8"},"DateLessThan":{"k:k":"2030-01-01"}`)), "2020-01")
 	f.Add(document(`{"Effect":"Deny","NotPrincipal":{"AWS":["1"]},"NotAction":"x:*","NotResource":"arn:*a?${*}"}`), "arn:aa*")
 	f.Fuzz(func(t *testing.T, doc []byte, text string) {
-		p, err := Parse(doc)
+		p, err := Parse(OfBucket, doc)
 		if err != nil {
 			return
 		}

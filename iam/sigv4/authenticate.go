@@ -74,16 +74,17 @@ func (a *Authenticator) claim(ctx context.Context, r *Request, now time.Time) (*
 	if err := c.Check(region, a.service, now); err != nil {
 		return nil, nil, err
 	}
-	who, err := a.identify(ctx, c)
+	who, err := a.identify(ctx, c, now)
 	return c, who, err
 }
 
-// AuthenticateForm verifies the signature of a POST form's policy.
-func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy string) (*Caller, error) {
+// AuthenticateForm verifies the signature of a POST form's policy. The caller puts
+// the field x-amz-security-token into the claim.
+func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy string, now time.Time) (*Caller, error) {
 	if err := c.CheckScope(a.region, a.service); err != nil {
 		return nil, err
 	}
-	who, err := a.identify(ctx, c)
+	who, err := a.identify(ctx, c, now)
 	if err != nil {
 		return nil, err
 	}
@@ -94,13 +95,24 @@ func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy s
 }
 
 // identify returns whose the claimed access key is. Nothing is verified yet.
-func (a *Authenticator) identify(ctx context.Context, c *Claim) (*iam.Identity, error) {
+func (a *Authenticator) identify(ctx context.Context, c *Claim, now time.Time) (*iam.Identity, error) {
 	if c.Token != "" {
-		return nil, fail(InvalidToken, "")
+		return a.identifySession(ctx, c, now)
 	}
 	who, err := a.users.Authenticate(ctx, c.AccessKey)
 	if store.Is(err, store.KindNotFound) {
 		return nil, fail(InvalidAccessKeyID, "").with("AWSAccessKeyId", c.AccessKey)
+	}
+	return who, err
+}
+
+func (a *Authenticator) identifySession(ctx context.Context, c *Claim, now time.Time) (*iam.Identity, error) {
+	who, err := a.users.AuthenticateSession(ctx, c.AccessKey, c.Token, now)
+	switch {
+	case store.ReasonOf(err) == iam.ReasonExpired:
+		return nil, fail(ExpiredToken, "The provided token has expired.")
+	case store.ReasonOf(err) == iam.ReasonToken, store.Is(err, store.KindNotFound):
+		return nil, fail(InvalidToken, "")
 	}
 	return who, err
 }

@@ -10,6 +10,7 @@ const (
 	AccessDenied                      Code = "AccessDenied"
 	AuthorizationHeaderMalformed      Code = "AuthorizationHeaderMalformed"
 	AuthorizationQueryParametersError Code = "AuthorizationQueryParametersError"
+	ExpiredToken                      Code = "ExpiredToken"
 	IncompleteBody                    Code = "IncompleteBody"
 	InvalidAccessKeyID                Code = "InvalidAccessKeyId"
 	InvalidArgument                   Code = "InvalidArgument"

@@ -40,7 +40,7 @@ func decodePolicy(doc []byte) (p *Policy, err error) {
 	if p.Format != policyFormat {
 		return nil, fmt.Errorf("the policy is of format %d; upgrade this node", p.Format)
 	}
-	p.compiled, err = policy.Parse([]byte(p.Text))
+	p.compiled, err = policy.Parse(policy.OfBucket, []byte(p.Text))
 	return p, err
 }
 
@@ -53,7 +53,7 @@ func (p *Policy) Public() bool { return p.compiled.Public() }
 // NewPolicy reads a policy for a bucket. What it names must exist, since a mistake in a Deny
 // would else go unnoticed. Error: MalformedPolicy.
 func NewPolicy(text []byte, bucketName string, users []iam.Account) (*Policy, error) {
-	compiled, err := policy.Parse(text)
+	compiled, err := policy.Parse(policy.OfBucket, text)
 	if err != nil {
 		return nil, malformed("The policy is not valid: %v.", err)
 	}

@@ -46,6 +46,7 @@ const (
 	InvalidStorageClass               Code = "InvalidStorageClass"
 	InvalidTag                        Code = "InvalidTag"
 	InvalidTargetBucketForLogging     Code = "InvalidTargetBucketForLogging"
+	ExpiredToken                      Code = "ExpiredToken"
 	InvalidToken                      Code = "InvalidToken"
 	InvalidURI                        Code = "InvalidURI"
 	InvalidWriteOffset                Code = "InvalidWriteOffset"
@@ -150,6 +151,7 @@ var table = map[Code]row{
 	InvalidStorageClass:               {400, "The storage class that you specified is not valid."},
 	InvalidTag:                        {400, "The tag provided was not a valid tag."},
 	InvalidTargetBucketForLogging:     {400, "The target bucket for logging does not exist or is not owned by you."},
+	ExpiredToken:                      {400, "The provided token has expired."},
 	InvalidToken:                      {400, "The provided token is malformed or otherwise not valid."},
 	InvalidURI:                        {400, "The specified URI couldn't be parsed."},
 	InvalidWriteOffset:                {400, "The write offset value that you specified does not match the current object size."},
