@@ -51,12 +51,30 @@ type Pass struct {
 // Admit charges a request to an account. The caller must be authenticated, or strangers could spend
 // what is another's. Call [Pass.Done]. Error: [store.KindUnavailable] with [ReasonBudget].
 func (s *Service) Admit(ctx context.Context, canonicalID string) (*Pass, error) {
-	settings, err := s.Settings(ctx, canonicalID)
+	return s.admit(ctx, budgetKey{canonicalID, false})
+}
+
+// AdmitPublic is Admit for an anonymous request to what an account owns. Those have the same
+// budgets once more, among themselves.
+func (s *Service) AdmitPublic(ctx context.Context, canonicalID string) (*Pass, error) {
+	return s.admit(ctx, budgetKey{canonicalID, true})
+}
+
+type budgetKey struct {
+	canonicalID string
+	public      bool
+}
+
+func (s *Service) admit(ctx context.Context, key budgetKey) (*Pass, error) {
+	settings, err := s.Settings(ctx, key.canonicalID)
+	if store.Is(err, store.KindNotFound) {
+		return nil, nil
+	}
 	q := settings.Quota
 	if err != nil || q.Requests == 0 && q.Bandwidth == 0 && q.Concurrency == 0 {
 		return nil, err
 	}
-	entry, _ := s.budgets.LoadOrStore(canonicalID, &budget{})
+	entry, _ := s.budgets.LoadOrStore(key, &budget{})
 	b := entry.(*budget)
 	r := b.ratesOf(q)
 	over := ""

@@ -28,7 +28,7 @@ type Service struct {
 	// account is gone; accountIDs the canonical ids of accounts' numbers. Neither ever changes.
 	accountNames, accountIDs sync.Map
 
-	budgets sync.Map // *budget by canonical id
+	budgets sync.Map // *budget by budgetKey
 
 	settings             *rowCache[Settings]
 	keys                 *rowCache[openKey]

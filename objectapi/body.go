@@ -40,7 +40,7 @@ func (b *body) trailer(name string) string {
 
 // openBody returns the request's body, of at most limit bytes. Close it.
 func (q *request) openBody(limit int64) (*body, error) {
-	in := &counted{newWatchedBody(q.r.Body, q.conn, q.g.limits.Stall), &q.received}
+	in := q.incoming()
 	payload := q.payload()
 	b := &body{Reader: in, size: q.r.ContentLength}
 	if payload.Streaming() {
@@ -74,18 +74,6 @@ func (q *request) payload() sigv4.Payload {
 		return sigv4.Payload(q.header("X-Amz-Content-Sha256"))
 	}
 	return q.who.Payload
-}
-
-// counted adds what is read to n.
-type counted struct {
-	io.Reader
-	n *int64
-}
-
-func (c *counted) Read(p []byte) (int, error) {
-	n, err := c.Reader.Read(p)
-	*c.n += int64(n)
-	return n, err
 }
 
 // readDocument reads a small body whole and checks its digests. With must, one

@@ -3,9 +3,11 @@ package objectapi
 import (
 	"errors"
 
+	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
+	"cairn/objectapi/quota"
 	"cairn/objectapi/s3err"
 	"cairn/objectapi/s3xml"
 	"cairn/store"
@@ -52,6 +54,7 @@ var rules = []rule{
 	{store.KindTooLarge, bucket.ReasonSettings, s3err.InvalidRequest},
 	{store.KindDenied, "", s3err.AccessDenied},
 	{store.KindUnavailable, "", s3err.SlowDown},
+	{store.KindNoSpace, quota.Reason, s3err.QuotaExceeded},
 	{store.KindNoSpace, "", s3err.ServiceUnavailable},
 	{store.KindTooOld, "", s3err.RequestTimeout},
 	{store.KindCanceled, "", clientGone},
@@ -84,7 +87,8 @@ func toS3(err error) *s3err.Error {
 	switch {
 	case code == s3err.PreconditionFailed:
 		return e.With("Condition", conditions[reason])
-	case code == s3err.InvalidRequest || code == s3err.InvalidTag || reason == machine.ReasonLocked || reason == machine.ReasonAhead:
+	case code == s3err.InvalidRequest || code == s3err.InvalidTag || code == s3err.QuotaExceeded || reason == iam.ReasonBudget ||
+		reason == machine.ReasonLocked || reason == machine.ReasonAhead:
 		var se *store.Error
 		if errors.As(err, &se) && se.Hint != "" {
 			e.Message = se.Hint

@@ -19,8 +19,10 @@ import (
 	"cairn/objectapi/lifecycle"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/notify"
+	"cairn/objectapi/quota"
 	"cairn/objectapi/replication"
 	"cairn/objectapi/sse"
+	"cairn/objectapi/usage"
 	"cairn/store"
 )
 
@@ -52,6 +54,7 @@ type Gateway struct {
 	// retryAfter is the first wait of patiently.
 	retryAfter time.Duration
 
+	quotas    *quota.Keeper
 	uploads   *budget
 	downloads *budget
 	selects   *budget
@@ -114,6 +117,7 @@ func New(cfg Config) (*Gateway, error) {
 		drains:         make(chan drain, queuedDrains),
 		stop:           stop,
 	}
+	g.quotas = quota.New((&usage.Accounts{Buckets: buckets, Objects: g.objects}).Total)
 	g.accessLog = accesslog.Start(accesslog.Options{Transport: g.Transport, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Lines: observer.logLines})
 	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.startEvents(&cfg)
@@ -140,6 +144,7 @@ func (g *Gateway) Close() {
 	g.accessLog.Close()
 	g.stop()
 	g.running.Wait()
+	g.quotas.Close()
 	g.hasher.Close()
 	g.observer.close()
 }

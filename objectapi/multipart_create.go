@@ -32,6 +32,9 @@ func (q *request) createUpload() error {
 	if err := q.expectClass(meta.StorageClass); err != nil {
 		return err
 	}
+	if _, err := q.withinQuota(nil, 0); err != nil {
+		return err
+	}
 	id, err := q.objects.CreateUpload(q.ctx(), q.ns, q.key, u)
 	if err != nil {
 		return err

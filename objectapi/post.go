@@ -26,8 +26,7 @@ func (q *request) postObject() error {
 		return s3err.Msg(s3err.PreconditionFailed, "At least one of the pre-conditions you specified did not hold").
 			With("Condition", "Bucket POST must be of the enclosure-type multipart/form-data")
 	}
-	in := &counted{newWatchedBody(q.r.Body, q.conn, q.g.limits.Stall), &q.received}
-	form, err := postform.Read(in, boundary, maxBody+formFraming)
+	form, err := postform.Read(q.incoming(), boundary, maxBody+formFraming)
 	if err != nil {
 		return err
 	}
@@ -35,7 +34,13 @@ func (q *request) postObject() error {
 	if err != nil {
 		return err
 	}
+	if err := q.chargeCaller(); err != nil {
+		return err
+	}
 	if err := q.formTarget(form); err != nil {
+		return err
+	}
+	if err := q.chargePublic(); err != nil {
 		return err
 	}
 	form.Fields["bucket"], form.Fields["key"] = q.bucket, q.key

@@ -87,7 +87,10 @@ const sendStep = 256 << 10
 // send writes b. Each step of it must get through within the stall time.
 func (q *request) send(b []byte) error {
 	for len(b) > 0 {
-		step := b[:min(len(b), sendStep)]
+		step := b[:q.pass.Portion(min(len(b), sendStep))]
+		if err := q.pass.Wait(q.ctx(), len(step)); err != nil {
+			return s3err.New(clientGone).Because(err)
+		}
 		if now := time.Now(); now.Sub(q.sendArmed) > time.Second {
 			q.sendArmed = now
 			_ = q.conn.SetWriteDeadline(now.Add(q.g.limits.Stall))

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
@@ -36,6 +37,9 @@ type request struct {
 	aclRequired bool            // nothing but an ACL has allowed the request
 	mfa         bool            // the caller has given a good one-time code
 	origin      *machine.Origin // nil unless it is the write of a replica
+
+	pass     *iam.Pass // its share of an account's budgets
+	reserved []func()  // give back what it has of a quota
 
 	contents // of the bucket
 

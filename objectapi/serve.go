@@ -72,6 +72,10 @@ func (q *request) run() error {
 	if err := q.authenticate(); err != nil {
 		return q.fail(err)
 	}
+	defer q.settle()
+	if err := q.chargeCaller(); err != nil {
+		return q.fail(err)
+	}
 	if q.who == nil {
 		if err := q.g.admitStranger(); err != nil {
 			return q.fail(err)
@@ -85,6 +89,9 @@ func (q *request) run() error {
 		return q.fail(err)
 	}
 	if err := q.authorize(); err != nil {
+		return q.fail(err)
+	}
+	if err := q.chargePublic(); err != nil {
 		return q.fail(err)
 	}
 	if err := refuseUnoffered(q.r.Method, q.r.Header); err != nil {

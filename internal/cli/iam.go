@@ -3,10 +3,9 @@ package cli
 import "github.com/spf13/cobra"
 
 func newIAMCommand(g *global) *cobra.Command {
-	c := group("iam", "Manage users and their access keys")
-	user := group("user", "Manage users")
-	user.Example = "  cairn iam user add alice"
-	user.AddCommand(newUserAddCommand(g), newUserListCommand(g), newUserRemoveCommand(g))
+	c := group("iam", "Manage the credentials of accounts, and find out who may what")
+	user := newAccountCommand(g)
+	user.Use, user.Hidden = "user", true // its name before accounts had users, which scripts have
 	key := group("key", "Manage access keys")
 	key.Example = "  cairn iam key add alice"
 	key.AddCommand(newKeyAddCommand(g), newKeyListCommand(g), newKeyRemoveCommand(g))

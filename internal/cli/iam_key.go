@@ -12,8 +12,8 @@ import (
 
 func newKeyAddCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "add USER", Short: "Give a user a new access key",
-		Long:    "Give a user a new access key. The secret is shown this once.",
+		Use: "add ACCOUNT", Short: "Give the root of an account a new access key",
+		Long:    "Give the root of an account a new access key. The secret is shown this once.",
 		Example: "  cairn iam key add alice >> ~/.aws/credentials", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -35,14 +35,14 @@ func newKeyAddCommand(g *global) *cobra.Command {
 
 func newKeyListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "list [USER]", Short: "List the access keys of a user, or of all",
+		Use: "list [ACCOUNT]", Short: "List the access keys of an account, or of all",
 		Example: "  cairn iam key list alice", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			path := "/v1/iam/keys"
 			if len(args) == 1 {
 				path += "?user=" + url.QueryEscape(args[0])
 			}
-			return list(g, c, path, "ACCESS KEY\tUSER\tCREATED", func(k *admin.Key) string {
+			return list(g, c, path, "ACCESS KEY\tACCOUNT\tCREATED", func(k *admin.Key) string {
 				return fmt.Sprintf("%s\t%s\t%s", k.ID, k.User, k.Created.Format(time.RFC3339))
 			})
 		},

@@ -11,8 +11,8 @@ import (
 
 func newMFAAddCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "add USER", Short: "Give a user an MFA device",
-		Long: `Give a user an MFA device, which buckets with MFA Delete ask for. Enter the seed
+		Use: "add ACCOUNT", Short: "Give the root of an account an MFA device",
+		Long: `Give the root of an account an MFA device, which buckets with MFA Delete ask for. Enter the seed
 into an authenticator (time-based, six digits); it is shown this once.`,
 		Example: "  cairn iam mfa add alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -35,8 +35,8 @@ into an authenticator (time-based, six digits); it is shown this once.`,
 
 func newMFARemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove USER", Short: "Remove a user's MFA device",
-		Long:    "Remove a user's MFA device. Buckets with MFA Delete keep asking for one.",
+		Use: "remove ACCOUNT", Short: "Remove the MFA device of an account's root",
+		Long:    "Remove the MFA device of an account's root. Buckets with MFA Delete keep asking for one.",
 		Example: "  cairn iam mfa remove alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, "/v1/iam/mfa/"+url.PathEscape(args[0]), "the MFA device of "+args[0])

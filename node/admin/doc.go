@@ -23,6 +23,7 @@
 //	POST   /v1/restore/accept        let collection go on after a restore
 //	POST   /v1/token                 an invitation for new nodes (Token)
 //	GET    /v1/iam/users             and POST, DELETE /v1/iam/users/{name}
+//	GET    /v1/iam/users/{name}/quota  and PATCH (iam.Quota); GET …/usage in the same shape
 //	GET    /v1/iam/keys?user=        and POST, DELETE /v1/iam/keys/{id}
 //	POST   /v1/iam/mfa               and DELETE /v1/iam/mfa/{user}
 //	GET    /v1/keys                  and POST ([]MasterKey, MasterKeyRequest): of encryption at rest

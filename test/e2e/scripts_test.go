@@ -18,7 +18,12 @@ import (
 // day lasts two seconds. Every script has buckets of its own. $HTTPS is a gateway that speaks
 // that, and `cairn` finds the cluster by itself. The condition [recent] holds of an aws of 2025 or
 // later, which sends checksums unasked.
-func TestS3Scripts(t *testing.T) {
+func TestS3Scripts(t *testing.T) { runScripts(t, "s3") }
+
+// TestAWSScripts runs testdata/aws in the same way: the other services, from an empty cluster.
+func TestAWSScripts(t *testing.T) { runScripts(t, "aws") }
+
+func runScripts(t *testing.T, dir string) {
 	c := startCluster(t, testproc.Options{Nodes: 1, HTTPS: []string{"b1"}, Settings: []string{
 		"lifecycle_day: 2s",
 		"egress_allow: [127.0.0.1]",
@@ -28,7 +33,7 @@ func TestS3Scripts(t *testing.T) {
 	path := aws.shim(t) + ":" + filepath.Dir(cairnBinary) + ":" + os.Getenv("PATH")
 	sums := strings.Contains(aws.run(t, "s3api", "put-object", "--generate-cli-skeleton"), "CRC64NVME")
 	testscript.Run(t, testscript.Params{
-		Dir:                 filepath.Join("testdata", "s3"),
+		Dir:                 filepath.Join("testdata", dir),
 		RequireExplicitExec: true,
 		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"keep": keep, "until": until},
 		Condition: func(name string) (bool, error) {
