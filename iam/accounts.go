@@ -120,8 +120,8 @@ func noAccount(id string) error {
 	return &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", id), Hint: "`cairn account list` shows those that exist"}
 }
 
-// RemoveAccount removes an account and its access keys. An account that owns buckets, filesystems or
-// targets stays: [store.KindNotEmpty].
+// RemoveAccount removes an account with its access keys and all that it has in IAM. An account
+// that owns buckets, filesystems or targets stays: [store.KindNotEmpty].
 func (s *Service) RemoveAccount(ctx context.Context, name string) error {
 	n, err := s.names.ReadName(ctx, store.NameAccount, name)
 	if err != nil {
@@ -147,16 +147,40 @@ func (s *Service) RemoveAccount(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	err = s.each(ctx, store.NameAccessKey, name, func(k store.Name) error {
-		return s.names.DeleteName(ctx, store.NameAccessKey, k.Name, k.Gen)
-	})
-	if err != nil {
+	if err := s.sweep(ctx, name, store.NameAccessKey, NameKeyUse); err != nil {
 		return err
 	}
-	if err := s.RemoveDevice(ctx, name); err != nil && !store.Is(err, store.KindNotFound) {
+	if err := s.sweep(ctx, n.Owner, store.NameUser, store.NameRole, store.NameGroup, store.NamePolicy, store.NameInstanceProfile,
+		store.NameDevice, store.NameProvider, store.NameAccountAlias, NameLedger); err != nil {
+		return err
+	}
+	if err := s.RemoveDevice(ctx, name); err != nil && !store.Is(err, store.KindNotFound) { // one of format 1 has no owner
 		return err
 	}
 	return s.names.DeleteName(ctx, store.NameAccount, name, n.Gen)
+}
+
+// sweep deletes the rows of some kinds that an owner has.
+func (s *Service) sweep(ctx context.Context, owner string, kinds ...store.NameKind) error {
+	for _, kind := range kinds {
+		for {
+			rows, err := s.names.ListNames(ctx, kind, owner, "", store.MaxNameChanges)
+			if err != nil {
+				return err
+			}
+			if len(rows) == 0 {
+				break
+			}
+			changes := make([]store.NameChange, len(rows))
+			for i, n := range rows {
+				changes[i] = store.NameChange{Op: store.NameDelete, Name: n}
+			}
+			if err := s.names.CommitNames(ctx, changes...); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // each calls f for every name of a kind that an owner has ("": anyone).
@@ -183,8 +207,11 @@ func accountOf(n store.Name) Account {
 	return Account{Name: n.Name, CanonicalID: n.Owner, Created: n.Created, Removing: n.State == store.NameDeleting}
 }
 
-func validAccountName(s string) bool {
-	if len(s) == 0 || len(s) > 64 {
+func validAccountName(s string) bool { return validName(s, 64) }
+
+// validName reports whether s is a name as IAM has them, of at most limit bytes.
+func validName(s string, limit int) bool {
+	if len(s) == 0 || len(s) > limit {
 		return false
 	}
 	for i := range len(s) {

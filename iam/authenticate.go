@@ -2,6 +2,7 @@ package iam
 
 import (
 	"context"
+	"time"
 
 	"cairn/store"
 )
@@ -9,10 +10,11 @@ import (
 // KeyRow is the attributes of a store.NameAccessKey, whose owner is the account's name.
 // Rows of format 1 are a root's active key, and have only what Sealed has.
 type KeyRow struct {
-	User     string `json:",omitempty"` // its name; empty: the key is of the account's root
-	UserID   string `json:",omitempty"`
-	Inactive bool   `json:",omitempty"`
-	Sealed   []byte // the secret, bound to the key's id, the account and UserID
+	User     string    `json:",omitempty"` // its name; empty: the key is of the account's root
+	UserID   string    `json:",omitempty"`
+	Inactive bool      `json:",omitempty"`
+	Created  time.Time `json:",omitzero"` // zero: the row's
+	Sealed   []byte    // the secret, bound to the key's id, the account and UserID
 }
 
 // DecodeKey reads the row of an access key; [Encode] writes it.

@@ -8,6 +8,12 @@ import (
 	"cairn/store"
 )
 
+// The kinds of rows that stand beside an account's entities. Numbers are stored.
+const (
+	NameLedger store.NameKind = 40 // by the account's number; package iamapi orders its changes by it
+	NameKeyUse store.NameKind = 41 // a [KeyUse]
+)
+
 // Entity is what users, groups, roles and managed policies have in common. Each is a row of
 // the registry, named by [RowName], whose owner is the account's canonical id and whose
 // attributes are [Encode]'s.
@@ -30,7 +36,7 @@ type Permissions struct {
 type User struct {
 	Entity
 	Permissions
-	Groups []string `json:",omitempty"` // their names
+	Groups []string `json:",omitempty"` // their ids, by which their rows are named
 	Keys   []string `json:",omitempty"` // the ids of its access keys
 }
 
@@ -55,6 +61,7 @@ type Policy struct {
 	Description string `json:",omitempty"`
 	Versions    []PolicyVersion
 	Default     string // the ID of the version that is in force
+	Deleted     int    `json:",omitempty"` // how many versions were, so that no number is given twice
 }
 
 // PolicyVersion is one document of a managed policy.
@@ -62,6 +69,12 @@ type PolicyVersion struct {
 	ID       string // v1, v2 …
 	Document string
 	Created  time.Time
+}
+
+// InstanceProfile hands a role to an instance.
+type InstanceProfile struct {
+	Entity
+	Role string `json:",omitempty"` // its name
 }
 
 // Document returns the version that is in force.

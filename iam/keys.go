@@ -64,7 +64,14 @@ func (s *Service) RemoveKey(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	return s.names.DeleteName(ctx, store.NameAccessKey, id, n.Gen)
+	if err := s.names.DeleteName(ctx, store.NameAccessKey, id, n.Gen); err != nil {
+		return err
+	}
+	use, err := s.names.ReadName(ctx, NameKeyUse, id)
+	if err == nil {
+		err = s.names.DeleteName(ctx, NameKeyUse, id, use.Gen)
+	}
+	return ignoring(err, store.KindNotFound, store.KindConflict)
 }
 
 // keyFormat is the first byte of an access key's attributes:

@@ -13,89 +13,44 @@ import (
 	"cairn/store"
 )
 
-// Device is the virtual MFA device of an account: a seed of time-based one-time codes.
-// Source: RFC 6238, with SHA-1, six digits and steps of 30 seconds.
-type Device struct {
-	Serial  string
-	Account string
-	Seed    string // in base 32, as authenticators take it
-}
-
+// Codes are those of RFC 6238, with SHA-1 and six digits.
 const (
 	codeStep = 30 * time.Second
 	// guesses is how many wrong codes are looked at in guessSteps steps.
 	guesses    = 5
 	guessSteps = 10
+	// maxDrift is how many steps a device's clock may be off.
+	maxDrift = 20
 )
 
-// deviceRow is the attributes of a store.NameDevice, which has its account's name.
-//
-// Format 1: u8 format | u64 step of the last good code | u64 window | u8 wrong codes in it |
-// the seed, sealed as the secret of an access key is.
-type deviceRow struct {
-	Format       uint8
-	Used, Window int64
-	Wrong        uint8
+// codeState is what is remembered of the codes of a device.
+type codeState struct {
+	Used   int64 `json:",omitempty"` // the step of the last good one, by the device's clock
+	Drift  int64 `json:",omitempty"` // how many steps that clock is ahead
+	Window int64 `json:",omitempty"`
+	Wrong  uint8 `json:",omitempty"` // in the window
 }
 
-func (r deviceRow) encode(sealed []byte) []byte {
-	b, _ := binary.Append(nil, binary.BigEndian, r) // fails only for types without a size
-	return append(b, sealed...)
-}
+func stepOf(t time.Time) int64 { return t.Unix() / int64(codeStep.Seconds()) }
 
-func serialOf(canonicalID, account string) string {
-	return "arn:aws:iam::" + AccountID(canonicalID) + ":mfa/" + account
-}
-
-// CreateDevice gives an account its MFA device. The result is the only time that the seed is told.
-// Errors: [store.KindExists], [store.KindNotFound] for the account.
-func (s *Service) CreateDevice(ctx context.Context, account string) (Device, error) {
-	u, err := s.names.ReadName(ctx, store.NameAccount, account)
-	if err != nil {
-		return Device{}, err
-	}
-	seed, serial := randomBytes(sha1.Size), serialOf(u.Owner, account)
-	attrs := deviceRow{Format: 1}.encode(s.seal(serial, u.ID, string(seed)))
-	_, err = s.names.CreateName(ctx, store.Name{Kind: store.NameDevice, Name: account, Attrs: attrs})
-	if store.Is(err, store.KindExists) {
-		return Device{}, &store.Error{Op: "add MFA device", Kind: store.KindExists, Resource: account, Hint: "remove the one that the account has: cairn iam mfa remove " + account}
-	}
-	return Device{serial, account, base32.StdEncoding.EncodeToString(seed)}, err
-}
-
-// RemoveDevice removes the MFA device of an account.
-func (s *Service) RemoveDevice(ctx context.Context, account string) error {
-	n, err := s.names.ReadName(ctx, store.NameDevice, account)
-	if err != nil {
-		return err
-	}
-	return s.names.DeleteName(ctx, store.NameDevice, account, n.Gen)
-}
-
-// CheckCode returns nil if code is one that the device of who shows within a step of now. A code
-// is good once in the whole cluster, and after five wrong ones none is for up to five minutes;
-// both are durable before the answer. All else is [store.KindDenied].
+// CheckCode returns nil if serial is a device that is enabled for who, a user or the root of an
+// account, and code is one that it shows within a step of now. A code is good once in the whole
+// cluster, and after five wrong ones none is for up to five minutes; both are durable before
+// the answer. Of two checks at once, one may be [store.KindConflict]. All else is [store.KindDenied].
 func (s *Service) CheckCode(ctx context.Context, who *Identity, serial, code string, now time.Time) error {
-	n, err := s.names.ReadName(ctx, store.NameDevice, who.DisplayName)
-	if store.Is(err, store.KindNotFound) || err == nil && serial != serialOf(who.CanonicalID, who.DisplayName) {
-		return badCode("the account has no MFA device of that serial number; `cairn iam mfa add` makes one")
-	}
+	account := store.Name{Name: who.DisplayName, Owner: who.CanonicalID}
+	n, d, err := s.deviceOf(ctx, who, account, serial)
 	if err != nil {
 		return err
 	}
-	var row deviceRow
-	head, err := binary.Decode(n.Attrs, binary.BigEndian, &row)
-	if err != nil || row.Format != 1 {
-		return &store.Error{Op: "open MFA device", Kind: store.KindUnknownFormat, Resource: serial, Hint: "a newer version made it; upgrade this node"}
-	}
-	_, seed, err := s.open(store.Name{Name: serial, Attrs: n.Attrs[head:]})
+	seed, err := s.seedOf(account, &d)
 	if err != nil {
 		return err
 	}
-	before := row
-	verdict := row.try([]byte(seed), code, now)
-	if row != before {
-		n.Attrs = row.encode(n.Attrs[head:])
+	before := d.codeState
+	verdict := d.try(seed, code, now)
+	if d.codeState != before {
+		n.Attrs = Encode(d)
 		if _, err := s.names.UpdateName(ctx, n); err != nil {
 			return err
 		}
@@ -103,28 +58,69 @@ func (s *Service) CheckCode(ctx context.Context, who *Identity, serial, code str
 	return verdict
 }
 
-func (r *deviceRow) try(seed []byte, code string, now time.Time) error {
-	step := now.Unix() / int64(codeStep.Seconds())
-	if window := step / guessSteps; window > r.Window {
-		r.Window, r.Wrong = window, 0
+func (s *Service) deviceOf(ctx context.Context, who *Identity, account store.Name, serial string) (n store.Name, d DeviceRow, err error) {
+	none := badCode("the caller has no MFA device of that serial number")
+	_, _, name, ok := SplitARN(serial)
+	userID := ""
+	if p := who.Principal; p != nil {
+		userID, ok = p.ID, ok && p.Type == TypeUser
 	}
-	if r.Wrong >= guesses {
+	if !ok || !validName(name, store.MaxNameLength) {
+		return n, d, none
+	}
+	if n, err = s.names.ReadName(ctx, store.NameDevice, DeviceRowName(account, name)); err == nil {
+		d, err = DecodeDevice(n)
+	}
+	if store.Is(err, store.KindNotFound) || err == nil && (d.serial(account) != serial || !d.Serves(userID)) {
+		err = none
+	}
+	return n, d, err
+}
+
+func (c *codeState) try(seed []byte, code string, now time.Time) error {
+	if window := stepOf(now) / guessSteps; window > c.Window {
+		c.Window, c.Wrong = window, 0
+	}
+	if c.Wrong >= guesses {
 		return badCode("there were too many wrong MFA codes; wait five minutes")
 	}
-	for at := max(step-1, r.Used+1); at <= step+1; at++ {
-		if subtle.ConstantTimeCompare([]byte(code), []byte(totp(seed, at))) == 1 {
-			r.Used = at
+	step := stepOf(now) + c.Drift
+	for at := max(step-1, c.Used+1); at <= step+1; at++ {
+		if shows(seed, at, code) {
+			c.Used = at
 			return nil
 		}
 	}
-	r.Wrong++
+	c.Wrong++
 	return badCode("the MFA code is wrong or was used; wait for the next one")
+}
+
+// Synchronize sets a device to the clock that shows two unused codes one after the other, within
+// ten minutes of now; the caller stores it. Twelve digits need no limit on guesses.
+// Error: [store.KindDenied].
+func (s *Service) Synchronize(account store.Name, d *DeviceRow, first, second string, now time.Time) error {
+	seed, err := s.seedOf(account, d)
+	if err != nil {
+		return err
+	}
+	step := stepOf(now)
+	for at := max(step-maxDrift, d.Used+1); at < step+maxDrift; at++ {
+		if shows(seed, at, first) && shows(seed, at+1, second) {
+			d.Used, d.Drift = at+1, at+1-step
+			return nil
+		}
+	}
+	return badCode("the MFA codes are wrong or were used")
+}
+
+func shows(seed []byte, step int64, code string) bool {
+	return subtle.ConstantTimeCompare([]byte(code), []byte(totp(seed, step))) == 1
 }
 
 // Code returns what the device shows at a time.
 func (d Device) Code(at time.Time) (string, error) {
 	seed, err := base32.StdEncoding.DecodeString(d.Seed)
-	return totp(seed, at.Unix()/int64(codeStep.Seconds())), err
+	return totp(seed, stepOf(at)), err
 }
 
 // totp is the HOTP of RFC 4226, section 5.3.

@@ -43,3 +43,20 @@ func TestACodeIsGoodOnceAndGuessingIsSlow(t *testing.T) {
 	require.NoError(t, s.RemoveAccount(t.Context(), "alice"))
 	require.True(t, store.Is(s.RemoveDevice(t.Context(), "alice"), store.KindNotFound))
 }
+
+func TestADeviceOfFormat1StaysGood(t *testing.T) {
+	names := memstore.New()
+	s := New(names, [32]byte{1})
+	a, err := s.CreateAccount(t.Context(), "Alice")
+	require.NoError(t, err)
+	serial := "arn:aws:iam::" + AccountID(a.CanonicalID) + ":mfa/Alice"
+	attrs := []byte{1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0} // the code of step 1 was used
+	_, err = names.CreateName(t.Context(), store.Name{Kind: store.NameDevice, Name: "Alice", Attrs: append(attrs, s.seal(serial, 1, "12345678901234567890")...)})
+	require.NoError(t, err)
+	who := &Identity{CanonicalID: a.CanonicalID, DisplayName: a.Name}
+	require.True(t, store.Is(s.CheckCode(t.Context(), who, serial, "287082", time.Unix(59, 0)), store.KindDenied))
+	require.NoError(t, s.CheckCode(t.Context(), who, serial, "081804", time.Unix(1111111109, 0)))
+
+	require.NoError(t, s.RemoveAccount(t.Context(), "Alice"))
+	require.True(t, store.Is(s.RemoveDevice(t.Context(), "Alice"), store.KindNotFound))
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"cairn/iam/managed"
 	"cairn/iam/policy"
 	"cairn/store"
 )
@@ -67,8 +68,8 @@ func compile(name, document string) (*Source, error) {
 
 var builtIn = sync.OnceValue(func() map[string]*Source {
 	all := map[string]*Source{}
-	for name, document := range managed {
-		s, err := compile(managedPrefix+name, document)
+	for _, p := range managed.All() {
+		s, err := compile(p.ARN(), p.Document())
 		if err != nil {
 			panic("iam: " + err.Error())
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/iam/managed"
 	"cairn/store"
 )
 
@@ -116,7 +117,7 @@ func (s *Service) enter(ctx context.Context, who *Identity) (err error) {
 		return nil
 	}
 	if who.Principal == nil {
-		who.Principal = &Principal{Policies: []Source{*builtIn()[managedPrefix+"AdministratorAccess"]}}
+		who.Principal = &Principal{Policies: []Source{*builtIn()[managed.Prefix+"/AdministratorAccess"]}}
 	}
 	p := who.Principal
 	if p.Type == TypeAssumedRole {

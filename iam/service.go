@@ -36,6 +36,8 @@ type Service struct {
 	policies             *rowCache[Source]
 	sessions             memo[string, *claims] // by their tokens
 	sessionPolicies      memo[string, *Source] // by their documents
+
+	uses keyUses
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every

@@ -46,6 +46,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, r *Request, now time.T
 	if err != nil {
 		return nil, err
 	}
+	a.users.NoteUse(who, a.service, a.region, now)
 	return &Caller{Identity: who, Payload: c.Payload, Signer: signer, Signed: c.Time}, nil
 }
 
@@ -91,6 +92,7 @@ func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy s
 	if err := c.VerifyPolicy(policy, who.Secret); err != nil {
 		return nil, err
 	}
+	a.users.NoteUse(who, a.service, a.region, now)
 	return &Caller{Identity: who, Payload: Unsigned, Signed: c.Time}, nil
 }
 

@@ -15,6 +15,8 @@ import (
 	"cairn/fileapi/efs"
 	file "cairn/fileapi/machine"
 	"cairn/iam"
+	"cairn/iam/access"
+	"cairn/iam/iamapi"
 	"cairn/internal/egress"
 	"cairn/internal/table"
 	"cairn/kms"
@@ -32,7 +34,9 @@ import (
 // the admin API, volumes, filesystems, and S3 with the other services of AWS.
 type services struct {
 	dir      string
+	names    store.Names
 	iam      *iam.Service
+	iamAPI   *iamapi.API
 	keys     *kms.Service
 	sse      *sse.Keys
 	targets  *targets.Registry
@@ -44,7 +48,7 @@ type services struct {
 }
 
 func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard, root ...rootkey.Key) *services {
-	s := &services{dir: dir, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
+	s := &services{dir: dir, names: names, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
 	s.sse = sse.New(names, clusterKey, root...)
 	s.targets = targets.New(names, s.keys, guard)
 	return s
@@ -94,6 +98,11 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 	cfg.Keys = s.sse
 	cfg.Services[efs.Service] = s.files.API
 	cfg.Targets = s.targets
+	gate := access.Config{IAM: s.iam, Region: cfg.Region, Logger: cfg.Logger, Registerer: s.registry}
+	if s.iamAPI, err = iamapi.New(gate, s.names, nil); err != nil {
+		return err
+	}
+	cfg.Services[iamapi.Service] = s.iamAPI
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
@@ -112,6 +121,9 @@ func (s *services) Close() error {
 	var errs []error
 	if s.gateway != nil {
 		errs = append(errs, s.gateway.Close())
+	}
+	if s.iamAPI != nil {
+		s.iamAPI.Close()
 	}
 	if s.files != nil {
 		errs = append(errs, s.files.Close())
