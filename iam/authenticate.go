@@ -91,6 +91,9 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (*Identity
 	}
 	who, err := s.identity(ctx, Reference{Account: account.Name, CanonicalID: account.Owner, Key: accessKey, User: k.User, ID: k.UserID})
 	if err != nil {
+		if now, kerr := s.activeKey(ctx, accessKey); kerr == nil && now.User != k.User { // renamed since the key was read
+			return s.Authenticate(ctx, accessKey)
+		}
 		return nil, err
 	}
 	who.Secret = k.secret

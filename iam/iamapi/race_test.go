@@ -70,6 +70,27 @@ func TestARenameTakesAlongWhatCameMeanwhile(t *testing.T) {
 	require.Equal(t, "anna", c.do("ListVirtualMFADevices").get("UserName"))
 }
 
+// looking is a registry where something else happens just before a user is first looked up.
+type looking struct {
+	store.Names
+	before func()
+}
+
+func (l *looking) Lookup(ctx context.Context, kind store.NameKind, name string) (store.Name, error) {
+	if kind == store.NameUser {
+		l.before()
+	}
+	return l.Names.Lookup(ctx, kind, name)
+}
+
+func TestAKeyWorksWhileItsUserIsRenamed(t *testing.T) {
+	c := newClient(t)
+	c.do("CreateUser", "UserName=ann")
+	rename := sync.OnceFunc(func() { c.do("UpdateUser", "UserName=ann", "NewUserName=anna") })
+	user := c.login("ann").gateway(&looking{c.Names, rename})
+	require.Equal(t, c.arn("user/anna"), user.Identity(user.caller).ARN())
+}
+
 func TestCountsHoldAtManyGateways(t *testing.T) {
 	c := newClient(t)
 	arn, names := c.policy("p", iamtest.All), make([]string, 24)
