@@ -28,7 +28,7 @@ func TestKeyLife(t *testing.T) {
 	require.Len(t, key.ID, 20)
 	id, err := s.Authenticate(ctx, key.ID)
 	require.NoError(t, err)
-	require.Equal(t, &Identity{CanonicalID: alice.CanonicalID, DisplayName: "alice", AccessKey: key.ID, Secret: key.Secret}, id)
+	require.Equal(t, &Identity{CanonicalID: alice.CanonicalID, DisplayName: "alice", AccessKey: key.ID, Secret: key.Secret, key: key.ID}, id)
 
 	_, err = New(st, [32]byte{2}).Authenticate(ctx, key.ID)
 	require.True(t, store.Is(err, store.KindCorrupt), "another cluster key opens nothing")

@@ -90,7 +90,6 @@ const (
 	RequestHeaderSectionTooLarge      Code = "RequestHeaderSectionTooLarge"
 	RequestTimeTooSkewed              Code = "RequestTimeTooSkewed"
 	TooManyRequestsException          Code = "TooManyRequestsException"
-	QuotaExceeded                     Code = "QuotaExceeded" // not AWS's; Ceph has it
 	RequestTimeout                    Code = "RequestTimeout"
 	RestoreAlreadyInProgress          Code = "RestoreAlreadyInProgress"
 	ServiceUnavailable                Code = "ServiceUnavailable"
@@ -196,7 +195,6 @@ var table = map[Code]row{
 	RequestHeaderSectionTooLarge:      {400, "Your request headers exceed the maximum allowed size of 8192 bytes."},
 	RequestTimeTooSkewed:              {403, "The difference between the request time and the server's time is too large."},
 	TooManyRequestsException:          {429, "There are too many requests."},
-	QuotaExceeded:                     {403, "The account has used up its quota."},
 	RequestTimeout:                    {400, "Your socket connection to the server was not read from or written to within the timeout period."},
 	RestoreAlreadyInProgress:          {409, "Object restore is already in progress."},
 	ServiceUnavailable:                {503, "Service is unable to handle the request. Retry later."},
