@@ -1,0 +1,105 @@
+package sts_test
+
+import (
+	"crypto/x509"
+	"encoding/base64"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/stretchr/testify/require"
+
+	"cairn/iam/oidc"
+	"cairn/iam/oidc/oidctest"
+	"cairn/internal/egress"
+)
+
+type claims = map[string]any
+
+func TestAssumeRoleWithWebIdentity(t *testing.T) {
+	e, i, other := newEnv(t), oidctest.New(t), oidctest.New(t)
+	provider := e.call(e.root, "CreateOpenIDConnectProvider", "Url", i.URL, "ClientIDList.member.1", oidctest.ClientID, "ThumbprintList.member.1", i.Thumbprint).text("OpenIDConnectProviderArn")
+	role := e.Role("acme", trust("Federated", provider, "sts:*", `"StringEquals":{"`+i.Name+`:sub":"ann"}`), all)
+	assume := func(role, token string) answer {
+		return e.call(nobody, "AssumeRoleWithWebIdentity", "RoleArn", role, "RoleSessionName", "web", "WebIdentityToken", token)
+	}
+	tagged := i.Token("ann", claims{"https://aws.amazon.com/tags": claims{"principal_tags": claims{"team": []string{"red"}}}})
+	a := e.is("", assume(role, tagged))
+	require.Equal(t, map[string]string{"team": "red"}, e.Identity(a.caller()).Principal.Tags)
+	require.Equal(t, "ann", a.text("SubjectFromWebIdentityToken"))
+
+	e.is("AccessDenied", assume(role, i.Token("bob", nil)))
+	e.is("AccessDenied", assume(role+"x", tagged))
+	e.is("AccessDenied", assume(e.Role("acme", trust("Federated", provider, "sts:AssumeRoleWithWebIdentity", ""), all), tagged))
+	e.is("AccessDenied", assume(e.Role("acme", trust("AWS", "*", "sts:*", ""), all), tagged))
+	e.is("InvalidIdentityToken", assume(e.Role("other", trust("Federated", provider, "sts:*", ""), all), tagged))
+	e.is("ExpiredTokenException", assume(role, i.Token("ann", claims{"exp": time.Now().Add(-time.Hour).Unix()})))
+
+	forged := other.Key()
+	forged.KeyID = i.Key().KeyID
+	public, err := x509.MarshalPKIXPublicKey(new(i.Key()).Public().Key)
+	require.NoError(t, err)
+	ann, bob := strings.Split(i.Token("ann", nil), "."), strings.Split(i.Token("bob", nil), ".")
+	for name, token := range map[string]string{
+		"forged":                    i.SignWith(forged, "ann", nil),
+		"changed":                   bob[0] + "." + ann[1] + "." + bob[2],
+		"algorithm none":            base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + ann[1] + ".",
+		"HS256 with the public key": i.SignWith(jose.JSONWebKey{Key: public, KeyID: forged.KeyID, Algorithm: "HS256"}, "ann", nil),
+		"another audience":          i.Token("ann", claims{"aud": "shop"}),
+		"another party":             i.Token("ann", claims{"azp": "shop"}),
+		"another issuer":            other.Token("ann", nil),
+		"issuer in another case":    i.Token("ann", claims{"iss": "https://" + strings.ToUpper(i.Name)}),
+		"for other roles":           i.Token("ann", claims{"https://aws.amazon.com/roles": role + "x"}),
+		"without an end":            i.Token("ann", claims{"exp": nil}),
+		"too early":                 i.Token("ann", claims{"nbf": time.Now().Add(time.Hour).Unix()}),
+	} {
+		require.NotContains(t, e.is("InvalidIdentityToken", assume(role, token), name), token)
+	}
+	e.call(e.root, "UpdateOpenIDConnectProviderThumbprint", "OpenIDConnectProviderArn", provider, "ThumbprintList.member.1", strings.Repeat("0", 40))
+	require.Contains(t, e.is("IDPCommunicationError", assume(role, tagged)).text("Message"), "thumbprint")
+}
+
+func TestKeysRotateAndAreFetchedSeldom(t *testing.T) {
+	i, start := oidctest.New(t), time.Now()
+	guard, err := egress.New([]string{"127.0.0.1"})
+	require.NoError(t, err)
+	v := oidc.NewVerifier(guard)
+	verify := func(token string, after time.Duration) error {
+		parsed, err := oidc.Parse(token)
+		require.NoError(t, err)
+		p := oidc.Provider{Issuer: i.URL, ClientIDs: []string{oidctest.ClientID}, Thumbprints: []string{i.Thumbprint}}
+		_, err = v.Verify(t.Context(), p, parsed, start.Add(after))
+		return err
+	}
+	old := i.Token("ann", nil)
+	i.Rotate()
+	next, key := i.Token("ann", nil), i.Key()
+	i.Rotate()
+	require.NoError(t, verify(i.Token("ann", nil), time.Hour))
+	i.SetKey(key)
+	for range 5 {
+		require.ErrorIs(t, verify(next, time.Hour+time.Second), oidc.ErrInvalid)
+	}
+	require.EqualValues(t, 1, i.Fetches.Load())
+	require.NoError(t, verify(next, time.Hour+time.Minute))
+	require.ErrorIs(t, verify(old, time.Hour+time.Minute), oidc.ErrInvalid)
+	i.Down.Store(true)
+	require.NoError(t, verify(next, 2*time.Hour))
+	require.ErrorIs(t, verify(next, 3*time.Hour), oidc.ErrUnreachable)
+	i.Down.Store(false)
+	i.Rotate()
+	require.ErrorIs(t, verify(next, 4*time.Hour), oidc.ErrInvalid)
+
+	v = oidc.NewVerifier(&egress.Guard{})
+	require.ErrorContains(t, verify(next, 0), "egress_allow")
+}
+
+func FuzzToken(f *testing.F) {
+	f.Add("eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJhIn0.AA")
+	f.Fuzz(func(t *testing.T, token string) {
+		if _, err := oidc.Parse(token); err != nil {
+			require.ErrorIs(t, err, oidc.ErrInvalid)
+		}
+	})
+}
