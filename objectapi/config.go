@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/objectapi/notify"
 	"cairn/objectapi/sse"
@@ -22,6 +23,7 @@ type Config struct {
 	Store store.Store
 	IAM   *iam.Service
 	Keys  *sse.Keys
+	Audit audit.Recorder // nil: nothing is recorded
 
 	// Plain stores those objects without encryption of which neither request nor bucket says
 	// anything.

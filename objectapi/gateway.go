@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/objectapi/accesslog"
@@ -63,6 +64,7 @@ type Gateway struct {
 	discards  atomic.Int64 // refused requests whose bodies are still read
 	draining  atomic.Bool
 
+	audit     audit.Recorder // may be nil
 	accessLog *accesslog.Log
 	observer  *observer
 	tracer    trace.Tracer
@@ -97,6 +99,7 @@ func New(cfg Config) (*Gateway, error) {
 		keys:    cfg.Keys,
 		plain:   cfg.Plain,
 		iam:     cfg.IAM,
+		audit:   cfg.Audit,
 		dirs:    cfg.Directories,
 		classic: cfg.ClassicBuckets,
 		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),

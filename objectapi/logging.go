@@ -68,7 +68,7 @@ func (q *request) checkLogTarget(t *accesslog.Target) error {
 // not know takes time, and that much only without a quorum.
 const lateLookup = time.Second
 
-// account tells the access logs and the metrics of buckets of a request that was answered.
+// account tells the audit, the access logs and the metrics of buckets of a request that was answered.
 func (q *request) account(err error) {
 	var code s3err.Code
 	if e, ok := errors.AsType[*s3err.Error](err); ok && e.Code != s3err.NotModified {
@@ -81,6 +81,7 @@ func (q *request) account(err error) {
 		defer cancel()
 		b, _ = q.g.buckets.Lookup(ctx, q.bucket)
 	}
+	q.tellAudit(b, err)
 	if b == nil {
 		return
 	}
@@ -113,7 +114,7 @@ type touch struct {
 }
 
 func (q *request) touch(t touch) {
-	if t.b.Has(bucket.FieldLogging) {
+	if t.b.Has(bucket.FieldLogging) || q.watched(t.b) {
 		q.touched = append(q.touched, t)
 	}
 }

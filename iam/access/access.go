@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/internal/uri"
@@ -96,6 +97,8 @@ type Request struct {
 	// What was asked and answered, as far as the protocol got in decoding it.
 	Operation     string
 	Input, Output any
+	// Call is what the audit will be told. An operation may add what only it knows.
+	Call audit.Call
 }
 
 // Reply is an answer.
@@ -142,6 +145,7 @@ func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byt
 	if a.Done != nil {
 		defer a.Done()
 	}
+	g.record(q, a)
 	_ = conn.SetWriteDeadline(time.Now().Add(replyTime))
 	a.send(w, q)
 	g.account(q, a, time.Since(began))

@@ -98,6 +98,7 @@ func (g *Gate) identify(q *Request) error {
 // Authorize is [iam.Identity.Authorize] of the request's caller and origin.
 func (q *Request) Authorize(r iam.Request) error {
 	r.Origin = q.Origin
+	q.Call.Touch(r.Resource, r.Owner)
 	return q.Who.Authorize(&r)
 }
 

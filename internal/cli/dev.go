@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/audit/cloudtrail"
 	"cairn/internal/egress"
 	"cairn/node"
 	"cairn/node/admin"
@@ -154,6 +155,9 @@ func startDevServices(ctx context.Context, cell *local.Cell, o devOptions, log *
 	st := cell.Store()
 	s := newServices(o.dir, st, nodes[0].ClusterKey(), o.guard)
 	err := s.startAdmin(admin.Config{Addr: o.admin, Nodes: cell.Live, Cell: cell, Logger: log})
+	if err == nil {
+		err = s.startAudit(cloudtrail.Config{Store: st, Region: devRegion, Logger: log, Requests: requestLog(log, o.logLevel)})
+	}
 	if err == nil {
 		err = s.startDevVolumes(cell, o, log)
 	}

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"cairn/audit/cloudtrail"
 	"cairn/internal/egress"
 	"cairn/internal/obs"
 	"cairn/node"
@@ -178,6 +179,9 @@ func (p *process) startServices(ctx context.Context) error {
 			return fmt.Errorf("keys of the root user: %w", err)
 		}
 		ready.Credentials = p.credentialsFile()
+	}
+	if err := p.service.startAudit(cloudtrail.Config{Store: p.node.Store(), Region: p.cfg.Region, Logger: p.log, Requests: p.log}); err != nil {
+		return err
 	}
 	if err := p.startVolumes(ctx); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit/cloudtrail"
 	block "cairn/blockapi/machine"
 	"cairn/fileapi/efs"
 	file "cairn/fileapi/machine"
@@ -42,6 +43,7 @@ type services struct {
 	targets  *targets.Registry
 	registry *prometheus.Registry
 	admin    *admin.Server
+	audit    *cloudtrail.Service
 	volumes  *gateway.Volumes
 	files    *gateway.Files
 	gateway  *gateway.Server
@@ -66,6 +68,15 @@ func (s *services) startAdmin(cfg admin.Config) (err error) {
 	cfg.Targets, cfg.Probe = s.targets, gateway.Probe
 	cfg.BucketKeys = s.sse
 	s.admin, err = admin.Start(cfg)
+	return err
+}
+
+// startAudit needs a store that works, and comes before all that it records.
+func (s *services) startAudit(cfg cloudtrail.Config) (err error) {
+	cfg.IAM, cfg.Keys, cfg.Registerer = s.iam, s.keys, s.registry
+	if s.audit, err = cloudtrail.Start(cfg); err == nil && s.admin != nil {
+		s.admin.ServeAudit(s.audit)
+	}
 	return err
 }
 
@@ -103,6 +114,7 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 		return err
 	}
 	cfg.Services[iamapi.Service] = s.iamAPI
+	cfg.Audit, cfg.Ready, cfg.Services[cloudtrail.Name] = s.audit, s.audit.DeliverBy, s.audit.Handler()
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
@@ -119,6 +131,10 @@ func (s *services) rootKeys(ctx context.Context) (c gateway.Credentials, fresh b
 // Close drains S3, filesystems and volumes, and stops all.
 func (s *services) Close() error {
 	var errs []error
+	if s.audit != nil {
+		s.audit.StopWork() // it uses S3, and records until all others have stopped
+		defer s.audit.Close()
+	}
 	if s.gateway != nil {
 		errs = append(errs, s.gateway.Close())
 	}

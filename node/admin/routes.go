@@ -15,7 +15,7 @@ import (
 )
 
 // routes is the API.
-func (s *Server) routes() http.Handler {
+func (s *Server) routes() *http.ServeMux {
 	m := http.NewServeMux()
 	m.HandleFunc("GET /v1/status", answer(s.status))
 	m.HandleFunc("GET /v1/nodes", answer(s.nodes))
@@ -60,6 +60,7 @@ func (s *Server) routes() http.Handler {
 	m.HandleFunc("POST /v1/keys", answer(s.createMasterKey))
 	m.HandleFunc("POST /v1/keys/{key}/{action}", answer(s.masterKeyAction))
 	m.HandleFunc("DELETE /v1/keys/{key}", answer(s.deleteMasterKey))
+	m.HandleFunc("GET /v1/audit", answer(s.searchAudit))
 	m.HandleFunc("GET /v1/targets", answer(s.listTargets))
 	m.HandleFunc("POST /v1/targets", answer(s.addTarget))
 	m.HandleFunc("POST /v1/targets/{name}/test", answer(s.testTarget))
@@ -156,6 +157,9 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 }
 
 func writeError(w http.ResponseWriter, err error) {
+	if rec, ok := w.(*recording); ok {
+		rec.call.Fail(err)
+	}
 	body := ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}
 	var e *store.Error
 	if errors.As(err, &e) {
@@ -202,6 +206,9 @@ func readBody(r *http.Request, v any) error {
 	d.DisallowUnknownFields()
 	if err := d.Decode(v); err != nil {
 		return &store.Error{Op: "read request", Kind: store.KindInvalid, Err: fmt.Errorf("JSON: %w", err)}
+	}
+	if rec, ok := r.Context().Value(recordingKey{}).(*recording); ok {
+		rec.body = v
 	}
 	return nil
 }

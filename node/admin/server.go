@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit/cloudtrail"
 	"cairn/blockapi/control"
 	"cairn/iam"
 	"cairn/internal/durable"
@@ -65,6 +66,7 @@ type Server struct {
 	block    atomic.Pointer[volumes] // nil until there are some
 	files    atomic.Pointer[gateway.Files]
 
+	audit     atomic.Pointer[cloudtrail.Service]
 	lifecycle atomic.Pointer[lifecycle.Worker]
 }
 
@@ -99,7 +101,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	s.server = &http.Server{
-		Handler: s.guard(s.routes()), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		Handler: s.audited(s.routes()), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
 	go func() { s.served <- s.server.Serve(l) }()

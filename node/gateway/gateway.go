@@ -21,6 +21,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit"
 	"cairn/filebucket"
 	"cairn/iam"
 	"cairn/internal/sockio"
@@ -34,11 +35,14 @@ import (
 
 // Config is what a gateway needs.
 type Config struct {
-	Addr        string
-	Cert        *Certificate // nil: plain HTTP
-	Store       store.Store
-	IAM         *iam.Service
-	Keys        *sse.Keys
+	Addr  string
+	Cert  *Certificate // nil: plain HTTP
+	Store store.Store
+	IAM   *iam.Service
+	Keys  *sse.Keys
+	Audit audit.Recorder // of all services at the address; nil: none
+	// Ready, if not nil, is given the way to S3 within the process before the first request comes.
+	Ready       func(func(*iam.Identity) http.RoundTripper)
 	Plain       bool // objects are encrypted only if that is asked for
 	Targets     *targets.Registry
 	Region      string
@@ -70,7 +74,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("listen for S3: %w (is another cairn running? choose an address with --s3)", err)
 	}
 	g, err := objectapi.New(objectapi.Config{
-		Keys: cfg.Keys, Plain: cfg.Plain,
+		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
 		Day: cfg.Day, RestoreTime: cfg.RestoreTime,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
@@ -82,6 +86,10 @@ func Start(cfg Config) (*Server, error) {
 	s := &Server{
 		gateway: g, server: objectapi.NewServer(&router{g, cfg.Services}, cfg.Logger), listener: l,
 		scheme: "http", served: make(chan error, 1),
+	}
+	s.server.BaseContext = func(net.Listener) context.Context { return audit.With(context.Background(), cfg.Audit) }
+	if cfg.Ready != nil {
+		cfg.Ready(g.Transport)
 	}
 	l = sockio.Listener{Listener: l}
 	if cfg.Cert != nil {

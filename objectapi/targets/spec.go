@@ -24,8 +24,8 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,80}$`)
 type Spec struct {
 	Name    string            `json:"name"`
 	Kind    Kind              `json:"kind"`
-	URL     string            `json:"url"`
-	Secrets map[string]string `json:"secrets,omitempty"`
+	URL     string            `json:"url" audit:"-"`
+	Secrets map[string]string `json:"secrets,omitempty" audit:"-"`
 	CA      string            `json:"ca,omitempty"` // PEM: the authorities to trust instead of the system's
 }
 

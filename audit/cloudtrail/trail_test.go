@@ -1,0 +1,144 @@
+package cloudtrail
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// CT-3, CT-5 to CT-9.
+func TestTheAWSCLIValidatesADayAndFindsTampering(t *testing.T) {
+	if _, err := exec.LookPath("aws"); err != nil {
+		t.Skip("no aws")
+	}
+	e := newEnv(t)
+	e.startTrail()
+	for hour := range 24 {
+		if hour%3 == 0 {
+			e.do("PUT", fmt.Sprint("/bucket-", hour), "")
+		}
+		if e.clock.Add(int64(min(hour, 1)) * int64(time.Hour)); hour < 10 || hour > 13 { // the cluster is down in between
+			require.NoError(t, e.pass(0))
+		}
+	}
+	require.NoError(t, e.pass(time.Hour))
+	require.Equal(t, 24, e.chain())
+
+	server := httptest.NewServer(e)
+	defer server.Close()
+	validate := func() (string, error) {
+		aws := exec.Command("aws", "cloudtrail", "validate-logs", "--start-time", e.began.Add(-time.Hour).UTC().Format(time.RFC3339),
+			"--trail-arn", "arn:aws:cloudtrail:"+region+":"+e.account()+":trail/main")
+		aws.Env = append(os.Environ(), "AWS_ENDPOINT_URL="+server.URL, "AWS_DEFAULT_REGION="+region, "NO_PROXY=127.0.0.1",
+			"AWS_ACCESS_KEY_ID="+e.root.AccessKey, "AWS_SECRET_ACCESS_KEY="+e.root.Secret)
+		out, err := aws.CombinedOutput()
+		return string(out), err
+	}
+	if version, _ := exec.Command("aws", "--version").Output(); bytes.HasPrefix(version, []byte("aws-cli/2.9.")) {
+		t.Skip("this aws cannot be told where validate-logs finds S3")
+	}
+	logs, digests := e.keys("logs", "CloudTrail"), e.keys("logs", "CloudTrail-Digest")
+	out, err := validate()
+	require.NoError(t, err, out)
+	require.Contains(t, out, "24/24 digest files valid")
+	require.Contains(t, out, fmt.Sprintf("%d/%[1]d log files valid", len(logs)))
+
+	text, _ := e.unpack("logs", logs[0], &struct{}{})
+	var changed bytes.Buffer
+	w := gzip.NewWriter(&changed)
+	_, _ = w.Write(bytes.Replace(text, []byte("1.09"), []byte("1.08"), 1))
+	require.NoError(t, w.Close())
+	e.do("PUT", "/logs/"+logs[0], changed.String())
+	e.do("DELETE", "/logs/"+logs[1], "")
+	a, b := e.do("GET", "/logs/"+logs[2], ""), e.do("GET", "/logs/"+logs[3], "")
+	e.do("PUT", "/logs/"+logs[2], string(b))
+	e.do("PUT", "/logs/"+logs[3], string(a))
+	e.do("DELETE", "/logs/"+digests[22], "")
+	out, err = validate()
+	require.Error(t, err, out)
+	for key, fault := range map[string]string{logs[0]: "hash", logs[1]: "not found", logs[2]: "hash", logs[3]: "hash", digests[22]: "not found"} {
+		require.Contains(t, out, key+"\tINVALID: "+fault)
+	}
+}
+
+// Each write of a delivery fails in turn, with and without effect; then gateways race to go on.
+func TestNoCrashForksTheChainOrLosesARecord(t *testing.T) {
+	e := newEnv(t)
+	e.startTrail()
+	require.NoError(t, e.pass(0))
+	const writes = 4 // of an hour: two for the digest, two for a log file
+	for round := range 2 * writes {
+		e.do("PUT", fmt.Sprint("/bucket-", round), "")
+		left := round / 2
+		fault := func() (apply, answer bool) {
+			left--
+			return left >= 0 || round%2 == 1, left >= 0
+		}
+		e.writer.Sync(e.account())
+		e.rows.fault.Store(&fault)
+		require.Error(t, e.pass(time.Hour), "round %d", round)
+		e.rows.fault.Store(nil)
+		e.clock.Add(int64(2 * time.Minute))
+		var gateways sync.WaitGroup
+		for range 3 {
+			gateways.Go(func() { _ = e.deliver(t.Context(), e.account()) })
+		}
+		gateways.Wait()
+	}
+	e.call("DeleteTrail", `{"Name":"main"}`)
+	require.NoError(t, e.pass(2*time.Minute))
+	require.Empty(t, e.trails.Of(e.account()))
+	require.Equal(t, 2*writes+1, e.chain())
+	require.Equal(t, map[string]int{"StartLogging": 1, "CreateBucket": 2 * writes, "DeleteTrail": 1}, e.delivered("logs"))
+}
+
+func TestARefusingBucketIsToldOfAndCanBeLeft(t *testing.T) {
+	e := newEnv(t)
+	e.startTrail()
+	e.do("PUT", "/other", "")
+	for bucket, want := range map[string]string{"other": "InsufficientS3BucketPolicyException", "none": "S3BucketDoesNotExistException"} {
+		got, _ := e.try(e.root, "UpdateTrail", `{"Name":"main","S3BucketName":"`+bucket+`"}`)
+		require.Equal(t, want, got)
+	}
+	e.do("DELETE", "/logs?policy", "")
+	require.Error(t, e.pass(0))
+	require.Contains(t, e.call("GetTrailStatus", `{"Name":"main"}`), `"LatestDeliveryError":"AccessDenied"`)
+	e.allowDelivery("other")
+	e.call("UpdateTrail", `{"Name":"main","S3BucketName":"other"}`)
+	require.NoError(t, e.pass(time.Minute))
+	require.Equal(t, 1, e.delivered("other")["DeleteBucketPolicy"])
+	require.NotContains(t, e.call("GetTrailStatus", `{"Name":"main"}`), "Error")
+}
+
+// CT-4.
+func TestDataEventsAreRecordedOnlyWhereSelected(t *testing.T) {
+	basic := `"EventSelectors":[{"ReadWriteType":"WriteOnly","IncludeManagementEvents":false,` +
+		`"DataResources":[{"Type":"AWS::S3::Object","Values":["arn:aws:s3:::data/in/","arn:aws:s3:::logs/"]}]}]`
+	advanced := `"AdvancedEventSelectors":[{"FieldSelectors":[{"Field":"eventCategory","Equals":["Data"]},{"Field":"readOnly","Equals":["false"]},` +
+		`{"Field":"resources.type","Equals":["AWS::S3::Object"]},{"Field":"resources.ARN","NotEndsWith":["/out"]}]}]`
+	for _, selectors := range []string{basic, advanced} {
+		e := newEnv(t)
+		e.do("PUT", "/data", "")
+		e.startTrail()
+		e.do("PUT", "/data/in/before", "x")
+		got, _ := e.try(e.root, "PutEventSelectors", `{"TrailName":"main",`+strings.ReplaceAll(selectors, "S3::Object", "S3::Thing")+`}`)
+		require.Equal(t, "InvalidEventSelectorsException", got)
+		e.call("PutEventSelectors", `{"TrailName":"main",`+selectors+`}`)
+		e.do("PUT", "/data/in/a", "x")
+		e.do("PUT", "/data/out", "x")
+		e.do("GET", "/data/in/a", "")
+		require.NoError(t, e.pass(0))
+		require.NoError(t, e.pass(2*time.Minute))
+		require.Equal(t, map[string]int{"StartLogging": 1, "PutEventSelectors": 1, "PutObject": 1}, e.delivered("logs"))
+		require.NotContains(t, e.call("LookupEvents", `{}`), `"EventName":"PutObject"`)
+	}
+}
