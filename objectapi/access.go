@@ -18,10 +18,10 @@ type scope uint8
 
 const (
 	scopeAnyone  scope = iota // nothing: the operation authorizes by itself
-	scopeUser                 // the caller is a user
+	scopeUser                 // the caller may do the operation's actions in its own account
 	scopeRead                 // the caller may do the operation's actions (package authz)
 	scopeWrite                // and the bucket is not being deleted
-	scopeNewName              // the caller is a user and the bucket's name is good
+	scopeNewName              // and the bucket's name is good
 )
 
 // authorize refuses a caller that may not run the operation, and looks up the bucket. It may
@@ -31,22 +31,41 @@ func (q *request) authorize() error {
 		return nil
 	}
 	if q.op.scope == scopeUser {
-		return q.requireUser()
+		return q.authorizeInAccount()
 	}
 	if !validBucketName(q.bucket) {
 		return s3err.New(s3err.InvalidBucketName)
 	}
 	if q.op.scope == scopeNewName {
-		return q.requireUser()
+		return q.authorizeInAccount()
 	}
 	return q.openBucket(q.op.scope == scopeWrite)
 }
 
-func (q *request) requireUser() error {
-	if q.owner() == "" {
+// authorizeInAccount decides an operation that is about the caller's own account, and so has no
+// policy but the caller's.
+func (q *request) authorizeInAccount() error {
+	switch {
+	case q.owner() == "":
+		return s3err.New(s3err.AccessDenied)
+	case q.who.Principal == nil:
+		return nil
+	}
+	var tagged bool
+	if q.op.scope == scopeNewName {
+		docs, err := q.readConfiguration()
+		if err != nil {
+			return err
+		}
+		tagged = docs[bucket.FieldTags] != nil
+	}
+	actions := authz.AccountActionsOf(q.op.name, q.r.Header, tagged)
+	if actions == nil {
 		return s3err.New(s3err.AccessDenied)
 	}
-	return nil
+	s := subject{q: q, in: contents{b: &bucket.Bucket{Name: q.bucket, Owner: q.owner()}}}
+	s.resource = authz.AccountResource(q.op.name, q.g.region, q.owner(), q.resource)
+	return s.require(actions...)
 }
 
 // openBucket looks up the request's bucket and checks that the caller may run the operation in it.
@@ -78,19 +97,30 @@ func (q *request) lookupBucket(name, ownerHeader string) (contents, error) {
 	return q.g.contentsOf(b, q.cause(b))
 }
 
+// Caller implements [iam.Caller], by which keys learn whom they are used for. Until the request is
+// authenticated that is the anonymous.
+func (q *request) Caller() (*iam.Identity, *iam.Origin) {
+	from := iam.OriginOf(q.r, q.g.region, q.g.now())
+	from.Secure = from.Secure || q.ownCaller() != nil
+	if q.who == nil {
+		return nil, from
+	}
+	return q.who.Identity, from
+}
+
 // denied tells the region, by which clients find a bucket before they have a right to it.
-func (q *request) denied() error {
+func (q *request) denied() *s3err.Error {
 	return s3err.New(s3err.AccessDenied).WithHeader("x-amz-bucket-region", q.g.region)
 }
 
 func (q *request) authorizeOperation() error {
 	s, actions := q.subject(), q.actions()
 	switch name := q.op.name; {
-	case actions == nil && !authz.Owns(q.who, q.b):
+	case actions == nil && !authz.InAccount(q.who, q.b):
 		return q.denied()
 	case actions == nil: // a policy that denies all denies this too
 		actions = []string{"s3:" + name}
-	case name == "DeleteObjects" && q.b.Has(bucket.FieldPolicy):
+	case name == "DeleteObjects" && (q.b.Has(bucket.FieldPolicy) || q.who != nil && q.who.Principal != nil):
 		actions = nil // each key has an answer of its own
 	case name == "GetObject", name == "HeadObject", name == "CopyObject":
 		s.later = true
@@ -111,7 +141,10 @@ func (q *request) authorizeOperation() error {
 func (q *request) actions() []string {
 	h := q.objectHeader()
 	actions := authz.ActionsOf(q.op.name, h)
-	if !authz.Creates(actions) {
+	switch {
+	case q.readsForReplication() && (q.op.name == "GetObject" || q.op.name == "HeadObject"):
+		return []string{authz.GetForReplication}
+	case !authz.Creates(actions):
 		return actions
 	}
 	return authz.WithExtras(actions, h, q.writer(), q.b.Owner, q.form != nil && len(q.document) > 0)
@@ -127,8 +160,8 @@ func (q *request) objectHeader() http.Header {
 
 // checkCaller refuses what S3 does not do for some callers although they are allowed to.
 func (q *request) checkCaller() error {
-	if strings.HasSuffix(q.op.name, "BucketPolicy") && !authz.Owns(q.who, q.b) {
-		return s3err.Msg(s3err.MethodNotAllowed, "Only the owner of a bucket may read or change its policy.")
+	if strings.HasSuffix(q.op.name, "BucketPolicy") && !authz.InAccount(q.who, q.b) {
+		return s3err.Msg(s3err.MethodNotAllowed, "Only the account that owns a bucket may read or change its policy.")
 	}
 	for _, o := range overrides {
 		if q.who == nil && q.query.Has(o.param) {

@@ -28,7 +28,7 @@ func (g guarded) admit(key string, rec *machine.Record, failed error) error {
 		return s.is(rec).require(g.actions...)
 	case store.Is(failed, store.KindNotFound):
 		s.read, s.missing = true, failed
-		return s.refusal()
+		return s.refusal(s.q.denied())
 	case store.Is(failed, store.KindInvalid): // such as a part that the object does not have
 		if err := s.require(g.actions...); err != nil {
 			return err

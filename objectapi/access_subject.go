@@ -20,6 +20,7 @@ type subject struct {
 	q            *request
 	in           contents
 	key, version string
+	resource string // its ARN, if it is not in a bucket
 	created      bool // it is the object that the request makes
 	later        bool // it must not read an object: errLater
 
@@ -51,16 +52,27 @@ func (s subject) require(actions ...string) error {
 	}
 	facts := new(s) // only now, so that the check above allocates nothing
 	for _, action := range actions {
-		switch ok, err := facts.allows(facts.question(action)); {
+		question := facts.question(action)
+		switch ok, err := facts.allows(question); {
 		case err != nil:
 			return err
 		case !ok && authz.AboutObject(action) && !s.created:
-			return facts.refusal()
+			return facts.refusal(facts.denial(question))
 		case !ok:
-			return s.q.denied()
+			return facts.denial(question)
 		}
 	}
 	return nil
+}
+
+// denial says why only within the account, as S3 does, and not if the reason could tell that an
+// object exists.
+func (s *subject) denial(question *authz.Question) error {
+	e := s.q.denied()
+	if authz.InAccount(s.q.who, s.in.b) && s.q.who.Principal != nil && !s.read {
+		e.Message = question.Sentence()
+	}
+	return e
 }
 
 // may reports whether the caller may do an action. What cannot be found out is not allowed.
@@ -68,12 +80,13 @@ func (s subject) may(action string) bool { return s.require(action) == nil }
 
 func (s *subject) question(action string) *authz.Question {
 	q := s.q
+	_, from := q.Caller()
 	return &authz.Question{
 		Request: authz.Request{
 			Caller: q.who, Operation: q.op.name, HTTP: q.r, Header: q.objectHeader(), Query: q.query,
-			Region: q.g.region, Now: q.g.now(), InProcess: q.ownCaller() != nil,
+			Origin: from, InProcess: q.ownCaller() != nil,
 		},
-		Facts: s, Bucket: s.in.b, Action: action, Key: s.key, Version: s.version, New: s.created,
+		Facts: s, Bucket: s.in.b, Action: action, Key: s.key, Version: s.version, New: s.created, Resource: s.resource,
 	}
 }
 
@@ -86,7 +99,7 @@ func (s *subject) allows(question *authz.Question) (bool, error) {
 }
 
 // refusal tells that an object is not there only to who may list it.
-func (s *subject) refusal() error {
+func (s *subject) refusal(denied error) error {
 	list := s.question(authz.ListBucket)
 	list.Key, list.Version = "", ""
 	list.Query = uri.Query{{Name: "prefix", Value: s.key}, {Name: "x-amz-request-payer", Value: s.q.query.Get("x-amz-request-payer")}}
@@ -100,7 +113,7 @@ func (s *subject) refusal() error {
 	case ok && s.rec == nil:
 		return s.missing
 	}
-	return s.q.denied()
+	return denied
 }
 
 // Object implements [authz.Facts].

@@ -133,7 +133,7 @@ func (q *request) admitACL(b *bucket.Bucket, list acl.List, owner string) ([]byt
 // checkDisabledACL accepts only a list that says what is so without ACLs: the bucket's owner has
 // full control. Many programs send "private", which says that only if he sends it.
 func (q *request) checkDisabledACL(b *bucket.Bucket, list acl.List) error {
-	foreign := q.objectHeader().Get(acl.CannedHeader) == "private" && !authz.Owns(q.who, b)
+	foreign := q.objectHeader().Get(acl.CannedHeader) == "private" && !authz.InAccount(q.who, b)
 	if foreign || len(list) != 1 || list[0] != acl.Private(b.Owner)[0] {
 		return s3err.New(s3err.AccessControlListNotSupported)
 	}

@@ -17,7 +17,11 @@ func (q *request) createJob() error {
 	if err != nil {
 		return err
 	}
-	id, err := q.g.batch.Jobs.Create(q.ctx(), q.owner(), r)
+	assumes, err := q.passRole(q.g.batchDeputy(q.owner(), batch.IDOf(q.owner(), r.Token), r.RoleArn))
+	if err != nil {
+		return err
+	}
+	id, err := q.g.batch.Jobs.Create(q.ctx(), q.owner(), r, assumes)
 	if err != nil {
 		return err
 	}

@@ -19,8 +19,8 @@ var loggingSetting = setting[accesslog.Config]{Setting: accesslog.Setting, root:
 
 // putLogging answers PutBucketLogging.
 func (q *request) putLogging() error {
-	if !authz.Owns(q.who, q.b) {
-		return s3err.Msg(s3err.AccessDenied, "Only the owner of a bucket may change its logging.")
+	if !authz.InAccount(q.who, q.b) {
+		return s3err.Msg(s3err.AccessDenied, "Only the account that owns a bucket may change its logging.")
 	}
 	c, err := readSetting(q, loggingSetting.Parse)
 	if err != nil {
@@ -139,15 +139,23 @@ func (q *request) logLine(code s3err.Code) accesslog.Line {
 	case q.who.DisplayName == signerName:
 		l.Requester, l.AuthType = "signer:"+q.who.AccessKey, "QueryString"
 	case q.query.Has("X-Amz-Signature"):
-		l.Requester, l.Signature, l.AuthType = q.owner(), "SigV4", "QueryString"
+		l.Requester, l.Signature, l.AuthType = q.requester(), "SigV4", "QueryString"
 	case q.form != nil:
-		l.Requester, l.Signature, l.AuthType = q.owner(), "SigV4", "HtmlForm"
+		l.Requester, l.Signature, l.AuthType = q.requester(), "SigV4", "HtmlForm"
 	case q.ownCaller() != nil:
-		l.Requester = q.owner()
+		l.Requester = q.requester()
 	default:
-		l.Requester, l.Signature, l.AuthType = q.owner(), "SigV4", "AuthHeader"
+		l.Requester, l.Signature, l.AuthType = q.requester(), "SigV4", "AuthHeader"
 	}
 	return l
+}
+
+// requester is how logs name a caller: an account's root by its canonical id, others by their ARN.
+func (q *request) requester() string {
+	if q.who.Principal != nil {
+		return q.who.ARN()
+	}
+	return q.owner()
 }
 
 // loggedOperations are those whose names in a log do not follow from method and subresource.

@@ -12,15 +12,15 @@ import (
 // MFA Delete.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/MultiFactorAuthenticationDelete.html
 
-// requireMFA refuses a request that is not the bucket's owner's with a good code. A code is good
-// once, so it is checked once a request.
+// requireMFA refuses a request that is not that of the owner's root with a good code. A code is
+// good once, so it is checked once a request.
 func (q *request) requireMFA() error {
 	if q.mfa {
 		return nil
 	}
 	serial, code, ok := strings.Cut(q.header("X-Amz-Mfa"), " ")
-	if !ok || q.who == nil || q.who.CanonicalID != q.b.Owner {
-		return s3err.Msg(s3err.AccessDenied, "Mfa Authentication must be used for this request, by the owner of the bucket")
+	if !ok || q.who == nil || q.who.CanonicalID != q.b.Owner || q.who.Principal != nil {
+		return s3err.Msg(s3err.AccessDenied, "Mfa Authentication must be used for this request, by the root of the account that owns the bucket")
 	}
 	err := q.g.iam.CheckCode(q.ctx(), q.who.Identity, serial, strings.TrimSpace(code), q.g.now())
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Kind == store.KindDenied {

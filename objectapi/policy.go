@@ -36,11 +36,7 @@ func (q *request) putPolicy() error {
 		return err
 	}
 	p, err := readSetting(q, func(text []byte) (*authz.Policy, error) {
-		users, err := q.g.iam.Accounts(q.ctx())
-		if err != nil {
-			return nil, err
-		}
-		return authz.NewPolicy(text, q.bucket, users)
+		return authz.NewPolicy(q.ctx(), q.g.iam, text, q.bucket)
 	})
 	if err != nil {
 		return err

@@ -16,13 +16,18 @@ var replicationSetting = setting[replication.Config]{
 	Setting: replication.Setting, root: "ReplicationConfiguration", absent: s3err.ReplicationConfigurationNotFound, check: checkReplication,
 }
 
-// checkReplication refuses a source without versions, and destinations that cannot be (RP-1).
+// checkReplication refuses a source without versions, destinations that cannot be (RP-1), and a role
+// that is not the caller's to pass.
 func checkReplication(q *request, now *bucket.Bucket, c *replication.Config) error {
 	if err := q.refuseInDirectory("Replication"); err != nil {
 		return err
 	}
 	if !keepsVersions(now) {
 		return invalidRequest("Versioning must be 'Enabled' on the bucket to apply a replication configuration")
+	}
+	var err error
+	if c.Assumes, err = q.passRole(q.g.replicationDeputy(now, c.Role)); err != nil {
+		return err
 	}
 	for _, arn := range c.Destinations() {
 		if err := q.checkDestination(q.ctx(), arn); err != nil {

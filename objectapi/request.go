@@ -93,7 +93,7 @@ func (q *request) ctx() context.Context { return q.r.Context() }
 // header returns a header of the request without spaces around it.
 func (q *request) header(name string) string { return strings.TrimSpace(q.r.Header.Get(name)) }
 
-// owner returns the canonical id of the caller; "" if it is anonymous or a service.
+// owner returns the canonical id of the caller's account; "" if it is anonymous or a service.
 func (q *request) owner() string {
 	if q.who == nil {
 		return ""

@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/propagation"
 
+	"cairn/iam"
 	"cairn/objectapi/s3err"
 )
 
@@ -61,7 +62,7 @@ func (q *request) serve() error {
 	}
 	ctx := otel.GetTextMapPropagator().Extract(q.ctx(), propagation.HeaderCarrier(q.r.Header))
 	ctx, span := q.g.tracer.Start(ctx, "s3."+q.op.name)
-	q.r = q.r.WithContext(ctx)
+	q.r = q.r.WithContext(iam.WithLazyCaller(ctx, q))
 	err := q.result(q.run())
 	q.trace(span, err)
 	return err

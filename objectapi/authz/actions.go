@@ -20,6 +20,8 @@ const (
 	GetObjectLegalHold = "s3:GetObjectLegalHold"
 	BypassGovernance   = "s3:BypassGovernanceRetention"
 	DeleteObject       = "s3:DeleteObject"
+	// GetForReplication takes the place of GetObject when a role reads the source of a replica.
+	GetForReplication = "s3:GetObjectVersionForReplication"
 )
 
 // action is how an action is decided.
@@ -62,6 +64,7 @@ var actions = map[string]action{
 	"s3:ListMultipartUploadParts": {traits: billed | ofInitiator},
 
 	GetObject:                {object: acl.Read, traits: onObject, versioned: "s3:GetObjectVersion"},
+	GetForReplication: {object: acl.Read, traits: onObject},
 	"s3:GetObjectAttributes": {object: acl.Read, traits: onObject, versioned: "s3:GetObjectVersionAttributes"},
 	"s3:GetObjectAcl":        {object: acl.ReadACP, traits: onObject, versioned: "s3:GetObjectVersionAcl"},
 	PutObjectACL:             {object: acl.WriteACP, traits: onObject | creates, versioned: "s3:PutObjectVersionAcl"},
@@ -88,10 +91,10 @@ func changesSettings(name string) bool {
 	return a.bucket == 0 && a.traits&billed == 0 && !strings.HasPrefix(name, "s3:Get") && !strings.HasPrefix(name, "s3:List")
 }
 
-// idleActions may stand in a policy, as at AWS, although no operation asks for them.
+// idleActions may stand in a policy, as at AWS, although no operation on a bucket asks for them.
 var idleActions = strings.Fields(`
 	s3:ListAllMyBuckets s3:CreateBucket s3:GetObjectTorrent s3:GetObjectVersionTorrent
 	s3:GetAnalyticsConfiguration s3:PutAnalyticsConfiguration
-	s3:GetObjectVersionForReplication s3:ObjectOwnerOverrideToBucketOwner s3:PauseReplication
+	s3:ObjectOwnerOverrideToBucketOwner s3:PauseReplication
 	s3:CreateBucketMetadataTableConfiguration s3:GetBucketMetadataTableConfiguration s3:DeleteBucketMetadataTableConfiguration
 	s3:UpdateBucketMetadataInventoryTableConfiguration s3:UpdateBucketMetadataJournalTableConfiguration`)

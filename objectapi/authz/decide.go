@@ -1,94 +1,45 @@
 package authz
 
 import (
-	"net/http"
-	"time"
+	"cmp"
 
 	"cairn/iam"
 	"cairn/iam/policy"
-	"cairn/iam/sigv4"
-	"cairn/internal/uri"
 	"cairn/objectapi/acl"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
-	"cairn/objectapi/s3xml"
 )
-
-const arnPrefix = "arn:aws:s3:::"
-
-// Request is what all questions of one request have in common.
-type Request struct {
-	Caller    *sigv4.Caller // nil: anonymous
-	Operation string
-	HTTP      *http.Request
-	Header    http.Header // HTTP's; of a form, its fields
-	Query     uri.Query
-	Region    string
-	Now       time.Time
-	InProcess bool // a worker of the gateway makes it
-}
-
-// Facts are what is costly to know. An error ends the decision.
-type Facts interface {
-	// Object returns the version that the question is about; nil if there is none.
-	Object() (*machine.Record, error)
-	// Upload returns the multipart upload that the request names; nil if there is none.
-	Upload() (*machine.Upload, error)
-	// CopiedTags returns the tags of the source of a copy.
-	CopiedTags() ([]machine.Pair, error)
-	// Document returns the request's body; of a form, its field "tagging".
-	Document() ([]byte, error)
-	// Block returns the public access block of the bucket and its account together.
-	Block() (iam.PublicAccessBlock, error)
-}
-
-// Question asks whether the caller may do an action. It is asked once.
-type Question struct {
-	Request
-	Facts   Facts
-	Bucket  *bucket.Bucket
-	Action  string
-	Key     string // "": the bucket itself
-	Version string // as the request names it; "": it does not
-	// New says that the object is the one which the request makes, not one that is there.
-	New bool
-
-	// What a policy asks for is made once, however many statements ask.
-	values map[string][]string
-	parsed *s3xml.Node
-
-	action action
-	err    error // of Facts, while the policy is evaluated
-}
-
-// Answer is the result of a decision.
-type Answer uint8
-
-// The answers.
-const (
-	Denied Answer = iota
-	Allowed
-	AllowedByACL // and by nothing else
-)
-
-// Owns reports whether a caller has the rights of the bucket's owner. Root, who may mount
-// every filesystem, has them in a directory of one.
-func Owns(who *sigv4.Caller, b *bucket.Bucket) bool {
-	return who != nil && (who.CanonicalID == b.Owner || b.Has(bucket.FieldDirectory) && who.Root())
-}
-
-// Unrestricted reports that every question of a caller about a bucket would be [Allowed].
-func Unrestricted(who *sigv4.Caller, b *bucket.Bucket) bool {
-	return Owns(who, b) && !b.Has(bucket.FieldPolicy) && !b.Has(bucket.FieldOwnership)
-}
-
-// Pays reports whether the caller is charged for what he does with a bucket's data.
-func Pays(who *sigv4.Caller, b *bucket.Bucket) bool {
-	return b.Has(RequesterPays.Field) && !Owns(who, b) && (who == nil || who.Service == nil)
-}
 
 // Decide answers the question by the steps in the package comment.
 func (q *Question) Decide() (Answer, error) {
+	q.prepare()
+	switch {
+	case q.is(managesRules) && Owns(q.Caller, q.Bucket):
+		q.verdict.Decision, q.rule = policy.Allow, "The root of the bucket's account may always read, replace and delete its policy"
+		return Allowed, nil
+	case q.Caller == nil && changesSettings(q.Action):
+		q.rule = "An anonymous caller can never change a bucket's settings"
+		return Denied, nil
+	case q.is(billed) && Pays(q.Caller, q.Bucket) && (q.Caller == nil || !q.AcceptsCharge()):
+		q.rule = "The requester pays: a request from outside the account must be signed and have x-amz-request-payer"
+		return Denied, nil
+	}
+	p, err := PolicyOf(q.Bucket)
+	if err != nil {
+		return Denied, err
+	}
+	if p != nil {
+		q.asked.Policy = p.compiled
+	}
+	answer := q.askIAM()
+	if q.err != nil {
+		return Denied, q.err
+	}
+	return answer, nil
+}
+
+// prepare finds how the action is decided, and what IAM is asked.
+func (q *Question) prepare() {
 	q.action = actions[q.Action]
 	if q.New && q.is(creates) {
 		q.action.bucket, q.action.object = acl.Write, 0
@@ -96,133 +47,118 @@ func (q *Question) Decide() (Answer, error) {
 	if q.Version != "" && q.Action == DeleteObject {
 		q.action.bucket = 0 // no ACL lets another destroy a version
 	}
-	switch {
-	case q.is(managesRules) && Owns(q.Caller, q.Bucket):
-		return Allowed, nil
-	case q.Caller == nil && changesSettings(q.Action):
-		return Denied, nil
-	case q.is(billed) && Pays(q.Caller, q.Bucket) && (q.Caller == nil || !q.AcceptsCharge()):
-		return Denied, nil
+	q.asked = iam.Request{Action: q.Action, Resource: q.Resource, Owner: q.Bucket.Owner, Keys: q, Origin: q.Origin}
+	if q.Version != "" {
+		q.asked.Action = cmp.Or(q.action.versioned, q.Action)
 	}
-	said, err := q.askPolicy()
 	switch {
-	case err != nil || said == policy.Deny:
-		return Denied, err
-	case q.action.object != 0 && HasACLs(q.Bucket):
-		return q.askObject(said)
-	case said == policy.Allow || Owns(q.Caller, q.Bucket):
-		return Allowed, nil
+	case q.Key != "":
+		q.asked.Resource = ARNPrefix + q.Bucket.Name + "/" + q.Key
+	case q.Resource == "":
+		q.asked.Resource = q.Bucket.ARN()
+	}
+	if InAccount(q.Caller, q.Bucket) {
+		q.asked.Owner = q.Caller.CanonicalID // which differs in a directory
+	}
+}
+
+func (q *Question) ask() policy.Decision {
+	q.verdict = q.who().Decide(&q.asked)
+	return q.verdict.Decision
+}
+
+// askIAM is steps 3 to 5. Its answer is void if q.err is set.
+func (q *Question) askIAM() Answer {
+	if q.evadesDeny() || q.ask() == policy.Deny {
+		return Denied
+	}
+	var rec *machine.Record
+	if q.action.object != 0 && HasACLs(q.Bucket) {
+		rec = fact(q, q.Facts.Object)
+	}
+	answer := Allowed
+	switch {
+	case rec != nil && OwnerOf(q.Bucket, rec.Owner) != q.Bucket.Owner:
+		answer, q.asked.Owner = AllowedByACL, rec.Owner
+		q.askWithoutPolicy("Another account owns the object, so the bucket's policy can only deny.")
+	case q.restricted():
+		q.askWithoutPolicy("The bucket's policy is public and RestrictPublicBuckets is on, so it allows nothing to other accounts.")
+	}
+	if q.verdict == (iam.Verdict{Decision: policy.Silent, By: iam.LayerResource}) {
+		if answer = q.granted(rec); answer != Denied {
+			q.asked.Granted = policy.AllowAccount
+			q.ask()
+		}
+	}
+	if !q.verdict.Allowed() {
+		return Denied
+	}
+	return answer
+}
+
+// evadesDeny reports whether a replica would be denied as an ordinary write. Anybody can call his
+// write a replica; only the owner and the account's own replication are believed.
+func (q *Question) evadesDeny() bool {
+	ordinary := operations[q.Operation]
+	if !q.is(replicates) || ordinary == nil || Owns(q.Caller, q.Bucket) || q.InProcess && InAccount(q.Caller, q.Bucket) {
+		return false
+	}
+	replica := q.asked.Action
+	if q.asked.Action = ordinary[0]; q.Version != "" {
+		q.asked.Action = cmp.Or(actions[ordinary[0]].versioned, ordinary[0])
+	}
+	if q.ask() == policy.Deny {
+		return true
+	}
+	q.asked.Action = replica
+	return false
+}
+
+func (q *Question) askWithoutPolicy(why string) {
+	q.asked.Policy, q.notes = nil, append(q.notes, why)
+	q.ask()
+}
+
+func (q *Question) restricted() bool {
+	p := q.asked.Policy
+	return p != nil && p.Public() && q.service() == nil && !InAccount(q.Caller, q.Bucket) && fact(q, q.Facts.Block).RestrictPublicBuckets
+}
+
+// granted returns how the caller's account is allowed without a policy. rec is the object, if its
+// ACL decides.
+func (q *Question) granted(rec *machine.Record) Answer {
+	switch {
+	case rec != nil:
+		return q.askACL(rec.ACL, OwnerOf(q.Bucket, rec.Owner), q.action.object)
 	case q.action.bucket != 0 && HasACLs(q.Bucket):
 		return q.askACL(q.Bucket.Doc(bucket.FieldACL), q.Bucket.Owner, q.action.bucket)
-	case q.is(ofInitiator):
-		return q.askUpload()
+	case q.is(ofInitiator) && q.Caller != nil && (q.Bucket.Has(bucket.FieldPolicy) || HasACLs(q.Bucket)):
+		if u := fact(q, q.Facts.Upload); u != nil && InitiatorOf(u) == initiator(q.Caller) {
+			return Allowed
+		}
 	}
-	return Denied, nil
+	return Denied
 }
 
-func (q *Question) is(t traits) bool { return q.action.traits&t != 0 }
-
-// user returns the caller's canonical id; "" if it is anonymous or a service.
-func (q *Question) user() string {
-	if q.Caller == nil {
-		return ""
+func (q *Question) askACL(stored []byte, owner string, p acl.Permission) Answer {
+	list := fact(q, func() (acl.List, error) { return acl.Decode(stored, owner) })
+	self, public := acl.Grantee{}, []acl.Grantee{{Group: acl.AllUsers}}
+	if q.Caller != nil {
+		self.ID, public = q.Caller.CanonicalID, append(public, acl.Grantee{Group: acl.AuthenticatedUsers})
 	}
-	return q.Caller.CanonicalID
-}
-
-func (q *Question) service() *iam.ServiceCall {
-	if q.Caller == nil {
-		return nil
-	}
-	return q.Caller.Service
-}
-
-// askPolicy returns what the bucket's policy says, as far as it may.
-func (q *Question) askPolicy() (policy.Decision, error) {
-	p, err := PolicyOf(q.Bucket)
-	if p == nil {
-		return policy.Silent, err
-	}
-	if q.is(replicates) && !Owns(q.Caller, q.Bucket) && q.evaluate(p, operations[q.Operation][0]) == policy.Deny {
-		return policy.Deny, q.err // anybody can call his write a replica
-	}
-	said := q.evaluate(p, q.Action)
-	if q.err != nil || said != policy.Allow || !p.Public() || q.service() != nil || Owns(q.Caller, q.Bucket) {
-		return said, q.err
-	}
-	block, err := q.Facts.Block()
-	if block.RestrictPublicBuckets {
-		said = policy.Silent
-	}
-	return said, err
-}
-
-func (q *Question) evaluate(p *Policy, action string) policy.Decision {
-	r := policy.Request{Principals: p.Users[q.user()], Action: action, Resource: q.Bucket.ARN(), Context: q}
-	if s := q.service(); s != nil {
-		r.Principals = []policy.Principal{{Type: policy.Service, Name: s.Principal}}
-	}
-	if versioned := actions[action].versioned; q.Version != "" && versioned != "" {
-		r.Action = versioned
-	}
-	if q.Key != "" {
-		r.Resource += "/" + q.Key
-	}
-	return p.compiled.Evaluate(&r)
-}
-
-// askObject decides an action that is the object's owner's to allow.
-func (q *Question) askObject(said policy.Decision) (Answer, error) {
-	rec, err := q.Facts.Object()
-	if err != nil {
-		return Denied, err
-	}
-	owner := q.Bucket.Owner
-	if rec != nil {
-		owner = OwnerOf(q.Bucket, rec.Owner)
-	}
-	switch {
-	case owner == q.Bucket.Owner && (said == policy.Allow || owner == q.user()):
-		return Allowed, nil
-	case rec == nil:
-		return Denied, nil
-	case owner == q.user():
-		return AllowedByACL, nil
-	}
-	return q.askACL(rec.ACL, owner, q.action.object)
-}
-
-func (q *Question) askACL(stored []byte, owner string, p acl.Permission) (Answer, error) {
-	list, err := acl.Decode(stored, owner)
-	if err != nil {
-		return Denied, err
-	}
-	self, public := acl.Grantee{ID: q.user()}, []acl.Grantee{{Group: acl.AllUsers}}
 	if s := q.service(); s != nil && s.Principal == iam.LoggingService && s.SourceOwner == q.Bucket.Owner {
 		self.Group = acl.LogDelivery // an ACL has no conditions, so it admits the owner's logs only
 	}
-	if q.Caller != nil {
-		public = append(public, acl.Grantee{Group: acl.AuthenticatedUsers})
-	}
 	switch {
 	case list.Grants(p, self):
-		return AllowedByACL, nil
+		q.notes = append(q.notes, "An ACL allows the caller's account.")
 	case !list.Grants(p, public...):
-		return Denied, nil
+		return Denied
+	case fact(q, q.Facts.Block).IgnorePublicAcls:
+		q.notes = append(q.notes, "An ACL allows everybody, but IgnorePublicAcls is on.")
+		return Denied
+	default:
+		q.notes = append(q.notes, "An ACL allows everybody.")
 	}
-	if block, err := q.Facts.Block(); err != nil || block.IgnorePublicAcls {
-		return Denied, err
-	}
-	return AllowedByACL, nil
-}
-
-func (q *Question) askUpload() (Answer, error) {
-	if q.Caller == nil || !q.Bucket.Has(bucket.FieldPolicy) && !HasACLs(q.Bucket) {
-		return Denied, nil
-	}
-	u, err := q.Facts.Upload()
-	if u == nil || InitiatorOf(u) != initiator(q.Caller) {
-		return Denied, err
-	}
-	return Allowed, nil
+	return AllowedByACL
 }

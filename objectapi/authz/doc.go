@@ -2,21 +2,21 @@
 // itself: what a decision needs beyond the bucket and the request it asks of [Facts], and
 // only if the answer can depend on it.
 //
-// Every user is the root of an account of its own. [Question.Decide] goes through these
-// steps, and the first that applies decides:
+// How the caller's policies and the bucket's combine is [iam.Identity.Decide]'s to say. This
+// package tells it whose the resource is and what that allows. [Question.Decide] goes through
+// these steps, and the first that applies decides:
 //
-//  1. The bucket's owner may always read, replace and delete its policy.
-//  2. If the requester pays, another user must say that he knows; the anonymous cannot.
+//  1. The root of the bucket's account may always read, replace and delete its policy.
+//  2. If the requester pays, another account must say that it knows; the anonymous cannot.
 //     Nor can they ever change a bucket's settings, but for its ACL.
-//  3. A Deny of the bucket's policy denies, be it the owner who asks. The replicas
-//     that another user sends are also denied by a Deny of the ordinary write.
-//  4. Owners are allowed: the bucket's, except to read an object or touch its ACL if ACLs
-//     are enabled and another owns the object; then that one is.
-//  5. An Allow of the policy allows, with the same exception, and unless the policy is
-//     public while RestrictPublicBuckets is on and the caller is no service.
-//  6. If ACLs are enabled, a grant allows; a public one only without IgnorePublicAcls.
-//  7. Who began a multipart upload may list its parts and abort it.
-//  8. All else is denied.
+//  3. A Deny in any policy denies, be it the owner who asks. Replicas that come from outside
+//     are also denied by a Deny of the ordinary write.
+//  4. IAM decides. The resource is the bucket's account's, and the bucket's policy counts, except:
+//     to read an object that another account owns, or to touch its ACL, is that one's to allow;
+//     and a public policy allows nothing to other accounts while RestrictPublicBuckets is on.
+//  5. If nothing allows the caller's account, a grant does, if ACLs are enabled; a public one only
+//     without IgnorePublicAcls. So does having begun a multipart upload, for listing its parts and
+//     aborting it. A user or role then still needs a policy of its own.
 //
 // A bucket without any of the documents of this package is as S3 makes a new one: ACLs are
 // disabled and all public access is blocked. So are all buckets from before there were any.

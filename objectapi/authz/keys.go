@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"math"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,16 +14,16 @@ import (
 	"cairn/objectapi/s3xml"
 )
 
-// Values implements policy.Context.
+// Values implements policy.Context with the keys of S3. Package iam has the global ones.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/amazon-s3-policy-keys.html
 func (q *Question) Values(key string) []string {
-	values, ok := q.values[key]
+	values, ok := q.Given[key]
 	if !ok {
-		if q.values == nil {
-			q.values = map[string][]string{}
+		if q.Given == nil {
+			q.Given = iam.Keys{}
 		}
 		values = q.compute(key)
-		q.values[key] = values
+		q.Given[key] = values
 	}
 	return values
 }
@@ -45,35 +44,15 @@ func (q *Question) compute(key string) []string {
 func knownKey(key string) bool {
 	family, _, _ := strings.Cut(key, "/")
 	return keys[key] != nil || listKeys[key] != "" || tagKeys[key] != nil || tagFamilies[family] != nil && family != key ||
-		slices.Contains(absentKeys, family)
+		slices.Contains(absentKeys, key) || iam.GlobalKey(key)
 }
 
 // keys are those with one value; "" is none.
 var keys = withHeaders(map[string]func(*Question) string{
-	"aws:currenttime":     func(q *Question) string { return q.Now.UTC().Format(time.RFC3339) },
-	"aws:epochtime":       func(q *Question) string { return strconv.FormatInt(q.Now.Unix(), 10) },
-	"aws:requestedregion": func(q *Question) string { return q.Region },
-	"aws:resourceaccount": func(q *Question) string { return iam.AccountID(q.Bucket.Owner) },
-	"s3:resourceaccount":  func(q *Question) string { return iam.AccountID(q.Bucket.Owner) },
+	"s3:resourceaccount":    func(q *Question) string { return iam.AccountID(q.Bucket.Owner) },
+	"s3:locationconstraint": (*Question).location,
 
-	"aws:sourceip":        (*Question).sourceIP,
-	"aws:securetransport": func(q *Question) string { return strconv.FormatBool(q.tlsVersion() != "") },
-	"s3:tlsversion":       (*Question).tlsVersion,
-	"aws:useragent":       func(q *Question) string { return q.HTTP.UserAgent() },
-	"aws:referer":         func(q *Question) string { return q.HTTP.Referer() },
-
-	"aws:principaltype":    (*Question).principalType,
-	"aws:principalaccount": (*Question).account,
-	"aws:userid":           (*Question).account,
-	"aws:principalarn":     ofUser(func(q *Question) string { return iam.RootARN(q.account()) }),
-	"aws:username":         ofUser(func(q *Question) string { return q.Caller.DisplayName }),
-	"aws:viaawsservice":    ofCaller(func(*Question) string { return "false" }),
-
-	"aws:principalisawsservice": ofCaller(func(q *Question) string { return strconv.FormatBool(q.service() != nil) }),
-	"aws:principalservicename":  ofService(func(s *iam.ServiceCall) string { return s.Principal }),
-	"aws:sourcearn":             ofService(func(s *iam.ServiceCall) string { return s.SourceARN }),
-	"aws:sourceaccount":         ofService(func(s *iam.ServiceCall) string { return iam.AccountID(s.SourceOwner) }),
-
+	"s3:tlsversion": (*Question).tlsVersion,
 	"s3:authtype":         ofCaller((*Question).authType),
 	"s3:signatureversion": ofCaller(func(*Question) string { return "AWS4-HMAC-SHA256" }),
 	"s3:signatureage":     ofCaller((*Question).signatureAge),
@@ -95,11 +74,7 @@ var keys = withHeaders(map[string]func(*Question) string{
 
 // absentKeys are of things that Cairn does not have. Policies may test them, and no request
 // has them.
-var absentKeys = strings.Fields(`
-	aws:calledvia aws:calledviafirst aws:calledvialast aws:federatedprovider aws:multifactorauthage aws:multifactorauthpresent
-	aws:principalorgid aws:principalorgpaths aws:principalservicenameslist aws:principaltag aws:resourceorgid aws:resourceorgpaths
-	aws:sourceidentity aws:sourceorgid aws:sourceorgpaths aws:sourceowner aws:sourcevpc aws:sourcevpce aws:tokenissuetime
-	aws:vpcsourceip s3:accesspointnetworkorigin s3:dataaccesspointaccount s3:dataaccesspointarn s3:locationconstraint`)
+var absentKeys = []string{"s3:accesspointnetworkorigin", "s3:dataaccesspointaccount", "s3:dataaccesspointarn"}
 
 // withHeaders adds the keys that are named for a describing header.
 func withHeaders(keys map[string]func(*Question) string) map[string]func(*Question) string {
@@ -124,24 +99,6 @@ func ofCaller(get func(*Question) string) func(*Question) string {
 	}
 }
 
-func ofUser(get func(*Question) string) func(*Question) string {
-	return func(q *Question) string {
-		if q.user() == "" {
-			return ""
-		}
-		return get(q)
-	}
-}
-
-func ofService(get func(*iam.ServiceCall) string) func(*Question) string {
-	return func(q *Question) string {
-		if q.service() == nil {
-			return ""
-		}
-		return get(q.service())
-	}
-}
-
 var listKeys = map[string]string{"s3:prefix": "prefix", "s3:delimiter": "delimiter", "s3:max-keys": "max-keys"}
 
 // listParameter may be there and empty: policies name the top of a bucket by the prefix "".
@@ -152,10 +109,11 @@ func (q *Question) listParameter(name string) []string {
 	return nil
 }
 
-// sourceIP is the peer's address. Headers of proxies are not believed.
-func (q *Question) sourceIP() string {
-	host, _, _ := net.SplitHostPort(q.HTTP.RemoteAddr)
-	return host
+func (q *Question) location() string {
+	if q.Operation != "CreateBucket" {
+		return ""
+	}
+	return q.document().Trimmed("LocationConstraint")
 }
 
 // tlsVersion takes a request that has not left the process for as safe as any.
@@ -167,23 +125,6 @@ func (q *Question) tlsVersion() string {
 		return ""
 	}
 	return strings.TrimPrefix(tls.VersionName(q.HTTP.TLS.Version), "TLS ")
-}
-
-func (q *Question) principalType() string {
-	switch {
-	case q.Caller == nil:
-		return "Anonymous"
-	case q.service() != nil:
-		return ""
-	}
-	return "Account"
-}
-
-func (q *Question) account() string {
-	if q.Caller == nil {
-		return "anonymous"
-	}
-	return q.Caller.AccountID()
 }
 
 func (q *Question) authType() string {
@@ -201,7 +142,7 @@ func (q *Question) signatureAge() string {
 	if q.Caller.Signed.IsZero() {
 		return ""
 	}
-	return strconv.FormatInt(max(q.Now.Sub(q.Caller.Signed).Milliseconds(), 0), 10)
+	return strconv.FormatInt(max(q.Origin.Time.Sub(q.Caller.Signed).Milliseconds(), 0), 10)
 }
 
 // copySource is decoded and has no slash before it, so that one source has one spelling.
@@ -251,5 +192,5 @@ func (q *Question) retentionDays() string {
 	if err != nil {
 		return ""
 	}
-	return strconv.Itoa(int(math.Ceil(until.Sub(q.Now).Hours() / 24)))
+	return strconv.Itoa(int(math.Ceil(until.Sub(q.Origin.Time).Hours() / 24)))
 }

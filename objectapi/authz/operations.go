@@ -9,7 +9,7 @@ import (
 )
 
 // ActionsOf returns the actions that an operation needs, all of them. There are none for
-// one that this package does not know, which is for the bucket's owner alone.
+// one that this package does not know, which is for the bucket's account alone.
 func ActionsOf(operation string, h http.Header) []string {
 	if len(h[replicaHeader]) > 0 && replicating[operation] != nil {
 		if h.Get("X-Amz-Tagging") != "" {
@@ -101,7 +101,7 @@ var operations = byOperation(map[string]string{
 const replicaHeader = "X-Amz-Cairn-Replica"
 
 var replicating = byOperation(map[string]string{
-	"ReplicateObject": "PutObject CreateMultipartUpload UploadPart CompleteMultipartUpload " +
+	"ReplicateObject": "PutObject CreateMultipartUpload UploadPart CompleteMultipartUpload AbortMultipartUpload " +
 		"PutObjectAcl PutObjectRetention PutObjectLegalHold",
 	"ReplicateDelete": "DeleteObject",
 	"ReplicateTags":   "PutObjectTagging",

@@ -1,7 +1,9 @@
 package authz
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,37 +13,49 @@ import (
 	"cairn/iam/policy"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/s3err"
+	"cairn/store"
 )
 
-// Policy is the policy of a bucket. It is stored as JSON.
+// Policy is the policy of a bucket.
 //
-// The users that it names are bound to their canonical ids when it is put. So it does not
-// pass to a new user who is given the name of a removed one.
+// Format 2: this struct as JSON. Format 1 named only accounts, and had in the place of Bound
+// "Users": what Text calls each account, by its canonical id.
 type Policy struct {
 	Format int
-	Text   string                        // as it was put
-	Users  map[string][]policy.Principal // what Text calls each user, by canonical id
+	iam.ResourcePolicy
 
 	compiled *policy.Policy
 }
 
-const policyFormat = 1
+const policyFormat = 2
 
 // PolicyOf returns the policy of a bucket, nil if it has none.
 func PolicyOf(b *bucket.Bucket) (*Policy, error) {
 	return bucket.Setting[Policy]{Field: bucket.FieldPolicy, Parse: decodePolicy}.Of(b)
 }
 
-func decodePolicy(doc []byte) (p *Policy, err error) {
-	p = &Policy{}
-	if err := json.Unmarshal(doc, p); err != nil {
+func decodePolicy(doc []byte) (_ *Policy, err error) {
+	var p struct {
+		Policy
+		Users map[string][]policy.Principal
+	}
+	if err := json.Unmarshal(doc, &p); err != nil {
 		return nil, err
 	}
-	if p.Format != policyFormat {
+	switch p.Format {
+	case 1:
+		p.Bound = map[string]string{}
+		for id, names := range p.Users {
+			for _, name := range names {
+				p.Bound[name.Name] = iam.AccountID(id)
+			}
+		}
+	case policyFormat:
+	default:
 		return nil, fmt.Errorf("the policy is of format %d; upgrade this node", p.Format)
 	}
-	p.compiled, err = policy.Parse(policy.OfBucket, []byte(p.Text))
-	return p, err
+	p.compiled, err = p.Compile(policy.OfBucket)
+	return &p.Policy, err
 }
 
 // Doc returns the stored form.
@@ -52,51 +66,31 @@ func (p *Policy) Public() bool { return p.compiled.Public() }
 
 // NewPolicy reads a policy for a bucket. What it names must exist, since a mistake in a Deny
 // would else go unnoticed. Error: MalformedPolicy.
-func NewPolicy(text []byte, bucketName string, users []iam.Account) (*Policy, error) {
-	compiled, err := policy.Parse(policy.OfBucket, text)
-	if err != nil {
-		return nil, malformed("The policy is not valid: %v.", err)
+func NewPolicy(ctx context.Context, principals *iam.Service, text []byte, bucketName string) (*Policy, error) {
+	bound, err := principals.NewResourcePolicy(ctx, policy.OfBucket, string(text))
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Reason == iam.ReasonMalformedPolicy {
+		return nil, malformed("The policy is not valid: %v.", e.Err)
+	} else if err != nil {
+		return nil, err
 	}
-	p := &Policy{Format: policyFormat, Text: string(text), Users: map[string][]policy.Principal{}, compiled: compiled}
-	ids := canonicalIDs(users)
-	for _, o := range compiled.Outlines() {
+	p := &Policy{Format: policyFormat, ResourcePolicy: *bound}
+	if p.compiled, err = p.Compile(policy.OfBucket); err != nil {
+		return nil, err
+	}
+	for _, o := range p.compiled.Outlines() {
 		if err := checkNames(o, bucketName); err != nil {
 			return nil, err
-		}
-		for _, name := range o.Principals {
-			switch id := ids[name]; {
-			case name.Type == policy.Service && strings.HasSuffix(name.Name, ".amazonaws.com"):
-			case id == "":
-				return nil, malformed("Invalid principal in policy: there is no %s %.100q.", name.Type, name.Name)
-			case !slices.Contains(p.Users[id], name):
-				p.Users[id] = append(p.Users[id], name)
-			}
 		}
 	}
 	return p, nil
 }
 
-// canonicalIDs returns whom each principal that exists names. The forms with a user's name
-// are not AWS's; Ceph has the second.
-func canonicalIDs(users []iam.Account) map[policy.Principal]string {
-	ids := map[policy.Principal]string{}
-	add := func(id string, names ...string) {
-		for _, name := range names {
-			ids[policy.Principal{Type: policy.AWS, Name: name}] = id
+func checkNames(o policy.Outline, bucketName string) error {
+	for _, name := range o.Principals {
+		if name.Type == policy.Federated {
+			return malformed("Invalid principal in policy: name the role that %.100q leads to.", name.Name)
 		}
 	}
-	for _, u := range users {
-		add(u.CanonicalID, iam.RootARN(u.Name), "arn:aws:iam:::user/"+u.Name)
-	}
-	for _, u := range users { // last, for a name must not pass for another's number
-		account := iam.AccountID(u.CanonicalID)
-		add(u.CanonicalID, account, iam.RootARN(account))
-		ids[policy.Principal{Type: policy.CanonicalUser, Name: u.CanonicalID}] = u.CanonicalID
-	}
-	return ids
-}
-
-func checkNames(o policy.Outline, bucketName string) error {
 	for _, action := range o.Actions {
 		pattern := strings.ToLower(action)
 		if !slices.ContainsFunc(allActions(), func(known string) bool { return policy.Match(pattern, known) }) {
@@ -104,9 +98,9 @@ func checkNames(o policy.Outline, bucketName string) error {
 		}
 	}
 	for _, resource := range o.Resources {
-		rest, ok := strings.CutPrefix(resource, arnPrefix)
+		rest, ok := strings.CutPrefix(resource, ARNPrefix)
 		if name, _, _ := strings.Cut(rest, "/"); resource != "*" && (!ok || !policy.Match(name, bucketName)) {
-			return malformed("Policy has invalid resource: %.100q is neither %s nor in it.", resource, arnPrefix+bucketName)
+			return malformed("Policy has invalid resource: %.100q is neither %s nor in it.", resource, ARNPrefix+bucketName)
 		}
 	}
 	for _, key := range o.Keys {

@@ -81,7 +81,7 @@ func (q *Question) requestedBucketTags() (tags []machine.Pair) {
 	switch q.Operation {
 	case "PutBucketTagging":
 		return q.documentTags("TagSet")
-	case "TagResource":
+	case "TagResource", "CreateBucket":
 		return q.documentTags("Tags")
 	case "UntagResource":
 		for _, p := range q.Query {

@@ -11,8 +11,8 @@
 // so that a bad line fails the job before anything is done, and notes the ETag of every file,
 // so that what runs is what was confirmed.
 //
-// Everything a job reads, writes and does is an S3 request of its creator, who can therefore do
-// nothing by a job that he could not do without it.
+// Everything a job reads, writes and does is an S3 request of the role that its creator was allowed
+// to pass to it ([Job.Assumes]), or else of the account's root, who then has made it himself.
 //
 // # When a gateway dies
 //

@@ -47,12 +47,13 @@ func fail(code, format string, args ...any) *Failure {
 
 // Job is a request and how far it has come.
 //
-// Format 1: this struct as JSON.
+// Format 1: this struct as JSON. Format 2: the same with Assumes, which older versions would miss.
 type Job struct {
 	Format  int
 	ID      string
 	Creator string // canonical id
 	Request Request
+	Assumes bool `json:",omitempty"` // it runs as the request's role, not as the creator's root
 	Digest  string // of the request as it came, to tell a repetition from another with its token
 
 	Status  Status
@@ -71,7 +72,7 @@ type Job struct {
 	Lease   time.Time `json:",omitzero"` // until when it lasts; zero: it was ended in order
 }
 
-const jobFormat = 1
+const rootFormat, roleFormat = 1, 2
 
 // The registry selects by the owner of an entry, so that is the list a job is on: a worker that
 // looks for work does not fetch the jobs of three months.
@@ -98,9 +99,9 @@ func decode(n store.Name) (*Job, error) {
 	const op = "read batch job"
 	j := &Job{}
 	switch err := json.Unmarshal(n.Attrs, j); {
-	case j.Format > jobFormat:
+	case j.Format > roleFormat:
 		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
-	case err != nil || j.Format != jobFormat:
+	case err != nil || j.Format < rootFormat:
 		return nil, &store.Error{Op: op, Kind: store.KindCorrupt, Resource: n.Name, Err: err}
 	}
 	return j, nil

@@ -31,15 +31,18 @@ type Jobs struct {
 }
 
 // Create adds a job and returns its id. The same request with the same token returns the same
-// id and adds nothing.
-func (s Jobs) Create(ctx context.Context, creator string, r *Request) (id string, err error) {
+// id and adds nothing. assumes is [Job.Assumes].
+func (s Jobs) Create(ctx context.Context, creator string, r *Request, assumes bool) (id string, err error) {
 	doc, err := json.Marshal(r)
 	if err != nil {
 		return "", err
 	}
 	j := &Job{
-		Format: jobFormat, ID: idOf(creator, r.Token), Creator: creator, Request: *r,
+		Format: rootFormat, ID: IDOf(creator, r.Token), Creator: creator, Request: *r, Assumes: assumes,
 		Digest: fmt.Sprintf("%x", sha256.Sum256(doc)), Status: New, Created: s.Now(),
+	}
+	if assumes {
+		j.Format = roleFormat
 	}
 	n, err := j.entry(0)
 	if err == nil {
@@ -58,8 +61,8 @@ func (s Jobs) Create(ctx context.Context, creator string, r *Request) (id string
 	return j.ID, err
 }
 
-// idOf returns a UUID that is the same for the same token.
-func idOf(creator, token string) string {
+// IDOf returns the id of a job: a UUID that is the same for the same token.
+func IDOf(creator, token string) string {
 	h := sha256.Sum256([]byte(nameOf(creator, token)))
 	h[6], h[8] = h[6]&0x0F|0x80, h[8]&0x3F|0x80 // RFC 9562, version 8
 	return fmt.Sprintf("%x-%x-%x-%x-%x", h[:4], h[4:6], h[6:8], h[8:10], h[10:16])
@@ -97,7 +100,7 @@ func (s Jobs) Get(ctx context.Context, creator, id string) (*Job, error) {
 
 func (s Jobs) read(ctx context.Context, creator, id string) (j *Job, gen uint64, err error) {
 	absent := s3err.Msg(s3err.NotFoundException, "The specified job does not exist.")
-	if len(id) != len(idOf("", "")) {
+	if len(id) != len(IDOf("", "")) {
 		return nil, 0, absent
 	}
 	n, err := s.Names.ReadName(ctx, store.NameBatchJob, nameOf(creator, id))

@@ -18,7 +18,7 @@ type turn struct {
 	claim       uint64
 	resumed     bool // the turn before did not end in order, and may have left results
 
-	client s3client.Client // acts as the creator
+	client s3client.Client // acts as the job's role, or as its creator
 	// wanted ends when the job is cancelled: no further task begins.
 	wanted context.Context
 	unwant context.CancelFunc
@@ -37,9 +37,11 @@ func (t *turn) change(ctx context.Context, f func(*Job)) (*Job, error) {
 
 // work does what the job's status asks for. A [*Failure] fails the job; other errors are returned.
 func (t *turn) work(ctx context.Context, j *Job) (err error) {
-	switch t.client, err = t.as(ctx, t.creator); {
+	switch t.client, err = t.as(ctx, j); {
 	case store.Is(err, store.KindNotFound):
-		err = fail("AccessDenied", "The job's creator is no longer a user.")
+		err = fail("AccessDenied", "The job's account or its role no longer exists.")
+	case store.Is(err, store.KindDenied):
+		err = fail("AccessDenied", "The job's role no longer trusts batch jobs.")
 	case err != nil:
 	case j.Status == Preparing:
 		err = t.prepare(ctx, j)

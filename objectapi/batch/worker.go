@@ -26,8 +26,9 @@ const (
 // errClaimed ends a turn: the job is another worker's.
 var errClaimed = errors.New("another gateway has taken the job")
 
-// As returns a client that acts as a user, or [store.KindNotFound] if he is gone.
-type As func(ctx context.Context, canonicalID string) (s3client.Client, error)
+// As returns a client that acts as a job's role, or as its creator's root. Errors:
+// [store.KindNotFound] if that is gone, [store.KindDenied] if the role does not trust jobs.
+type As func(ctx context.Context, j *Job) (s3client.Client, error)
 
 // Worker runs jobs, one at a time.
 type Worker struct {

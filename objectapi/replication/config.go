@@ -17,6 +17,9 @@ type Config struct {
 	// Since is the generation of the bucket from which on it has always had a configuration. Who
 	// stores one sets it.
 	Since uint64 `xml:"since,attr"`
+	// Assumes says that Role replicates, and not the root of the bucket's account. It is set in
+	// the same way, whatever a client has sent.
+	Assumes bool `xml:"assumes,attr,omitempty"`
 	Role  string `xml:"Role"`
 	Rules []Rule `xml:"Rule"`
 

@@ -33,6 +33,9 @@ type transfer struct {
 // send sends the version if data is set, and then those attributes that the destination may lack.
 // An error is a [*refusal] if it is for good.
 func (t *transfer) send(ctx context.Context, data bool) error {
+	if err := t.authorize(ctx); err != nil {
+		return err
+	}
 	if !t.to.cairn {
 		there, exists, err := t.currentOfPlain(ctx)
 		order := there.Compare(t.v.Version)
@@ -121,7 +124,7 @@ func (t *transfer) vouch(h http.Header, md5 []byte, alg checksum.Algorithm, sum 
 func (t *transfer) stream(ctx context.Context, r s3client.Request, off, n int64) (http.Header, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // a transport may go on reading after an early answer
-	source := t.owner.Read(ctx, s3client.Span{Bucket: t.bucket.Name, Key: t.key, Version: t.v.ID().String(), Off: off, Len: n})
+	source := t.client.Read(ctx, s3client.Span{Bucket: t.bucket.Name, Key: t.key, Version: t.v.ID().String(), Off: off, Len: n})
 	if err := source.Fill(); err != nil {
 		return nil, judge("SrcGetObjectNotPermitted", fmt.Errorf("read the source: %w", err))
 	}

@@ -1,0 +1,45 @@
+package replication
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"cairn/objectapi/s3client"
+)
+
+// role returns the ARN of the role that replicates; "" if the root of the bucket's account does.
+func (c *Config) role() string {
+	if c == nil || !c.Assumes {
+		return ""
+	}
+	return c.Role
+}
+
+// authorize asks for what no request of a transfer would: the job takes keys, metadata and tags
+// from the rows, and writes to another store with the key of a target.
+func (t *transfer) authorize(ctx context.Context) error {
+	role := t.config.role()
+	if role == "" {
+		return nil
+	}
+	head := s3client.Request{Method: http.MethodHead, Bucket: t.bucket.Name, Key: t.key, Query: url.Values{"versionId": {t.v.ID().String()}}}
+	// Other answers than a refusal are about the version: it is a marker, is of SSE-C, or is gone.
+	switch _, err := t.client.Do(ctx, head, nil); {
+	case s3client.Status(err) == http.StatusForbidden:
+		return &refusal{"SrcGetObjectNotPermitted", fmt.Errorf("%s needs s3:GetObjectVersionForReplication and s3:ListBucket on the source", role)}
+	case err != nil && s3client.Temporary(err):
+		return fmt.Errorf("read the source as %s: %w", role, err)
+	case t.to.Target == "":
+		return nil
+	}
+	action, reason, resource := "s3:ReplicateObject", "DstPutObjectNotPermitted", t.rule.Destination.Bucket+"/"+t.key
+	if t.v.Marker {
+		action, reason = "s3:ReplicateDelete", "DstDelObjNotPermitted"
+	}
+	if ok, err := t.Permit(ctx, t.bucket, role, action, resource); ok || err != nil {
+		return err
+	}
+	return &refusal{reason, fmt.Errorf("%s needs %s on %.200s", role, action, resource)}
+}
