@@ -110,6 +110,11 @@ func (i *Identity) Names() (r policy.Request) {
 	}
 }
 
+// Caller tells for whom work is done.
+type Caller interface {
+	Caller() (*Identity, *Origin)
+}
+
 type callerKey struct{}
 
 type caller struct {
@@ -117,17 +122,25 @@ type caller struct {
 	from *Origin
 }
 
+func (c *caller) Caller() (*Identity, *Origin) { return c.who, c.from }
+
 // WithCaller returns a context that says for whom work is done, so that one service can ask
 // another in the caller's name.
 func WithCaller(ctx context.Context, who *Identity, from *Origin) context.Context {
-	return context.WithValue(ctx, callerKey{}, &caller{who, from})
+	return WithLazyCaller(ctx, &caller{who, from})
+}
+
+// WithLazyCaller is [WithCaller] for a path on which the caller is seldom asked for.
+func WithLazyCaller(ctx context.Context, c Caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
 }
 
 // CallerOf returns what [WithCaller] was given; ok is false for the cluster's own work.
 func CallerOf(ctx context.Context) (who *Identity, from *Origin, ok bool) {
-	c, ok := ctx.Value(callerKey{}).(*caller)
+	c, ok := ctx.Value(callerKey{}).(Caller)
 	if !ok {
 		return nil, nil, false
 	}
-	return c.who, c.from, true
+	who, from = c.Caller()
+	return who, from, true
 }

@@ -54,9 +54,36 @@ func (s *Service) AssumeAsService(ctx context.Context, call ServiceCall, from *O
 		why := fmt.Sprintf("The trust policy of %s does not allow sts:AssumeRole to the service %s", r.Resource, call.Principal)
 		return nil, &store.Error{Op: "assume role", Kind: store.KindDenied, Reason: ReasonUnauthorized, Err: refusal(why)}
 	}
-	session := role.Reference()
-	session.Session = &Session{Name: sessionName, Issued: from.Time, Expires: from.Time.Add(time.Hour)}
-	return s.Resolve(ctx, session, from.Time)
+	return s.Enter(ctx, role, sessionName, from.Time)
+}
+
+// Enter returns a session, without credentials, of a role as [Service.ByARN] gives it. Nothing is
+// asked of its trust policy.
+func (s *Service) Enter(ctx context.Context, role *Identity, sessionName string, now time.Time) (*Identity, error) {
+	r := role.Reference()
+	r.Session = &Session{Name: sessionName, Issued: now, Expires: now.Add(time.Hour)}
+	return s.Resolve(ctx, r, now)
+}
+
+// RoleARN returns the ARN, with its path, of an account's role. Error: [store.KindNotFound].
+func (s *Service) RoleARN(ctx context.Context, accountID, name string) (string, error) {
+	h, err := s.roles.lookup(ctx, s.names, RowName(accountID, name))
+	if err != nil {
+		return "", err
+	}
+	return h.arn, nil
+}
+
+// RoleARNs returns those of the roles of the account of a canonical id; "" is all accounts.
+func (s *Service) RoleARNs(ctx context.Context, owner string) (arns []string, err error) {
+	err = s.each(ctx, store.NameRole, owner, func(n store.Name) error {
+		h, err := s.roles.of(n)
+		if err == nil {
+			arns = append(arns, h.arn)
+		}
+		return err
+	})
+	return arns, err
 }
 
 // TrustRequest returns the request to assume a role, which is as [Service.ByARN] gives it.

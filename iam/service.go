@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"sync"
 
+	"cairn/iam/policy"
 	"cairn/store"
 )
 
@@ -38,6 +39,9 @@ type Service struct {
 	sessionPolicies      memo[string, *Source] // by their documents
 
 	uses keyUses
+	trusts               *rowCache[policy.Policy] // of roles
+	sessions             memo[string, *claims]    // by their tokens
+	sessionPolicies      memo[string, *Source]    // by their documents
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every
@@ -47,6 +51,7 @@ func New(names store.Names, clusterKey [32]byte) *Service {
 		names: names, sealed: newAEAD(clusterKey), tokens: clusterKey,
 		users: holders(store.NameUser, "user"), groups: holders(store.NameGroup, "group"), roles: holders(store.NameRole, "role"),
 		policies: &rowCache[Source]{kind: store.NamePolicy, prepare: prepareManaged},
+		trusts:   &rowCache[policy.Policy]{kind: store.NameRole, prepare: prepareTrust},
 		settings: &rowCache[Settings]{kind: store.NameAccount, prepare: settingsOf},
 	}
 	s.keys = &rowCache[openKey]{kind: store.NameAccessKey, prepare: s.prepareKey}

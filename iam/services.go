@@ -2,8 +2,9 @@ package iam
 
 // The principals of the services that write to buckets.
 const (
-	LoggingService = "logging.s3.amazonaws.com" // delivers access logs
-	S3Service      = "s3.amazonaws.com"         // delivers inventories
+	LoggingService = "logging.s3.amazonaws.com"         // delivers access logs
+	S3Service      = "s3.amazonaws.com"                 // delivers inventories, and replicates
+	BatchService   = "batchoperations.s3.amazonaws.com" // runs batch jobs
 )
 
 // ServiceCall says which of the cluster's own services acts, and on behalf of what.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -20,6 +19,9 @@ type actor struct {
 	key     iam.Key
 	id      string // canonical
 	service *iam.Identity
+
+	arn, token string // of a user or a session
+	presigns   bool
 }
 
 func (e *env) actor(key iam.Key) actor {
@@ -48,7 +50,7 @@ func (a actor) do(request, body string, headers ...string) (*http.Response, stri
 		return resp, fmt.Sprint(resp.Body.Close())
 	}
 	if a.key.ID != "" {
-		a.e.sign(req, a.key, "UNSIGNED-PAYLOAD", time.Now())
+		a.sign(req)
 	}
 	return a.e.send(req)
 }

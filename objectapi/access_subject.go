@@ -20,9 +20,9 @@ type subject struct {
 	q            *request
 	in           contents
 	key, version string
-	resource string // its ARN, if it is not in a bucket
-	created      bool // it is the object that the request makes
-	later        bool // it must not read an object: errLater
+	resource     string // its ARN, if it is not in a bucket
+	created      bool   // it is the object that the request makes
+	later        bool   // it must not read an object: errLater
 
 	read    bool // rec and missing are known
 	rec     *machine.Record

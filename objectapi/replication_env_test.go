@@ -25,6 +25,7 @@ type peer struct {
 	*env
 	cfg   Config
 	ahead atomic.Int64 // nanoseconds
+	token string       // that targets send with its key
 }
 
 func newPeer(t testing.TB, change ...func(*Config)) *peer {
@@ -128,10 +129,11 @@ func (s *peer) connect(name string, to *peer, through func(http.ResponseWriter, 
 		s.gateway.jobs.Close()
 		server.Close()
 	})
-	_, err := s.cfg.Targets.Add(s.t.Context(), s.aliceID(), targets.Spec{
-		Name: name, Kind: targets.S3, URL: server.URL,
-		Secrets: map[string]string{targets.AccessKey: to.key.ID, targets.SecretKey: to.key.Secret},
-	}, false)
+	secrets := map[string]string{targets.AccessKey: to.key.ID, targets.SecretKey: to.key.Secret}
+	if to.token != "" {
+		secrets[targets.SessionToken] = to.token
+	}
+	_, err := s.cfg.Targets.Add(s.t.Context(), s.aliceID(), targets.Spec{Name: name, Kind: targets.S3, URL: server.URL, Secrets: secrets}, false)
 	require.NoError(s.t, err)
 }
 

@@ -35,8 +35,8 @@ func (q *request) readsForReplication() bool {
 func (g *Gateway) Transport(who *iam.Identity) http.RoundTripper { return &transport{g: g, who: who} }
 
 type transport struct {
-	g   *Gateway
-	who *iam.Identity
+	g          *Gateway
+	who        *iam.Identity
 	replicates bool
 }
 

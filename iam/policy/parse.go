@@ -59,6 +59,7 @@ func Parse(kind Kind, doc []byte) (*Policy, error) {
 			return nil, fmt.Errorf("statement %d: %w", i+1, err)
 		}
 		s.Effect, s.Public = s.effect, kind != OfIdentity && s.public()
+		s.NotPrincipal, s.NotAction, s.NotResource = s.notPrincipal, s.notAction, s.notResource && s.Resources != nil
 		p.public = p.public || s.Public
 		p.statements, p.outlines = append(p.statements, s.statement), append(p.outlines, s.Outline)
 	}
@@ -242,6 +243,7 @@ func (p *parser) parseConditions(o object) error {
 				return err
 			}
 			p.conditions, p.Keys = append(p.conditions, c), append(p.Keys, c.key)
+			p.Conditions = append(p.Conditions, Condition{block.name, key.name, values})
 			for _, v := range c.values {
 				p.Keys = append(p.Keys, v.keys...)
 			}

@@ -46,7 +46,16 @@ type Outline struct {
 	Principals []Principal // without "*"
 	Actions    []string
 	Resources  []string
+	Conditions []Condition
 	Keys       []string // of conditions and variables, in lower case
+
+	NotPrincipal, NotAction, NotResource bool
+}
+
+// Condition is one operator with one key, as they were written.
+type Condition struct {
+	Operator, Key string
+	Values        []string
 }
 
 // Outlines returns what each statement names. The result must not be changed.

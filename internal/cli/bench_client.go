@@ -46,13 +46,13 @@ func (g *global) benchClient(api *client, endpoint string) (*benchClient, error)
 	if endpoint == "" {
 		return nil, usagef("the address of S3 is not known: give --endpoint or set AWS_ENDPOINT_URL")
 	}
-	key, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+	key, secret, token := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
 	if key == "" && api.dir != "" {
 		c, err := gateway.ReadCredentials(filepath.Join(api.dir, "credentials"))
 		if err != nil {
 			return nil, err
 		}
-		key, secret = c.AccessKey, c.Secret
+		key, secret, token = c.AccessKey, c.Secret, ""
 	}
 	if key == "" {
 		return nil, usagef("no keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name the cluster's directory with --admin")
@@ -63,7 +63,7 @@ func (g *global) benchClient(api *client, endpoint string) (*benchClient, error)
 	}
 	c := s3.New(s3.Options{
 		BaseEndpoint: aws.String(endpoint), Region: region, UsePathStyle: true,
-		Credentials: credentials.NewStaticCredentialsProvider(key, secret, ""),
+		Credentials: credentials.NewStaticCredentialsProvider(key, secret, token),
 		HTTPClient:  &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 512, DisableCompression: true}},
 	})
 	data := make([]byte, largeSize+1<<20)

@@ -32,7 +32,7 @@ var exitTable = []struct {
 	Meaning string `json:"meaning"`
 }{
 	{exitOK, "done"},
-	{exitFailed, "failed, or (doctor) something is wrong"},
+	{exitFailed, "failed, or (doctor, iam analyze) something is wrong"},
 	{exitUsage, "wrong flags, arguments or configuration; nothing was done"},
 	{exitUnavailable, "the cluster cannot be reached, or has no quorum; retry later"},
 	{exitNotFound, "what was named does not exist"},

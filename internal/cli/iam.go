@@ -12,6 +12,6 @@ func newIAMCommand(g *global) *cobra.Command {
 	mfa := group("mfa", "Manage MFA devices")
 	mfa.Example = "  cairn iam mfa add alice"
 	mfa.AddCommand(newMFAAddCommand(g), newMFARemoveCommand(g))
-	c.AddCommand(user, key, mfa)
+	c.AddCommand(user, key, mfa, newAnalyzeCommand(g), newExplainCommand(g))
 	return c
 }

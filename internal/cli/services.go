@@ -18,6 +18,7 @@ import (
 	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/iamapi"
+	"cairn/iam/analyzer"
 	"cairn/internal/egress"
 	"cairn/internal/table"
 	"cairn/kms"
@@ -119,6 +120,9 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 		return err
 	}
 	s.admin.ServeLifecycle(s.gateway.Lifecycle())
+	s.admin.ServeAnalyzer(&analyzer.Analyzer{IAM: s.iam, Region: cfg.Region, Services: map[string]analyzer.Service{
+		"s3": s.gateway.Analysis(), "iam": analyzer.Roles{IAM: s.iam},
+	}})
 	return s.admin.Announce(s.gateway.URL())
 }
 

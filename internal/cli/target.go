@@ -37,15 +37,15 @@ func newTargetAddCommand(g *global, user *targetUser) *cobra.Command {
 		Long: `Add a target. The kinds, their URLs and the secrets that they may have:
 
   webhook      https://HOST/PATH                                token, hmac_key, user, password
-  sqs          https://HOST/ACCOUNT/QUEUE[?region=]             access_key, secret_key
-  sns          https://HOST?topic=ARN[&region=]                 access_key, secret_key
-  eventbridge  https://HOST[?bus=&source=&region=]              access_key, secret_key
+  sqs          https://HOST/ACCOUNT/QUEUE[?region=]             access_key, secret_key, session_token
+  sns          https://HOST?topic=ARN[&region=]                 access_key, secret_key, session_token
+  eventbridge  https://HOST[?bus=&source=&region=]              access_key, secret_key, session_token
   kafka        kafka[s]://HOST/TOPIC[?brokers=&sasl=]           user, password
   nats         nats[s]://HOST/SUBJECT[?jetstream=true]          user, password, token
   amqp         amqp[s]://HOST[/VHOST]?routing_key=[&exchange=]  user, password
   redis        redis[s]://HOST[/DB]?key=[&type=stream|list]     user, password
   mqtt         mqtt[s]://HOST/TOPIC                             user, password
-  s3           https://HOST[?region=]                           access_key, secret_key
+  s3           https://HOST[?region=]                           access_key, secret_key, session_token
 
 Secrets are lines of NAME=VALUE in a file. A URL that is itself secret goes there too, as
 url=. An address that is not public must be allowed by the setting egress_allow.`,

@@ -54,6 +54,8 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("GET /v1/iam/keys", answer(s.keys))
 	m.HandleFunc("POST /v1/iam/keys", answer(s.addKey))
 	m.HandleFunc("DELETE /v1/iam/keys/{id}", answer(s.removeKey))
+	m.HandleFunc("GET /v1/iam/findings", s.ofAnalyzer(findings))
+	m.HandleFunc("POST /v1/iam/explain", s.ofAnalyzer(explain))
 	m.HandleFunc("POST /v1/iam/mfa", answer(s.addDevice))
 	m.HandleFunc("DELETE /v1/iam/mfa/{user}", answer(s.removeDevice))
 	m.HandleFunc("GET /v1/keys", answer(s.masterKeys))

@@ -18,6 +18,7 @@ import (
 	"cairn/audit/cloudtrail"
 	"cairn/blockapi/control"
 	"cairn/iam"
+	"cairn/iam/analyzer"
 	"cairn/internal/durable"
 	"cairn/kms"
 	"cairn/node"
@@ -68,6 +69,7 @@ type Server struct {
 
 	audit     atomic.Pointer[cloudtrail.Service]
 	lifecycle atomic.Pointer[lifecycle.Worker]
+	analyzer  atomic.Pointer[analyzer.Analyzer]
 }
 
 // volumes are the volumes that the process serves.

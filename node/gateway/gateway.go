@@ -24,6 +24,7 @@ import (
 	"cairn/audit"
 	"cairn/filebucket"
 	"cairn/iam"
+	"cairn/iam/analyzer"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
 	"cairn/objectapi/lifecycle"
@@ -121,3 +122,6 @@ func (s *Server) Close() error {
 	}
 	return err
 }
+
+// Analysis returns the buckets for the analyzer.
+func (s *Server) Analysis() analyzer.Service { return s.gateway.Analysis() }

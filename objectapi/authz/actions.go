@@ -64,7 +64,7 @@ var actions = map[string]action{
 	"s3:ListMultipartUploadParts": {traits: billed | ofInitiator},
 
 	GetObject:                {object: acl.Read, traits: onObject, versioned: "s3:GetObjectVersion"},
-	GetForReplication: {object: acl.Read, traits: onObject},
+	GetForReplication:        {object: acl.Read, traits: onObject},
 	"s3:GetObjectAttributes": {object: acl.Read, traits: onObject, versioned: "s3:GetObjectVersionAttributes"},
 	"s3:GetObjectAcl":        {object: acl.ReadACP, traits: onObject, versioned: "s3:GetObjectVersionAcl"},
 	PutObjectACL:             {object: acl.WriteACP, traits: onObject | creates, versioned: "s3:PutObjectVersionAcl"},

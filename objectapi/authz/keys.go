@@ -52,7 +52,7 @@ var keys = withHeaders(map[string]func(*Question) string{
 	"s3:resourceaccount":    func(q *Question) string { return iam.AccountID(q.Bucket.Owner) },
 	"s3:locationconstraint": (*Question).location,
 
-	"s3:tlsversion": (*Question).tlsVersion,
+	"s3:tlsversion":       (*Question).tlsVersion,
 	"s3:authtype":         ofCaller((*Question).authType),
 	"s3:signatureversion": ofCaller(func(*Question) string { return "AWS4-HMAC-SHA256" }),
 	"s3:signatureage":     ofCaller((*Question).signatureAge),

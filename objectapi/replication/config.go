@@ -19,9 +19,9 @@ type Config struct {
 	Since uint64 `xml:"since,attr"`
 	// Assumes says that Role replicates, and not the root of the bucket's account. It is set in
 	// the same way, whatever a client has sent.
-	Assumes bool `xml:"assumes,attr,omitempty"`
-	Role  string `xml:"Role"`
-	Rules []Rule `xml:"Rule"`
+	Assumes bool   `xml:"assumes,attr,omitempty"`
+	Role    string `xml:"Role"`
+	Rules   []Rule `xml:"Rule"`
 
 	walkNumbers map[string]uint64
 }

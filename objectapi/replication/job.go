@@ -35,7 +35,7 @@ type Job struct {
 	// As returns a client of this cluster that acts as a role of a bucket's account; "" is its root.
 	As func(ctx context.Context, b *bucket.Bucket, role string) (s3client.Client, error)
 	// Permit reports whether such a role may do an action to a resource that has no policy.
-	Permit func(ctx context.Context, b *bucket.Bucket, role, action, resource string) (bool, error)
+	Permit  func(ctx context.Context, b *bucket.Bucket, role, action, resource string) (bool, error)
 	Metrics *Metrics
 }
 
@@ -50,7 +50,7 @@ type run struct {
 	*jobs.Turn
 	bucket   *bucket.Bucket
 	config   *Config         // nil: it was deleted
-	client s3client.Client // acts as the role, or as the bucket's owner
+	client   s3client.Client // acts as the role, or as the bucket's owner
 	commands *machine.Client // under the bucket's rules
 
 	life    context.Context // of the lanes' workers

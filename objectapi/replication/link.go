@@ -46,7 +46,7 @@ func linkTo(t *targets.Target) *link {
 	c, u := t.Client(), t.URL()
 	signed := &s3client.Signed{
 		Next: doer(c.Do), AccessKey: t.Secret(targets.AccessKey), Secret: t.Secret(targets.SecretKey),
-		Region: cmp.Or(t.Option("region"), "us-east-1"), Stall: stall,
+		Token: t.Secret(targets.SessionToken), Region: cmp.Or(t.Option("region"), "us-east-1"), Stall: stall,
 	}
 	return &link{client: s3client.Client{Transport: signed, Endpoint: u.Scheme + "://" + u.Host}, scrub: t.Scrub, close: c.Close}
 }

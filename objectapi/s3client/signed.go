@@ -19,6 +19,7 @@ var ErrStalled = errors.New("the store has stopped answering")
 type Signed struct {
 	Next                      http.RoundTripper
 	AccessKey, Secret, Region string
+	Token                     string // of temporary credentials
 	Stall                     time.Duration
 }
 
@@ -39,7 +40,7 @@ func (s *Signed) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Body = &watched{r.Body, progress, func() {}}
 	}
 	r.Header.Set("X-Amz-Content-Sha256", payload)
-	key := aws.Credentials{AccessKeyID: s.AccessKey, SecretAccessKey: s.Secret}
+	key := aws.Credentials{AccessKeyID: s.AccessKey, SecretAccessKey: s.Secret, SessionToken: s.Token}
 	if err := signer.SignHTTP(ctx, key, r, payload, "s3", s.Region, time.Now()); err != nil {
 		end()
 		return nil, err

@@ -25,6 +25,8 @@ const (
 	HMACKey   = "hmac_key"
 	AccessKey = "access_key"
 	SecretKey = "secret_key"
+	// SessionToken goes with temporary keys. Who adds the target replaces them before they expire.
+	SessionToken = "session_token"
 )
 
 // form is what the targets of a kind look like.
@@ -44,7 +46,7 @@ type scheme struct{ name, port string }
 
 var (
 	plainHTTP, tlsHTTP = scheme{"http", "80"}, scheme{"https", "443"}
-	awsKeys            = []string{AccessKey, SecretKey}
+	awsKeys            = []string{AccessKey, SecretKey, SessionToken}
 	login              = []string{User, Password}
 )
 

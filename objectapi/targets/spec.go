@@ -95,8 +95,8 @@ func (f *form) checkSecrets(secrets map[string]string) error {
 			return fmt.Errorf("the secret %s is empty or has control characters", name)
 		}
 	}
-	if (secrets[AccessKey] == "") != (secrets[SecretKey] == "") {
-		return errors.New("access_key and secret_key go together")
+	if (secrets[AccessKey] == "") != (secrets[SecretKey] == "") || secrets[SessionToken] != "" && secrets[AccessKey] == "" {
+		return errors.New("access_key and secret_key go together, and a session_token with both")
 	}
 	if secrets[Token] != "" && secrets[User]+secrets[Password] != "" {
 		return errors.New("give a token, or user and password, but not both")

@@ -81,6 +81,7 @@ func (s *awsSink) call(ctx context.Context, path string, header http.Header, bod
 	r.Header = header
 	r.Header.Set("User-Agent", clientName)
 	keys := aws.Credentials{AccessKeyID: s.target.Secret(targets.AccessKey), SecretAccessKey: s.target.Secret(targets.SecretKey)}
+	keys.SessionToken = s.target.Secret(targets.SessionToken)
 	if sum := sha256.Sum256(body); keys.HasKeys() {
 		if err := s.signer.SignHTTP(ctx, keys, r, hex.EncodeToString(sum[:]), s.service, s.region, time.Now()); err != nil {
 			return nil, err
