@@ -49,6 +49,7 @@ func requireOutcome(t *testing.T, what string, c iamtest.Case, resp *http.Respon
 	t.Helper()
 	what, code := what+", "+c.Name+": "+body, element(body, "Code")
 	switch {
+	case c.Want == iamtest.Allowed && code == "ObjectAlreadyInActiveTierError": // a 403 of its own
 	case c.Want == iamtest.Allowed:
 		require.NotContains(t, []int{http.StatusForbidden, http.StatusInternalServerError}, resp.StatusCode, what)
 		require.NotContains(t, []string{"AccessDenied", "InvalidToken", "ExpiredToken"}, code, what)
