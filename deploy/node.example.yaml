@@ -36,8 +36,9 @@ admin: 127.0.0.1:9001
 #   cert: /etc/cairn/s3.pem
 #   key: /etc/cairn/s3.key
 
-# TLS for volumes, with clients whose certificates these authorities have signed:
-# the common name is that of a user, who may use his own volumes.
+# TLS for volumes, without which no policy rules NBD. With `auto: true` instead of
+# cert and key, the cluster makes the node's certificate. Clients get theirs with
+# `cairn volume certificate`, or from the authorities in clients.
 # nbd_tls:
 #   cert: /etc/cairn/nbd.pem
 #   key: /etc/cairn/nbd.key

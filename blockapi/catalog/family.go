@@ -29,6 +29,13 @@ func (c *Catalog) CreateFamily(ctx context.Context, owner, token string) (Family
 	return familyOf(n), err
 }
 
+// FamilyOf returns the family that [Catalog.CreateFamily] made for a token, which is not
+// empty. Error: [store.KindNotFound].
+func (c *Catalog) FamilyOf(ctx context.Context, owner, token string) (store.NS, error) {
+	n, err := c.names.ReadName(ctx, store.NameVolume, familyName(owner, token))
+	return familyOf(n).NS, err
+}
+
 // familyName is random, or follows from the token.
 func familyName(owner, token string) string {
 	var b [16]byte

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -32,17 +31,25 @@ type CreateVolume struct {
 	machine.Attributes
 }
 
-// Create makes a volume.
+// Create makes a volume, if its owner's quota has room for it.
 func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Volume, error) {
-	if err := s.checkCreate(ctx, who, x); err != nil {
+	if err := s.checkCreate(ctx, x); err != nil {
 		return nil, err
 	}
-	id, err := s.create(ctx, who, x)
+	p, err := s.Plan(ctx, who, x)
 	if err != nil {
 		return nil, err
 	}
+	var id catalog.VolumeID
+	earlier := func(ctx context.Context) (catalog.VolumeID, error) { return s.madeBefore(ctx, x, p) }
+	if err := s.withinQuota(ctx, p.User, p.Size, earlier, func(ctx context.Context) (err error) {
+		id, err = s.create(ctx, x, p)
+		return err
+	}); err != nil {
+		return nil, err
+	}
 	if x.Name != "" {
-		if err := s.catalog.Bind(ctx, x.Name, x.User, id); err != nil {
+		if err := s.catalog.Bind(ctx, x.Name, p.User, id); err != nil {
 			// Nobody knows of the volume: without a token it was made just now.
 			ctx, cancel := undoing(ctx)
 			defer cancel()
@@ -56,10 +63,7 @@ func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Vol
 	return v, afterwards(err)
 }
 
-func (s *Service) checkCreate(ctx context.Context, who string, x *CreateVolume) error {
-	if who != Operator {
-		x.User = who
-	}
+func (s *Service) checkCreate(ctx context.Context, x *CreateVolume) error {
 	if err := s.checkKey(ctx, x.Encrypt); err != nil || x.Name == "" {
 		return err
 	}
@@ -73,20 +77,20 @@ func (s *Service) checkCreate(ctx context.Context, who string, x *CreateVolume) 
 }
 
 // create makes the volume without its name.
-func (s *Service) create(ctx context.Context, who string, x *CreateVolume) (catalog.VolumeID, error) {
-	cmd := &machine.CreateVolume{Token: userToken(x.User, x.Token), Attributes: x.Attributes}
-	switch {
-	case x.Snapshot != catalog.SnapshotID{}:
-		return s.createOfSnapshot(ctx, who, x, cmd)
-	case x.Volume != catalog.VolumeID{}:
-		return s.clone(ctx, who, x, cmd)
+func (s *Service) create(ctx context.Context, x *CreateVolume, p *Plan) (catalog.VolumeID, error) {
+	cmd := &machine.CreateVolume{Token: userToken(p.User, x.Token), Attributes: p.Attributes}
+	if p.source != nil && !p.apart {
+		return s.createShared(ctx, x, p.source, cmd)
 	}
-	if err := x.Check(); err != nil { // before there is a family
+	if err := cmd.Check(); err != nil { // before there is a family
 		return catalog.VolumeID{}, err
 	}
+	if p.apart {
+		return s.createApart(ctx, x, cmd)
+	}
 	var b machine.Branch
-	ns, err := s.inNewFamily(ctx, x.User, x.Token, func(ns store.NS) (err error) {
-		if cmd.Encryption, err = s.encryption(ctx, ns, x.User, nil, x.Encrypt); err != nil {
+	ns, err := s.inNewFamily(ctx, p.User, x.Token, func(ns store.NS) (err error) {
+		if cmd.Encryption, err = s.encryption(ctx, ns, p.User, nil, x.Encrypt); err != nil {
 			return err
 		}
 		b, err = s.families.CreateVolume(ctx, ns, cmd)
@@ -95,70 +99,56 @@ func (s *Service) create(ctx context.Context, who string, x *CreateVolume) (cata
 	return catalog.VolumeID{Family: ns, Branch: b}, err
 }
 
-func (s *Service) createOfSnapshot(ctx context.Context, who string, x *CreateVolume, cmd *machine.CreateVolume) (catalog.VolumeID, error) {
-	src, err := s.Snapshot(ctx, who, x.Snapshot)
-	if err != nil {
-		return catalog.VolumeID{}, err
+// createShared makes a volume in its source's family, into which it lets its user.
+func (s *Service) createShared(ctx context.Context, x *CreateVolume, src *source, cmd *machine.CreateVolume) (id catalog.VolumeID, err error) {
+	if err := s.admit(ctx, src.family, src.owner, cmd.User); err != nil {
+		return id, err
 	}
-	family := x.Snapshot.Family
-	shares, err := s.shares(ctx, family, src.Owner, &src.Encryption, x, cmd)
-	if err != nil {
-		return catalog.VolumeID{}, err
+	if cmd.Encryption, err = s.encryption(ctx, src.family, cmd.User, &src.encryption, x.Encrypt); err != nil {
+		return id, err
 	}
-	if !shares {
-		return s.createApart(ctx, x, cmd, x.Snapshot.Number, src.Size, s.holdSnapshot(ctx, x.Snapshot))
+	id.Family = src.family
+	if cmd.Snapshot = x.Snapshot.Number; cmd.Snapshot == 0 {
+		id.Branch, err = s.host.Clone(ctx, x.Volume, cmd)
+		return id, about(x.Volume, err)
 	}
-	cmd.Snapshot = x.Snapshot.Number
-	b, err := s.families.CreateVolume(ctx, family, cmd)
-	return catalog.VolumeID{Family: family, Branch: b}, about(x.Snapshot, err)
-}
-
-func (s *Service) clone(ctx context.Context, who string, x *CreateVolume, cmd *machine.CreateVolume) (catalog.VolumeID, error) {
-	src, err := s.Volume(ctx, who, x.Volume)
-	if err != nil {
-		return catalog.VolumeID{}, err
-	}
-	cmd.Zone = cmp.Or(x.Zone, src.Zone)
-	if x.Alike {
-		cmd.Type = src.Type
-		cmd.IOPS, cmd.Throughput = cmp.Or(x.IOPS, src.IOPS), cmp.Or(x.Throughput, src.Throughput)
-	}
-	family := x.Volume.Family
-	shares, err := s.shares(ctx, family, src.User, &src.Encryption, x, cmd)
-	if err != nil {
-		return catalog.VolumeID{}, err
-	}
-	if !shares {
-		return s.createApart(ctx, x, cmd, 0, src.Size, s.holdVolume(ctx, x.Volume))
-	}
-	b, err := s.host.Clone(ctx, x.Volume, cmd)
-	return catalog.VolumeID{Family: family, Branch: b}, about(x.Volume, err)
-}
-
-// shares reports whether a new volume can share a source's data. It then gives it its
-// encryption, and lets its user into the family.
-func (s *Service) shares(ctx context.Context, family store.NS, owner string, src *machine.Encryption, x *CreateVolume, cmd *machine.CreateVolume) (bool, error) {
-	apart, err := s.apart(ctx, x.User, owner, src, x.Encrypt)
-	if err != nil || apart {
-		return false, err
-	}
-	if err := s.admit(ctx, family, owner, x.User); err != nil {
-		return false, err
-	}
-	cmd.Encryption, err = s.encryption(ctx, family, x.User, src, x.Encrypt)
-	return true, err
+	id.Branch, err = s.families.CreateVolume(ctx, src.family, cmd)
+	return id, about(x.Snapshot, err)
 }
 
 // createApart makes a volume with a data key of its own, into which a source is copied.
-func (s *Service) createApart(ctx context.Context, x *CreateVolume, cmd *machine.CreateVolume, from machine.SnapshotID, size uint32, hold holder) (catalog.VolumeID, error) {
-	cmd.Size = cmp.Or(cmd.Size, size)
-	if err := cmd.Check(); err != nil { // before there is a family
-		return catalog.VolumeID{}, err
+func (s *Service) createApart(ctx context.Context, x *CreateVolume, cmd *machine.CreateVolume) (catalog.VolumeID, error) {
+	hold := s.holdSnapshot(ctx, x.Snapshot)
+	if x.Snapshot.Number == 0 {
+		hold = s.holdVolume(ctx, x.Volume)
 	}
-	to, _, err := s.startCopy(ctx, x.User, x.Encrypt, hold, &machine.StartCopy{
-		Token: cmd.Token, Copy: machine.Copy{Source: from}, Volume: cmd.Attributes,
+	to, _, err := s.startCopy(ctx, cmd.User, x.Encrypt, hold, &machine.StartCopy{
+		Token: cmd.Token, Copy: machine.Copy{Source: x.Snapshot.Number}, Volume: cmd.Attributes,
 	})
 	return to, err
+}
+
+// madeBefore returns the volume that create would answer with because it made it for the
+// request's token; none if it would make a new one.
+func (s *Service) madeBefore(ctx context.Context, x *CreateVolume, p *Plan) (id catalog.VolumeID, err error) {
+	token := userToken(p.User, x.Token)
+	switch {
+	case token == "":
+		return id, nil
+	case p.source == nil:
+		id.Family, err = s.catalog.FamilyOf(ctx, p.User, x.Token)
+	case p.apart:
+		id.Family, err = s.catalog.FamilyOf(ctx, p.User, token)
+	default:
+		id.Family = p.source.family
+	}
+	if err == nil {
+		id.Branch, err = s.families.MadeBy(ctx, id.Family, token, p.apart)
+	}
+	if store.Is(err, store.KindNotFound) {
+		return catalog.VolumeID{}, nil
+	}
+	return id, err
 }
 
 // inNewFamily makes a family and what begins it.

@@ -87,12 +87,15 @@ func (s *Service) DeleteSnapshot(ctx context.Context, who string, id catalog.Sna
 	return nil
 }
 
-// Restore takes a volume out of the recycle bin.
+// Restore takes a volume out of the recycle bin, if its owner's quota has room for it.
 func (s *Service) Restore(ctx context.Context, who string, id catalog.VolumeID) error {
-	if _, err := s.Volume(ctx, who, id); err != nil {
+	v, err := s.Volume(ctx, who, id)
+	if err != nil {
 		return err
 	}
-	return about(id, s.families.Restore(ctx, id.Family, &machine.Restore{Branch: id.Branch}))
+	return s.withinQuota(ctx, v.User, v.provisioned(), itself(id), func(ctx context.Context) error {
+		return about(id, s.families.Restore(ctx, id.Family, &machine.Restore{Branch: id.Branch}))
+	})
 }
 
 // RestoreSnapshot takes a snapshot out of the recycle bin.

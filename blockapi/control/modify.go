@@ -9,15 +9,26 @@ import (
 
 // Modify changes size, type or performance while the volume is used. The new values
 // hold when it returns with [machine.ModificationCompleted]. If the volume's host could
-// not be told, the modification is still under way, and Tidy goes on with it.
+// not be told, the modification is still under way, and Tidy goes on with it. A larger
+// size needs room in the owner's quota.
 func (s *Service) Modify(ctx context.Context, who string, id catalog.VolumeID, x *machine.Modify) (*machine.Modification, error) {
-	if _, err := s.Volume(ctx, who, id); err != nil {
+	v, err := s.Volume(ctx, who, id)
+	if err != nil {
 		return nil, err
 	}
 	x.Branch = id.Branch
-	m, err := s.families.Modify(ctx, id.Family, x)
+	var m *machine.Modification
+	begin := func(ctx context.Context) (err error) {
+		m, err = s.families.Modify(ctx, id.Family, x)
+		return about(id, err)
+	}
+	if x.Size > v.Size {
+		err = s.withinQuota(ctx, v.User, x.Size, itself(id), begin)
+	} else {
+		err = begin(ctx)
+	}
 	if err != nil {
-		return nil, about(id, err)
+		return nil, err
 	}
 	if err := s.host.Reload(ctx, id); err != nil {
 		s.log.Warn("a volume hears of its modification later", "volume", id, "err", err)

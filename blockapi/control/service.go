@@ -10,6 +10,7 @@ import (
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/host"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 	"cairn/kms"
 	"cairn/store"
 )
@@ -43,6 +44,8 @@ type Config struct {
 	Keys   *kms.Service
 	Host   Host
 	Logger *slog.Logger
+	// Quota returns that of an account, by its canonical id; nil: none has one.
+	Quota func(ctx context.Context, owner string) (iam.Quota, error)
 	// Registerer has the service's metrics while that runs; nil: none.
 	Registerer prometheus.Registerer
 }
@@ -54,6 +57,7 @@ type Service struct {
 	families *machine.Client
 	catalog  *catalog.Catalog
 	host     Host
+	quota    func(ctx context.Context, owner string) (iam.Quota, error)
 	copies   copies
 	log      *slog.Logger
 	now      func() time.Time
@@ -66,7 +70,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	return &Service{
 		store: cfg.Store, keys: cfg.Keys, families: machine.NewClient(cfg.Store), catalog: catalog.New(cfg.Store),
-		host: cfg.Host, log: cfg.Logger, now: time.Now,
+		host: cfg.Host, quota: cfg.Quota, log: cfg.Logger, now: time.Now,
 		copies:     copies{wake: make(chan struct{}, 1)},
 		registerer: cfg.Registerer,
 		copiedBytes: prometheus.NewCounter(prometheus.CounterOpts{

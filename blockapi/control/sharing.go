@@ -2,7 +2,9 @@ package control
 
 import (
 	"context"
+	"iter"
 
+	"cairn/blockapi/catalog"
 	"cairn/store"
 )
 
@@ -40,4 +42,25 @@ func (s *Service) SetPublicSharing(ctx context.Context, user string, x Sharing) 
 	return s.catalog.ChangeNote(ctx, user, sharingNote(user), func([]byte) ([]byte, error) {
 		return []byte{sharingFormat, byte(x)}, nil
 	})
+}
+
+// SharedSnapshots lists the snapshots of a user's that other accounts can use now: those in
+// Users, or all if Public, which is false while the owner blocks that. An error ends the list.
+func (s *Service) SharedSnapshots(ctx context.Context, who string) iter.Seq2[*Snapshot, error] {
+	return func(yield func(*Snapshot, error) bool) {
+		for snap, err := range s.Snapshots(ctx, who, false, catalog.SnapshotID{}) {
+			if err == nil && snap.Public {
+				var sharing Sharing
+				sharing, err = s.PublicSharing(ctx, snap.Owner)
+				snap.Public = sharing != SharingBlocked
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if (snap.Public || len(snap.Users) > 0) && !yield(snap, nil) {
+				return
+			}
+		}
+	}
 }

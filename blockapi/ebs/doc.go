@@ -16,6 +16,9 @@
 // and, if it gave one, the checksum of their checksums: SHA-256 over the digests, 32
 // bytes each, in the order of their indexes.
 //
+// The caller needs the action of the operation's name on each snapshot that it names; see
+// package permit.
+//
 // Tokens of blocks and pages say what they are for and until when. They give no
 // rights: who may read a snapshot is asked at each call.
 //

@@ -22,6 +22,7 @@ import (
 	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/access/accesstest"
+	"cairn/iam/iamtest"
 	"cairn/internal/uri"
 	"cairn/store/memstore"
 )
@@ -31,6 +32,7 @@ type env struct {
 	*Handler
 	t          testing.TB
 	alice, bob iam.Key
+	world      iamtest.World
 }
 
 func newEnv(t testing.TB) *env {
@@ -49,7 +51,7 @@ func newEnv(t testing.TB) *env {
 		IAM:     users, Region: "us-east-1", Logger: log,
 	})
 	require.NoError(t, err)
-	return &env{h, t, key("alice"), key("bob")}
+	return &env{h, t, key("alice"), key("bob"), iamtest.World{T: t, Names: mem, IAM: users}}
 }
 
 func (e *env) do(key iam.Key, method, target, body string, headers ...string) *httptest.ResponseRecorder {

@@ -11,6 +11,7 @@ import (
 
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
+	"cairn/blockapi/permit"
 	"cairn/iam"
 	"cairn/iam/access"
 )
@@ -69,6 +70,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type request struct {
 	*Handler
 	*access.Request
+	may   *permit.Check
 	id    catalog.SnapshotID // of the path
 	index uint32             // of the path
 }
@@ -104,7 +106,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		if err := q.parsePath(op.path); err != nil {
 			return refusal(op.name, err)
 		}
-		a, err := op.run(q)
+		a, err := q.run(op)
 		if err != nil {
 			return refusal(op.name, err)
 		}
@@ -112,6 +114,18 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		return a
 	}
 	return refusal("", &apiError{http.StatusNotFound, "UnknownOperationException", "", r.Method + " " + r.Path + " is none of the EBS direct APIs."})
+}
+
+// run carries an operation out if the caller has its action on the snapshot in the path.
+// Operations ask for other snapshots themselves.
+func (q *request) run(op operation) (*access.Reply, error) {
+	q.may = &permit.Check{Request: q.Request, Volumes: q.volumes, Region: q.region, Action: Service + ":" + op.name}
+	if q.id != (catalog.SnapshotID{}) {
+		if _, err := q.may.Snapshot(q.id); err != nil {
+			return nil, err
+		}
+	}
+	return op.run(q)
 }
 
 // follows reports whether the request's path has the parts of a pattern.

@@ -107,6 +107,9 @@ func listChangedBlocks(q *request) (*access.Reply, error) {
 		if first, err = catalog.ParseSnapshotID(s); err != nil {
 			return nil, invalid("INVALID_SNAPSHOT_ID", "The snapshot ID %.40q is invalid.", s)
 		}
+		if _, err := q.may.Snapshot(first); err != nil {
+			return nil, err
+		}
 	}
 	p, err := q.list(first)
 	if err != nil {

@@ -6,10 +6,13 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
+	"strconv"
 
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
+	"cairn/blockapi/permit"
+	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/kms"
 )
@@ -70,6 +73,9 @@ func startSnapshot(q *request) (*access.Reply, error) {
 		timeout = uint32(*x.Timeout)
 	}
 	want := control.Encrypt{On: x.Encrypted != nil && *x.Encrypted, Key: x.KmsKeyArn}
+	if err := q.mayStart(&x, parent); err != nil {
+		return nil, err
+	}
 	s, err := q.volumes.StartSnapshot(q.Context(), q.who(), parent, want, &machine.StartSnapshot{
 		Token: x.ClientToken, Size: x.VolumeSize, Timeout: timeout,
 		SnapshotAttributes: machine.SnapshotAttributes{Description: x.Description, Tags: x.Tags},
@@ -82,10 +88,25 @@ func startSnapshot(q *request) (*access.Reply, error) {
 		key, sse = kms.ARN(q.region, s.Encryption.KeyID), "sse-kms"
 	}
 	return document(http.StatusCreated, &startReply{
-		Description: s.Description, SnapshotID: s.ID.String(), OwnerID: s.Owner, Status: status(s.State),
+		Description: s.Description, SnapshotID: s.ID.String(), OwnerID: iam.AccountID(s.Owner), Status: status(s.State),
 		StartTime: float64(s.Started) / 1000, VolumeSize: s.Size, BlockSize: machine.BlockSize, Tags: s.Tags,
 		ParentSnapshotID: x.ParentSnapshotID, KmsKeyArn: key, SseType: sse,
 	}), nil
+}
+
+// mayStart asks for the new snapshot, and for its parent, whose blocks it will show.
+func (q *request) mayStart(x *startRequest, parent catalog.SnapshotID) error {
+	keys := iam.Keys{"ebs:volumesize": {strconv.FormatUint(uint64(x.VolumeSize), 10)}}
+	if x.Description != "" {
+		keys["ebs:description"] = []string{x.Description}
+	}
+	if parent != (catalog.SnapshotID{}) {
+		keys["ebs:parentsnapshot"] = []string{permit.SnapshotARN(q.region, parent.String())}
+		if _, err := q.may.Snapshot(parent, keys, permit.RequestTags(x.Tags)); err != nil {
+			return err
+		}
+	}
+	return q.may.Create(permit.NewSnapshot(q.region, q.who(), x.VolumeSize).With(keys), x.Tags)
 }
 
 func status(s machine.SnapshotState) string {

@@ -28,7 +28,7 @@ type attachment struct {
 func attachVolume(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
 	x := &machine.Attach{Host: q.need("InstanceId"), Device: q.need("Device")}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onAttachment(id, x.Host)); err != nil {
 		return nil, err
 	}
 	v, err := q.volumes.Attach(q.ctx, q.who, id, x)
@@ -46,7 +46,7 @@ func attachVolume(q *request) (result, error) {
 func detachVolume(q *request) (result, error) {
 	id, host, force := q.volumeID("VolumeId"), q.str("InstanceId"), q.flag("Force")
 	q.str("Device") // the instance says it all
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onDetachment(id, &host)); err != nil {
 		return nil, err
 	}
 	was, err := q.volumes.Detach(q.ctx, q.who, id, host, force)

@@ -7,15 +7,15 @@
 //
 // A request is answered as EC2 answers it, or refused. A parameter that an operation
 // does not know is refused too: to ignore it would be to promise what it asks for.
-// With DryRun nothing happens and the answer is EC2's for "it would have worked",
-// after all parameters were read.
+// Then the caller must have the operation's action on every resource that it names
+// ([request.ready]), or the answer is UnauthorizedOperation. With DryRun nothing happens
+// after that, and the answer is EC2's for "it would have worked".
 //
 // What a cluster has no use for is answered with what is so: every volume is fast at
 // once, there is one region, and instances are the hosts that volumes are attached
 // to. docs/compat-ec2.md lists the operations and where they differ.
 //
-// Owners are canonical ids of users, as in the S3 API; where EC2 wants an account's
-// number, an id or a user's name is taken.
+// Owners are the numbers of accounts, as STS tells them.
 //
 // Sources: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/ and the service
 // model that AWS's clients are made of.

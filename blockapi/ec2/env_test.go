@@ -2,6 +2,7 @@ package ec2
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/xml"
 	"errors"
 	"io"
@@ -15,8 +16,10 @@ import (
 	"cairn/blockapi/control"
 	"cairn/blockapi/control/controltest"
 	"cairn/blockapi/machine"
+	"cairn/blockapi/nbdauth"
 	"cairn/iam"
 	"cairn/iam/access/accesstest"
+	"cairn/iam/iamtest"
 	"cairn/store/memstore"
 )
 
@@ -29,24 +32,34 @@ type env struct {
 	mem   *memstore.Store
 	host  *controltest.Host
 	keys  map[string]iam.Key
-	users *strings.Replacer // canonical ids to names
+	world iamtest.World
+	// users turns the numbers of accounts into their names in capitals, numbers back.
+	users, numbers *strings.Replacer
 }
 
 func newEnv(t testing.TB) *env {
 	e := &env{t: t, mem: memstore.New(machine.New()), keys: map[string]iam.Key{}}
 	users := iam.New(e.mem, [32]byte{1})
-	var names []string
+	var names, numbers []string
 	for _, name := range []string{"alice", "bob"} {
 		u, err := users.CreateAccount(ctx, name)
 		require.NoError(t, err)
 		e.keys[name], err = users.CreateKey(ctx, name)
 		require.NoError(t, err)
-		names = append(names, u.CanonicalID, strings.ToUpper(name))
+		names = append(names, iam.AccountID(u.CanonicalID), strings.ToUpper(name))
+		numbers = append(numbers, strings.ToUpper(name), iam.AccountID(u.CanonicalID))
 	}
-	e.users = strings.NewReplacer(names...)
+	e.users, e.numbers = strings.NewReplacer(names...), strings.NewReplacer(numbers...)
+	e.world = iamtest.World{T: t, Names: e.mem, IAM: users}
 	log := slog.New(slog.DiscardHandler)
 	e.host = controltest.NewHost(t, e.mem)
-	volumes := control.New(control.Config{Store: e.mem, Keys: controltest.Keys(e.mem), Host: e.host, Logger: log})
+	volumes := control.New(control.Config{
+		Store: e.mem, Keys: controltest.Keys(e.mem), Host: e.host, Logger: log,
+		Quota: func(ctx context.Context, owner string) (iam.Quota, error) {
+			s, _ := users.Settings(ctx, owner)
+			return s.Quota, nil
+		},
+	})
 	life, end := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { volumes.Run(life) })
@@ -54,10 +67,11 @@ func newEnv(t testing.TB) *env {
 		end()
 		running.Wait()
 	})
-	var err error
+	authority, err := nbdauth.NewAuthority(users, [32]byte{1})
+	require.NoError(t, err)
 	e.Handler, err = New(Config{
-		Volumes: volumes,
-		IAM:     users, Region: "us-east-1", Zones: func() []string { return []string{"a", "b", "rack-7"} }, Logger: log,
+		Volumes: volumes, NBD: &NBD{Authority: authority, Roots: func() []*x509.Certificate { return nil }},
+		IAM: users, Region: "us-east-1", Zones: func() []string { return []string{"a", "b", "rack-7"} }, Logger: log,
 	})
 	require.NoError(t, err)
 	return e
@@ -65,7 +79,7 @@ func newEnv(t testing.TB) *env {
 
 // do sends a form and returns status and document.
 func (e *env) do(user, form string) (int, string) {
-	w := accesstest.Call(e, e.keys[user], Service, "POST", "/", form, "Content-Type", "application/x-www-form-urlencoded; charset=utf-8")
+	w := accesstest.Call(e, e.keys[user], Service, "POST", "/", e.numbers.Replace(form), "Content-Type", "application/x-www-form-urlencoded; charset=utf-8")
 	require.NotEmpty(e.t, w.Header()["x-amzn-requestid"])
 	return w.Code, strings.ReplaceAll(w.Body.String(), w.Header()["x-amzn-requestid"][0], "ID")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cairn/blockapi/machine"
+	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/sigv4"
 	"cairn/kms"
@@ -47,6 +48,7 @@ var rules = []rule{
 	{store.KindInvalid, machine.ReasonEncryption, "UnsupportedOperation"},
 	{store.KindInvalid, "", "InvalidParameterValue"},
 	{store.KindTooLarge, machine.ReasonTags, "TagLimitExceeded"},
+	{store.KindTooLarge, machine.ReasonQuota, "VolumeLimitExceeded"},
 	{store.KindTooLarge, machine.ReasonLimit, "ResourceLimitExceeded"},
 	{store.KindTooLarge, "", "InvalidParameterValue"},
 	{store.KindDenied, kms.ReasonKeyState, "IncorrectState"},
@@ -94,6 +96,9 @@ func message(code string, err error) string {
 		return "The request cannot be carried out at the moment. Try again."
 	}
 	var e *store.Error
+	if errors.As(err, &e) && e.Reason == iam.ReasonUnauthorized {
+		return "You are not authorized to perform this operation. " + e.Err.Error()
+	}
 	if what, missing := strings.CutSuffix(code, ".NotFound"); missing && errors.As(err, &e) {
 		return "The " + strings.ToLower(strings.TrimPrefix(what, "Invalid")) + " '" + e.Resource + "' does not exist."
 	}
@@ -102,9 +107,9 @@ func message(code string, err error) string {
 
 func ofSignature(e *sigv4.Error) *apiError {
 	switch e.Code {
-	case sigv4.RequestTimeTooSkewed:
+	case sigv4.RequestTimeTooSkewed, sigv4.ExpiredToken:
 		return &apiError{"RequestExpired", "Request has expired."}
-	case sigv4.SignatureDoesNotMatch, sigv4.InvalidAccessKeyID, sigv4.InvalidToken, sigv4.ExpiredToken:
+	case sigv4.SignatureDoesNotMatch, sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
 		return &apiError{"AuthFailure", "AWS was not able to validate the provided access credentials"}
 	}
 	return &apiError{"AuthFailure", e.Error()}

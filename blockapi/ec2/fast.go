@@ -5,6 +5,7 @@ import (
 
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
+	"cairn/iam"
 )
 
 // fastItem is fast restores of a snapshot in a zone, on the wire.
@@ -18,7 +19,7 @@ type fastItem struct {
 }
 
 func (q *request) fast(f *control.Fast, state string) fastItem {
-	return fastItem{f.Snapshot.String(), q.zoneName(f.Zone), f.Zone, state, q.who, stamp(f.Since)}
+	return fastItem{f.Snapshot.String(), q.zoneName(f.Zone), f.Zone, state, iam.AccountID(q.who), stamp(f.Since)}
 }
 
 type changedFast struct {
@@ -46,7 +47,7 @@ func (q *request) fastTargets() (ids []catalog.SnapshotID, zones []string) {
 
 func enableFastSnapshotRestores(q *request) (result, error) {
 	ids, zones := q.fastTargets()
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onRestores(ids, zones)...); err != nil {
 		return nil, err
 	}
 	x := &changedFast{}
@@ -64,7 +65,7 @@ func enableFastSnapshotRestores(q *request) (result, error) {
 
 func disableFastSnapshotRestores(q *request) (result, error) {
 	ids, zones := q.fastTargets()
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onRestores(ids, zones)...); err != nil {
 		return nil, err
 	}
 	all, err := q.volumes.Fast(q.ctx, q.who)

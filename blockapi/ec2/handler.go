@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/blockapi/control"
+	"cairn/blockapi/permit"
 	"cairn/iam"
 	"cairn/iam/access"
 )
@@ -23,6 +24,7 @@ type Config struct {
 	Region  string
 	// Zones returns the names of the cluster's zones.
 	Zones      func() []string
+	NBD        *NBD // nil: it is not served with TLS
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer // nil: no metrics
 }
@@ -33,6 +35,7 @@ type Handler struct {
 	iam     *iam.Service
 	gate    *access.Gate
 	region  string
+	nbd     *NBD
 	zones   func() []string
 	now     func() time.Time
 }
@@ -42,7 +45,7 @@ func New(cfg Config) (*Handler, error) {
 	gate, err := access.New(access.Config{
 		Service: Service, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
-	return &Handler{volumes: cfg.Volumes, iam: cfg.IAM, gate: gate, region: cfg.Region, zones: cfg.Zones, now: time.Now}, err
+	return &Handler{volumes: cfg.Volumes, iam: cfg.IAM, gate: gate, region: cfg.Region, zones: cfg.Zones, nbd: cfg.NBD, now: time.Now}, err
 }
 
 // Close takes the metrics back.
@@ -57,6 +60,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type request struct {
 	*Handler
 	*params
+	may  *permit.Check
 	ctx  context.Context
 	who  string // canonical id
 	host string // that the request was sent to
@@ -76,7 +80,8 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		return refusal(r, "", &apiError{"InvalidAction", "The action " + action + " is not valid for this web service, or not offered by Cairn."})
 	}
 	p.str("Version")
-	result, err := run(&request{Handler: h, params: p, ctx: r.Context(), who: r.Who.CanonicalID, host: r.Host})
+	may := &permit.Check{Request: r, Volumes: h.volumes, Region: h.region, Action: Service + ":" + action}
+	result, err := run(&request{Handler: h, params: p, may: may, ctx: r.Context(), who: r.Who.CanonicalID, host: r.Host})
 	if err != nil {
 		return refusal(r, action, err)
 	}

@@ -29,28 +29,12 @@ func (p *params) parseSnapshot(s string) catalog.SnapshotID {
 	return id
 }
 
-// canonical returns the canonical id that a request means by a user: the id itself,
-// or a name.
-func (q *request) canonical(user string) (string, error) {
-	u, err := q.iam.Find(q.ctx, user)
+// canonical returns the canonical id of the account that has a number. Names are not taken:
+// whoever could try them would learn which there are.
+func (q *request) canonical(number string) (string, error) {
+	a, err := q.iam.AccountByID(q.ctx, number)
 	if store.Is(err, store.KindNotFound) {
-		return "", &apiError{"InvalidUserID.Malformed", fmt.Sprintf("There is no user with the canonical ID or name '%.80s'", user)}
+		return "", &apiError{"InvalidUserID.Malformed", fmt.Sprintf("There is no account with the number '%.80s'", number)}
 	}
-	return u.CanonicalID, err
-}
-
-// meant returns the canonical id of whom a filter means by "self", an id or a name. What is
-// no user stays as it is: "all", or somebody who has nothing.
-func (q *request) meant(user string) (string, error) {
-	switch user {
-	case "self":
-		return q.who, nil
-	case catalog.Everyone:
-		return user, nil
-	}
-	u, err := q.iam.Find(q.ctx, user)
-	if store.Is(err, store.KindNotFound) {
-		return user, nil
-	}
-	return u.CanonicalID, err
+	return a.CanonicalID, err
 }

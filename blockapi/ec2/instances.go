@@ -6,6 +6,7 @@ import (
 
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 )
 
 // instanceItem is a host that volumes are attached to, on the wire.
@@ -84,7 +85,7 @@ func describeInstances(q *request) (result, error) {
 	x := &describedInstances{}
 	for _, id := range slices.Sorted(maps.Keys(hosts)) {
 		if i := hosts[id]; keep(i) && (len(ids) == 0 || slices.Contains(ids, id)) {
-			x.Reservations.add(reservation{"r-" + id, q.who, set[instanceItem]{[]instanceItem{*i}}})
+			x.Reservations.add(reservation{"r-" + id, iam.AccountID(q.who), set[instanceItem]{[]instanceItem{*i}}})
 		}
 	}
 	return x, nil

@@ -3,6 +3,7 @@ package ec2
 import (
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 	"cairn/store"
 )
 
@@ -47,7 +48,7 @@ func lockSnapshot(q *request) (result, error) {
 	if q.oneOf("LockMode", "governance", "compliance") == "compliance" {
 		x.Mode = machine.LockCompliance
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	s, err := q.volumes.Lock(q.ctx, q.who, id, x)
@@ -64,7 +65,7 @@ type unlockedSnapshot struct {
 
 func unlockSnapshot(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	return &unlockedSnapshot{SnapshotID: id.String()}, q.volumes.Unlock(q.ctx, q.who, id)
@@ -89,7 +90,7 @@ func describeLockedSnapshots(q *request) (result, error) {
 	}
 	item := func(s *control.Snapshot) lockItem {
 		x := q.lock(s)
-		x.OwnerID = s.Owner
+		x.OwnerID = iam.AccountID(s.Owner)
 		return x
 	}
 	x := &describedLocks{}

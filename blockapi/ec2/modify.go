@@ -53,7 +53,7 @@ func modifyVolume(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
 	x := &machine.Modify{Size: q.num("Size"), IOPS: q.num("Iops"), Throughput: q.num("Throughput"), MultiAttach: q.maybe("MultiAttachEnabled")}
 	x.Type, x.ChangeType = q.volumeType()
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onModification(id, x)); err != nil {
 		return nil, err
 	}
 	m, err := q.volumes.Modify(q.ctx, q.who, id, x)

@@ -59,4 +59,6 @@ var operations = map[string]func(*request) (result, error){
 	"DescribeAvailabilityZones": describeAvailabilityZones,
 	"DescribeRegions":           describeRegions,
 	"DescribeInstances":         describeInstances,
+
+	"CreateClientCertificate": createClientCertificate,
 }

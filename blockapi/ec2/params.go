@@ -15,7 +15,7 @@ import (
 )
 
 // params are the parameters of a request. Handlers take what they know by name and
-// type, then ask ready whether all is well: the first mistake is kept until then, and
+// type, then ask [request.ready] whether all is well: the first mistake is kept until then, and
 // what nobody took is one too.
 type params struct {
 	values map[string]string
@@ -37,7 +37,9 @@ const maxParams = 4000
 func parse(r *access.Request) (*params, error) {
 	p := &params{values: map[string]string{}, all: &taken{names: map[string]bool{}}}
 	for _, q := range r.Query {
-		p.values[q.Name] = q.Value
+		if !strings.HasPrefix(q.Name, "X-Amz-") { // those are the signature of a presigned request
+			p.values[q.Name] = q.Value
+		}
 	}
 	if r.Method != http.MethodPost {
 		return p, nil
@@ -64,10 +66,8 @@ func (p *params) fail(code, format string, args ...any) {
 	}
 }
 
-// ready returns the first mistake. With DryRun there is always one: that it is one.
-// Nothing may be changed before.
-func (p *params) ready() error {
-	dry := p.flag("DryRun")
+// mistake returns the first one, when all parameters were taken.
+func (p *params) mistake() error {
 	if p.all.err != nil {
 		return p.all.err
 	}
@@ -75,9 +75,6 @@ func (p *params) ready() error {
 		if !p.all.names[name] {
 			return &apiError{"UnknownParameter", "The parameter " + name + " is not recognized, or what it asks for is not offered by Cairn."}
 		}
-	}
-	if dry {
-		return &apiError{"DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
 	}
 	return nil
 }

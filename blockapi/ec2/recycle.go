@@ -44,7 +44,7 @@ type restoredSnapshot struct {
 
 func restoreSnapshotFromRecycleBin(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	if err := q.volumes.RestoreSnapshot(q.ctx, q.who, id); err != nil {
@@ -100,7 +100,7 @@ func listVolumesInRecycleBin(q *request) (result, error) {
 
 func restoreVolumeFromRecycleBin(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onVolume(id)); err != nil {
 		return nil, err
 	}
 	return &done{Return: true}, q.volumes.Restore(q.ctx, q.who, id)

@@ -6,6 +6,7 @@ import (
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 )
 
 const permission = "createVolumePermission"
@@ -27,7 +28,7 @@ type snapshotAttribute struct {
 
 func describeSnapshotAttribute(q *request) (result, error) {
 	id, name := q.snapshotID("SnapshotId"), q.oneOf("Attribute", permission, "productCodes")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	s, err := q.volumes.Snapshot(q.ctx, q.who, id)
@@ -45,7 +46,7 @@ func describeSnapshotAttribute(q *request) (result, error) {
 	}
 	if s.Owner == q.who {
 		for _, u := range s.Users {
-			x.Permissions.add(permissionItem{UserID: u})
+			x.Permissions.add(permissionItem{UserID: iam.AccountID(u)})
 		}
 	}
 	return x, nil
@@ -76,7 +77,7 @@ func modifySnapshotAttribute(q *request) (result, error) {
 	if len(add)+len(remove) == 0 {
 		q.fail("MissingParameter", "The request must name users or a group to add or to remove")
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id, sharingKeys("add", add), sharingKeys("remove", remove))); err != nil {
 		return nil, err
 	}
 	x := &machine.ShareSnapshot{}
@@ -95,8 +96,20 @@ func (p *params) permissions(name string) (who []permissionItem) {
 	return who
 }
 
-// share returns the canonical ids of users; the group of all sets Public. A user who is
-// called as the group is none the less a user.
+// sharingKeys returns the condition keys that say whom a request adds or removes.
+func sharingKeys(verb string, who []permissionItem) iam.Keys {
+	keys := iam.Keys{}
+	for _, w := range who {
+		for key, value := range map[string]string{"ec2:" + verb + "/userid": w.UserID, "ec2:" + verb + "/group": w.Group} {
+			if value != "" {
+				keys[key] = append(keys[key], value)
+			}
+		}
+	}
+	return keys
+}
+
+// share returns the canonical ids of accounts; the group of all sets Public.
 func (q *request) share(x *machine.ShareSnapshot, who []permissionItem, yes bool) (ids []string, err error) {
 	for _, w := range who {
 		switch w.Group {
@@ -121,7 +134,7 @@ func (q *request) share(x *machine.ShareSnapshot, who []permissionItem, yes bool
 func resetSnapshotAttribute(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
 	q.oneOf("Attribute", permission)
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	return &done{Return: true}, q.volumes.Share(q.ctx, q.who, id, &machine.ShareSnapshot{Reset: true})

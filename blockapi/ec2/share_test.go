@@ -37,7 +37,7 @@ func TestPublicOnlyByItsName(t *testing.T) {
 	e.requireCode("", "alice", "Action=DisableSnapshotBlockPublicAccess")
 	e.requireCode("", "alice", share+"&CreateVolumePermission.Add.1.Group=all")
 
-	for who, found := range map[string]bool{"alice": true, "bob": false, "nobody": false} {
+	for who, found := range map[string]bool{"ALICE": true, "BOB": false, "alice": false} {
 		doc := e.requireCode("", "bob", "Action=DescribeSnapshots&Owner.1="+who)
 		require.Equal(t, found, strings.Contains(doc, "<snapshotId>"), "of %s: %s", who, doc)
 	}

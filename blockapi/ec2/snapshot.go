@@ -5,6 +5,7 @@ import (
 
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 )
 
 // snapshotItem is a snapshot on the wire.
@@ -36,7 +37,7 @@ func (h *Handler) snapshot(s *control.Snapshot) snapshotItem {
 		why = s.Copy.Failed
 	}
 	return snapshotItem{
-		s.ID.String(), s.Volume().String(), status, why, stamp(s.Started), stamp(s.Completed), progress, s.Owner, s.Size,
+		s.ID.String(), s.Volume().String(), status, why, stamp(s.Started), stamp(s.Completed), progress, iam.AccountID(s.Owner), s.Size,
 		s.Description, s.Encryption.On(), h.keyOf(&s.Encryption), dataKey(s), sseType(&s.Encryption), tierOf(s), stamp(s.Tier.Until), s.FullSize(), tagSet(s.Tags),
 	}
 }
@@ -77,7 +78,7 @@ type createdSnapshot struct {
 func createSnapshot(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
 	a := machine.SnapshotAttributes{Description: q.str("Description"), Tags: q.tags("snapshot")}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onNewSnapshot(id, a.Tags)); err != nil {
 		return nil, err
 	}
 	s, err := q.volumes.TakeSnapshot(q.ctx, q.who, id, "", a)
@@ -102,7 +103,7 @@ func copySnapshot(q *request) (result, error) {
 	if to := q.str("DestinationRegion"); from != q.region || to != "" && to != q.region {
 		q.fail("InvalidParameterValue", "Snapshots can be copied within the region %s.", q.region)
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onCopy(id, want, a.Tags)); err != nil {
 		return nil, err
 	}
 	s, err := q.volumes.CopySnapshot(q.ctx, q.who, id, "", want, a)
@@ -114,7 +115,7 @@ func copySnapshot(q *request) (result, error) {
 
 func deleteSnapshot(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	return &done{Return: true}, q.volumes.DeleteSnapshot(q.ctx, q.who, id, 0)

@@ -7,6 +7,7 @@ import (
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 )
 
 type describedSnapshots struct {
@@ -66,14 +67,13 @@ func describeSnapshots(q *request) (result, error) {
 	}
 	for _, list := range [][]string{owners, users} {
 		for i := range list {
-			var err error
-			if list[i], err = q.meant(list[i]); err != nil {
-				return nil, err
+			if list[i] == "self" {
+				list[i] = iam.AccountID(q.who)
 			}
 		}
 	}
 	keep := func(s *control.Snapshot) bool {
-		return (len(owners) == 0 || slices.Contains(owners, s.Owner)) && (len(users) == 0 || restorable(s, users))
+		return (len(owners) == 0 || slices.Contains(owners, iam.AccountID(s.Owner))) && (len(users) == 0 || restorable(s, users))
 	}
 	x := &describedSnapshots{}
 	var err error
@@ -81,15 +81,11 @@ func describeSnapshots(q *request) (result, error) {
 	return x, err
 }
 
-// restorable reports whether one of the users may make volumes of a snapshot: "all", or a
-// canonical id.
+// restorable reports whether one of the users may make volumes of a snapshot: "all", or the
+// number of an account.
 func restorable(s *control.Snapshot, users []string) bool {
-	for _, u := range users {
-		if u == catalog.Everyone && s.Public || u != catalog.Everyone && (u == s.Owner || slices.Contains(s.Users, u)) {
-			return true
-		}
-	}
-	return false
+	named := func(id string) bool { return slices.Contains(users, iam.AccountID(id)) }
+	return s.Public && slices.Contains(users, catalog.Everyone) || named(s.Owner) || slices.ContainsFunc(s.Users, named)
 }
 
 // selected leaves out what keep does not want.

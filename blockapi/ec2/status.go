@@ -91,7 +91,7 @@ type value struct {
 
 func describeVolumeAttribute(q *request) (result, error) {
 	id, name := q.volumeID("VolumeId"), q.oneOf("Attribute", "autoEnableIO", "productCodes")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onVolume(id)); err != nil {
 		return nil, err
 	}
 	v, err := q.volumes.Volume(q.ctx, q.who, id)
@@ -112,7 +112,7 @@ func modifyVolumeAttribute(q *request) (result, error) {
 	if auto == nil {
 		q.fail("MissingParameter", "The request must contain the parameter AutoEnableIO.Value")
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onVolume(id)); err != nil {
 		return nil, err
 	}
 	return &done{Return: true}, q.volumes.Set(q.ctx, q.who, id, &machine.SetVolume{AutoEnableIO: auto})
@@ -120,7 +120,7 @@ func modifyVolumeAttribute(q *request) (result, error) {
 
 func enableVolumeIO(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onVolume(id)); err != nil {
 		return nil, err
 	}
 	return &done{Return: true}, q.volumes.Set(q.ctx, q.who, id, &machine.SetVolume{Impaired: new(bool)})

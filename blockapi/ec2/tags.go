@@ -7,46 +7,53 @@ import (
 
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
+	"cairn/blockapi/permit"
+	"cairn/iam"
 )
 
 // createTags and deleteTags change the tags of several resources, one after the
-// other, as EC2 does: what was changed before a failure stays.
+// other, as EC2 does: what was changed before a failure stays. The caller must have the
+// right to all of them first.
 func createTags(q *request) (result, error) {
 	ids, tags := q.list("ResourceId"), q.tagList()
 	if len(tags) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter Tag")
 	}
-	return q.retag(ids, tags, nil)
+	return q.retag(ids, tags, nil, permit.RequestTags(tags))
 }
 
 func deleteTags(q *request) (result, error) {
+	var tags []machine.Tag
 	var names []string
 	ids := q.list("ResourceId")
 	q.each("Tag", func(p *params) {
+		tags = append(tags, machine.Tag{Key: p.str("Key"), Value: p.str("Value")})
 		names = append(names, p.str("Key"))
-		p.str("Value")
 	})
 	if len(names) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter Tag")
 	}
-	return q.retag(ids, nil, names)
+	return q.retag(ids, nil, names, permit.RequestTags(tags))
 }
 
-func (q *request) retag(ids []string, set []machine.Tag, remove []string) (result, error) {
+func (q *request) retag(ids []string, set []machine.Tag, remove []string, asked iam.Keys) (result, error) {
 	if len(ids) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter ResourceId")
 	}
+	var needs []need
 	var changes []func() error
 	for _, id := range ids {
 		if strings.HasPrefix(id, "snap-") {
 			snap := q.parseSnapshot(id)
+			needs = append(needs, q.onSnapshot(snap, asked))
 			changes = append(changes, func() error { return q.volumes.TagSnapshot(q.ctx, q.who, snap, set, remove) })
 		} else {
 			vol := q.parseVolume(id)
+			needs = append(needs, q.onVolume(vol, asked))
 			changes = append(changes, func() error { return q.volumes.TagVolume(q.ctx, q.who, vol, set, remove) })
 		}
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(needs...); err != nil {
 		return nil, err
 	}
 	for _, change := range changes {

@@ -3,6 +3,7 @@ package ec2
 import (
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
+	"cairn/iam"
 )
 
 type tieredSnapshot struct {
@@ -16,7 +17,7 @@ func modifySnapshotTier(q *request) (result, error) {
 	if t := q.str("StorageTier"); t != "" && t != "archive" {
 		q.fail("InvalidParameterValue", "Value (%s) for parameter StorageTier is invalid.", t)
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	s, err := q.volumes.Archive(q.ctx, q.who, id)
@@ -39,7 +40,7 @@ func restoreSnapshotTier(q *request) (result, error) {
 	if permanent == (days > 0) {
 		q.fail("InvalidParameterCombination", "Ask for a permanent restore, or for a number of days")
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err
 	}
 	s, err := q.volumes.Unarchive(q.ctx, q.who, id, days)
@@ -88,7 +89,7 @@ func tierItemOf(s *control.Snapshot) tierItem {
 		progress = 100
 	}
 	return tierItem{
-		s.ID.String(), s.Volume().String(), status, s.Owner, tagSet(s.Tags), tierOf(s),
+		s.ID.String(), s.Volume().String(), status, iam.AccountID(s.Owner), tagSet(s.Tags), tierOf(s),
 		stamp(s.Tier.Since), tierStatuses[s.Tier.Status], progress, stamp(s.Tier.Archived), stamp(s.Tier.Until),
 	}
 }

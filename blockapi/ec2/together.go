@@ -42,30 +42,30 @@ func createSnapshots(q *request) (result, error) {
 	if copyTags != "" && copyTags != "volume" {
 		q.fail("InvalidParameterValue", "Value (%s) for parameter CopyTagsFromSource is invalid.", copyTags)
 	}
-	if err := q.ready(); err != nil {
-		return nil, err
-	}
 	var ids []catalog.VolumeID
 	var attributes []machine.SnapshotAttributes
-	for v, err := range q.volumes.Volumes(q.ctx, q.who, machine.VolumeActive, catalog.VolumeID{}) {
-		if err != nil {
-			return nil, err
+	choose := func() error {
+		for v, err := range q.volumes.Volumes(q.ctx, q.who, machine.VolumeActive, catalog.VolumeID{}) {
+			if err != nil {
+				return err
+			}
+			i := slices.IndexFunc(v.Attachments, func(a machine.Attachment) bool { return a.Host == host })
+			if i < 0 || slices.Contains(without, v.ID.String()) || noBoot && slices.Contains(bootDevices, v.Attachments[i].Device) {
+				continue
+			}
+			if err := q.onNewSnapshot(v.ID, a.Tags)(); err != nil {
+				return err
+			}
+			of := a
+			if copyTags != "" {
+				of.Tags = merged(v.Tags, a.Tags)
+			}
+			ids, attributes = append(ids, v.ID), append(attributes, of)
 		}
-		i := slices.IndexFunc(v.Attachments, func(a machine.Attachment) bool { return a.Host == host })
-		if i < 0 || slices.Contains(without, v.ID.String()) || noBoot && slices.Contains(bootDevices, v.Attachments[i].Device) {
-			continue
-		}
-		of := a
-		if copyTags != "" {
-			of.Tags = merged(v.Tags, a.Tags)
-		}
-		ids, attributes = append(ids, v.ID), append(attributes, of)
+		return checkTogether(host, len(ids))
 	}
-	if len(ids) > maxTogether {
-		return nil, &apiError{"InvalidParameterValue", "Snapshots can be taken of " + strconv.Itoa(maxTogether) + " volumes at once; leave some out"}
-	}
-	if len(ids) == 0 {
-		return nil, &apiError{"InvalidParameterValue", "No volume is attached to the instance '" + host + "', or all are left out"}
+	if err := q.ready(q.onInstance(host), choose); err != nil {
+		return nil, err
 	}
 	all, err := q.volumes.TakeSnapshots(q.ctx, q.who, ids, attributes)
 	if err != nil {
@@ -77,6 +77,16 @@ func createSnapshots(q *request) (result, error) {
 		x.Snapshots.add(takenSnapshot{i.SnapshotID, i.VolumeID, i.Status, i.StartTime, i.Progress, i.OwnerID, i.VolumeSize, i.Description, i.Encrypted, i.Tags})
 	}
 	return x, nil
+}
+
+func checkTogether(host string, volumes int) error {
+	switch {
+	case volumes > maxTogether:
+		return &apiError{"InvalidParameterValue", "Snapshots can be taken of " + strconv.Itoa(maxTogether) + " volumes at once; leave some out"}
+	case volumes == 0:
+		return &apiError{"InvalidParameterValue", "No volume is attached to the instance '" + host + "', or all are left out"}
+	}
+	return nil
 }
 
 // merged returns tags of which more replace those with the same key.

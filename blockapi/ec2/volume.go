@@ -91,7 +91,7 @@ func createVolume(q *request) (result, error) {
 	if x.Size == 0 && x.Snapshot == (catalog.SnapshotID{}) {
 		q.fail("MissingParameter", "The request must contain the parameter size or snapshotId")
 	}
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onNewVolume(x)); err != nil {
 		return nil, err
 	}
 	v, err := q.volumes.Create(q.ctx, q.who, x)
@@ -112,7 +112,7 @@ func copyVolumes(q *request) (result, error) {
 	x.Spec, x.Tags = q.spec(machine.TypeGP3), q.tags("volume")
 	_, typed := q.volumeType()
 	x.Alike = !typed
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onNewVolume(x)); err != nil {
 		return nil, err
 	}
 	v, err := q.volumes.Create(q.ctx, q.who, x)
@@ -124,7 +124,7 @@ func copyVolumes(q *request) (result, error) {
 
 func deleteVolume(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
-	if err := q.ready(); err != nil {
+	if err := q.ready(q.onVolume(id)); err != nil {
 		return nil, err
 	}
 	return &done{Return: true}, q.volumes.Delete(q.ctx, q.who, id, 0, false)

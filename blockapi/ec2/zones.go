@@ -3,19 +3,11 @@ package ec2
 import (
 	"slices"
 	"strings"
+
+	"cairn/blockapi/permit"
 )
 
-// zoneName returns what a zone of the cluster is called here: the region and, apart
-// from it unless it is one letter as EC2's are, the zone. No zone has no name.
-func (h *Handler) zoneName(zone string) string {
-	switch len(zone) {
-	case 0:
-		return ""
-	case 1:
-		return h.region + zone
-	}
-	return h.region + "-" + zone
-}
+func (h *Handler) zoneName(zone string) string { return permit.ZoneName(h.region, zone) }
 
 // zone takes the zone for a new volume, by its name here, its id, or as the cluster
 // calls it.

@@ -14,7 +14,7 @@ import (
 type Client struct {
 	Host      string // that reservations know it by, see [Host.Exports]
 	Address   string // of its other end
-	Principal string // of its certificate, see [Host.Exports]; empty without one
+	Principal string // who its certificate stands for; empty without one
 	Since     time.Time
 
 	id         uint64 // of the host

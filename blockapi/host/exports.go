@@ -15,10 +15,6 @@ import (
 	"cairn/store"
 )
 
-// Root is the principal of a peer that may use every volume. Any other principal is
-// the canonical id of a user, who may use his own.
-const Root = "root"
-
 // Exports returns the volumes as an NBD server offers them. An export is called by
 // the volume's name or id; with "@" and the id of a snapshot behind it, it is that
 // snapshot, read-only.
@@ -26,8 +22,8 @@ const Root = "root"
 // To reservations, the client's host is what stands behind a ":" at the end of the
 // export's name, else its IP address.
 //
-// A peer without TLS may use every volume: its listener is for those who are trusted.
-// Whom a volume's attachments keep away, [attached] says.
+// Whose a volume is, and who the peer, is not asked here but by package nbdauth. Whom a
+// volume's attachments keep away, [attached] says.
 func (h *Host) Exports() nbd.Exports { return exports{h} }
 
 type exports struct{ host *Host }
@@ -41,37 +37,52 @@ type found struct {
 	info       nbd.Info
 }
 
+// ExportName is the name of an export in its parts, see [Host.Exports].
+type ExportName struct {
+	Volume   string
+	Snapshot string // with its "@"; empty: the volume itself
+	Host     string // with its ":"; empty: the client's address
+}
+
+// SplitExport takes a name apart. Its parts, one behind the other, are the name again.
+func SplitExport(name string) (x ExportName) {
+	if i := strings.IndexByte(name, ':'); i >= 0 {
+		name, x.Host = name[:i], name[i:]
+	}
+	if i := strings.IndexByte(name, '@'); i >= 0 {
+		name, x.Snapshot = name[:i], name[i:]
+	}
+	x.Volume = name
+	return x
+}
+
 func unknown(name string) error {
 	return &store.Error{Op: "find export", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", name), Hint: "name a volume, as `cairn volume list` shows them"}
 }
 
-// find looks a name up, for a peer that may use what it means. What it may not use
-// does not exist for it.
+// find looks a name up for a peer.
 func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, error) {
-	called, host, named := strings.Cut(name, ":")
+	x := SplitExport(name)
+	host, named := strings.CutPrefix(x.Host, ":")
 	if !named {
 		host, _, _ = net.SplitHostPort(peer.Remote)
 	}
-	base, snap, isSnapshot := strings.Cut(called, "@")
-	if base == "" {
+	if x.Volume == "" {
 		return nil, unknown(name)
 	}
-	id, err := e.host.cfg.Catalog.Resolve(ctx, base)
+	id, err := e.host.cfg.Catalog.Resolve(ctx, x.Volume)
 	if err != nil {
 		return nil, err
 	}
 	f := &found{volume: id, host: host, info: nbd.Info{Name: name, MultiConn: true, FastZero: true}}
-	if isSnapshot {
-		return f, e.snapshot(ctx, peer, f, snap)
+	if snap, ok := strings.CutPrefix(x.Snapshot, "@"); ok {
+		return f, e.snapshot(ctx, f, snap)
 	}
 	row, err := e.host.rows.Volume(ctx, id.Family, id.Branch)
 	if err != nil {
 		return nil, err
 	}
 	v := &row.Volume
-	if !owns(peer, v.User) {
-		return nil, unknown(name)
-	}
 	var ok bool
 	if f.attachment, ok = attached(v, host, peer.Remote); !ok {
 		return nil, &store.Error{Op: "attach volume", Kind: store.KindDenied, Reason: machine.ReasonAttachment, Resource: name, Hint: "it is not attached to this host; one that is attached by name says that behind the volume's, as in db:i-1"}
@@ -81,7 +92,7 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	return f, nil
 }
 
-func (e exports) snapshot(ctx context.Context, peer nbd.Peer, f *found, name string) error {
+func (e exports) snapshot(ctx context.Context, f *found, name string) error {
 	id, err := catalog.ParseSnapshotID(name)
 	if err != nil {
 		return err
@@ -90,7 +101,7 @@ func (e exports) snapshot(ctx context.Context, peer nbd.Peer, f *found, name str
 	switch {
 	case err != nil:
 		return err
-	case id.Family != f.volume.Family || s.Branch != f.volume.Branch || !owns(peer, s.Owner):
+	case id.Family != f.volume.Family || s.Branch != f.volume.Branch:
 		return unknown(f.info.Name)
 	}
 	f.snapshot, f.info.ReadOnly = s, true
@@ -98,20 +109,9 @@ func (e exports) snapshot(ctx context.Context, peer nbd.Peer, f *found, name str
 	return nil
 }
 
-func owns(peer nbd.Peer, owner string) bool {
-	return !peer.TLS || peer.Principal == Root || peer.Principal != "" && peer.Principal == owner
-}
-
 // List implements [nbd.Exports]. Volumes without a name are not listed.
-func (e exports) List(ctx context.Context, peer nbd.Peer) ([]nbd.Listing, error) {
-	owner := peer.Principal
-	switch {
-	case owns(peer, ""):
-		owner = ""
-	case owner == "":
-		return nil, nil
-	}
-	names, err := e.host.cfg.Catalog.Names(ctx, owner)
+func (e exports) List(ctx context.Context, _ nbd.Peer) ([]nbd.Listing, error) {
+	names, err := e.host.cfg.Catalog.Names(ctx, "")
 	var out []nbd.Listing
 	for _, name := range slices.Sorted(maps.Values(names)) {
 		out = append(out, nbd.Listing{Name: name})
@@ -128,8 +128,8 @@ func (e exports) Describe(ctx context.Context, peer nbd.Peer, name string) (nbd.
 	return f.info, nil
 }
 
-// Snapshots implements [nbd.Exports]: those that the export came from, that the peer owns,
-// and that were never archived. An archived one is a full copy, of which nobody knows what
+// Snapshots implements [nbd.Exports]: those that the export came from, and that were never
+// archived. An archived one is a full copy, of which nobody knows what
 // has changed.
 func (e exports) Snapshots(ctx context.Context, peer nbd.Peer, name string) (out []string, err error) {
 	f, err := e.find(ctx, peer, name)
@@ -143,7 +143,7 @@ func (e exports) Snapshots(ctx context.Context, peer nbd.Peer, name string) (out
 		}
 		for i := range p.Snapshots {
 			s := &p.Snapshots[i]
-			if s.State == machine.SnapshotCompleted && s.Tier.Archived == 0 && owns(peer, s.Owner) && (f.snapshot == nil || s.Seq < f.snapshot.Seq) {
+			if s.State == machine.SnapshotCompleted && s.Tier.Archived == 0 && (f.snapshot == nil || s.Seq < f.snapshot.Seq) {
 				out = append(out, catalog.SnapshotID{Family: f.volume.Family, Number: s.ID}.String())
 			}
 		}

@@ -101,7 +101,7 @@ func TestExportsOfSnapshots(t *testing.T) {
 	}
 }
 
-// TestWhoMayAttach has users with certificates, and hosts by address.
+// TestWhoMayAttach has hosts by address.
 func TestWhoMayAttach(t *testing.T) {
 	w := newWorld(t, 1)
 	a := w.start("a")
@@ -115,8 +115,7 @@ func TestWhoMayAttach(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, cat.Bind(ctx, "db", "alice", id))
 
-	local := nbd.Peer{Remote: "127.0.0.1:5"}
-	tls := func(who string) nbd.Peer { return nbd.Peer{TLS: true, Principal: who, Remote: "10.0.0.1:5"} }
+	local, remote := nbd.Peer{Remote: "127.0.0.1:5"}, nbd.Peer{Remote: "10.0.0.1:5"}
 	try := func(peer nbd.Peer, want store.ErrKind, listed int) {
 		t.Helper()
 		info, err := a.Exports().Describe(ctx, peer, "db")
@@ -132,44 +131,12 @@ func TestWhoMayAttach(t *testing.T) {
 	}
 	const fine = store.KindInternal
 	try(local, fine, 1)
-	try(tls("alice"), fine, 1)
-	try(tls(Root), fine, 1)
-	try(tls("bob"), store.KindNotFound, 0)
-	try(tls(""), store.KindNotFound, 0)
+	try(remote, fine, 1)
 
 	require.NoError(t, rows.Attach(ctx, family, &machine.Attach{Branch: id.Branch, Host: "i-0123"}))
 	try(local, fine, 1)
 	require.NoError(t, rows.Detach(ctx, family, &machine.Detach{Branch: id.Branch}))
 	require.NoError(t, rows.Attach(ctx, family, &machine.Attach{Branch: id.Branch, Host: "10.0.0.1"}))
 	try(local, store.KindDenied, 1)
-	try(tls("alice"), fine, 1)
-}
-
-// TestChangesSinceOnesOwnSnapshots: a copy of another's snapshot does not tell which others
-// there are, nor what has changed since.
-func TestChangesSinceOnesOwnSnapshots(t *testing.T) {
-	w := newWorld(t, 1)
-	a := w.start("a")
-	defer func() { require.NoError(t, a.Close()) }()
-	ctx, rows, family := t.Context(), machine.NewClient(w.store), store.MakeNS(store.KindBlock, 9)
-	b, err := rows.CreateVolume(ctx, family, &machine.CreateVolume{Attributes: machine.Attributes{User: "alice", Spec: machine.Spec{Size: 1}}})
-	require.NoError(t, err)
-	var hers []string
-	for range 2 {
-		n, err := rows.CreateSnapshot(ctx, family, &machine.CreateSnapshot{Branch: b, SnapshotAttributes: machine.SnapshotAttributes{Owner: "alice"}})
-		require.NoError(t, err)
-		hers = append(hers, catalog.SnapshotID{Family: family, Number: n}.String())
-	}
-	n, err := rows.CopySnapshot(ctx, family, &machine.CopySnapshot{Source: 2, SnapshotAttributes: machine.SnapshotAttributes{Owner: "bob"}})
-	require.NoError(t, err)
-	volume := catalog.VolumeID{Family: family, Branch: b}.String()
-	seen := func(who, name string) []string {
-		t.Helper()
-		all, err := a.Exports().Snapshots(ctx, nbd.Peer{TLS: true, Principal: who}, name)
-		require.NoError(t, err)
-		return all
-	}
-	require.Equal(t, hers, seen("alice", volume))
-	require.Equal(t, hers[:1], seen("alice", volume+"@"+hers[1]))
-	require.Empty(t, seen("bob", volume+"@"+catalog.SnapshotID{Family: family, Number: n}.String()))
+	try(remote, fine, 1)
 }

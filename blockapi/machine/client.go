@@ -59,6 +59,18 @@ func (c *Client) CreateVolume(ctx context.Context, family store.NS, x *CreateVol
 	return r.Branch, err
 }
 
+// MadeBy returns the volume that a [CreateVolume] with a token has made, or, if copied, a
+// [StartCopy]; 0 if there is none.
+func (c *Client) MadeBy(ctx context.Context, family store.NS, token string, copied bool) (Branch, error) {
+	op := opCreateVolume
+	if copied {
+		op = opStartCopy
+	}
+	var r Created
+	err := c.ask(ctx, family, queryToken, &askToken{hashToken(op, token)}, &r)
+	return r.Branch, err
+}
+
 // DeleteVolume ends a volume, for ever or into the recycle bin. Call Sweep.
 func (c *Client) DeleteVolume(ctx context.Context, family store.NS, x *DeleteVolume) error {
 	return c.do(ctx, family, opDeleteVolume, x, nil)

@@ -60,6 +60,7 @@ const (
 	queryFragmented opcode = 136
 	queryFamily     opcode = 137
 	querySegments   opcode = 138
+	queryToken      opcode = 139
 )
 
 // commands are all commands by their number.
@@ -123,5 +124,6 @@ var queries = wire.Table[opcode, query]{
 		queryFragmented: {Name: "list fragmented chunks", Make: func() query { return &askFragmented{} }},
 		queryFamily:     {Name: "read family", Make: func() query { return &askFamily{} }},
 		querySegments:   {Name: "list segments", Make: func() query { return &askSegments{} }},
+		queryToken:      {Name: "read token", Make: func() query { return &askToken{} }},
 	},
 }

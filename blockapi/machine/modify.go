@@ -96,12 +96,21 @@ func (x *Modify) apply(c *change) (wirer, error) {
 
 // target returns the spec that is asked for, if the volume may have it.
 func (x *Modify) target(vol *volumeRec) (Spec, error) {
-	old, s := vol.Spec, vol.Spec
+	s := x.Of(vol.Spec)
+	if s.Size < vol.Size {
+		return s, refuse(store.KindInvalid, ReasonSize, "a volume only grows", "%v from %d to %d GiB", x.Branch, vol.Size, s.Size)
+	}
+	if err := checkMultiAttach(vol, &s); err != nil {
+		return s, err
+	}
+	return s, s.complete()
+}
+
+// Of returns what the modification makes of a spec, whether that is allowed or not.
+func (x *Modify) Of(old Spec) Spec {
+	s := old
 	if x.Size != 0 {
 		s.Size = x.Size
-	}
-	if s.Size < old.Size {
-		return s, refuse(store.KindInvalid, ReasonSize, "a volume only grows", "%v from %d to %d GiB", x.Branch, old.Size, s.Size)
 	}
 	if x.ChangeType && x.Type != old.Type {
 		s.Type = x.Type
@@ -116,10 +125,7 @@ func (x *Modify) target(vol *volumeRec) (Spec, error) {
 	if x.MultiAttach != nil {
 		s.MultiAttach = *x.MultiAttach
 	}
-	if err := checkMultiAttach(vol, &s); err != nil {
-		return s, err
-	}
-	return s, s.complete()
+	return s
 }
 
 // carry takes what performance the old type had to the new one, as far as the

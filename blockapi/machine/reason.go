@@ -17,6 +17,7 @@ const (
 	ReasonShared   = "shared"   // [Conflict] the snapshot's state forbids or lacks sharing - InvalidParameterCombination
 	ReasonToken    = "token"    // [Conflict] the token made something else - IdempotentParameterMismatch
 	ReasonLimit    = "limit"    // [TooLarge] too many of them - …LimitExceeded
+	ReasonQuota    = "quota"    // [TooLarge] more than the account may have - VolumeLimitExceeded
 	ReasonDepth    = "depth"    // [Conflict] too many clones of clones; it is flattened
 
 	ReasonAttached    = "attached"     // [Exists] to this host already - VolumeInUse

@@ -42,10 +42,15 @@ func (c *change) digest(op opcode, x tokened) {
 	if x.token() == "" {
 		return
 	}
-	sum := sha256.Sum256(append([]byte{byte(op)}, x.token()...))
-	copy(c.token[:], sum[:])
-	sum = sha256.Sum256(encode(x.request()))
+	c.token = hashToken(op, x.token())
+	sum := sha256.Sum256(encode(x.request()))
 	copy(c.request[:], sum[:])
+}
+
+func hashToken(op opcode, token string) (h tokenHash) {
+	sum := sha256.Sum256(append([]byte{byte(op)}, token...))
+	copy(h[:], sum[:])
+	return h
 }
 
 // repeated returns what the command's token made before, nil if nothing.
@@ -75,4 +80,17 @@ func (c *change) forget(t tokenHash) {
 	if t != (tokenHash{}) {
 		c.delete(colToken, t[:])
 	}
+}
+
+// askToken reads what a token made.
+type askToken struct{ Hash tokenHash }
+
+func (x *askToken) wire(c *wire.Coder) { x.Hash.wire(c) }
+
+func (x *askToken) read(v view) (wirer, error) {
+	r, err := load[tokenRec](v, colToken, x.Hash[:], "token row")
+	if err != nil || r == nil {
+		return &Created{}, err
+	}
+	return &Created{r.branch, r.snapshot}, nil
 }

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"cmp"
+
 	"cairn/internal/wire"
 	"cairn/store"
 )
@@ -78,6 +80,13 @@ func (s *Spec) wire(c *wire.Coder) {
 	c.Bool(&s.MultiAttach)
 }
 
+// WithDefaults returns the spec with the type's defaults for zeroes.
+func (s Spec) WithDefaults() Spec {
+	rule := &typeRules[s.Type]
+	s.IOPS, s.Throughput = cmp.Or(s.IOPS, rule.freeIOPS), cmp.Or(s.Throughput, rule.minThroughput)
+	return s
+}
+
 // complete fills in the type's defaults for zeroes and checks the limits.
 func (s *Spec) complete() error {
 	bad := func(reason, hint string) error {
@@ -87,12 +96,7 @@ func (s *Spec) complete() error {
 	if s.Size < rule.minSize || s.Size > rule.maxSize {
 		return bad(ReasonSize, "see the limits of the volume type")
 	}
-	if s.IOPS == 0 {
-		s.IOPS = rule.freeIOPS
-	}
-	if s.Throughput == 0 {
-		s.Throughput = rule.minThroughput
-	}
+	*s = s.WithDefaults()
 	most := min(rule.maxIOPS, max(rule.freeIOPS, rule.perGiB*s.Size))
 	switch {
 	case s.IOPS < rule.minIOPS || s.IOPS > most:

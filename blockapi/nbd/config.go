@@ -1,6 +1,7 @@
 package nbd
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -30,9 +31,8 @@ type TLS struct {
 	// Config has the server's certificate, and in ClientAuth and ClientCAs
 	// whether and how clients are verified. Versions below 1.2 are refused.
 	Config *tls.Config
-	// Identify maps a verified connection to the principal that acts through
-	// it, an error hangs up. If nil, principals are empty.
-	Identify func(tls.ConnectionState) (principal string, err error)
+	// Refused, if not nil, hears of each peer whose handshake fails.
+	Refused func(context.Context, Peer, error)
 }
 
 // TLSPolicy says who decides about encryption.

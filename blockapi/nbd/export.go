@@ -2,6 +2,7 @@ package nbd
 
 import (
 	"context"
+	"crypto/x509"
 	"iter"
 )
 
@@ -90,8 +91,10 @@ type Peer struct {
 	Remote string
 	// TLS says that the connection is encrypted.
 	TLS bool
-	// Principal is what [TLS.Identify] made of the client's certificate;
-	// empty without one.
+	// Certificate is the client's, verified; nil without one.
+	Certificate *x509.Certificate
+	// Principal is what people are shown of the client, at first the common name of its
+	// certificate. Nothing is decided by it.
 	Principal string
 	// Disconnect cuts the connection: its requests in flight are cancelled and not
 	// answered. It does not wait for the end.

@@ -34,15 +34,15 @@ func (n *negotiation) startTLS(ctx context.Context, data []byte) error {
 	}
 	conn := tls.Server(n.raw, n.srv.cfg.TLS.Config)
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return store.Errorf(store.KindDenied, "start tls", "%w", err)
-	}
-	if identify := n.srv.cfg.TLS.Identify; identify != nil {
-		principal, err := identify(conn.ConnectionState())
-		if err != nil {
-			conn.Close()
-			return store.Errorf(store.KindDenied, "identify client", "%w", err)
+		err = store.Errorf(store.KindDenied, "start tls", "%w", err)
+		if refused := n.srv.cfg.TLS.Refused; refused != nil {
+			refused(ctx, n.peer, err)
 		}
-		n.peer.Principal = principal
+		return err
+	}
+	if chains := conn.ConnectionState().VerifiedChains; len(chains) > 0 {
+		n.peer.Certificate = chains[0][0]
+		n.peer.Principal = n.peer.Certificate.Subject.CommonName
 	}
 	n.conn, n.peer.TLS = conn, true
 	n.agreed = agreement{} // what was said in clear may be forged

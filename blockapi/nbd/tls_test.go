@@ -2,13 +2,13 @@ package nbd
 
 import (
 	"bufio"
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"errors"
 	"math/big"
 	"net"
 	"testing"
@@ -58,20 +58,13 @@ func (a *authority) pool() *x509.CertPool {
 	return p
 }
 
-// server returns a policy under which clients need a certificate of a; its name
-// is the principal, and "mallory" is refused.
+// server returns a policy under which clients need a certificate of a.
 func (a *authority) server(p TLSPolicy) TLS {
 	return TLS{
 		Policy: p,
 		Config: &tls.Config{
 			Certificates: []tls.Certificate{a.issue("server")},
 			ClientAuth:   tls.RequireAndVerifyClientCert, ClientCAs: a.pool(),
-		},
-		Identify: func(s tls.ConnectionState) (string, error) {
-			if name := s.VerifiedChains[0][0].Subject.CommonName; name != "mallory" {
-				return name, nil
-			}
-			return "", errors.New("mallory")
 		},
 	}
 }
@@ -148,9 +141,11 @@ func TestStartTLSInjection(t *testing.T) {
 
 func TestTLSRefusesClients(t *testing.T) {
 	a, other := newAuthority(t), newAuthority(t)
-	srv := newTestServer(t, Config{Exports: twoVolumes(), TLS: a.server(TLSRequired)})
+	policy, refused := a.server(TLSRequired), make(chan error, 1)
+	policy.Refused = func(_ context.Context, _ Peer, err error) { refused <- err }
+	srv := newTestServer(t, Config{Exports: twoVolumes(), TLS: policy})
 	for name, certs := range map[string][]tls.Certificate{
-		"no certificate": nil, "a stranger": {other.issue("alice")}, "refused by name": {a.issue("mallory")},
+		"no certificate": nil, "a stranger": {other.issue("alice")},
 	} {
 		c := dial(t, srv).newstyle()
 		err := c.startTLS(a, certs...)
@@ -158,6 +153,7 @@ func TestTLSRefusesClients(t *testing.T) {
 			_, err = c.in.ReadByte()
 		}
 		require.Error(t, err, name)
+		require.ErrorContains(t, <-refused, "certificate", name)
 	}
 }
 

@@ -30,6 +30,7 @@ type devOptions struct {
 	s3          string
 	admin       string
 	nbd         string
+	nbdTLS      bool
 	files       string
 	logLevel    string
 	downOut     time.Duration
@@ -78,6 +79,7 @@ cairn ends with its status.`,
 	f.StringVar(&o.s3, "s3", "127.0.0.1:9000", "address of S3; port 0 means any")
 	f.StringVar(&o.admin, "admin", "127.0.0.1:9001", "address of the admin API; port 0 means any")
 	f.StringVar(&o.nbd, "nbd", "", "address of volumes (default 127.0.0.1:10809, or any port if that is taken)")
+	f.BoolVar(&o.nbdTLS, "nbd-tls", false, "serve volumes only to clients with a certificate of 'cairn volume certificate'")
 	f.StringVar(&o.files, "files", "", "address of shared filesystems (default 127.0.0.1:9002, or any port if that is taken)")
 	f.StringSliceVar(&o.egressAllow, "egress-allow", nil, "addresses and prefixes, besides public ones, that targets may have")
 	f.StringVar(&o.logLevel, "log-level", "info", "what goes to DIR/cairn.log: debug, info, warn or error")
@@ -187,6 +189,9 @@ func (s *services) startDevVolumes(cell *local.Cell, o devOptions, log *slog.Log
 	cfg := gateway.VolumesConfig{
 		Store: cell.Store(), Journals: cell.Journals(), Peers: cell.Peers(), Region: devRegion,
 		Zones: func() []string { return devZones(o.layout) }, Logger: log, Requests: requestLog(log, o.logLevel),
+	}
+	if o.nbdTLS {
+		cfg.TLS = &gateway.ClientTLS{}
 	}
 	return listenDev(o.nbd, "127.0.0.1:10809", func(addr string) error {
 		cfg.Addr = addr

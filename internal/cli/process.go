@@ -233,9 +233,11 @@ func (p *process) startVolumes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	tls, err := gateway.LoadClientTLS(cert, p.cfg.NBDTLS.Clients)
-	if err != nil {
-		return err
+	var tls *gateway.ClientTLS
+	if p.cfg.NBDTLS != (config.ClientTLS{}) {
+		if tls, err = gateway.LoadClientTLS(cert, p.cfg.NBDTLS.Clients); err != nil {
+			return err
+		}
 	}
 	return p.service.startVolumes(gateway.VolumesConfig{
 		Addr: p.cfg.NBD, Host: name, TLS: tls, Store: p.node.Store(), Journals: p.node.Journals(), Peers: p.node.Peers(), Region: p.cfg.Region,

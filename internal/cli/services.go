@@ -37,6 +37,7 @@ import (
 type services struct {
 	dir      string
 	names    store.Names
+	key      [32]byte // the cluster's
 	iam      *iam.Service
 	iamAPI   *iamapi.API
 	keys     *kms.Service
@@ -52,6 +53,7 @@ type services struct {
 
 func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard, root ...rootkey.Key) *services {
 	s := &services{dir: dir, names: names, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
+	s := &services{dir: dir, key: clusterKey, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
 	s.sse = sse.New(names, clusterKey, root...)
 	s.targets = targets.New(names, s.keys, guard)
 	return s
@@ -84,6 +86,7 @@ func (s *services) startAudit(cfg cloudtrail.Config) (err error) {
 // startVolumes needs a store that works.
 func (s *services) startVolumes(cfg gateway.VolumesConfig) (err error) {
 	cfg.IAM, cfg.Keys, cfg.Registerer = s.iam, s.keys, s.registry
+	cfg.Key = s.key
 	if s.volumes, err = gateway.StartVolumes(cfg); err != nil || s.admin == nil {
 		return err
 	}

@@ -15,7 +15,7 @@ func newVolumeCommand(g *global) *cobra.Command {
 	c := group("volume", "Make, list, change and snapshot block volumes")
 	c.Example = "  cairn volume create db --size 10GiB && cairn volume attach db"
 	c.AddCommand(
-		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g), newVolumeAttachCommand(g),
+		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
 		newVolumeResizeCommand(g), newVolumeModifyCommand(g), newVolumeCloneCommand(g),
 		newVolumeSnapshotCommand(g), newVolumeSnapshotsCommand(g), newScheduleCommand(g),
 		newVolumeReserveCommand(g), newVolumeDisconnectCommand(g), newVolumeDeleteCommand(g), newVolumeRestoreCommand(g), newRetentionCommand(g),

@@ -15,7 +15,8 @@ func newVolumeAttachCommand(g *global) *cobra.Command {
 machine, as a disk of a virtual machine, or as a file. Nothing is run. With @ and a
 snapshot's id they show the snapshot, which can only be read. What stands behind a
 colon is what the host is called by "cairn volume reserve", and by an attachment of the
-EC2 API. With nbd_tls, clients have their certificates in ` + certificates + `.`,
+EC2 API. With nbd_tls, clients have their certificates in ` + certificates + `; see
+"cairn volume certificate".`,
 		Example: "  cairn volume attach db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			name, rest := args[0], ""
@@ -29,7 +30,7 @@ EC2 API. With nbd_tls, clients have their certificates in ` + certificates + `.`
 			if v.NBD != "" {
 				v.NBD += rest
 			}
-			lines, err := attachLines(v.NBD)
+			lines, err := attachLines(v.NBD, certificates)
 			if err != nil {
 				return err
 			}
@@ -57,7 +58,8 @@ type clientLines struct {
 // where libnbd looks for root, and nbdfuse cannot be told another folder.
 const certificates = "/etc/pki/libnbd"
 
-func attachLines(uri string) (*clientLines, error) {
+// attachLines returns the lines for an export. With TLS, the client's certificates are in dir.
+func attachLines(uri, dir string) (*clientLines, error) {
 	u, err := url.Parse(uri)
 	if err != nil || uri == "" {
 		return nil, noNBD()
@@ -65,8 +67,8 @@ func attachLines(uri string) (*clientLines, error) {
 	name := strings.TrimPrefix(u.Path, "/")
 	var disk, object, drive string // what TLS adds
 	if u.Scheme == "nbds" {
-		disk = fmt.Sprintf(" -certfile %[1]s/client-cert.pem -keyfile %[1]s/client-key.pem -cacertfile %[1]s/ca-cert.pem", certificates)
-		object, drive = "-object tls-creds-x509,id=cairn,endpoint=client,dir="+certificates+" ", ",file.tls-creds=cairn"
+		disk = fmt.Sprintf(" -certfile %[1]s/client-cert.pem -keyfile %[1]s/client-key.pem -cacertfile %[1]s/ca-cert.pem", dir)
+		object, drive = "-object tls-creds-x509,id=cairn,endpoint=client,dir="+dir+" ", ",file.tls-creds=cairn"
 	}
 	return &clientLines{
 		URI:     uri,

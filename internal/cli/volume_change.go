@@ -46,7 +46,7 @@ filesystem is grown afterwards, by resize2fs or xfs_growfs.`,
 				return writeJSON(g.out, v)
 			}
 			fmt.Fprintf(g.out, "%s has %d GiB\n", args[0], v.SizeGiB)
-			lines, err := attachLines(v.NBD)
+			lines, err := attachLines(v.NBD, certificates)
 			if err != nil {
 				return nil // nobody is a client here
 			}

@@ -146,14 +146,13 @@ func (s *Server) showVolume(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	users, err := s.userNames(ctx)
 	for _, p := range all {
 		for _, u := range p.Clients {
-			x.Clients = append(x.Clients, Client{u.Host, u.Address, cmp.Or(users[u.Principal], u.Principal), s.nodeOf(p.Process), u.Since})
+			x.Clients = append(x.Clients, Client{u.Host, u.Address, u.Principal, s.nodeOf(p.Process), u.Since})
 		}
 	}
 	x.NBDHosts = s.nbdHosts(all)
-	return x, err
+	return x, nil
 }
 
 // nbdHosts returns a machine of each zone on which clients find volumes at the port of

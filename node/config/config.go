@@ -142,9 +142,11 @@ type TLS struct {
 	Key  string `koanf:"key"`
 }
 
-// ClientTLS is TLS with clients that have certificates, too. Clients names the PEM file
-// with the authorities that sign them; the common name is that of a user.
+// ClientTLS is TLS with clients that have certificates, too. The node's is in Cert and Key, or
+// with Auto made by the cluster. Those of clients are issued by the cluster, or signed by an
+// authority in the PEM file Clients, which may be left out.
 type ClientTLS struct {
+	Auto    bool   `koanf:"auto"`
 	Cert    string `koanf:"cert"`
 	Key     string `koanf:"key"`
 	Clients string `koanf:"clients"`
@@ -205,8 +207,8 @@ func (c *Config) Validate() error {
 	if (c.S3TLS.Cert == "") != (c.S3TLS.Key == "") {
 		bad("s3_tls needs both cert and key")
 	}
-	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Cert == "" || t.Key == "" || t.Clients == "") {
-		bad("nbd_tls needs cert, key and clients")
+	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Auto == (t.Cert != "") || t.Auto == (t.Key != "")) {
+		bad("nbd_tls needs cert and key, or auto instead of both")
 	}
 	if _, err := egress.New(c.EgressAllow); err != nil {
 		bad("egress_allow: %w", err)

@@ -1,70 +1,70 @@
 package gateway
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"os"
-	"time"
 
-	"cairn/blockapi/host"
 	"cairn/blockapi/nbd"
-	"cairn/iam"
+	"cairn/blockapi/nbdauth"
 	"cairn/store"
 )
 
-// ClientTLS is TLS with clients that prove who they are: the common name of a client's
-// certificate is that of a user, who may use his own volumes. The root user may use all.
+// ClientTLS is TLS with clients that prove who they are, see package nbdauth. With the zero
+// value, the certificates of both ends are the cluster's own.
 type ClientTLS struct {
-	cert    *Certificate
-	clients *x509.CertPool
+	cert    *Certificate   // nil: the cluster makes one
+	clients *x509.CertPool // the operator's authorities; nil: none
 }
 
-// LoadClientTLS reads the authorities that sign clients' certificates, a PEM file.
-// Without a certificate of the server's own there is no TLS.
+// LoadClientTLS takes the server's certificate, which may be nil, and reads the authorities
+// that sign clients' certificates besides the cluster: a PEM file, or "" for none.
 func LoadClientTLS(cert *Certificate, clientsFile string) (*ClientTLS, error) {
-	if cert == nil {
-		return nil, nil
+	t := &ClientTLS{cert: cert}
+	if clientsFile == "" {
+		return t, nil
 	}
 	pem, err := os.ReadFile(clientsFile)
 	if err != nil {
 		return nil, fmt.Errorf("authorities of clients: %w (see nbd_tls in the configuration)", err)
 	}
-	t := &ClientTLS{cert, x509.NewCertPool()}
-	if !t.clients.AppendCertsFromPEM(pem) {
+	if t.clients = x509.NewCertPool(); !t.clients.AppendCertsFromPEM(pem) {
 		return nil, &store.Error{Op: "read authorities of clients", Kind: store.KindInvalid, Resource: clientsFile, Hint: "it has no certificate in PEM"}
 	}
 	return t, nil
 }
 
-// lookUpTime bounds the look-up of a user.
-const lookUpTime = 10 * time.Second
-
 // policy is what an NBD server does with t, which may be nil.
-func (t *ClientTLS) policy(users *iam.Service) nbd.TLS {
+func (t *ClientTLS) policy(exports *nbdauth.Exports) nbd.TLS {
 	if t == nil {
 		return nbd.TLS{}
 	}
-	cfg := t.cert.TLS()
-	cfg.NextProtos = nil
-	cfg.ClientAuth, cfg.ClientCAs = tls.RequireAndVerifyClientCert, t.clients
-	return nbd.TLS{Policy: nbd.TLSRequired, Config: cfg, Identify: func(c tls.ConnectionState) (string, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), lookUpTime)
-		defer cancel()
-		return principal(ctx, users, c.PeerCertificates[0].Subject.CommonName)
-	}}
+	cfg := &tls.Config{
+		GetCertificate: exports.Authority.ServerCertificate,
+		ClientAuth:     tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool(),
+	}
+	if t.cert != nil {
+		cfg.GetCertificate = t.cert.TLS().GetCertificate
+	}
+	if t.clients != nil {
+		cfg.ClientCAs = t.clients.Clone()
+	}
+	cfg.ClientCAs.AddCert(exports.Authority.Certificate())
+	return nbd.TLS{Policy: nbd.TLSRequired, Config: cfg}
 }
 
-func principal(ctx context.Context, users *iam.Service, name string) (string, error) {
-	u, err := users.Find(ctx, name)
-	switch {
-	case err != nil:
-		return "", err
-	case u.Name != name || u.Removing:
-		return "", &store.Error{Op: "find user", Kind: store.KindDenied, Resource: fmt.Sprintf("%.80q", name)}
-	case u.Name == iam.RootAccount:
-		return host.Root, nil
+// roots returns the authorities that a client with an issued certificate needs: the cluster's,
+// against which QEMU checks that, and those in the file of the server's certificate.
+func (t *ClientTLS) roots(a *nbdauth.Authority) []*x509.Certificate {
+	all := []*x509.Certificate{a.Certificate()}
+	if t.cert == nil {
+		return all
 	}
-	return u.CanonicalID, nil
+	for _, der := range t.cert.current.Load().Certificate {
+		if c, err := x509.ParseCertificate(der); err == nil && c.IsCA {
+			all = append(all, c)
+		}
+	}
+	return all
 }

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 	"cairn/blockapi/ec2"
 	"cairn/blockapi/host"
 	"cairn/blockapi/nbd"
+	"cairn/blockapi/nbdauth"
 	"cairn/iam"
 	"cairn/kms"
 	"cairn/store"
@@ -32,6 +34,7 @@ type VolumesConfig struct {
 	Journals   store.Journals
 	Peers      store.Peers
 	IAM        *iam.Service
+	Key        [32]byte // the cluster's
 	Region     string
 	Zones      func() []string // of the cluster
 	Logger     *slog.Logger
@@ -78,12 +81,18 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	if err != nil {
 		return err
 	}
-	v.Service = control.New(control.Config{Store: cfg.Store, Keys: cfg.Keys, Host: v.host, Logger: cfg.Logger, Registerer: cfg.Registerer})
+	v.Service = control.New(control.Config{
+		Store: cfg.Store, Keys: cfg.Keys, Host: v.host, Quota: cfg.quota, Logger: cfg.Logger, Registerer: cfg.Registerer,
+	})
 	v.running.Go(func() { v.Run(life) })
-	if err := v.serveAPIs(cfg); err != nil || v.listener == nil {
+	exports := &nbdauth.Exports{Host: v.host.Exports(), Catalog: catalog.New(cfg.Store), Volumes: v.Service, Region: cfg.Region}
+	if exports.Authority, err = nbdauth.NewAuthority(cfg.IAM, cfg.Key); err != nil {
 		return err
 	}
-	if v.server, err = nbd.NewServer(nbd.Config{Exports: v.host.Exports(), TLS: cfg.TLS.policy(cfg.IAM), Logger: cfg.Logger}); err != nil {
+	if err := v.serveAPIs(cfg, exports.Authority); err != nil || v.listener == nil {
+		return err
+	}
+	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Logger: cfg.Logger}); err != nil {
 		return err
 	}
 	v.running.Go(func() {
@@ -94,9 +103,22 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	return nil
 }
 
-func (v *Volumes) serveAPIs(cfg *VolumesConfig) error {
+// quota returns that of an account. One that is gone has none.
+func (cfg *VolumesConfig) quota(ctx context.Context, owner string) (iam.Quota, error) {
+	s, err := cfg.IAM.Settings(ctx, owner)
+	if store.Is(err, store.KindNotFound) {
+		err = nil
+	}
+	return s.Quota, err
+}
+
+func (v *Volumes) serveAPIs(cfg *VolumesConfig, authority *nbdauth.Authority) error {
+	var secured *ec2.NBD
+	if cfg.TLS != nil && v.listener != nil {
+		secured = &ec2.NBD{Address: v.Addr(), Authority: authority, Roots: func() []*x509.Certificate { return cfg.TLS.roots(authority) }}
+	}
 	e, err := ec2.New(ec2.Config{
-		Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, Logger: cfg.Requests, Registerer: cfg.Registerer,
+		Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, NBD: secured, Logger: cfg.Requests, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return err

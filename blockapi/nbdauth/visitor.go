@@ -1,0 +1,167 @@
+package nbdauth
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"cairn/blockapi/catalog"
+	"cairn/blockapi/control"
+	"cairn/blockapi/host"
+	"cairn/blockapi/nbd"
+	"cairn/blockapi/permit"
+	"cairn/iam"
+	"cairn/store"
+)
+
+// visitor is a peer that asks for an export. One goroutine uses it at a time.
+type visitor struct {
+	*Exports
+	peer nbd.Peer
+	who  *iam.Identity // nil without TLS
+
+	name     string // as the client calls the export
+	export   string // the same by the volume's id: a name may be another volume's in a moment
+	volume   catalog.VolumeID
+	taken    string // "@" and the id of the snapshot that is the export; empty: the volume is
+	resource permit.Resource
+	readOnly bool
+	// conditional says that a policy has looked at the resource's tags or attributes.
+	conditional bool
+}
+
+func (e *Exports) visitor(peer nbd.Peer) *visitor { return &visitor{Exports: e, peer: peer} }
+
+func (v *visitor) identify(ctx context.Context) (err error) {
+	if !v.peer.TLS {
+		return nil
+	}
+	if v.peer.Certificate == nil {
+		return &store.Error{Op: "identify client", Kind: store.KindDenied, Hint: "connect with a certificate; `cairn volume certificate` gets one"}
+	}
+	if v.who, err = v.Authority.Identify(ctx, v.peer.Certificate); err != nil {
+		return err
+	}
+	if v.peer.Principal = v.who.ARN(); v.who.Principal == nil {
+		v.peer.Principal = v.who.DisplayName
+	}
+	return nil
+}
+
+// trusted reports whether the visitor may use everything. REQUIRES that identify succeeded.
+func (v *visitor) trusted() bool { return !v.peer.TLS || v.who.Root() }
+
+// account returns whose volumes exist for the visitor.
+func (v *visitor) account() string {
+	if v.trusted() {
+		return control.Operator
+	}
+	return v.who.CanonicalID
+}
+
+func (v *visitor) origin() *iam.Origin {
+	address, _, _ := net.SplitHostPort(v.peer.Remote)
+	return &iam.Origin{Time: time.Now(), Address: address, Secure: true, Region: v.Region}
+}
+
+// context says for whom a volume is opened, whose key must allow that.
+func (v *visitor) context(ctx context.Context) context.Context {
+	if v.trusted() {
+		return ctx
+	}
+	return iam.WithCaller(ctx, v.who, v.origin())
+}
+
+// admit finds out who the visitor is, what a name means, and what he may do with that.
+func (v *visitor) admit(ctx context.Context, name string) (err error) {
+	v.name = name
+	if err := v.identify(ctx); err != nil {
+		return err
+	}
+	x := host.SplitExport(name)
+	if v.volume, err = v.Catalog.Resolve(ctx, x.Volume); err == nil {
+		v.export, v.taken = v.volume.String()+x.Snapshot+x.Host, x.Snapshot
+		err = v.load(ctx)
+	}
+	if store.Is(err, store.KindNotFound) || store.Is(err, store.KindInvalid) { // one answer, whatever is missing and whosever it is
+		return &store.Error{Op: "find export", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", name), Hint: "name a volume of your account, by its name or id"}
+	}
+	if err != nil {
+		return err
+	}
+	v.readOnly, err = v.decide()
+	return err
+}
+
+// load reads what the export is to IAM. On an error the resource stays as it was.
+func (v *visitor) load(ctx context.Context) error {
+	if id, ok := strings.CutPrefix(v.taken, "@"); ok {
+		r, err := v.snapshot(ctx, id)
+		if err == nil {
+			v.resource = r
+		}
+		return err
+	}
+	x, err := v.Volumes.Volume(ctx, v.account(), v.volume)
+	if err == nil {
+		v.resource = permit.Volume(v.Region, x)
+	}
+	return err
+}
+
+// snapshot returns one of the volume that is the visitor's account's. Of one that is shared he makes a volume.
+func (v *visitor) snapshot(ctx context.Context, text string) (r permit.Resource, err error) {
+	id, err := catalog.ParseSnapshotID(text)
+	if err != nil {
+		return r, err
+	}
+	s, err := v.Volumes.Snapshot(ctx, v.account(), id)
+	if err != nil {
+		return r, err
+	}
+	if s.Volume() != v.volume || !v.trusted() && s.Owner != v.account() {
+		return r, &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: text}
+	}
+	return permit.Snapshot(v.Region, s), nil
+}
+
+// decide refuses the export, or says whether it may only be read. It does no I/O.
+func (v *visitor) decide() (readOnly bool, err error) {
+	if v.taken != "" {
+		return true, v.authorize(actionSnapshot, v.resource)
+	}
+	return v.authorize(ActionWrite, v.resource) != nil, v.authorize(ActionRead, v.resource)
+}
+
+func (v *visitor) authorize(action string, r permit.Resource) error {
+	if v.trusted() {
+		return nil
+	}
+	q := r.Request(action, v.who)
+	q.Keys, q.Origin = notedKeys{r.Keys, &v.conditional}, v.origin()
+	if v.who.Decide(&q).Allowed() {
+		return nil
+	}
+	// Clients are shown the hint alone.
+	return &store.Error{Op: "use volume", Kind: store.KindDenied, Err: v.who.Authorize(&q), Hint: v.who.ARN() + " needs " + action + " on " + r.ARN}
+}
+
+// notedKeys are a resource's keys that note when one of their kind is asked for.
+type notedKeys struct {
+	iam.Keys
+	asked *bool
+}
+
+// Values implements policy.Context.
+func (k notedKeys) Values(key string) []string {
+	*k.asked = *k.asked || strings.HasPrefix(key, "ec2:") || strings.HasPrefix(key, "aws:resourcetag/")
+	return k.Keys[key]
+}
+
+// describe returns what the host says of the export as the visitor is told it.
+func (v *visitor) describe(info nbd.Info) nbd.Info {
+	info.Name, info.ReadOnly = v.name, info.ReadOnly || v.readOnly
+	return info
+}

@@ -1,0 +1,97 @@
+package permit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"cairn/blockapi/catalog"
+	"cairn/blockapi/control"
+	"cairn/blockapi/machine"
+	"cairn/iam"
+	"cairn/iam/access"
+	"cairn/store"
+)
+
+// Check asks for the action of one signed request. A refusal is [store.KindDenied].
+type Check struct {
+	Request *access.Request
+	Volumes *control.Service
+	Region  string
+	Action  string // such as "ec2:AttachVolume"
+}
+
+// On refuses a caller who does not have the action on a resource.
+func (c *Check) On(r Resource) error {
+	return c.Request.Authorize(r.Request(c.Action, c.Request.Who))
+}
+
+// Create is On for what is to be made. To give it tags, the caller needs ec2:CreateTags too.
+// Source: https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/supported-iam-actions-tagging.html
+func (c *Check) Create(r Resource, tags []machine.Tag) error {
+	r = r.With(RequestTags(tags))
+	if err := c.On(r); err != nil || len(tags) == 0 {
+		return err
+	}
+	_, operation, _ := strings.Cut(c.Action, ":")
+	r.Keys.Set("ec2:createaction", operation)
+	return c.Request.Authorize(r.Request("ec2:CreateTags", c.Request.Who))
+}
+
+// Volume returns a volume on which the caller has the action. The keys are the request's.
+func (c *Check) Volume(id catalog.VolumeID, keys ...iam.Keys) (*control.Volume, error) {
+	v, err := c.Volumes.Volume(c.Request.Context(), c.Request.Who.CanonicalID, id)
+	if err != nil {
+		return nil, c.missing(VolumeARN(c.Region, c.Request.Who.CanonicalID, id.String()), keys, err)
+	}
+	return v, c.On(Volume(c.Region, v).With(keys...))
+}
+
+// Snapshot returns a snapshot on which the caller has the action. The keys are the request's.
+func (c *Check) Snapshot(id catalog.SnapshotID, keys ...iam.Keys) (*control.Snapshot, error) {
+	s, err := c.Volumes.Snapshot(c.Request.Context(), c.Request.Who.CanonicalID, id)
+	if err != nil {
+		return nil, c.missing(SnapshotARN(c.Region, id.String()), keys, err)
+	}
+	return s, c.On(Snapshot(c.Region, s).With(keys...))
+}
+
+// missing tells that something does not exist only to a caller who would have the action on it.
+func (c *Check) missing(arn string, keys []iam.Keys, err error) error {
+	if !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	return cmp.Or(c.On(named(c.Region, c.Request.Who.CanonicalID, arn).With(keys...)), err)
+}
+
+// Find returns the volume or snapshot that has an ARN, whosever it is. Errors:
+// [store.KindInvalid], [store.KindNotFound].
+func Find(ctx context.Context, volumes *control.Service, region, arn string) (r Resource, err error) {
+	_, name, _ := strings.Cut(arn, "/")
+	if id, err := catalog.ParseVolumeID(name); err == nil {
+		v, err := volumes.Volume(ctx, control.Operator, id)
+		if err != nil {
+			return r, err
+		}
+		r = Volume(region, v)
+	} else if id, err := catalog.ParseSnapshotID(name); err == nil {
+		s, err := volumes.Snapshot(ctx, control.Operator, id)
+		if err != nil {
+			return r, err
+		}
+		sharing, err := volumes.PublicSharing(ctx, s.Owner)
+		if err != nil {
+			return r, err
+		}
+		s.Public = s.Public && sharing != control.SharingBlocked
+		r = Snapshot(region, s)
+	}
+	if r.ARN != arn {
+		return Resource{}, &store.Error{
+			Op: "find resource", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.120q", arn),
+			Hint: "write arn:aws:ec2:" + region + ":ACCOUNT:volume/ID or " + SnapshotARN(region, "ID"),
+		}
+	}
+	return r, nil
+}
