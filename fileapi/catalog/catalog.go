@@ -4,19 +4,24 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"cairn/fileapi/machine"
+	"cairn/iam"
 	"cairn/store"
 )
 
 // Catalog makes, finds and deletes filesystems. Its methods may be called
 // concurrently, in any number of processes.
 type Catalog struct {
-	Day   time.Duration // of lifecycle rules; set it before anything else
+	Day time.Duration // of lifecycle rules; set it before anything else
+	// Accounts has the quotas that [Catalog.Create] heeds; set it likewise. nil: there are none.
+	Accounts *iam.Service
+
 	store store.Store
 	log   *slog.Logger
 	now   func() time.Time
@@ -32,7 +37,7 @@ func New(s store.Store, log *slog.Logger) *Catalog {
 type Filesystem struct {
 	NS       store.NS
 	Name     string
-	Owner    string // canonical id of a user
+	Owner    string // canonical id of an account
 	Created  store.Time
 	Deleting bool // nobody can use it any more; its data is on its way out
 
@@ -52,13 +57,18 @@ func (f *Filesystem) ID() string { return fmt.Sprintf("%s%017x", idPrefix, f.NS.
 // Version counts the changes of the filesystem's settings.
 func (f *Filesystem) Version() uint64 { return f.entry.Gen }
 
-// ARN returns how AWS's clients name what EFS has.
-func ARN(region, resource string) string {
-	return "arn:aws:elasticfilesystem:" + region + ":000000000000:" + resource
+// ARN returns how AWS's clients name what EFS has of the account with a canonical id.
+func ARN(region, owner, resource string) string {
+	return "arn:aws:elasticfilesystem:" + region + ":" + iam.AccountID(owner) + ":" + resource
 }
 
 // ARN returns the filesystem's.
-func (f *Filesystem) ARN(region string) string { return ARN(region, "file-system/"+f.ID()) }
+func (f *Filesystem) ARN(region string) string { return ARN(region, f.Owner, "file-system/"+f.ID()) }
+
+// AccessPointARN returns that of an access point of the filesystem.
+func (f *Filesystem) AccessPointARN(region, id string) string {
+	return ARN(region, f.Owner, "access-point/"+id)
+}
 
 // Now returns what the catalogue's clock says.
 func (c *Catalog) Now() time.Time { return c.now() }
@@ -82,12 +92,15 @@ func checkName(name string) error {
 // Create makes a filesystem with an empty root directory that belongs to user 0. If the
 // owner has one of that name, that is returned as it is, so Create may be repeated; fresh
 // says that it was made now. A name that is taken otherwise, or by one that is not encrypted as s
-// wants it, is [store.KindExists].
+// wants it, is [store.KindExists]; one more than the owner may have, [ReasonFilesystems].
 func (c *Catalog) Create(ctx context.Context, name, owner string, s *Settings) (f *Filesystem, fresh bool, err error) {
 	if err := checkName(name); err != nil {
 		return nil, false, err
 	}
 	attrs, err := s.encode()
+	if err == nil {
+		err = c.room(ctx, owner, name, math.MaxUint64)
+	}
 	if err != nil {
 		return nil, false, err
 	}
@@ -101,14 +114,17 @@ func (c *Catalog) Create(ctx context.Context, name, owner string, s *Settings) (
 	if err != nil {
 		return nil, false, err
 	}
-	return f, fresh, c.format(ctx, f)
+	if err = c.format(ctx, f); err == nil && fresh {
+		err = c.admit(ctx, f)
+	}
+	return f, fresh, err
 }
 
 // belongs refuses the name of a filesystem that is not the owner's, or on its way out.
 func (f *Filesystem) belongs(owner string) error {
 	switch {
 	case f.Owner != owner:
-		return taken(f.Name, "another user has it; choose another name")
+		return taken(f.Name, "another account has it; choose another name")
 	case f.Deleting:
 		return taken(f.Name, onItsWay)
 	}

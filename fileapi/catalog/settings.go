@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"cairn/iam"
 	"cairn/store"
 )
 
@@ -20,9 +21,11 @@ type Settings struct {
 	// Formerly is a mode that was noted when none had limits. It means nothing, so that nobody's
 	// filesystem became slower.
 	Formerly string `json:"Throughput,omitempty"`
-	// Policy says who may mount, see package guard; without one the owner may.
-	Policy       string        `json:",omitempty"`
-	AccessPoints []AccessPoint `json:",omitempty"`
+	// Policy is the filesystem's resource policy; see package guard. FormerPolicy is the text of one
+	// that was put when there were only accounts. At most one of them is there.
+	Policy       *iam.ResourcePolicy `json:"ResourcePolicy,omitempty"`
+	FormerPolicy string              `json:"Policy,omitempty"`
+	AccessPoints []AccessPoint       `json:",omitempty"`
 	// Targets are the zones that were given a mount target. Nothing depends on them.
 	Targets []string `json:",omitempty"`
 	// Encryption is there from the beginning or never, and does not change.
@@ -41,8 +44,27 @@ type Settings struct {
 	MaxIO bool `json:",omitempty"`
 }
 
+// AccessPoint returns the access point that has an id; nil if none has.
+func (s *Settings) AccessPoint(id string) *AccessPoint {
+	for i := range s.AccessPoints {
+		if s.AccessPoints[i].ID == id {
+			return &s.AccessPoints[i]
+		}
+	}
+	return nil
+}
+
 // Tag is a word that an owner has put on something, with a value.
 type Tag struct{ Key, Value string }
+
+// TagMap returns the values of tags by their keys.
+func TagMap(tags []Tag) map[string]string {
+	m := make(map[string]string, len(tags))
+	for _, t := range tags {
+		m[t.Key] = t.Value
+	}
+	return m
+}
 
 // AccessPoint is a way into a filesystem: a directory, which is all that is seen, and a user,
 // who does everything.

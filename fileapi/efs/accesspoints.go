@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cairn/fileapi/catalog"
+	"cairn/iam"
 )
 
 // accessPoint is an access point on the wire.
@@ -48,8 +49,8 @@ func isAccessPoint(id string) bool { return strings.HasPrefix(id, accessPointPre
 
 func (q *request) viewAccessPoint(f *catalog.Filesystem, p *catalog.AccessPoint) *accessPoint {
 	x := &accessPoint{
-		ClientToken: p.Token, Name: nameOf(p.Tags), Tags: listed(p.Tags), AccessPointId: p.ID, AccessPointArn: q.arn("access-point/" + p.ID),
-		FileSystemId: f.ID(), RootDirectory: rootDirectory{Path: p.Path}, OwnerId: f.Owner, LifeCycleState: "available",
+		ClientToken: p.Token, Name: nameOf(p.Tags), Tags: listed(p.Tags), AccessPointId: p.ID, AccessPointArn: f.AccessPointARN(q.cfg.Region, p.ID),
+		FileSystemId: f.ID(), RootDirectory: rootDirectory{Path: p.Path}, OwnerId: iam.AccountID(f.Owner), LifeCycleState: "available",
 	}
 	if u := p.User; u != nil {
 		x.PosixUser = &posixUser{&u.UID, &u.GID, u.Groups}
@@ -123,7 +124,11 @@ func createAccessPoint(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	q.sets(in.Tags)
 	f, err := q.usable(in.FileSystemId)
+	if err == nil {
+		err = q.mayTagNew("CreateAccessPoint", "access-point/*", in.Tags)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -153,27 +158,6 @@ func noAccessPoint(id string) error {
 	return &apiError{status: 404, code: "AccessPointNotFound", message: "Access point '" + id + "' does not exist."}
 }
 
-// findAccessPoint returns an access point of the user's by its id or ARN, and its filesystem.
-func (q *request) findAccessPoint(id string) (*catalog.Filesystem, *catalog.AccessPoint, error) {
-	if rest, ok := strings.CutPrefix(id, q.arn("access-point/")); ok {
-		id = rest
-	}
-	all, err := q.cfg.Files.List(q.Context(), q.who())
-	for _, f := range all {
-		s, err := f.Settings()
-		if err != nil {
-			return nil, nil, err
-		}
-		if i := slices.IndexFunc(s.AccessPoints, func(p catalog.AccessPoint) bool { return p.ID == id }); i >= 0 && !f.Deleting {
-			return f, &s.AccessPoints[i], nil
-		}
-	}
-	if err == nil {
-		err = noAccessPoint(id)
-	}
-	return nil, nil, err
-}
-
 // accessPoints returns those that a request asks for: one, those of a filesystem, or all.
 func (q *request) accessPoints() (all []*accessPoint, err error) {
 	if id := q.Query.Get("AccessPointId"); id != "" {
@@ -189,7 +173,7 @@ func (q *request) accessPoints() (all []*accessPoint, err error) {
 		f, err = q.find(id)
 		of = append(of, f)
 	} else {
-		of, err = q.cfg.Files.List(q.Context(), q.who())
+		of, err = q.list("access-point/*")
 	}
 	if err != nil {
 		return nil, err

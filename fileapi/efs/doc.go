@@ -4,7 +4,10 @@
 // # Contract
 //
 // A filesystem's creation token is its name in the cluster, so that it is made once for each
-// token, and can be mounted and listed by it. A user sees his own filesystems only.
+// token, and can be mounted and listed by it. An account sees its own filesystems only.
+//
+// Every operation is the IAM action of its name. It finds what it is about through authorize.go,
+// which hands out nothing that the caller may not do that action on.
 //
 // What is kept is in the filesystem's entry (see catalog.Settings), in one change for each
 // request: a request that fails has changed nothing. A parameter that an operation does not

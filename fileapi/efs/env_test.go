@@ -12,11 +12,12 @@ import (
 	"cairn/fileapi/machine"
 	"cairn/iam"
 	"cairn/iam/access/accesstest"
+	"cairn/iam/iamtest"
 	"cairn/kms"
 	"cairn/store/memstore"
 )
 
-// env is the API over a store in memory, with two users.
+// env is the API over a store in memory, with two accounts.
 type env struct {
 	*Handler
 	t     testing.TB
@@ -24,12 +25,14 @@ type env struct {
 	files *catalog.Catalog
 	kms   *kms.Service
 	mem   *memstore.Store
+	world iamtest.World
 }
 
 func newEnv(t testing.TB) *env {
 	mem, log := memstore.New(machine.New()), slog.New(slog.DiscardHandler)
 	users := iam.New(mem, [32]byte{1})
 	e := &env{t: t, keys: map[string]iam.Key{}, files: catalog.New(mem, log), kms: kms.New(mem, [32]byte{1}), mem: mem}
+	e.files.Accounts, e.world = users, iamtest.World{T: t, Names: mem, IAM: users}
 	for _, name := range []string{"alice", "bob"} {
 		_, err := users.CreateAccount(t.Context(), name)
 		require.NoError(t, err)

@@ -1,12 +1,14 @@
 package efs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
+	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/sigv4"
 	"cairn/kms"
@@ -45,6 +47,8 @@ var rules = []struct {
 	{store.KindConflict, machine.ReasonReplica, 409, "ConflictException"},
 	{store.KindNotEmpty, "", 409, "ConflictException"},
 	{store.KindTooLarge, catalog.ReasonSettings, 403, "AccessPointLimitExceeded"},
+	{store.KindTooLarge, catalog.ReasonFilesystems, 403, "FileSystemLimitExceeded"},
+	{store.KindInvalid, iam.ReasonMalformedPolicy, 400, "InvalidPolicyException"},
 	{store.KindDenied, "", 403, "AccessDeniedException"},
 	{store.KindInvalid, "", 400, "BadRequest"},
 	{store.KindTooLarge, "", 400, "BadRequest"},
@@ -62,6 +66,9 @@ func toEFS(err error) *apiError {
 		return ofSignature(refused)
 	}
 	kind, reason := store.KindOf(err), store.ReasonOf(err)
+	if reason == iam.ReasonUnauthorized || reason == iam.ReasonMalformedPolicy {
+		err = cmp.Or(errors.Unwrap(err), err) // a sentence for the caller
+	}
 	for _, r := range rules {
 		if r.kind == kind && (r.reason == reason || r.reason == "") {
 			return &apiError{status: r.status, code: r.code, message: err.Error()}
@@ -73,8 +80,10 @@ func toEFS(err error) *apiError {
 func ofSignature(e *sigv4.Error) *apiError {
 	code := "InvalidSignatureException"
 	switch e.Code {
-	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken, sigv4.ExpiredToken:
+	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
 		code = "UnrecognizedClientException"
+	case sigv4.ExpiredToken:
+		code = "ExpiredTokenException"
 	case sigv4.AccessDenied:
 		code = "MissingAuthenticationTokenException"
 	}

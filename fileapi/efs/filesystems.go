@@ -7,6 +7,7 @@ import (
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
+	"cairn/iam"
 	"cairn/kms"
 	"cairn/store"
 )
@@ -49,7 +50,7 @@ type size struct {
 // seconds is a time as the API tells it.
 func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
 
-func (h *Handler) arn(resource string) string { return catalog.ARN(h.cfg.Region, resource) }
+func (q *request) arn(resource string) string { return catalog.ARN(q.cfg.Region, q.who(), resource) }
 
 // view tells what there is of a filesystem.
 func (q *request) view(f *catalog.Filesystem) (*fileSystem, error) {
@@ -58,7 +59,7 @@ func (q *request) view(f *catalog.Filesystem) (*fileSystem, error) {
 		return nil, err
 	}
 	x := &fileSystem{
-		OwnerId: f.Owner, CreationToken: f.Name, FileSystemId: f.ID(), FileSystemArn: f.ARN(q.cfg.Region),
+		OwnerId: iam.AccountID(f.Owner), CreationToken: f.Name, FileSystemId: f.ID(), FileSystemArn: f.ARN(q.cfg.Region),
 		CreationTime: seconds(f.Created.Std()), LifeCycleState: "available", Name: nameOf(s.Tags), NumberOfMountTargets: len(s.Targets),
 		PerformanceMode: generalPurpose, throughput: throughput{s.Throughput.Name(), s.Throughput.MiBps}, Tags: listed(s.Tags),
 	}
@@ -127,6 +128,9 @@ func createFileSystem(q *request) (any, error) {
 	default:
 		err = checkTags(in.Tags)
 	}
+	if err == nil {
+		err = q.mayCreateFileSystem(in.Encrypted, in.Tags)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -170,29 +174,17 @@ func exists(f *catalog.Filesystem) error {
 	return &apiError{status: 409, code: "FileSystemAlreadyExists", message: message, fileSystem: f.ID()}
 }
 
-// find returns a filesystem of the user's by its id or ARN.
-func (q *request) find(id string) (*catalog.Filesystem, error) {
-	if rest, ok := strings.CutPrefix(id, q.arn("file-system/")); ok {
-		id = rest
-	}
-	notFound := &apiError{status: 404, code: "FileSystemNotFound", message: "File system '" + id + "' does not exist."}
-	if !strings.HasPrefix(id, "fs-") {
-		return nil, notFound
-	}
-	f, err := q.cfg.Files.Find(q.Context(), id)
-	if store.Is(err, store.KindNotFound) || err == nil && f.Owner != q.who() {
-		return nil, notFound
-	}
-	return f, err
-}
-
 // usable is find for a filesystem that is to be changed or looked into.
 func (q *request) usable(id string) (*catalog.Filesystem, error) {
 	f, err := q.find(id)
 	if err == nil && f.Deleting {
-		err = &apiError{status: 409, code: "IncorrectFileSystemLifeCycleState", message: "File system '" + f.ID() + "' is being deleted."}
+		err = beingDeleted(f)
 	}
 	return f, err
+}
+
+func beingDeleted(f *catalog.Filesystem) error {
+	return &apiError{status: 409, code: "IncorrectFileSystemLifeCycleState", message: "File system '" + f.ID() + "' is being deleted."}
 }
 
 func describeFileSystems(q *request) (any, error) {
@@ -204,7 +196,7 @@ func describeFileSystems(q *request) (any, error) {
 		f, err = q.find(id)
 		all = append(all, f)
 	} else {
-		all, err = q.cfg.Files.List(q.Context(), q.who())
+		all, err = q.list("file-system/*")
 	}
 	if err != nil {
 		return nil, err

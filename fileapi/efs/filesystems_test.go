@@ -5,6 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/iam"
+
 	"cairn/kms"
 )
 
@@ -23,7 +25,7 @@ func TestFileSystems(t *testing.T) {
 	made := settled(t, e.do(201, "POST file-systems", `{"CreationToken":"home","PerformanceMode":"generalPurpose","Tags":[{"Key":"Name","Value":"Home"}]}`))
 	const id = "fs-00000000000000001"
 	require.Equal(t, map[string]any{
-		"OwnerId": made["OwnerId"], "CreationToken": "home", "FileSystemId": id, "FileSystemArn": "arn:aws:elasticfilesystem:us-east-1:000000000000:file-system/" + id,
+		"OwnerId": iam.AccountID(e.alice().CanonicalID), "CreationToken": "home", "FileSystemId": id, "FileSystemArn": "arn:aws:elasticfilesystem:us-east-1:" + made["OwnerId"].(string) + ":file-system/" + id,
 		"LifeCycleState": "available", "Name": "Home", "NumberOfMountTargets": 0.0, "PerformanceMode": "generalPurpose", "Encrypted": false, "ThroughputMode": "elastic",
 		"SizeInBytes": map[string]any{"Value": 0.0, "ValueInIA": 0.0, "ValueInStandard": 0.0, "ValueInArchive": 0.0}, "Tags": []any{map[string]any{"Key": "Name", "Value": "Home"}},
 		"FileSystemProtection": map[string]any{"ReplicationOverwriteProtection": "ENABLED"},
@@ -47,7 +49,7 @@ func TestFileSystems(t *testing.T) {
 	for _, request := range []string{"GET file-systems?FileSystemId=" + id, "DELETE file-systems/" + id, "PUT file-systems/" + id, "GET resource-tags/" + id} {
 		require.Equal(t, "FileSystemNotFound", e.as("bob", 404, request, "")["ErrorCode"])
 	}
-	require.Contains(t, e.as("bob", 400, "POST file-systems", `{"CreationToken":"home"}`)["Message"], "another user has it")
+	require.Contains(t, e.as("bob", 400, "POST file-systems", `{"CreationToken":"home"}`)["Message"], "another account has it")
 
 	e.do(204, "DELETE file-systems/"+id, "")
 	require.NoError(t, e.files.Tidy(t.Context()))
@@ -128,7 +130,7 @@ func TestTags(t *testing.T) {
 	require.Equal(t, map[string]any{"Tags": []any{map[string]any{"Key": "a", "Value": "2"}, map[string]any{"Key": "c", "Value": "1"}}}, e.do(200, "GET resource-tags/"+id, ""))
 	one := map[string]any{"Tags": []any{map[string]any{"Key": "a", "Value": "2"}}, "NextToken": "a"}
 	require.Equal(t, one, e.do(200, "GET resource-tags/"+id+"?MaxResults=1", ""))
-	require.Equal(t, one, e.do(200, "GET resource-tags/arn%3Aaws%3Aelasticfilesystem%3Aus-east-1%3A000000000000%3Afile-system%2F"+id+"?MaxResults=1", ""))
+	require.Equal(t, one, e.do(200, "GET resource-tags/arn%3Aaws%3Aelasticfilesystem%3Aus-east-1%3A"+iam.AccountID(e.alice().CanonicalID)+"%3Afile-system%2F"+id+"?MaxResults=1", ""))
 }
 
 func TestAccessPoints(t *testing.T) {
@@ -141,7 +143,7 @@ func TestAccessPoints(t *testing.T) {
 	require.Regexp(t, "^fsap-[0-9a-f]{17}$", id)
 	require.Equal(t, map[string]any{
 		"ClientToken": "t", "Name": "web", "Tags": []any{map[string]any{"Key": "Name", "Value": "web"}}, "AccessPointId": id,
-		"AccessPointArn": "arn:aws:elasticfilesystem:us-east-1:000000000000:access-point/" + id, "FileSystemId": fs, "OwnerId": made["OwnerId"],
+		"AccessPointArn": "arn:aws:elasticfilesystem:us-east-1:" + iam.AccountID(e.alice().CanonicalID) + ":access-point/" + id, "FileSystemId": fs, "OwnerId": made["OwnerId"],
 		"PosixUser":     map[string]any{"Uid": 1000.0, "Gid": 0.0, "SecondaryGids": []any{7.0}},
 		"RootDirectory": map[string]any{"Path": "/a/b", "CreationInfo": map[string]any{"OwnerUid": 0.0, "OwnerGid": 2.0, "Permissions": "0750"}}, "LifeCycleState": "available",
 	}, made)

@@ -35,8 +35,9 @@ type Config struct {
 
 // Handler serves the API. Make one with [New].
 type Handler struct {
-	cfg  Config
-	gate *access.Gate
+	cfg     Config
+	gate    *access.Gate
+	actions []string // that policies can name
 }
 
 // New returns a handler. Close it.
@@ -44,7 +45,7 @@ func New(cfg Config) (*Handler, error) {
 	gate, err := access.New(access.Config{
 		Service: Service, Unsigned: true, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
-	return &Handler{cfg, gate}, err
+	return &Handler{cfg, gate, actions()}, err
 }
 
 // Close takes the metrics back.
@@ -59,10 +60,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type request struct {
 	*Handler
 	*access.Request
-	id string // of the path
+	op   *operation
+	id   string   // of the path
+	keys iam.Keys // the condition keys of what the request says
 }
 
-// who returns the canonical id of the user who asks.
+// who returns the canonical id of the account in which the request is made.
 func (q *request) who() string { return q.Who.CanonicalID }
 
 // prefix is the version of the API, with which all paths begin.
@@ -73,7 +76,8 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		return refusal("", err)
 	}
 	path, known := strings.CutPrefix(r.Path, prefix)
-	path = strings.NewReplacer(h.arn("file-system/"), "", h.arn("access-point/"), "").Replace(path) // ids do as well
+	q := &request{Handler: h, Request: r, keys: iam.Keys{}}
+	path = strings.NewReplacer(q.arn("file-system/"), "", q.arn("access-point/"), "").Replace(path) // ids do as well
 	// Some clients end the path of DescribeTags with a slash, and some do not.
 	path = strings.TrimSuffix(path, "/")
 	for i := range operations {
@@ -82,7 +86,8 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		if !known || !ok {
 			continue
 		}
-		v, err := op.serve(&request{h, r, id})
+		q.op, q.id = op, id
+		v, err := op.serve(q)
 		if err != nil {
 			return refusal(op.name, err)
 		}

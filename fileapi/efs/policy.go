@@ -1,8 +1,16 @@
 package efs
 
 import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/guard"
+	"cairn/iam"
+	"cairn/iam/policy"
 )
 
 // maxPolicy is the length of the longest policy, in bytes.
@@ -16,18 +24,21 @@ func describePolicy(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := f.Settings()
-	if err == nil && s.Policy == "" {
-		err = &apiError{status: 404, code: "PolicyNotFound", message: "The filesystem has no policy: its owner may do everything."}
-	}
-	if err != nil {
+	switch s, err := f.Settings(); {
+	case err != nil:
 		return nil, err
+	case s.Policy != nil:
+		return filePolicy{f.ID(), s.Policy.Text}, nil
+	case s.FormerPolicy != "":
+		return filePolicy{f.ID(), s.FormerPolicy}, nil
 	}
-	return filePolicy{f.ID(), s.Policy}, nil
+	return nil, &apiError{status: 404, code: "PolicyNotFound", message: "The filesystem has no policy: those of its account's users and roles decide."}
 }
 
-// putPolicy knows BypassPolicyLockoutSafetyCheck, which has no effect: a policy is about mounts,
-// and can lock nobody out of this API.
+func invalidPolicy(format string, args ...any) error {
+	return &apiError{status: 400, code: "InvalidPolicyException", message: fmt.Sprintf(format, args...)}
+}
+
 func putPolicy(q *request) (any, error) {
 	var in struct {
 		Policy                         string
@@ -36,29 +47,103 @@ func putPolicy(q *request) (any, error) {
 	if err := q.body(&in); err != nil {
 		return nil, err
 	}
-	_, err := guard.ParsePolicy(in.Policy)
-	if err != nil || len(in.Policy) > maxPolicy {
-		message := "The policy is too long."
-		if err != nil {
-			message = err.Error()
-		}
-		return nil, &apiError{status: 400, code: "InvalidPolicyException", message: message}
-	}
-	return q.setPolicy(in.Policy)
-}
-
-func (q *request) setPolicy(text string) (any, error) {
 	f, err := q.usable(q.id)
 	if err != nil {
 		return nil, err
 	}
-	return filePolicy{f.ID(), text}, q.cfg.Files.Change(q.Context(), f, func(s *catalog.Settings) error {
-		s.Policy = text
+	if len(in.Policy) > maxPolicy {
+		return nil, invalidPolicy("The policy has %d bytes; at most %d are allowed.", len(in.Policy), maxPolicy)
+	}
+	bound, err := q.cfg.IAM.NewResourcePolicy(q.Context(), policy.OfFilesystem, in.Policy)
+	if err != nil {
+		return nil, err
+	}
+	p, err := bound.Compile(policy.OfFilesystem)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range p.Outlines() {
+		if err := cmp.Or(q.checkActions(o.Actions), checkResources(o.Resources, f.ARN(q.cfg.Region)), checkKeys(o.Keys)); err != nil {
+			return nil, err
+		}
+	}
+	if err := q.checkLockout(f, p); err != nil && !in.BypassPolicyLockoutSafetyCheck {
+		return nil, err
+	}
+	if strings.Contains(in.Policy, guard.FormerAccount) {
+		return nil, invalidPolicy("ARNs have the number of their account, as in %s.", f.ARN(q.cfg.Region))
+	}
+	return filePolicy{f.ID(), in.Policy}, q.setPolicy(f, bound)
+}
+
+// actions returns all that there are, in lower case.
+func actions() []string {
+	all := []string{guard.ActionMount, guard.ActionWrite, guard.ActionRoot, Service + ":" + replicationRead, Service + ":" + replicationWrite}
+	for _, op := range operations {
+		all = append(all, Service+":"+op.name)
+	}
+	for i := range all {
+		all[i] = strings.ToLower(all[i])
+	}
+	return all
+}
+
+// checkActions, checkResources and checkKeys refuse what can never apply: in a Deny, a slip of the pen
+// would leave the filesystem open unnoticed.
+func (h *Handler) checkActions(patterns []string) error {
+	for _, pattern := range patterns {
+		if !slices.ContainsFunc(h.actions, func(action string) bool {
+			ok, _ := path.Match(strings.ToLower(pattern), action) // a malformed one matches nothing
+			return ok
+		}) {
+			return invalidPolicy("%.80q is no action on a filesystem.", pattern)
+		}
+	}
+	return nil
+}
+
+func checkResources(patterns []string, arn string) error {
+	for _, pattern := range patterns {
+		if pattern != arn && !strings.ContainsAny(pattern, "*?$") {
+			return invalidPolicy("The resource %.200q is not this filesystem, %s.", pattern, arn)
+		}
+	}
+	return nil
+}
+
+// checkKeys knows nothing of the keys of identity providers.
+func checkKeys(keys []string) error {
+	for _, key := range keys {
+		service, _, _ := strings.Cut(key, ":")
+		own := key == guard.KeyAccessPoint || key == guard.KeyMountTarget || key == keyEncrypted || key == keyCreateAction
+		if service == "aws" && !iam.GlobalKey(key) || service == Service && !own {
+			return invalidPolicy("There is no condition key %.80q.", key)
+		}
+	}
+	return nil
+}
+
+// checkLockout refuses a policy under which the caller could not put another. None locks the
+// account's root out.
+func (q *request) checkLockout(f *catalog.Filesystem, p *policy.Policy) error {
+	asked, err := q.question(f, q.op.name)
+	if asked.Policy = p; err != nil || q.Who.Principal == nil || q.Who.Decide(&asked).Allowed() {
+		return err
+	}
+	return invalidPolicy("The policy would keep you from changing it. Set BypassPolicyLockoutSafetyCheck if that is meant.")
+}
+
+func (q *request) setPolicy(f *catalog.Filesystem, p *iam.ResourcePolicy) error {
+	return q.cfg.Files.Change(q.Context(), f, func(s *catalog.Settings) error {
+		s.Policy, s.FormerPolicy = p, ""
 		return nil
 	})
 }
 
 func deletePolicy(q *request) (any, error) {
-	_, err := q.setPolicy("")
-	return nil, err
+	f, err := q.usable(q.id)
+	if err != nil {
+		return nil, err
+	}
+	return nil, q.setPolicy(f, nil)
 }

@@ -13,11 +13,14 @@ func longIDs() (p preferences) {
 	return p
 }
 
-func describePreferences(*request) (any, error) { return longIDs(), nil }
+func describePreferences(q *request) (any, error) { return longIDs(), q.may(q.op.name, "*", nil) }
 
 func putPreferences(q *request) (any, error) {
 	var in struct{ ResourceIdType string }
-	err := q.body(&in)
+	err := q.may(q.op.name, "*", nil)
+	if err == nil {
+		err = q.body(&in)
+	}
 	if err == nil && in.ResourceIdType != "LONG_ID" {
 		err = bad("All ids are long: ResourceIdType can only be LONG_ID.")
 	}

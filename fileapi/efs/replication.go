@@ -4,6 +4,8 @@ import (
 	"net/http"
 
 	"cairn/fileapi/catalog"
+	"cairn/iam"
+	"cairn/store"
 )
 
 // replication is one on the wire.
@@ -33,7 +35,7 @@ func (q *request) replicationOf(f *catalog.Filesystem) (*replication, error) {
 	if err != nil || p == nil || p.From == nil || p.To == nil {
 		return nil, err
 	}
-	d := destination{Status: "ENABLED", StatusMessage: p.Waits, FileSystemId: p.To.ID(), Region: q.cfg.Region, OwnerId: p.To.Owner}
+	d := destination{Status: "ENABLED", StatusMessage: p.Waits, FileSystemId: p.To.ID(), Region: q.cfg.Region, OwnerId: iam.AccountID(p.To.Owner)}
 	if p.Shown != 0 {
 		d.LastReplicatedTimestamp = seconds(p.Shown.Std())
 	}
@@ -48,7 +50,7 @@ func (q *request) replicationOf(f *catalog.Filesystem) (*replication, error) {
 	arn := p.From.ARN(q.cfg.Region)
 	return &replication{
 		SourceFileSystemId: p.From.ID(), SourceFileSystemRegion: q.cfg.Region, SourceFileSystemArn: arn, OriginalSourceFileSystemArn: arn,
-		SourceFileSystemOwnerId: p.From.Owner, CreationTime: seconds(p.Created.Std()), Destinations: []destination{d},
+		SourceFileSystemOwnerId: iam.AccountID(p.From.Owner), CreationTime: seconds(p.Created.Std()), Destinations: []destination{d},
 	}, nil
 }
 
@@ -84,14 +86,14 @@ func describeReplications(q *request) (any, error) {
 	return out, nil
 }
 
-// replicated returns the filesystem that is asked for, else all of the user's that are
+// replicated returns the filesystem that is asked for, else all of the account's that are
 // replicated.
 func (q *request) replicated() ([]*catalog.Filesystem, error) {
 	if id := q.Query.Get("FileSystemId"); id != "" {
 		f, err := q.find(id)
 		return []*catalog.Filesystem{f}, err
 	}
-	all, err := q.cfg.Files.List(q.Context(), q.who())
+	all, err := q.list("file-system/*")
 	return filter(all, func(f *catalog.Filesystem) bool {
 		s, err := f.Settings()
 		return err == nil && s.Replication != nil
@@ -101,12 +103,17 @@ func (q *request) replicated() ([]*catalog.Filesystem, error) {
 // wanted is a destination that is asked for.
 type wanted struct{ Region, AvailabilityZoneName, KmsKeyId, FileSystemId, RoleArn string }
 
+// createReplication asks of its caller what EFS asks of the role that copies: a replica has neither
+// the tags nor the policy of its original, so who makes one gets at the data.
 func createReplication(q *request) (any, error) {
 	var in struct{ Destinations []wanted }
 	if err := q.body(&in); err != nil {
 		return nil, err
 	}
 	f, err := q.usable(q.id)
+	if err == nil {
+		err = q.mayOn(f, replicationRead)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -144,9 +151,12 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 	case d.KmsKeyId != "" || d.RoleArn != "":
 		return "", invalid("Leave KmsKeyId and RoleArn out: the replica is encrypted as the original is, and no role is needed.")
 	case d.FileSystemId == "":
-		return f.Name + "-replica", nil
+		return f.Name + "-replica", q.mayMakeReplica(f, f.Name+"-replica")
 	}
-	to, err := q.usable(d.FileSystemId)
+	to, err := q.findFor(replicationWrite, d.FileSystemId)
+	if err == nil && to.Deleting {
+		err = beingDeleted(to)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -155,6 +165,22 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 		err = conflict("ConflictException", "File system '"+to.ID()+"' is protected: set its ReplicationOverwriteProtection to DISABLED.")
 	}
 	return to.Name, err
+}
+
+// mayMakeReplica authorizes making the replica of f under a name, or taking what has the name.
+func (q *request) mayMakeReplica(f *catalog.Filesystem, name string) error {
+	to, err := q.cfg.Files.Find(q.Context(), name)
+	if err == nil && to.Owner == q.who() {
+		return q.mayOn(to, replicationWrite)
+	}
+	if err != nil && !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	s, err := f.Settings()
+	if err != nil {
+		return err
+	}
+	return q.mayCreateFileSystem(s.Encryption != nil, nil)
 }
 
 func conflict(code, message string) error {

@@ -65,11 +65,11 @@ func (q *request) retag(f func([]catalog.Tag) []catalog.Tag) error {
 		return err
 	}
 	return q.cfg.Files.Change(q.Context(), fs, func(s *catalog.Settings) error {
-		i := slices.IndexFunc(s.AccessPoints, func(x catalog.AccessPoint) bool { return x.ID == p.ID })
-		if i < 0 {
+		now := s.AccessPoint(p.ID)
+		if now == nil {
 			return noAccessPoint(p.ID)
 		}
-		return change(&s.AccessPoints[i].Tags)
+		return change(&now.Tags)
 	})
 }
 
@@ -82,6 +82,7 @@ func tagResource(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	q.sets(in.Tags)
 	return nil, q.retag(func(tags []catalog.Tag) []catalog.Tag {
 		for _, t := range in.Tags {
 			tags = without(tags, t.Key)
@@ -98,11 +99,17 @@ func untagResource(q *request) (any, error) {
 	if len(q.Query) == 0 {
 		return nil, bad("The parameter tagKeys is missing.")
 	}
-	return nil, q.retag(func(tags []catalog.Tag) []catalog.Tag {
-		for _, p := range q.Query {
-			tags = without(tags, p.Value)
-		}
-		return tags
+	var keys []string
+	for _, p := range q.Query {
+		keys = append(keys, p.Value)
+	}
+	return nil, q.untag(keys)
+}
+
+func (q *request) untag(keys []string) error {
+	q.keys["aws:tagkeys"] = keys
+	return q.retag(func(tags []catalog.Tag) []catalog.Tag {
+		return filter(tags, func(t catalog.Tag) bool { return !slices.Contains(keys, t.Key) })
 	})
 }
 
@@ -156,9 +163,7 @@ func deleteTags(q *request) (any, error) {
 	if len(in.TagKeys) == 0 {
 		return nil, bad("TagKeys is missing.")
 	}
-	return nil, q.retag(func(tags []catalog.Tag) []catalog.Tag {
-		return filter(tags, func(t catalog.Tag) bool { return !slices.Contains(in.TagKeys, t.Key) })
-	})
+	return nil, q.untag(in.TagKeys)
 }
 
 func describeTags(q *request) (any, error) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"cairn/fileapi/catalog"
+	"cairn/iam"
 )
 
 // mountTarget is a mount target on the wire: what tells where the nodes of a zone are. A
@@ -50,7 +51,7 @@ func (h *Handler) zoneName(zone string) string {
 
 func (q *request) viewTarget(f *catalog.Filesystem, zone string) *mountTarget {
 	x := &mountTarget{
-		OwnerId: f.Owner, MountTargetId: targetOf(f, zone), FileSystemId: f.ID(), SubnetId: subnetOf(zone), LifeCycleState: "available",
+		OwnerId: iam.AccountID(f.Owner), MountTargetId: targetOf(f, zone), FileSystemId: f.ID(), SubnetId: subnetOf(zone), LifeCycleState: "available",
 		AvailabilityZoneId: zone, AvailabilityZoneName: q.zoneName(zone),
 	}
 	for _, host := range q.cfg.Hosts()[zone] {
@@ -108,27 +109,7 @@ func noSecurityGroups(groups []string) error {
 	if len(groups) == 0 {
 		return nil
 	}
-	return &apiError{status: 400, code: "SecurityGroupNotFound", message: "There are no security groups: who may mount is up to access keys and the filesystem's policy."}
-}
-
-// findTarget returns the filesystem and the zone of a mount target of the user's.
-func (q *request) findTarget(id string) (*catalog.Filesystem, string, error) {
-	all, err := q.cfg.Files.List(q.Context(), q.who())
-	for _, f := range all {
-		s, err := f.Settings()
-		if err != nil {
-			return nil, "", err
-		}
-		for _, zone := range s.Targets {
-			if targetOf(f, zone) == id {
-				return f, zone, nil
-			}
-		}
-	}
-	if err == nil {
-		err = &apiError{status: 404, code: "MountTargetNotFound", message: "Mount target '" + id + "' does not exist."}
-	}
-	return nil, "", err
+	return &apiError{status: 400, code: "SecurityGroupNotFound", message: "There are no security groups: who may mount is up to policies."}
 }
 
 func describeMountTargets(q *request) (any, error) {
@@ -143,6 +124,9 @@ func describeMountTargets(q *request) (any, error) {
 		zones = []string{zone}
 	case point != "":
 		f, _, err = q.findAccessPoint(point)
+		if err == nil {
+			err = q.mayOn(f, q.op.name)
+		}
 	case filesystem != "":
 		f, err = q.find(filesystem)
 	default:

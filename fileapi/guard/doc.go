@@ -3,13 +3,14 @@
 //
 // # Who may what
 //
-// [Guard.Enter] lets a user in and gives him a [Grant], which the node seals into the mount's
-// token: no node has to remember it, and it is made anew when the token is renewed, every few
-// minutes. By then what has changed counts: an access point that was deleted ends its mounts.
+// [Guard.Enter] asks the policies of the caller and of the filesystem for ClientMount, ClientWrite
+// and ClientRootAccess, with iam.Identity.Decide. The result is a [Mount], which the node seals into
+// the mount's token, so that no node has to remember it. It has a reference to the caller, and
+// [Guard.Review] decides by that again: what a token was allowed once does not count.
 //
-// Without an access point or a policy the filesystem's user and root may do everything in it,
-// under whatever user numbers the mounting machine says. Only what makes, limits and ends
-// filesystems is refused.
+// A mount with all three and no access point may do everything in the filesystem, under whatever
+// user numbers its machine says. Only what makes, limits and ends filesystems is refused, and data
+// beyond the quota of the filesystem's account.
 //
 // # A mount that is confined
 //
@@ -23,6 +24,6 @@
 //     is not found, and the mount asks for the map again: so it goes when it changes nodes.
 //   - Sessions are the mount's own: they bear its name.
 //
-// What was allowed holds for [memory]: a change of permissions, or a file that is moved away,
+// What was allowed holds for [memory]: a change of the permissions of a file, or a file that is moved away,
 // counts for a confined mount that long after.
 package guard

@@ -2,7 +2,6 @@ package guard
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"cairn/fileapi/catalog"
@@ -11,65 +10,103 @@ import (
 	"cairn/store"
 )
 
-// Enter lets a user mount a filesystem, by its name or id, through an access point if one is
-// named. What is not there or not his is [store.KindDenied] alike.
-func (g *Guard) Enter(ctx context.Context, who *iam.Identity, filesystem, accessPoint string) (*catalog.Filesystem, *Grant, error) {
-	refused := &store.Error{Op: "mount filesystem", Kind: store.KindDenied, Resource: filesystem, Hint: "no such filesystem, or it is another user's"}
+// Enter lets a caller mount a filesystem, by its name or id, through an access point if one is
+// named. What is not there and what another account keeps from the caller are [store.KindDenied]
+// alike; the filesystem is returned if there is one, also with a refusal. The mount's Client is for
+// the caller to fill in.
+func (g *Guard) Enter(ctx context.Context, who *iam.Identity, from *iam.Origin, filesystem, accessPoint string) (*catalog.Filesystem, *Mount, error) {
 	f, err := g.files.Find(ctx, filesystem)
 	if err != nil && !store.Is(err, store.KindNotFound) {
 		return nil, nil, err
 	}
 	if err != nil || f.Deleting {
-		return nil, nil, refused
+		return nil, nil, hidden(filesystem)
 	}
-	s, err := f.Settings()
+	m := &Mount{FS: f.NS, Filesystem: f.Name, AccessPoint: accessPoint, Who: who.Reference()}
+	p, err := g.decide(ctx, m, f, who, from)
+	if store.ReasonOf(err) == iam.ReasonUnauthorized && who.CanonicalID != f.Owner {
+		err = hidden(filesystem)
+	}
+	if err == nil && p != nil {
+		m.Root, err = g.directory(ctx, f, p)
+	}
 	if err != nil {
-		return nil, nil, err
+		return f, nil, err
 	}
-	grant, err := g.granted(who, f, s, accessPoint)
-	if err != nil {
-		return nil, nil, err
+	if m.Root == machine.Root {
+		m.Root = 0
 	}
-	if grant == nil {
-		return nil, nil, refused
-	}
-	if accessPoint == "" {
-		return f, grant, nil
-	}
-	i := slices.IndexFunc(s.AccessPoints, func(p catalog.AccessPoint) bool { return p.ID == accessPoint })
-	if i < 0 {
-		refused.Resource, refused.Hint = accessPoint, "the filesystem has no such access point: see `aws efs describe-access-points`"
-		return nil, nil, refused
-	}
-	grant.User = s.AccessPoints[i].User
-	grant.Root, err = g.directory(ctx, f, &s.AccessPoints[i])
-	if grant.Root == machine.Root {
-		grant.Root = 0
-	}
-	return f, grant, err
+	return f, m, nil
 }
 
-// granted returns what a user may do in a filesystem; nil: not mount it. Without a policy its
-// owner and root may do everything; one that there is decides alone.
-func (g *Guard) granted(who *iam.Identity, f *catalog.Filesystem, s *catalog.Settings, accessPoint string) (*Grant, error) {
-	if s.Policy == "" {
-		if f.Owner == who.CanonicalID || who.Root() {
-			return &Grant{}, nil
-		}
-		return nil, nil
+func hidden(filesystem string) error {
+	return &store.Error{
+		Op: "mount filesystem", Kind: store.KindDenied, Resource: filesystem,
+		Hint: "no such filesystem, or it is another account's: then its policy and your own must both allow " + ActionMount,
 	}
-	p, err := ParsePolicy(s.Policy)
+}
+
+// Review decides anew for a mount that was let in, by this node's copy of the registry. Of its grant
+// only the directory stays. A mount that would not be let in any more is [store.KindDenied].
+func (g *Guard) Review(ctx context.Context, m *Mount, from *iam.Origin) error {
+	who, err := g.users.Resolve(ctx, m.Who, from.Time)
+	if store.Is(err, store.KindNotFound) {
+		err = denied("use mount", "its access key, user or role is gone")
+	}
+	if err != nil {
+		return err
+	}
+	f, err := g.files.Find(ctx, m.Filesystem)
+	if store.Is(err, store.KindNotFound) || err == nil && f.NS != m.FS {
+		g.resources.Delete(m.FS)
+		return &store.Error{Op: "use mount", Kind: store.KindNotFound, Reason: machine.ReasonDeleted, Resource: m.Filesystem, Hint: "it was deleted; unmount it"}
+	}
+	if err == nil {
+		_, err = g.decide(ctx, m, f, who, from)
+	}
+	return err
+}
+
+// decide gives a mount what the policies allow now, and returns its access point, if it has one.
+func (g *Guard) decide(ctx context.Context, m *Mount, f *catalog.Filesystem, who *iam.Identity, from *iam.Origin) (*catalog.AccessPoint, error) {
+	r, err := g.resource(f)
 	if err != nil {
 		return nil, err
 	}
-	q := &asked{who: who, filesystem: f.ARN(g.region)}
-	if accessPoint != "" {
-		q.accessPoint = catalog.ARN(g.region, "access-point/"+accessPoint)
+	q, err := r.Request(who, ActionMount, m.AccessPoint)
+	if q.Origin = from; err == nil {
+		err = who.Authorize(&q)
 	}
-	if !p.allows(actionMount, q) {
+	if err != nil {
+		return nil, err
+	}
+	may := func(action string) bool {
+		q.Action = action
+		return who.Decide(&q).Allowed()
+	}
+	m.ReadOnly, m.Squash = !may(ActionWrite), !may(ActionRoot)
+	m.Owner, m.Limit = f.Owner, g.quota.Limit(ctx, f.Owner)
+	if m.AccessPoint == "" {
 		return nil, nil
 	}
-	return &Grant{ReadOnly: !p.allows(actionWrite, q), Squash: !p.allows(actionRoot, q)}, nil
+	p := r.settings.AccessPoint(m.AccessPoint)
+	if p == nil {
+		return nil, &store.Error{Op: "mount filesystem", Kind: store.KindDenied, Resource: m.AccessPoint, Hint: "the filesystem has no such access point: see `aws efs describe-access-points`"}
+	}
+	m.User = p.User
+	return p, nil
+}
+
+// resource is [ResourceOf], once for each version of a filesystem's settings.
+func (g *Guard) resource(f *catalog.Filesystem) (*Resource, error) {
+	if v, ok := g.resources.Load(f.NS); ok && v.(*Resource).Version() == f.Version() {
+		return v.(*Resource), nil
+	}
+	r, err := ResourceOf(f, g.region)
+	if err == nil {
+		g.resources.Store(f.NS, r)
+	}
+	return r, err
 }
 
 // directory returns the directory of an access point. It is made if it is not there and the

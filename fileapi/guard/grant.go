@@ -22,7 +22,7 @@ type Grant struct {
 // Free reports whether the grant allows everything.
 func (g *Grant) Free() bool { return *g == Grant{} }
 
-// Encode returns the grant as tokens have it.
+// Encode returns the grant as a mount is told it.
 func (g *Grant) Encode() []byte {
 	if g.Free() {
 		return nil

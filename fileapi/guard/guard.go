@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
+	"cairn/fileapi/quota"
+	"cairn/iam"
 	"cairn/store"
 )
 
@@ -16,36 +19,55 @@ const memory = 5 * time.Second
 
 // Guard decides for the mounts that a node serves. Its methods may be called concurrently.
 type Guard struct {
-	files  *catalog.Catalog
-	rows   store.Rows
-	region string
-	used   remembered[use]
-	blobs  remembered[blob]
+	files     *catalog.Catalog
+	rows      store.Rows
+	users     *iam.Service
+	quota     *quota.Meter
+	region    string
+	resources sync.Map // store.NS to *Resource, of the filesystems that are mounted here
+	used      remembered[use]
+	blobs     remembered[blob]
 }
 
 // New returns a guard of the filesystems in a store, which are in a region to AWS's clients.
-func New(s store.Store, region string, log *slog.Logger) *Guard {
-	return &Guard{files: catalog.New(s, log), rows: s, region: region}
+func New(s store.Store, users *iam.Service, region string, now func() time.Time, log *slog.Logger) *Guard {
+	return &Guard{files: catalog.New(s, log), rows: s, users: users, quota: quota.New(s, users, now, log), region: region}
 }
 
 // Mount is a mount that was let in.
 type Mount struct {
-	Client uint64 // the mount's alone
-	FS     store.NS
+	Client      uint64 // the mount's alone
+	FS          store.NS
+	Filesystem  string // its name
+	AccessPoint string `json:",omitempty"` // its id; empty: none
+	Who         iam.Reference
 	Grant
+
+	Owner string `json:"-"` // the canonical id of the filesystem's account
+	Limit int64  `json:"-"` // the bytes that this may have in files; 0: any number
 }
 
 // use is what a mount may do with an inode, blob one that it may read.
 type (
 	use struct {
-		client uint64
+		holder
 		machine.Use
 	}
 	blob struct {
-		client uint64
+		holder
 		store.BlobID
 	}
 )
+
+// holder is a mount with its grant: what was allowed under one grant does not count under another.
+type holder struct {
+	client      uint64
+	accessPoint string
+	root        machine.Ino
+	squash      bool
+}
+
+func (m *Mount) holder() holder { return holder{m.Client, m.AccessPoint, m.Root, m.Squash} }
 
 func denied(op, hint string) error { return &store.Error{Op: op, Kind: store.KindDenied, Hint: hint} }
 
@@ -54,17 +76,33 @@ func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, erro
 	if machine.Administrative(cmd) {
 		return nil, denied("run command", "mounts do not make, limit or delete filesystems; use `cairn fs`")
 	}
-	if m.Free() {
+	if m.Free() && m.Limit == 0 && !machine.OpensSession(cmd) {
 		return cmd, nil
 	}
 	s, err := machine.ReadCommand(cmd)
+	if err == nil && m.Limit != 0 {
+		err = g.room(ctx, m, s)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if o := s.Open(); o != nil {
+	if o := s.Open(); o != nil { // also of a free mount, which may be confined later
 		o.Peer = m.peer()
+	} else if m.Free() {
+		return cmd, nil
 	}
 	return g.allow(ctx, m, s)
+}
+
+// room holds a command to the quota of the filesystem's account.
+func (g *Guard) room(ctx context.Context, m *Mount, s *machine.Sent) error {
+	switch {
+	case s.Borrows(): // programs would be told that something is written which is then refused
+		return denied("borrow directory", "the account has a quota")
+	case s.Grows():
+		return g.quota.Check(ctx, m.Owner, m.Limit)
+	}
+	return nil
 }
 
 // Query returns a query of a mount as it is to be asked, or refuses it. The reply goes to
@@ -80,22 +118,34 @@ func (g *Guard) Query(ctx context.Context, m *Mount, query []byte) (q []byte, an
 	return q, func(reply []byte) error {
 		blobs, err := s.Blobs(reply)
 		for _, b := range blobs {
-			g.blobs.put(blob{m.Client, b}, 0)
+			g.blobs.put(blob{m.holder(), b}, 0)
 		}
 		return err
 	}, err
 }
 
+// Store refuses a mount that may not store blobs.
+func (g *Guard) Store(ctx context.Context, m *Mount) error {
+	if m.ReadOnly {
+		return readOnly("put blob")
+	}
+	return g.quota.Check(ctx, m.Owner, m.Limit)
+}
+
+func readOnly(op string) error {
+	return &store.Error{Op: op, Kind: store.KindDenied, Reason: machine.ReasonReadOnly, Hint: "no policy allows this mount " + ActionWrite}
+}
+
 // Stored notes a blob that a mount has stored.
 func (g *Guard) Stored(m *Mount, b store.BlobID) {
 	if !m.Free() {
-		g.blobs.put(blob{m.Client, b}, 0)
+		g.blobs.put(blob{m.holder(), b}, 0)
 	}
 }
 
 // Read refuses a blob that a mount has neither stored here nor been told of.
 func (g *Guard) Read(m *Mount, b store.BlobID) error {
-	if m.Free() || g.blobs.has(blob{m.Client, b}) {
+	if m.Free() || g.blobs.has(blob{m.holder(), b}) {
 		return nil
 	}
 	return &store.Error{Op: "get blob", Kind: store.KindNotFound, Resource: b.String(), Hint: "ask where the file's bytes are"}
@@ -108,7 +158,7 @@ func (g *Guard) allow(ctx context.Context, m *Mount, s *machine.Sent) ([]byte, e
 		return nil, err
 	}
 	if changes && m.ReadOnly {
-		return nil, &store.Error{Op: "run command", Kind: store.KindDenied, Reason: machine.ReasonReadOnly, Hint: "the filesystem's policy does not allow this user to write"}
+		return nil, readOnly("run command")
 	}
 	if err := g.session(ctx, m, s.Session()); err != nil {
 		return nil, err
@@ -127,7 +177,7 @@ func (m *Mount) peer() string { return fmt.Sprintf("mount %x", m.Client) }
 
 // session refuses a session that the mount has not opened.
 func (g *Guard) session(ctx context.Context, m *Mount, id machine.SessionID) error {
-	key := use{m.Client, machine.Use{Ino: machine.Ino(id), Data: ofSession}}
+	key := use{m.holder(), machine.Use{Ino: machine.Ino(id), Data: ofSession}}
 	if id == 0 || g.used.has(key) {
 		return nil
 	}
@@ -152,7 +202,7 @@ func (g *Guard) inodes(ctx context.Context, m *Mount, uses []machine.Use) error 
 	var ask []machine.Ino
 	var left []machine.Use
 	for _, u := range uses {
-		if !g.used.has(use{m.Client, u}) {
+		if !g.used.has(use{m.holder(), u}) {
 			ask, left = append(ask, u.Ino), append(left, u)
 		}
 	}
@@ -183,7 +233,7 @@ func (g *Guard) inodes(ctx context.Context, m *Mount, uses []machine.Use) error 
 				return err
 			}
 		}
-		g.used.put(use{m.Client, u}, memory)
+		g.used.put(use{m.holder(), u}, memory)
 	}
 	return nil
 }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
 	"cairn/iam"
+	"cairn/iam/iamtest"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -17,7 +19,9 @@ import (
 // world is a filesystem of alice's with the directories /a and /b, which belong to users 1000
 // and 2000, a file /b/secret, and access points.
 type world struct {
+	iamtest.World
 	t      *testing.T
+	alice  *iam.Identity
 	store  *memstore.Store
 	files  *catalog.Catalog
 	guard  *Guard
@@ -28,13 +32,16 @@ type world struct {
 	secret machine.Ino
 }
 
-var alice = &iam.Identity{CanonicalID: "alice", DisplayName: "alice"}
+const region = "us-east-1"
+
+func origin() *iam.Origin { return &iam.Origin{Time: time.Now(), Address: "10.0.0.1", Secure: true} }
 
 func newWorld(t *testing.T, points ...catalog.AccessPoint) *world {
 	st, log := memstore.New(machine.New()), slog.New(slog.DiscardHandler)
-	w := &world{t: t, store: st, files: catalog.New(st, log), guard: New(st, "us-east-1", log)}
+	w := &world{t: t, store: st, files: catalog.New(st, log), World: iamtest.World{T: t, Names: st, IAM: iam.New(st, [32]byte{1})}}
+	w.guard, w.alice = New(st, w.IAM, region, time.Now, log), w.Identity(w.Root("alice"))
 	var err error
-	w.fs, _, err = w.files.Create(t.Context(), "home", alice.CanonicalID, &catalog.Settings{AccessPoints: points})
+	w.fs, _, err = w.files.Create(t.Context(), "home", w.alice.CanonicalID, &catalog.Settings{AccessPoints: points})
 	require.NoError(t, err)
 	w.inside = w.files.Rows(w.fs)
 	w.super = machine.Caller{Session: w.session(w.inside)}
@@ -64,10 +71,10 @@ func (w *world) make(c *machine.Client, dir machine.Ino, name string, uid uint32
 
 // mount is a mount by alice, as a node serves it.
 func (w *world) mount(accessPoint string) (*machine.Client, *Mount) {
-	_, grant, err := w.guard.Enter(w.t.Context(), alice, "home", accessPoint)
+	_, m, err := w.guard.Enter(w.t.Context(), w.alice, origin(), "home", accessPoint)
 	require.NoError(w.t, err)
 	w.client++
-	m := &Mount{Client: w.client, FS: w.fs.NS, Grant: *grant}
+	m.Client = w.client
 	return machine.NewClient(&node{w.store, w.guard, m}, w.fs.NS), m
 }
 
@@ -195,7 +202,7 @@ func TestCreationInfo(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 1000, a.UID)
 	for _, id := range []string{"fsap-none", "fsap-unknown"} {
-		_, _, err = w.guard.Enter(t.Context(), alice, "home", id)
+		_, _, err = w.guard.Enter(t.Context(), w.alice, origin(), "home", id)
 		require.Error(t, err)
 	}
 }

@@ -1,191 +1,95 @@
 package guard
 
 import (
-	"bytes"
-	"encoding/json"
+	"maps"
 	"slices"
-	"strings"
 
+	"cairn/fileapi/catalog"
 	"cairn/iam"
-	"cairn/store"
+	"cairn/iam/policy"
 )
 
-// The actions that a policy can allow or deny a mount.
+// The actions of mounts.
+// Source: https://docs.aws.amazon.com/efs/latest/ug/iam-access-control-nfs-efs.html
 const (
-	actionMount = "elasticfilesystem:ClientMount" // and to read
-	actionWrite = "elasticfilesystem:ClientWrite"
-	actionRoot  = "elasticfilesystem:ClientRootAccess" // the superuser stays what he is
+	ActionMount = "elasticfilesystem:ClientMount" // and to read
+	ActionWrite = "elasticfilesystem:ClientWrite"
+	ActionRoot  = "elasticfilesystem:ClientRootAccess" // the superuser stays what he is
 )
 
-var actions = []string{actionMount, actionWrite, actionRoot}
+// The condition keys of mounts.
+const (
+	KeyAccessPoint = "elasticfilesystem:accesspointarn"
+	KeyMountTarget = "elasticfilesystem:accessedviamounttarget" // true: every node is one
+)
 
-// Policy says who may mount a filesystem, and what he may do then, in the language of AWS IAM.
-// What it does not allow is denied, and what it denies is denied though it allows it elsewhere.
-type Policy struct {
-	Version   string
-	ID        string `json:"Id"`
-	Statement list[statement]
+var (
+	clientActions = []string{ActionMount, ActionWrite, ActionRoot}
+	// policyActions are those from which a policy cannot lock the root of its account out.
+	policyActions = []string{"elasticfilesystem:PutFileSystemPolicy", "elasticfilesystem:DescribeFileSystemPolicy", "elasticfilesystem:DeleteFileSystemPolicy"}
+)
+
+// Resource is a filesystem as policies see it, at one version of its settings. It is immutable.
+type Resource struct {
+	*catalog.Filesystem
+	region   string
+	settings *catalog.Settings
+	policy   *policy.Policy // nil: it has none, or a former one
+	tags     iam.Keys
 }
 
-type statement struct {
-	Sid       string
-	Effect    string
-	Principal principals
-	Action    list[string]
-	Resource  list[string]
-	Condition map[string]map[string]list[string]
-}
-
-// asked is what a policy is asked.
-type asked struct {
-	who         *iam.Identity
-	filesystem  string // ARN
-	accessPoint string // ARN; empty: none
-}
-
-// list is one value, or several in brackets.
-type list[T any] []T
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (l *list[T]) UnmarshalJSON(b []byte) error {
-	if b[0] == '[' {
-		return strict(b, (*[]T)(l))
+// ResourceOf compiles a filesystem's policy.
+func ResourceOf(f *catalog.Filesystem, region string) (*Resource, error) {
+	s, err := f.Settings()
+	if err != nil {
+		return nil, err
 	}
-	var one T
-	err := strict(b, &one)
-	*l = list[T]{one}
-	return err
+	r := &Resource{Filesystem: f, region: region, settings: s, tags: iam.Keys{}.ResourceTags(catalog.TagMap(s.Tags))}
+	if s.Policy != nil {
+		r.policy, err = s.Policy.Compile(policy.OfFilesystem)
+	}
+	return r, err
 }
 
-// principals are users, or "*" for all.
-type principals list[string]
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (p *principals) UnmarshalJSON(b []byte) error {
-	var of struct{ AWS list[string] }
-	if b[0] != '{' {
-		return strict(b, (*list[string])(p))
+// Policy returns the filesystem's policy; nil if it has none. Of a former one it returns what that
+// says of the accounts given.
+func (r *Resource) Policy(accounts []iam.Account) (*policy.Policy, error) {
+	if r.settings.FormerPolicy == "" {
+		return r.policy, nil
 	}
-	err := strict(b, &of)
-	*p = principals(of.AWS)
-	return err
+	var points []string
+	for _, p := range r.settings.AccessPoints {
+		points = append(points, p.ID)
+	}
+	return r.translate(accounts, points)
 }
 
-func strict(b []byte, v any) error {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	return d.Decode(v)
-}
+// Keys returns the condition keys that the filesystem gives every request.
+func (r *Resource) Keys() iam.Keys { return maps.Clone(r.tags) }
 
-// ParsePolicy reads a policy. One that has anything that would not be heeded is refused.
-func ParsePolicy(text string) (*Policy, error) {
-	p := &Policy{}
-	if err := strict([]byte(text), p); err != nil {
-		return nil, wrong("%w", err)
-	}
-	if p.Version != "2012-10-17" && p.Version != "2008-10-17" || len(p.Statement) == 0 {
-		return nil, wrong("it has no Version, 2012-10-17, or no Statement")
-	}
-	for i := range p.Statement {
-		if err := p.Statement[i].check(); err != nil {
-			return nil, err
+// Request returns what is asked when somebody does an action on the filesystem, but for its origin.
+// accessPoint is the id of the one that a mount comes through, or empty.
+func (r *Resource) Request(who *iam.Identity, action, accessPoint string) (q iam.Request, err error) {
+	keys := r.Keys()
+	q = iam.Request{Action: action, Resource: r.ARN(r.region), Owner: r.Owner, Policy: r.policy, Keys: keys}
+	if !slices.Contains(clientActions, action) {
+		if who.CanonicalID == r.Owner && who.Principal == nil && slices.Contains(policyActions, action) {
+			q.Policy = nil
 		}
+		return q, nil
 	}
-	return p, nil
-}
-
-func wrong(format string, args ...any) error {
-	return store.Errorf(store.KindInvalid, "read policy", format, args...)
-}
-
-func (s *statement) check() error {
-	if s.Effect != "Allow" && s.Effect != "Deny" || len(s.Principal) == 0 || len(s.Action) == 0 {
-		return wrong("statement %q has no Effect, Allow or Deny, no Principal, or no Action", s.Sid)
+	keys.Set(KeyMountTarget, "true")
+	var points []string
+	if accessPoint != "" {
+		points = append(points, accessPoint)
+		keys.Set(KeyAccessPoint, r.AccessPointARN(r.region, accessPoint))
 	}
-	for _, a := range s.Action {
-		if !slices.ContainsFunc(actions, func(x string) bool { return matches(strings.ToLower(a), strings.ToLower(x)) }) {
-			return wrong("the action %q is none of %s", a, strings.Join(actions, ", "))
-		}
+	switch {
+	case r.settings.FormerPolicy != "": // it was put to decide alone, also for the owner and for root
+		q.PolicyRules = true
+		q.Policy, err = r.translate([]iam.Account{{Name: who.DisplayName, CanonicalID: who.CanonicalID}}, points)
+	case who.Root(): // who backs up and restores
+		q.Granted = policy.AllowAccount
 	}
-	for operator, keys := range s.Condition {
-		for key := range keys {
-			if _, ok := conditions[operator+" "+strings.ToLower(key)]; !ok {
-				return wrong("there is no condition %s of %s", operator, key)
-			}
-		}
-	}
-	return nil
-}
-
-// conditions are what an operator finds in a key. All mounts are encrypted, and come the way that
-// AWS calls a mount target.
-var conditions = map[string]func(*asked) string{
-	"Bool aws:securetransport":                      always,
-	"Bool elasticfilesystem:accessedviamounttarget": always,
-	"StringEquals elasticfilesystem:accesspointarn": throughPoint,
-	"StringLike elasticfilesystem:accesspointarn":   throughPoint,
-	"ArnEquals elasticfilesystem:accesspointarn":    throughPoint,
-	"ArnLike elasticfilesystem:accesspointarn":      throughPoint,
-}
-
-func always(*asked) string         { return "true" }
-func throughPoint(q *asked) string { return q.accessPoint }
-
-// allows reports whether the policy allows an action.
-func (p *Policy) allows(action string, q *asked) bool {
-	allowed := false
-	for i := range p.Statement {
-		s := &p.Statement[i]
-		if !s.fits(action, q) {
-			continue
-		}
-		if s.Effect == "Deny" {
-			return false
-		}
-		allowed = true
-	}
-	return allowed
-}
-
-func (s *statement) fits(action string, q *asked) bool {
-	named := func(p string) bool {
-		name := p[strings.LastIndexByte(p, '/')+1:]
-		return p == "*" || p == q.who.CanonicalID || p == q.who.DisplayName || strings.HasPrefix(p, "arn:aws:iam::") && name == q.who.DisplayName
-	}
-	does := func(a string) bool { return matches(strings.ToLower(a), strings.ToLower(action)) }
-	here := func(r string) bool { return matches(r, q.filesystem) }
-	if !slices.ContainsFunc(s.Principal, named) || !slices.ContainsFunc(s.Action, does) || len(s.Resource) > 0 && !slices.ContainsFunc(s.Resource, here) {
-		return false
-	}
-	for operator, keys := range s.Condition {
-		for key, values := range keys {
-			is := conditions[operator+" "+strings.ToLower(key)](q)
-			if is == "" || !slices.ContainsFunc(values, func(v string) bool {
-				return v == is || operator != "StringEquals" && matches(v, is)
-			}) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// matches reports whether s is what a pattern says, in which * is any text and ? any character.
-func matches(pattern, s string) bool {
-	star, from := -1, 0 // the last * and where what is behind it was looked for last
-	i := 0
-	for j := 0; j < len(s); {
-		switch {
-		case i < len(pattern) && pattern[i] == '*':
-			star, from, i = i, j, i+1
-		case i < len(pattern) && (pattern[i] == '?' || pattern[i] == s[j]):
-			i, j = i+1, j+1
-		case star >= 0:
-			from++
-			i, j = star+1, from
-		default:
-			return false
-		}
-	}
-	return strings.Trim(pattern[i:], "*") == ""
+	return q, err
 }

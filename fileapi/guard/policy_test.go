@@ -1,79 +1,139 @@
 package guard
 
 import (
+	"cmp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"cairn/fileapi/catalog"
+	"cairn/fileapi/machine"
 	"cairn/iam"
+	"cairn/iam/iamtest"
+	"cairn/iam/policy"
 	"cairn/store"
 )
 
-// rights of bob with a policy, without an access point and through fsap-a.
-func TestPolicies(t *testing.T) {
-	const version = `{"Version":"2012-10-17","Statement":[`
-	const everybody = `{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"elasticfilesystem:*"}`
-	bob := &iam.Identity{CanonicalID: "b0b", DisplayName: "bob"}
-	for _, x := range []struct {
-		name, statements string
-		plain, through   string // of m(ount), w(rite), r(oot)
-	}{
-		{"everybody", everybody, "mwr", "mwr"},
-		{"another user", `{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"*"}`, "", ""},
-		{"read", `{"Effect":"Allow","Principal":{"AWS":["alice","arn:aws:iam::000000000000:user/bob"]},"Action":"elasticfilesystem:clientmount","Resource":"*"}`, "m", "m"},
-		{"deny wins", everybody + `,{"Effect":"Deny","Principal":"*","Action":["elasticfilesystem:ClientRootAccess"]}`, "mw", "mw"},
-		{"encrypted only", everybody + `,{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"Bool":{"aws:SecureTransport":"false"}}}`, "mwr", "mwr"},
-		{"another filesystem", `{"Effect":"Allow","Principal":"*","Action":"*","Resource":"arn:aws:elasticfilesystem:*:file-system/fs-x"}`, "", ""},
-		{
-			"through an access point", `{"Effect":"Allow","Principal":"b0b","Action":"*","Resource":"arn:aws:elasticfilesystem:*:file-system/fs-*",
-			"Condition":{"StringEquals":{"elasticfilesystem:AccessPointArn":"arn:aws:elasticfilesystem:us-east-1:000000000000:access-point/fsap-a"}}}`, "", "mwr",
-		},
-	} {
-		t.Run(x.name, func(t *testing.T) {
-			w := newWorld(t, toA)
-			require.NoError(t, w.files.Change(t.Context(), w.fs, func(s *catalog.Settings) error {
-				s.Policy = version + x.statements + `]}`
-				return nil
-			}))
-			for point, want := range map[string]string{"": x.plain, "fsap-a": x.through} {
-				_, g, err := w.guard.Enter(t.Context(), bob, w.fs.ID(), point)
-				got := ""
-				if err == nil {
-					got = "m"
-					if !g.ReadOnly {
-						got += "w"
-					}
-					if !g.Squash {
-						got += "r"
-					}
-				} else {
-					require.True(t, store.Is(err, store.KindDenied), "%v", err)
-				}
-				require.Equal(t, want, got, "through %q", point)
-			}
-		})
-	}
-	for _, text := range []string{
-		``, `{}`, `x`, version + `]}`, `{"Version":"2000-01-01","Statement":` + everybody + `}`, version + `{"Effect":"Allow","Principal":"*"}]}`,
-		version + `{"Effect":"Allow","Principal":"*","Action":"elasticfilesystem:DeleteFileSystem"}]}`,
-		version + `{"Effect":"Allow","Principal":"*","Action":"*","NotResource":"x"}]}`,
-		version + `{"Effect":"Allow","Principal":"*","Action":"*","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}}}]}`,
-	} {
-		_, err := ParsePolicy(text)
-		require.Error(t, err, text)
-	}
-	_, err := ParsePolicy(`{"Version":"2012-10-17","Statement":` + everybody + `}`)
-	require.NoError(t, err)
+const everybody = `{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"elasticfilesystem:*"}`
+
+func document(statements string) string {
+	return `{"Version":"2012-10-17","Statement":[` + statements + `]}`
 }
 
-func TestMatches(t *testing.T) {
-	for _, x := range []struct {
-		pattern, s string
-		want       bool
-	}{
-		{"", "", true}, {"*", "", true}, {"a", "", false}, {"a*c", "abbc", true}, {"a*c", "abcb", false}, {"*b*b", "abab", true}, {"a?", "a", false}, {"a?*", "ab", true}, {"", "a", false},
-	} {
-		require.Equal(t, x.want, matches(x.pattern, x.s), "%s %s", x.pattern, x.s)
+func (w *world) change(f func(*catalog.Settings)) {
+	require.NoError(w.t, w.files.Change(w.t.Context(), w.fs, func(s *catalog.Settings) error { f(s); return nil }))
+}
+
+// rights returns which of m(ount), w(rite) and r(oot) a caller has, without an access point and, behind
+// a slash, through fsap-a.
+func (w *world) rights(c iamtest.Caller) string {
+	var both []string
+	for _, point := range []string{"", "fsap-a"} {
+		_, m, err := w.guard.Enter(w.t.Context(), w.Identity(c), origin(), w.fs.ID(), point)
+		got := ""
+		if err == nil {
+			got = "m" + map[bool]string{false: "w"}[m.ReadOnly] + map[bool]string{false: "r"}[m.Squash]
+		} else {
+			require.True(w.t, store.Is(err, store.KindDenied), "%v", err)
+		}
+		both = append(both, got)
 	}
+	return strings.Join(both, "/")
+}
+
+// EF-43, EF-44: the caller's policies and the filesystem's together.
+func TestPolicies(t *testing.T) {
+	w := newWorld(t, toA)
+	arn, point := w.fs.ARN(region), w.fs.AccessPointARN(region, "fsap-a")
+	through := `{"Effect":"Allow","Action":["elasticfilesystem:ClientMount","elasticfilesystem:ClientWrite"],"Resource":"` + arn + `",
+		"Condition":{"StringEquals":{"elasticfilesystem:AccessPointArn":"` + point + `"}}}`
+	app := w.Role("alice", "", iamtest.Inline(document(through)))
+	callers := map[string]iamtest.Caller{
+		"owner": w.Root("alice"), "root": w.Root(iam.RootAccount), "root's user": w.User(iam.RootAccount, iamtest.Inline(iamtest.All)),
+		"bare": w.User("alice", iamtest.Inline()), "app": w.Session(app, iam.Session{}),
+		"tagged": w.User("alice", iamtest.Inline(document(`{"Effect":"Allow","Action":"elasticfilesystem:ClientMount","Resource":"*","Condition":{"StringEquals":{"aws:ResourceTag/team":"red"}}}`))),
+		"bob":    w.Root("bob"), "bob's bare": w.User("bob", iamtest.Inline()), "bob's admin": w.User("bob", iamtest.Inline(iamtest.All)),
+	}
+	const all = "mwr/mwr"
+	for _, x := range []struct {
+		name, statements, team string
+		want                   map[string]string // all others: nothing
+	}{
+		{"none", "", "", map[string]string{"owner": all, "root": all, "app": "/mw"}},
+		{"tag", "", "red", map[string]string{"owner": all, "root": all, "app": "/mw", "tagged": "m/m"}},
+		{
+			"a user", `{"Effect":"Allow","Principal":{"AWS":"` + callers["bare"].ARN + `"},"Action":"elasticfilesystem:ClientMount"}`, "",
+			map[string]string{"owner": all, "root": all, "app": "/mw", "bare": "m/m"},
+		},
+		{
+			"another account", `{"Effect":"Allow","Principal":{"AWS":"` + callers["bob"].ARN + `"},"Action":"elasticfilesystem:ClientMount","Resource":"` + arn + `"}`, "",
+			map[string]string{"owner": all, "root": all, "app": "/mw", "bob": "m/m", "bob's admin": "m/m"},
+		},
+		{
+			"access points only", `{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"Null":{"elasticfilesystem:AccessPointArn":"true"}}},
+			{"Effect":"Deny","Principal":{"AWS":"` + app + `"},"Action":"elasticfilesystem:ClientWrite"}`, "",
+			map[string]string{"owner": "/mwr", "root": "/mwr", "app": "/m"},
+		},
+		{"another network", `{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"NotIpAddress":{"aws:SourceIp":"10.1.0.0/16"}}}`, "", nil},
+	} {
+		var p *iam.ResourcePolicy
+		if x.statements != "" {
+			var err error
+			p, err = w.IAM.NewResourcePolicy(t.Context(), policy.OfFilesystem, document(x.statements))
+			require.NoError(t, err)
+		}
+		w.change(func(s *catalog.Settings) { s.Policy, s.Tags = p, []catalog.Tag{{Key: "Team", Value: x.team}} })
+		for name, c := range callers {
+			require.Equal(t, cmp.Or(x.want[name], "/"), w.rights(c), "%s: %s", x.name, name)
+		}
+	}
+}
+
+// A policy that was stored when there were only accounts allows them what it did, and no more.
+func TestFormerPolicies(t *testing.T) {
+	w := newWorld(t, toA)
+	bob, owner, root, bare := w.Root("bob"), w.Root("alice"), w.Root(iam.RootAccount), w.User("bob", iamtest.Inline())
+	const all, none, point = "mwr/mwr", "/", `{"elasticfilesystem:AccessPointArn":"arn:aws:elasticfilesystem:us-east-1:000000000000:access-point/fsap-a"}`
+	for _, x := range []struct{ statements, bob, owner, root string }{
+		{everybody, all, all, all},
+		{`{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"elasticfilesystem:ClientMount"}`, "m/m", "m/m", "m/m"},
+		{`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"*"}`, none, all, none},
+		{`{"effect":"Allow","principal":{"aws":["root","arn:aws:iam::000000000000:user/bob"]},"action":"*mount","resource":"*"}`, "m/m", none, "m/m"},
+		{everybody + `,{"Effect":"Deny","Principal":"bob","Action":["elasticfilesystem:ClientRootAccess"],"Resource":"*:0000*"}`, "mw/mw", all, all},
+		{everybody + `,{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"Bool":{"aws:SecureTransport":"false"}}}`, all, all, all},
+		{everybody + `,{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"Bool":{"aws:SecureTransport":"true"}}}`, none, none, none},
+		{everybody + `,{"Effect":"Deny","Principal":["bob"],"Action":"*","Condition":{"ArnLike":{"elasticfilesystem:AccessPointArn":"*"}}}`, "mwr/", all, all},
+		{`{"Effect":"Allow","Principal":"*","Action":"*","Resource":"arn:aws:elasticfilesystem:*:file-system/fs-x"}`, none, none, none},
+		{`{"Effect":"Allow","Principal":"*","Action":"*","Resource":"` + w.fs.ARN(region) + `"}`, none, none, none},
+		{`{"Effect":"Allow","Principal":"` + w.Identity(bob).CanonicalID + `","Action":"*","Condition":{"StringEquals":` + point + `}}`, "/mwr", none, none},
+	} {
+		w.change(func(s *catalog.Settings) { s.FormerPolicy = document(x.statements) })
+		require.Equal(t, []string{x.bob, x.owner, x.root, none}, []string{w.rights(bob), w.rights(owner), w.rights(root), w.rights(bare)}, x.statements)
+	}
+
+	accounts, err := w.IAM.Accounts(t.Context())
+	require.NoError(t, err)
+	r, err := ResourceOf(w.fs, region)
+	require.NoError(t, err)
+	p, err := r.Policy(accounts)
+	require.NoError(t, err)
+	require.Equal(t, []policy.Principal{{Type: policy.AWS, Name: bob.ARN}}, p.Outlines()[0].Principals)
+}
+
+// What a mount was allowed under one grant is not remembered under the next, but its session stays its own.
+func TestNarrowedMount(t *testing.T) {
+	w := newWorld(t)
+	c, m := w.mount("")
+	session := w.session(c)
+	m.ReadOnly = true
+	_, err := c.Renew(t.Context(), &machine.Renew{Session: session})
+	require.NoError(t, err)
+	reason(t, machine.ReasonReadOnly, w.guard.Store(t.Context(), m))
+	mine := w.make(w.inside, w.make(w.inside, machine.Root, "root's", 0), "f", 0)
+	_, err = c.Map(t.Context(), mine, 0, 10)
+	require.NoError(t, err)
+	m.Squash = true
+	_, err = c.Map(t.Context(), mine, 0, 10)
+	reason(t, machine.ReasonAccess, err)
 }

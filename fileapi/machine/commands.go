@@ -243,5 +243,17 @@ func MovesData(cmd []byte) bool {
 	return op == opWrite || op == opWriteAttr || op == opCompact || op == opMoveChunk
 }
 
+// OpensSession reports whether a command is an [OpenSession].
+func OpensSession(cmd []byte) bool {
+	_, op := open(cmd)
+	return op == opOpenSession
+}
+
+// Puts reports whether a command is a [Put].
+func Puts(cmd []byte) bool {
+	_, op := open(cmd)
+	return op == opPut
+}
+
 // Prefix is how many bytes of a command say what it is.
 const Prefix = 2

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"slices"
+
 	"cairn/internal/wire"
 	"cairn/store"
 )
@@ -83,6 +85,29 @@ func (s *Sent) Session() SessionID {
 		return x.Lock.Session
 	}
 	return 0
+}
+
+// Grows reports whether the command can add to the data of files.
+func (s *Sent) Grows() bool { return grows(s.body) }
+
+func grows(command any) bool {
+	switch x := command.(type) {
+	case *Write:
+		return len(x.Slices) > 0
+	case *WriteAttr:
+		return len(x.Slices) > 0
+	case *Batch:
+		return slices.ContainsFunc(x.Parts, func(p Part) bool { return grows(p.Command) })
+	case *Copy:
+		return true
+	}
+	return false
+}
+
+// Borrows reports whether the command asks for directories to be lent.
+func (s *Sent) Borrows() bool {
+	x, ok := s.body.(*Lease)
+	return ok && x.Write
 }
 
 // Use is what a command or query does with an inode.

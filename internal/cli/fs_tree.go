@@ -28,7 +28,7 @@ type treeWork struct {
 	*global
 	profile  string
 	api      *client
-	key      sigv4.AccessKey
+	key      remote.KeySource
 	progress backup.Progress
 }
 

@@ -39,7 +39,9 @@ Addresses of nodes come from the admin API, or from --server and --fingerprint, 
 Name near nodes: the mount learns of others, and uses them only while these are away.
 The key is that of --profile in ~/.aws/credentials, or else AWS_ACCESS_KEY_ID and
 AWS_SECRET_ACCESS_KEY, that of AWS_PROFILE, the one in the cluster's directory, or that of
-the default profile.
+the default profile. Temporary credentials do, too. Those of a role are renewed for as long
+as the mount lasts: with AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, or role_arn or
+credential_process in the profile. Roles are assumed at AWS_ENDPOINT_URL.
 
 A bucket needs only S3 and an access key. Its address is that of --server, as in
 https://s3.example.com, of AWS_ENDPOINT_URL, of the profile, or else of the cluster. What is
@@ -71,7 +73,7 @@ flag can be an option there:
 	c.Flags().StringSliceVar(&f.servers, "server", nil, "address of a node, HOST:PORT, instead of the admin API, and may be given again; for a bucket, the URL of S3")
 	c.Flags().StringVar(&f.fingerprint, "fingerprint", "", "the cluster's, with --server")
 	c.Flags().StringVar(&f.accessPoint, "accesspoint", "", "mount what an access point of the filesystem shows, fsap-…, as its user")
-	c.Flags().StringVar(&f.profile, "profile", "", "whose access key in ~/.aws/credentials to use")
+	c.Flags().StringVar(&f.profile, "profile", "", "whose credentials in ~/.aws to use")
 	c.Flags().StringVar(&f.region, "region", "", "the cluster's region, with --server (default $AWS_REGION, then "+devRegion+")")
 	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "keep what is read in this directory of a local disk, also for later mounts")
 	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "how much --cache-dir may take (default "+defaultCacheSize+")")

@@ -13,7 +13,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"cairn/bucketfs"
@@ -91,7 +90,10 @@ func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, e
 	}
 	return s3.NewFromConfig(cfg, func(o *s3.Options) {
 		o.BaseEndpoint, o.Region, o.UsePathStyle = &endpoint, region, true
-		o.Credentials = credentials.NewStaticCredentialsProvider(key.ID, key.Secret, "")
+		o.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+			k, err := key.Retrieve(ctx)
+			return aws.Credentials{AccessKeyID: k.ID, SecretAccessKey: k.Secret, SessionToken: k.Token}, err
+		})
 		o.RetryMaxAttempts = bucketTries
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired // there is none of a part
 	}), nil

@@ -1,17 +1,9 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
-	"os"
-	"path/filepath"
 
-	"github.com/aws/aws-sdk-go-v2/config"
-
-	"cairn/iam/sigv4"
-	"cairn/node/gateway"
 	"cairn/node/remote"
 )
 
@@ -36,35 +28,4 @@ func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (c
 	}
 	cfg.Key, cfg.Region, err = f.accessKey(ctx, dir)
 	return cfg, err
-}
-
-// accessKey returns the key to sign in with, and for which region. The environment comes
-// before AWS_PROFILE and behind --profile, as with AWS's tools. What is in the cluster's
-// directory comes before the default profile, which may well be for another cloud.
-func (f *mountFlags) accessKey(ctx context.Context, dir string) (key sigv4.AccessKey, region string, err error) {
-	env, err := config.NewEnvConfig()
-	if err != nil {
-		return key, "", err
-	}
-	region = cmp.Or(f.region, env.Region, devRegion)
-	if f.profile == "" && env.Credentials.HasKeys() {
-		return sigv4.AccessKey{ID: env.Credentials.AccessKeyID, Secret: env.Credentials.SecretAccessKey}, region, nil
-	}
-	profile := cmp.Or(f.profile, env.SharedConfigProfile)
-	if profile == "" && dir != "" {
-		c, err := gateway.ReadCredentials(filepath.Join(dir, "credentials"))
-		if !errors.Is(err, os.ErrNotExist) {
-			return sigv4.AccessKey{ID: c.AccessKey, Secret: c.Secret}, region, err
-		}
-	}
-	profile = cmp.Or(profile, "default")
-	shared, err := config.LoadSharedConfigProfile(ctx, profile, func(o *config.LoadSharedConfigOptions) {
-		if env.SharedCredentialsFile != "" {
-			o.CredentialsFiles = []string{env.SharedCredentialsFile}
-		}
-	})
-	if err != nil || !shared.Credentials.HasKeys() {
-		return key, "", usagef("no access key in profile %q of ~/.aws/credentials: `cairn iam key add USER` prints one, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", profile)
-	}
-	return sigv4.AccessKey{ID: shared.Credentials.AccessKeyID, Secret: shared.Credentials.SecretAccessKey}, region, nil
 }

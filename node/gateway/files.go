@@ -67,7 +67,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 		return nil, err
 	}
 	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, print: hex.EncodeToString(print), region: cfg.Region, targets: targetFinder{peers: cfg.Peers}}
-	f.Day = cmp.Or(cfg.Day, catalog.Day)
+	f.Day, f.Accounts = cmp.Or(cfg.Day, catalog.Day), cfg.IAM
 	f.API, err = efs.New(efs.Config{
 		Files: f.Catalog, IAM: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region, Hosts: cfg.Hosts, Logger: cfg.Requests, Registerer: cfg.Registerer,
 	})

@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/audit"
+	"cairn/fileapi/quota"
 	"cairn/filebucket"
 	"cairn/iam"
 	"cairn/iam/analyzer"
@@ -74,9 +75,12 @@ func Start(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for S3: %w (is another cairn running? choose an address with --s3)", err)
 	}
+	files := quota.New(cfg.Store, cfg.IAM, time.Now, cfg.Logger).Rows(objectapi.Present(cfg.Store))
 	g, err := objectapi.New(objectapi.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
+		Keys: cfg.Keys, Plain: cfg.Plain,
+		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
 		Day: cfg.Day, RestoreTime: cfg.RestoreTime,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
 		Targets: cfg.Targets, Connect: sinks.Open,

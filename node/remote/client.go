@@ -29,13 +29,19 @@ type ClientConfig struct {
 	Nodes      []string // HOST:PORT of the nodes to use; others stand in while none of these serves
 	CA         []byte   // pki.Fingerprint of the cluster's CA
 	Region     string
-	Key        sigv4.AccessKey
+	Key        KeySource
 	Filesystem string // its name or id
 	// AccessPoint is the id of the one to mount through; empty: none.
 	AccessPoint string
 	// Secret is that of a client in another process, in whose place this one will be. Until it
 	// is, see [Client.Continue], it may only ask. nil: it is a client of its own.
 	Secret []byte
+}
+
+// KeySource gives the access key to sign in with. It is asked at each sign-in, every few minutes,
+// and calls wait for it. A [sigv4.AccessKey] gives itself.
+type KeySource interface {
+	Retrieve(context.Context) (sigv4.AccessKey, error)
 }
 
 // Client is the [store.Store] of a process that is not a node, confined to one
@@ -75,7 +81,7 @@ const (
 )
 
 // Open signs in. It tries until a node answers or ctx ends, 5 minutes at most.
-// Errors: [store.KindDenied] if the filesystem is not the user's, the key is no
+// Errors: [store.KindDenied] if the policies do not allow the mount, the key is no
 // good, or the server is of another cluster. Close the client.
 func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 	if len(cfg.Nodes) == 0 {
@@ -153,7 +159,7 @@ func (c *Client) hangUp() {
 	}
 }
 
-// Secret returns what makes the cluster take another client of the same user for this one.
+// Secret returns what makes the cluster take another client of the same account for this one.
 func (c *Client) Secret() []byte { return c.nonce[:] }
 
 // Beyond returns how another process can name commands when it goes on in the place of this

@@ -4,10 +4,13 @@
 //
 // # Who may what
 //
-// A client signs in with a user's access key (Signature Version 4, as clients of
-// Amazon EFS do) for one filesystem, which must be the user's; root may mount all.
-// It gets a token that lasts 5 minutes and is renewed: that long a removed key or
-// user still works. The node shows a certificate of the cluster's CA, whose
+// A client signs in with an access key or temporary credentials (Signature Version 4, as
+// clients of Amazon EFS do) for one filesystem; package guard decides. It gets a token that
+// lasts 5 minutes and is renewed. The token says who he is, and each node decides by the
+// policies again when its last decision is a second old. One that is refused then signs in
+// again, with whatever credentials he has by now.
+//
+// The node shows a certificate of the cluster's CA, whose
 // fingerprint the client was given, before the client sends anything. With the token comes the data
 // key of an encrypted filesystem; see docs/design/2026-12-file-encryption.md.
 //
@@ -37,7 +40,7 @@
 //
 // A command is named (client, seq), as those of nodes are, and keeps its name when
 // it is sent again, to whichever node; the group that runs it knows what it has
-// run. The number of the client follows from the user, the filesystem and a secret
+// run. The number of the client follows from the account, the filesystem and a secret
 // of the client's: nobody can take another's, and it stays through renewals. Groups
 // remember a client for 24 hours after its last command, and a call is repeated
 // for 12 at most, if its context does not end before. So:

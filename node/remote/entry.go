@@ -79,13 +79,17 @@ func (c *Client) token(ctx context.Context, node string) (string, error) {
 func (c *Client) signIn(ctx context.Context, node string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, transferTime(0))
 	defer cancel()
+	key, err := c.cfg.Key.Retrieve(ctx)
+	if err != nil {
+		return "", err
+	}
 	began := time.Now()
 	query := uri.Query{{Name: "client", Value: hex.EncodeToString(c.nonce[:])}, {Name: "filesystem", Value: c.cfg.Filesystem}}
 	if c.cfg.AccessPoint != "" {
 		query = append(query, uri.Param{Name: "accesspoint", Value: c.cfg.AccessPoint})
 	}
 	signed := &sigv4.Request{Method: http.MethodPost, Path: pathSession, Query: query, Host: node, Header: http.Header{}}
-	c.cfg.Key.Sign(signed, c.cfg.Region, service, began)
+	key.Sign(signed, c.cfg.Region, service, began)
 	var s pb.RemoteSession
 	path := pathSession + "?" + string(query.AppendCanonical(nil, ""))
 	if err := c.exchange(ctx, node, signed.Header, &request{path: path, reply: &s}); err != nil {

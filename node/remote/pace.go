@@ -26,7 +26,7 @@ func metered(n, oneIn int64) uint64 { return uint64(max(n, leastMetered) / oneIn
 // all of its time still before it then, in the context that is returned; end that. It is to take no
 // memory of the node before. The client is told that it waits, and so does not give the node up.
 func (s *Server) pace(ctx context.Context, c *call, v *session, bytes uint64, small bool) (context.Context, context.CancelFunc, error) {
-	turn := s.limits.Enter(ctx, v.FS, v.name, bytes, small)
+	turn := s.limits.Enter(ctx, v.FS, v.Filesystem, bytes, small)
 	if turn == nil {
 		return ctx, func() {}, nil
 	}
@@ -54,7 +54,7 @@ func (s *Server) pace(ctx context.Context, c *call, v *session, bytes uint64, sm
 // paceCommand is pace for a command, if it moves data. It counts as small: groups remember what a
 // client did behind a command that waits.
 func (s *Server) paceCommand(ctx context.Context, c *call, v *session) (context.Context, context.CancelFunc, error) {
-	if c.left < machine.Prefix || !s.limits.Limited(ctx, v.FS, v.name) {
+	if c.left < machine.Prefix || !s.limits.Limited(ctx, v.FS, v.Filesystem) {
 		return ctx, func() {}, nil
 	}
 	first, err := c.peek(machine.Prefix)

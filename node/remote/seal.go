@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/json"
 	"time"
 
 	"cairn/fileapi/guard"
@@ -14,8 +15,7 @@ import (
 // session is what a client was let in for. Its number names the client's commands.
 type session struct {
 	guard.Mount
-	name    string // of the filesystem
-	expires time.Time
+	Expires time.Time
 }
 
 // seals make what is given to clients recognizable at every node: all have the
@@ -26,7 +26,7 @@ type seals struct{ key []byte }
 const (
 	sealClient  = 2
 	sealReceipt = 3
-	sealSession = 4
+	sealSession = 5 // 4 was for tokens without a caller
 )
 
 func newSeals(clusterKey [32]byte) seals {
@@ -43,27 +43,21 @@ func (s seals) over(b []byte) []byte {
 const nonceSize = 16
 
 // clientNumber returns the number that names a client's commands. It follows from
-// who signs in, for which filesystem, and a nonce that the client keeps as long as
+// the account that signs in, for which filesystem, and a nonce that the client keeps as long as
 // it lives: so it has the same number at every node and after each renewal, and
 // nobody can get another's. The numbers of nodes are below 2^32, those that
 // join have the top bit; this one has the second.
-func (s seals) clientNumber(ns store.NS, nonce [nonceSize]byte, user string) uint64 {
+func (s seals) clientNumber(ns store.NS, nonce [nonceSize]byte, account string) uint64 {
 	b := binary.BigEndian.AppendUint64([]byte{sealClient}, uint64(ns))
-	b = append(append(b, nonce[:]...), user...)
+	b = append(append(b, nonce[:]...), account...)
 	return binary.BigEndian.Uint64(s.over(b))>>2 | 1<<62
 }
 
-// sessionHead is the length of a token before the filesystem's name:
-// u8 sealSession | u64 client | u64 ns | i64 expires ms | u8 length | name | grant | 32 B seal.
-const sessionHead = 1 + 8 + 8 + 8 + 1
-
-func (s seals) token(v *session) string {
-	b := binary.BigEndian.AppendUint64([]byte{sealSession}, v.Client)
-	b = binary.BigEndian.AppendUint64(b, uint64(v.FS))
-	b = binary.BigEndian.AppendUint64(b, uint64(v.expires.UnixMilli()))
-	b = append(append(b, byte(len(v.name))), v.name...)
-	b = append(b, v.Encode()...)
-	return base64.RawURLEncoding.EncodeToString(append(b, s.over(b)...))
+// token returns u8 sealSession | the session in JSON | 32 B seal. It has no secret.
+func (s seals) token(v *session) (string, error) {
+	text, err := json.Marshal(v)
+	b := append([]byte{sealSession}, text...)
+	return base64.RawURLEncoding.EncodeToString(append(b, s.over(b)...)), err
 }
 
 // reasonSession marks a refusal that signing in again may mend.
@@ -75,24 +69,16 @@ func badToken(err error) bool {
 	return store.Is(err, store.KindDenied) && store.ReasonOf(err) == reasonSession
 }
 
-// open returns the session of a token.
-func (s seals) open(token string, now time.Time) (*session, error) {
+func signInAgain(cause error, hint string) error {
+	return &store.Error{Op: "call", Kind: store.KindDenied, Reason: reasonSession, Err: cause, Hint: hint}
+}
+
+// open returns the session of a token, as it was when the token was made.
+func (s seals) open(token string) (*session, error) {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(token)
-	end := len(b) - sha256.Size
-	if err != nil || end < sessionHead || b[0] != sealSession || !hmac.Equal(b[end:], s.over(b[:end])) {
-		return nil, &store.Error{Op: "call", Kind: store.KindDenied, Reason: reasonSession, Hint: "sign in first"}
-	}
-	behind := sessionHead + int(b[sessionHead-1])
-	grant, err := guard.Decode(b[behind:end])
-	if err != nil {
-		return nil, err
-	}
-	v := &session{
-		guard.Mount{Client: binary.BigEndian.Uint64(b[1:]), FS: store.NS(binary.BigEndian.Uint64(b[9:])), Grant: *grant},
-		string(b[sessionHead:behind]), time.UnixMilli(int64(binary.BigEndian.Uint64(b[17:]))),
-	}
-	if !now.Before(v.expires) {
-		return nil, &store.Error{Op: "call", Kind: store.KindDenied, Reason: reasonSession, Hint: "the session is over; sign in again"}
+	end, v := len(b)-sha256.Size, &session{}
+	if err != nil || end < 1 || b[0] != sealSession || !hmac.Equal(b[end:], s.over(b[:end])) || json.Unmarshal(b[1:end], v) != nil {
+		return nil, signInAgain(nil, "sign in first")
 	}
 	return v, nil
 }

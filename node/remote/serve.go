@@ -4,47 +4,72 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"time"
 
-	"cairn/fileapi/guard"
 	"cairn/fileapi/machine"
+	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/internal/uri"
 	pb "cairn/proto"
 	"cairn/store"
 )
 
-// signIn lets a user in who has signed the request, if he may mount the filesystem.
+// signIn lets in who has signed the request, if the policies allow the mount.
 func (s *Server) signIn(ctx context.Context, c *call) error {
+	var a attempt
+	reply, err := s.enter(ctx, c, &a)
+	if err == nil || store.Is(err, store.KindDenied) {
+		s.record(ctx, c, &a, err)
+	}
+	if err != nil {
+		return err
+	}
+	return c.reply(reply)
+}
+
+func (s *Server) enter(ctx context.Context, c *call, a *attempt) (*pb.RemoteSession, error) {
 	const op = "sign in"
-	now := s.cfg.Clock()
+	from := iam.OriginOf(c.request, s.cfg.Region, s.cfg.Clock())
 	query, err := uri.ParseQuery(c.request.URL.RawQuery)
 	if err != nil {
-		return store.Errorf(store.KindInvalid, op, "%w", err)
+		return nil, store.Errorf(store.KindInvalid, op, "%w", err)
 	}
-	nonce, err := hex.DecodeString(query.Get("client"))
+	a.client, a.filesystem, a.accessPoint = query.Get("client"), query.Get("filesystem"), query.Get("accesspoint")
+	nonce, err := hex.DecodeString(a.client)
 	if err != nil || len(nonce) != nonceSize {
-		return store.Errorf(store.KindInvalid, op, "client is not %d hex digits", 2*nonceSize)
+		return nil, store.Errorf(store.KindInvalid, op, "client is not %d hex digits", 2*nonceSize)
 	}
-	who, err := s.signers.Authenticate(ctx, &sigv4.Request{
-		Method: c.request.Method, Path: c.request.URL.Path, Query: query, Host: c.request.Host, Header: c.request.Header,
-	}, now)
+	signed := &sigv4.Request{Method: c.request.Method, Path: c.request.URL.Path, Query: query, Host: c.request.Host, Header: c.request.Header}
+	if err := s.identify(ctx, signed, from.Time, a); err != nil {
+		return nil, err
+	}
+	if a.found, a.mount, err = s.guard.Enter(ctx, a.who, from, a.filesystem, a.accessPoint); err != nil {
+		return nil, err
+	}
+	key, err := a.found.DataKey(iam.WithCaller(ctx, a.who, from), s.cfg.Keys)
 	if err != nil {
+		return nil, err
+	}
+	a.mount.Client = s.seals.clientNumber(a.found.NS, [nonceSize]byte(nonce), a.who.CanonicalID)
+	token, err := s.seals.token(&session{*a.mount, from.Time.Add(sessionLife)})
+	return &pb.RemoteSession{Token: token, Ns: uint64(a.found.NS), LifeMs: sessionLife.Milliseconds(), DataKey: key}, err
+}
+
+// identify finds out who has signed an attempt.
+func (s *Server) identify(ctx context.Context, signed *sigv4.Request, now time.Time, a *attempt) error {
+	const op = "sign in"
+	who, err := s.signers.Authenticate(ctx, signed, now)
+	if err != nil {
+		if claim, _ := sigv4.Parse(signed); claim != nil {
+			a.claimed = claim.AccessKey
+		}
 		return refuse(op, err)
 	}
 	if who == nil {
 		return &store.Error{Op: op, Kind: store.KindDenied, Hint: "the request is not signed"}
 	}
-	fs, grant, err := s.guard.Enter(ctx, who.Identity, query.Get("filesystem"), query.Get("accesspoint"))
-	if err != nil {
-		return err
-	}
-	key, err := fs.DataKey(ctx, s.cfg.Keys)
-	if err != nil {
-		return err
-	}
-	client := s.seals.clientNumber(fs.NS, [nonceSize]byte(nonce), who.CanonicalID)
-	v := &session{guard.Mount{Client: client, FS: fs.NS, Grant: *grant}, fs.Name, now.Add(sessionLife)}
-	return c.reply(&pb.RemoteSession{Token: s.seals.token(v), Ns: uint64(v.FS), LifeMs: sessionLife.Milliseconds(), DataKey: key})
+	a.who = who.Identity
+	return nil
 }
 
 // refuse is the error of a request whose signature is not good.
@@ -53,7 +78,11 @@ func refuse(op string, err error) error {
 	if !errors.As(err, &bad) {
 		return err
 	}
-	return &store.Error{Op: op, Kind: store.KindDenied, Reason: string(bad.Code), Hint: "check access key, region and clock"}
+	hint := "check access key, session token, region and clock"
+	if bad.Code == sigv4.ExpiredToken {
+		hint = "the temporary credentials have expired; mount with ones that renew themselves: see `cairn mount --help`"
+	}
+	return &store.Error{Op: op, Kind: store.KindDenied, Reason: string(bad.Code), Hint: hint}
 }
 
 // take reads the rest of a call into memory that room bounds; release gives it back.
@@ -106,6 +135,9 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	defer release()
+	if v, err = s.review(ctx, c); err != nil {
+		return err
+	}
 	if cmd, err = s.guard.Command(ctx, &v.Mount, cmd); err != nil {
 		return err
 	}
@@ -127,6 +159,9 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	defer release()
+	if v, err = s.review(ctx, c); err != nil {
+		return err
+	}
 	query, answered, err := s.guard.Query(ctx, &v.Mount, query)
 	if err != nil {
 		return err

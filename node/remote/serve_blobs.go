@@ -20,6 +20,9 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	if n < 1 || n > store.MaxBlob || q.Class > uint32(store.ClassArchive) {
 		return store.Errorf(store.KindInvalid, op, "payload of %d bytes, class %d", n, q.Class)
 	}
+	if err := s.guard.Store(ctx, &v.Mount); err != nil {
+		return err
+	}
 	ctx, end, err := s.pace(ctx, c, v, metered(n, 1), n <= smallCall)
 	if err != nil {
 		return err
@@ -71,6 +74,9 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 		return busy(err)
 	}
 	defer s.payloads.Release(int64(q.N))
+	if _, err := s.review(ctx, c); err != nil {
+		return err
+	}
 	allowed := make(chan error, 1)
 	go func() { allowed <- s.owners.check(ctx, ref.Blob, v.FS) }()
 	b, err := s.cfg.Store.Get(ctx, ref, int(q.Off), int(q.N))
@@ -101,12 +107,12 @@ func (s *Server) name(ctx context.Context, c *call, v *session) error {
 	if q.Linear {
 		read = s.cfg.Store.ReadName
 	}
-	n, err := read(ctx, store.NameFilesystem, v.name)
+	n, err := read(ctx, store.NameFilesystem, v.Filesystem)
 	if err != nil {
 		return err
 	}
 	if store.MakeNS(store.KindFile, n.ID) != v.FS { // another one has the name now
-		return &store.Error{Op: "read name", Kind: store.KindNotFound, Resource: v.name}
+		return &store.Error{Op: "read name", Kind: store.KindNotFound, Resource: v.Filesystem}
 	}
 	n.Attrs = v.Encode()
 	return c.reply(root.RowOfName(n))

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/semaphore"
 
+	"cairn/audit"
 	"cairn/fileapi/guard"
 	"cairn/fileapi/qos"
 	"cairn/iam"
@@ -28,7 +29,8 @@ type Config struct {
 	TLS    *tls.Config // the node's, of pki.Credentials
 	Store  store.Relay
 	Users  *iam.Service
-	Keys   *kms.Service // opens the data keys of encrypted filesystems
+	Keys   *kms.Service   // opens the data keys of encrypted filesystems
+	Audit  audit.Recorder // is told of sign-ins; nil: nobody is
 	Region string
 	Key    [32]byte // the cluster's: sessions and receipts hold at every node
 	Clock  func() time.Time
@@ -40,8 +42,8 @@ type Config struct {
 }
 
 const (
-	// sessionLife is how long a client may go on after its access key was removed, or the
-	// filesystem's key disabled.
+	// sessionLife is how long a client may go on after the filesystem's key was disabled, or kept
+	// from it.
 	sessionLife = 5 * time.Minute
 	// callTime bounds what a call may take once it has arrived.
 	callTime = 2 * time.Minute
@@ -50,7 +52,7 @@ const (
 
 	headerTime    = 10 * time.Second
 	idleTime      = 2 * time.Minute
-	maxHTTPHeader = 8 << 10
+	maxHTTPHeader = 8<<10 + iam.MaxToken
 
 	// maxPayloads and maxCommands bound the memory of all calls, in bytes: blobs on
 	// their way, and commands and queries, which must not wait for them.
@@ -65,6 +67,8 @@ type Server struct {
 	signers  *sigv4.Authenticator
 	guard    *guard.Guard
 	limits   *qos.Limits
+	reviews  reviews
+	recorded recorded
 	owners   owners
 	readings readings
 	payloads *semaphore.Weighted
@@ -97,7 +101,7 @@ func newServer(cfg Config) *Server {
 	s := &Server{
 		cfg: cfg, seals: newSeals(cfg.Key), signers: sigv4.NewAuthenticator(cfg.Users, cfg.Region, service),
 		payloads: semaphore.NewWeighted(maxPayloads), commands: semaphore.NewWeighted(maxCommands),
-		guard: guard.New(cfg.Store, cfg.Region, cfg.Logger), limits: qos.New(cfg.Store, cfg.Logger), metrics: newMetrics(),
+		guard: guard.New(cfg.Store, cfg.Users, cfg.Region, cfg.Clock, cfg.Logger), limits: qos.New(cfg.Store, cfg.Logger), metrics: newMetrics(),
 	}
 	s.owners.find = cfg.Store.Owner
 	protocols := new(http.Protocols)
@@ -145,7 +149,7 @@ func (s *Server) routes() http.Handler {
 		ended := s.metrics.counted(path)
 		m.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
 			s.answer(w, r, ended, func(ctx context.Context, c *call) error {
-				v, err := s.seals.open(r.Header.Get("Authorization"), s.cfg.Clock())
+				v, err := s.admit(ctx, c)
 				if err != nil {
 					return err
 				}

@@ -47,7 +47,12 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 		l := &pipes{make(chan net.Conn), make(chan struct{})}
 		served := make(chan error, 1)
 		go func() { served <- s.http.Serve(l) }()
-		v := &session{Mount: guard.Mount{FS: store.MakeNS(store.KindFile, 1)}, expires: time.Now().Add(time.Hour)}
+		root, err := c.users.Authenticate(t.Context(), c.root.ID)
+		require.NoError(t, err)
+		c.filesystem("home", root.CanonicalID)
+		v := &session{guard.Mount{FS: store.MakeNS(store.KindFile, 1), Filesystem: "home", Who: root.Reference()}, time.Now().Add(time.Hour)}
+		token, err := s.seals.token(v)
+		require.NoError(t, err)
 		p, err := st.Put(t.Context(), store.Owner{NS: v.FS}, store.ClassStandard, make([]byte, store.MaxBlob))
 		require.NoError(t, err)
 		const clients = 2 * maxPayloads / store.MaxBlob
@@ -55,7 +60,7 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 		for range clients {
 			near, far := net.Pipe()
 			l.conns <- far
-			begin(near, s.seals.token(v), p)
+			begin(near, token, p)
 			ends = append(ends, near)
 		}
 		synctest.Wait()

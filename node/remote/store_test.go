@@ -11,6 +11,7 @@ import (
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/guard"
+	"cairn/iam"
 	"cairn/store"
 	"cairn/store/storetest"
 )
@@ -151,23 +152,21 @@ func TestOthersAreOutOfReach(t *testing.T) {
 // A token of another filesystem, or of none, opens nothing.
 func TestForgedTokens(t *testing.T) {
 	now := newSeals([32]byte{1})
-	m := guard.Mount{Client: 5, FS: store.MakeNS(store.KindFile, 7), Grant: guard.Grant{Root: 9, User: &catalog.User{UID: 1000}}}
-	v := &session{m, "fs", epoch}
-	token := now.token(v)
-	got, err := now.open(token, epoch.Add(-1))
+	m := guard.Mount{Client: 1<<62 + 5, Filesystem: "fs", Who: iam.Reference{Account: "alice"}, FS: store.MakeNS(store.KindFile, 7), Grant: guard.Grant{Root: 9, User: &catalog.User{UID: 1000}}}
+	token, err := now.token(&session{m, epoch})
+	require.NoError(t, err)
+	got, err := now.open(token)
 	require.NoError(t, err)
 	require.Equal(t, m, got.Mount)
-	require.Equal(t, v.name, got.name)
-	_, err = now.open(token, epoch)
-	denies(t, err)
-	_, err = newSeals([32]byte{2}).open(token, epoch.Add(-1))
+	require.True(t, epoch.Equal(got.Expires))
+	_, err = newSeals([32]byte{2}).open(token)
 	denies(t, err)
 	for i := range token {
 		b := []byte(token)
 		b[i] = 'A' + (b[i]-'A'+1)%26
-		_, err = now.open(string(b), epoch.Add(-1))
+		_, err = now.open(string(b))
 		denies(t, err)
-		_, err = now.open(token[:i], epoch.Add(-1))
+		_, err = now.open(token[:i])
 		denies(t, err)
 	}
 }

@@ -2,10 +2,12 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -45,12 +47,14 @@ func testFilesAWS(t *testing.T, c *testproc.Cluster, _, _ string) {
 	require.ErrorIs(t, err, syscall.EACCES, "root is user 1000 here")
 
 	efs("put-file-system-policy", "--file-system-id", made.FileSystemId, "--policy",
-		`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"elasticfilesystem:ClientMount"}]}`)
+		`{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":{"AWS":"*"},"Action":"elasticfilesystem:ClientWrite"}]}`)
 	reader := mountAt(t, c, "shared", t.TempDir(), "--accesspoint", made.AccessPointId)
 	got, err := os.ReadFile(filepath.Join(reader, "new"))
 	require.NoError(t, err)
 	require.Len(t, got, 1<<20)
 	require.ErrorIs(t, os.Remove(filepath.Join(reader, "new")), syscall.EROFS)
+	require.Eventually(t, func() bool { return errors.Is(os.Chmod(filepath.Join(whole, "web"), 0o750), syscall.EROFS) },
+		toolTime(), 100*time.Millisecond, "so is a mount that was there before")
 
 	efs("put-lifecycle-configuration", "--file-system-id", made.FileSystemId, "--lifecycle-policies", "TransitionToIA=AFTER_30_DAYS", "TransitionToPrimaryStorageClass=AFTER_1_ACCESS")
 	require.Contains(t, aws.run(t, "efs", "describe-lifecycle-configuration", "--file-system-id", made.FileSystemId), "AFTER_30_DAYS")
