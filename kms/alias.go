@@ -3,7 +3,7 @@ package kms
 import (
 	"context"
 	"fmt"
-	"slices"
+	"regexp"
 	"strings"
 
 	"cairn/store"
@@ -13,121 +13,128 @@ const (
 	aliasPrefix = "alias/"
 	// ownPrefix begins the aliases of the services' default keys.
 	ownPrefix = "alias/aws/"
+	// maxAliases is how many a key may have.
+	maxAliases = 50
 )
 
-// The aliases of the keys that volumes, filesystems and objects have if no other is asked for.
-const (
-	EBS = ownPrefix + "ebs"
-	EFS = ownPrefix + "elasticfilesystem"
-	S3  = ownPrefix + "s3"
-)
+var aliasForm = regexp.MustCompile(`^alias/[A-Za-z0-9/_-]{1,250}$`)
 
-// Targets is the alias of the key that seals the secrets of S3's targets.
-const Targets = ownPrefix + "targets"
-
-// defaults are the aliases whose keys are made when they are first asked for.
-var defaults = []string{EBS, EFS, S3, Targets}
-
-// Create makes a key. An alias, with or without "alias/" before it, may be empty.
-// Errors: [store.KindExists] if there is a key of that alias, [store.KindInvalid].
-func (s *Service) Create(ctx context.Context, alias string) (Key, error) {
-	if alias != "" {
-		alias = aliasPrefix + strings.TrimPrefix(alias, aliasPrefix)
-		if !validAlias(alias) || strings.HasPrefix(alias, ownPrefix) {
-			return Key{}, &store.Error{
-				Op: "create key", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.80q", alias),
-				Hint: `an alias has 1 to 250 letters, digits and /_- and does not begin with "aws/"`,
-			}
-		}
-	}
-	k, fresh, err := s.create(ctx, alias)
-	if err == nil && !fresh {
-		err = &store.Error{Op: "create key", Kind: store.KindExists, Resource: alias, Hint: "see: cairn key list"}
-	}
-	return k, err
+// Alias is a name that an account has for one of its keys.
+type Alias struct {
+	Name    string // with "alias/"
+	Key     string
+	Created store.Time
 }
 
-// create makes a key unless the alias has one; it returns that of the alias.
-func (s *Service) create(ctx context.Context, alias string) (k Key, fresh bool, err error) {
-	id := newID()
-	if alias != "" {
-		n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: alias, Owner: id})
-		if err != nil && !store.Is(err, store.KindExists) {
-			return Key{}, false, err
-		}
-		id = n.Owner
+// aliasName returns the name of an alias's entry.
+func aliasName(account, alias string) string {
+	if account == clusterAccount {
+		return alias
 	}
-	e := &entry{state: Enabled}
-	s.addVersion(id, e)
-	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKey, Name: id, Attrs: e.encode()})
-	if fresh = err == nil; store.Is(err, store.KindExists) {
-		e, err = decodeEntry(n)
-	}
-	if err != nil {
-		return Key{}, false, err
-	}
-	return keyOf(n, e), fresh, nil
+	return account + "/" + alias
 }
 
-// Resolve returns the id of a key that is named by its id, an alias, or the ARN of
-// either. The default key of a service is made when it is first asked for.
-func (s *Service) Resolve(ctx context.Context, name string) (string, error) {
-	if strings.HasPrefix(name, "arn:") {
-		name = strings.TrimPrefix(name[strings.LastIndexByte(name, ':')+1:], "key/")
+// checkAlias refuses what a user may not call a key.
+func checkAlias(alias string) error {
+	if aliasForm.MatchString(alias) && !strings.HasPrefix(alias, ownPrefix) {
+		return nil
 	}
-	if _, ok := parseID(name); ok {
-		_, _, err := s.lookup(ctx, name)
-		return name, err
+	return &store.Error{
+		Op: "name key", Kind: store.KindInvalid, Reason: ReasonAlias, Resource: fmt.Sprintf("%.80q", alias),
+		Hint: `an alias is "alias/" and 1 to 250 letters, digits and /_- that do not begin with "aws/"`,
 	}
-	alias := aliasPrefix + strings.TrimPrefix(name, aliasPrefix)
-	if !validAlias(alias) {
-		return "", noKey(fmt.Sprintf("%.80q", name))
+}
+
+// Aliases lists the aliases of an owner ("": the cluster) by name.
+func (s *Service) Aliases(ctx context.Context, owner string) (all []Alias, err error) {
+	prefix := aliasName(accountOf(owner), aliasPrefix)
+	err = s.each(ctx, store.NameKeyAlias, "", prefix, func(n store.Name) error {
+		all = append(all, Alias{aliasPrefix + n.Name[len(prefix):], n.Owner, n.Created})
+		return nil
+	})
+	return all, err
+}
+
+// Alias returns an alias of an owner that is not a service's. Errors: [ReasonAlias], [ReasonKey].
+func (s *Service) Alias(ctx context.Context, owner, alias string) (Alias, error) {
+	n, err := s.readAlias(ctx, owner, alias)
+	return Alias{alias, n.Owner, n.Created}, err
+}
+
+func (s *Service) readAlias(ctx context.Context, owner, alias string) (store.Name, error) {
+	if err := checkAlias(alias); err != nil {
+		return store.Name{}, err
 	}
-	n, err := s.names.Lookup(ctx, store.NameKeyAlias, alias)
-	if err == nil {
-		_, _, err = s.lookup(ctx, n.Owner)
-	}
+	n, err := s.names.ReadName(ctx, store.NameKeyAlias, aliasName(accountOf(owner), alias))
 	if store.Is(err, store.KindNotFound) {
-		if !slices.Contains(defaults, alias) {
-			return "", noKey(alias)
-		}
-		k, _, err := s.create(ctx, alias)
-		return k.ID, err
+		err = noKey(alias)
 	}
-	return n.Owner, err
+	return n, err
 }
 
-func noKey(name string) error {
-	return &store.Error{Op: "find key", Kind: store.KindNotFound, Reason: ReasonKey, Resource: name, Hint: "see: cairn key list"}
+// CreateAlias gives a key another name in its account. Errors: [store.KindExists], [ReasonAlias].
+func (s *Service) CreateAlias(ctx context.Context, alias, id string) error {
+	if err := checkAlias(alias); err != nil {
+		return err
+	}
+	e, err := s.nameable(ctx, id)
+	if err != nil {
+		return err
+	}
+	_, err = s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: aliasName(accountOf(e.Owner), alias), Owner: id})
+	if store.Is(err, store.KindExists) {
+		err = &store.Error{Op: "name key", Kind: store.KindExists, Resource: alias}
+	}
+	return err
 }
 
-func validAlias(s string) bool {
-	if len(s) <= len(aliasPrefix) || len(s) > 256 {
-		return false
+// MoveAlias has an alias name another key of its account. If it does not name a.Key any more,
+// the error is [store.KindConflict].
+func (s *Service) MoveAlias(ctx context.Context, a Alias, id string) error {
+	e, err := s.nameable(ctx, id)
+	if err != nil {
+		return err
 	}
-	for i := range len(s) {
-		switch c := s[i]; {
-		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', c == '/', c == '_', c == '-':
-		default:
-			return false
-		}
+	n, err := s.unchanged(ctx, e.Owner, a)
+	if err == nil {
+		n.Owner = id
+		_, err = s.names.UpdateName(ctx, n)
 	}
-	return true
+	return err
 }
 
-// IsDefault reports whether a key is the default one of a service.
-func (s *Service) IsDefault(ctx context.Context, id string) (bool, error) {
-	for _, alias := range defaults {
-		n, err := s.names.Lookup(ctx, store.NameKeyAlias, alias)
-		if err == nil && n.Owner == id {
-			return true, nil
-		}
-		if err != nil && !store.Is(err, store.KindNotFound) {
-			return false, err
-		}
+// DeleteAlias removes an alias of an owner. If it does not name a.Key any more, the error is
+// [store.KindConflict].
+func (s *Service) DeleteAlias(ctx context.Context, owner string, a Alias) error {
+	n, err := s.unchanged(ctx, owner, a)
+	if err != nil {
+		return err
 	}
-	return false, nil
+	return s.names.DeleteName(ctx, store.NameKeyAlias, n.Name, n.Gen)
 }
 
-// ARN returns a key's name as AWS writes it. Keys are the cluster's, not an account's.
-func ARN(region, id string) string { return "arn:aws:kms:" + region + ":000000000000:key/" + id }
+// unchanged returns the entry of an alias that still names the key for which the caller was
+// authorized.
+func (s *Service) unchanged(ctx context.Context, owner string, a Alias) (store.Name, error) {
+	n, err := s.readAlias(ctx, owner, a.Name)
+	if err == nil && n.Owner != a.Key {
+		err = store.Errorf(store.KindConflict, "change alias", "%s was given to another key meanwhile; try again", a.Name)
+	}
+	return n, err
+}
+
+// nameable returns a key that may get one more alias.
+func (s *Service) nameable(ctx context.Context, id string) (*entry, error) {
+	e, err := s.entry(ctx, s.names.ReadName, id)
+	if err != nil {
+		return nil, err
+	}
+	if e.State == Deleting {
+		return nil, e.unusable()
+	}
+	have, err := s.names.ListNames(ctx, store.NameKeyAlias, id, "", maxAliases)
+	if len(have) == maxAliases {
+		err = store.Errorf(store.KindTooLarge, "name key", "a key may have %d aliases", maxAliases)
+	}
+	return e, err
+}

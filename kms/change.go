@@ -3,7 +3,6 @@ package kms
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"cairn/store"
@@ -11,50 +10,30 @@ import (
 
 // The time between [Service.Delete] and the end of a key's material.
 const (
-	MinWindow = 7 * 24 * time.Hour
-	MaxWindow = 30 * 24 * time.Hour
+	MinWindow = 7 * day
+	MaxWindow = 30 * day
 )
 
-// Rotate gives a key new material, which is used from now on. What it sealed before
-// stays readable.
-func (s *Service) Rotate(ctx context.Context, id string) (Key, error) {
-	return s.change(ctx, id, func(e *entry) error {
-		if e.state != Enabled {
-			return unusable(id, e)
-		}
-		if len(e.versions) == maxVersions {
-			return store.Errorf(store.KindTooLarge, "rotate key", "%s has %d versions; make another key", id, maxVersions)
-		}
-		s.addVersion(id, e)
-		return nil
-	})
-}
+const day = 24 * time.Hour
 
 // Disable makes a key useless until it is enabled: nothing is sealed under it, and data
 // keys that are not in use already cannot be had.
-func (s *Service) Disable(ctx context.Context, id string) (Key, error) {
+func (s *Service) Disable(ctx context.Context, id string) (Key, error) { return s.turn(ctx, id, Disabled) }
+
+// Enable makes a key that is disabled usable again.
+func (s *Service) Enable(ctx context.Context, id string) (Key, error) { return s.turn(ctx, id, Enabled) }
+
+func (s *Service) turn(ctx context.Context, id string, to State) (Key, error) {
 	return s.change(ctx, id, func(e *entry) error {
-		if e.state != Enabled && e.state != Disabled {
-			return unusable(id, e)
+		if e.State == Deleting {
+			return e.unusable()
 		}
-		e.state = Disabled
+		e.State = to
 		return nil
 	})
 }
 
-// Enable makes a key usable again. It ends a deletion that has not taken place.
-func (s *Service) Enable(ctx context.Context, id string) (Key, error) {
-	return s.change(ctx, id, func(e *entry) error {
-		due, err := s.due(ctx, e)
-		if due { // Purge may have begun
-			return noKey(id)
-		}
-		e.state, e.deletion = Enabled, 0
-		return err
-	})
-}
-
-// Delete disables a key and has [Service.Purge] delete it when the window has passed.
+// Delete disables a key and has [Service.Tidy] delete it when the window has passed.
 // All that was sealed under it is lost then.
 func (s *Service) Delete(ctx context.Context, id string, window time.Duration) (Key, error) {
 	if window < MinWindow || window > MaxWindow {
@@ -65,53 +44,65 @@ func (s *Service) Delete(ctx context.Context, id string, window time.Duration) (
 		return Key{}, err
 	}
 	return s.change(ctx, id, func(e *entry) error {
-		if e.state == Deleting && now >= e.deletion { // Purge may have begun
-			return noKey(id)
+		if e.State == Deleting {
+			return e.unusable()
 		}
-		e.state, e.deletion = Deleting, now+store.Time(window.Milliseconds())
+		e.State, e.Deletion = Deleting, now+store.Time(window.Milliseconds())
 		return nil
 	})
 }
 
-// Purge deletes the keys whose time has come. It goes on behind what fails.
-func (s *Service) Purge(ctx context.Context) error {
+// CancelDeletion ends a deletion whose time has not come, and leaves the key disabled.
+func (s *Service) CancelDeletion(ctx context.Context, id string) (Key, error) {
+	return s.change(ctx, id, func(e *entry) error {
+		if e.State != Deleting {
+			return &store.Error{Op: "keep key", Kind: store.KindDenied, Reason: ReasonKeyState, Resource: id, Err: errors.New("it is not pending deletion")}
+		}
+		now, err := s.clock(ctx)
+		if err == nil && now >= e.Deletion { // Tidy may have begun
+			return noKey(id)
+		}
+		e.State, e.Deletion = Disabled, 0
+		return err
+	})
+}
+
+// Tidy deletes and rotates the keys whose time has come. It goes on behind what fails.
+func (s *Service) Tidy(ctx context.Context) error {
 	var errs []error
-	err := s.each(ctx, store.NameKey, "", func(n store.Name) error {
-		errs = append(errs, s.purge(ctx, n))
+	var now store.Time // the registry's, once it is needed
+	err := s.each(ctx, store.NameKey, "", "", func(n store.Name) error {
+		e, err := decodeEntry(n)
+		if err == nil && e.State == Deleting && now == 0 {
+			now, err = s.clock(ctx)
+		}
+		switch {
+		case err != nil:
+		case e.State == Deleting && now >= e.Deletion:
+			err = s.purge(ctx, n)
+		case s.rotationDue(&e.Key):
+			err = s.rotateIfDue(ctx, e.ID)
+		}
+		errs = append(errs, err)
 		return nil
 	})
 	return errors.Join(append(errs, err)...)
 }
 
 func (s *Service) purge(ctx context.Context, n store.Name) error {
-	e, err := decodeEntry(n)
-	if err != nil {
-		return err
-	}
-	if due, err := s.due(ctx, e); err != nil || !due {
-		return err
-	}
-	if err := s.each(ctx, store.NameKeyAlias, n.Name, func(a store.Name) error {
+	if err := s.each(ctx, store.NameKeyAlias, n.Name, "", func(a store.Name) error {
 		return s.names.DeleteName(ctx, store.NameKeyAlias, a.Name, a.Gen)
 	}); err != nil {
 		return err
 	}
-	n.Attrs = (&entry{state: Deleted}).encode()
-	_, err = s.names.UpdateName(ctx, n)
+	n.Attrs = (&entry{Key: Key{State: Deleted}}).encode()
+	_, err := s.names.UpdateName(ctx, n)
+	s.entries.Delete(n.Name)
 	return err
 }
 
-// due reports whether a key is to be deleted now.
-func (s *Service) due(ctx context.Context, e *entry) (bool, error) {
-	if e.state != Deleting {
-		return false, nil
-	}
-	now, err := s.clock(ctx)
-	return err == nil && now >= e.deletion, err
-}
-
-// clock returns the registry's time, which it tells of new names. Keys go by it: a process
-// whose own clock is wrong must not end one before its day. Who dies here leaves a name
+// clock returns the registry's time, which it tells of new names. Deletions go by it: a process
+// whose own clock is wrong must not end a key before its day. Who dies here leaves a name
 // that nobody looks up.
 func (s *Service) clock(ctx context.Context) (store.Time, error) {
 	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: "now/" + newID()})
@@ -119,6 +110,17 @@ func (s *Service) clock(ctx context.Context) (store.Time, error) {
 		return 0, err
 	}
 	return n.Created, s.names.DeleteName(ctx, store.NameKeyAlias, n.Name, n.Gen)
+}
+
+// edit changes the settings of a key that is not going to be deleted.
+func (s *Service) edit(ctx context.Context, id string, f func(*Key) error) error {
+	_, err := s.change(ctx, id, func(e *entry) error {
+		if e.State == Deleting {
+			return e.unusable()
+		}
+		return f(&e.Key)
+	})
+	return err
 }
 
 // change makes a change of a key that exists. If another comes first, f sees that.
@@ -129,7 +131,7 @@ func (s *Service) change(ctx context.Context, id string, f func(*entry) error) (
 			return Key{}, err
 		}
 		e, err := decodeEntry(n)
-		if err == nil && e.state == Deleted {
+		if err == nil && e.State == Deleted {
 			err = noKey(id)
 		}
 		if err == nil {
@@ -139,22 +141,8 @@ func (s *Service) change(ctx context.Context, id string, f func(*entry) error) (
 			return Key{}, err
 		}
 		n.Attrs = e.encode()
-		if n, err = s.names.UpdateName(ctx, n); !store.Is(err, store.KindConflict) {
-			return keyOf(n, e), err
+		if _, err = s.names.UpdateName(ctx, n); !store.Is(err, store.KindConflict) {
+			return e.Key, err
 		}
-	}
-}
-
-// Reasons of errors.
-const (
-	ReasonKey      = "key"       // [NotFound] no such key
-	ReasonKeyState = "key-state" // [Denied] the key is disabled or going to be deleted
-	ReasonSealed   = "sealed"    // [Corrupt] not what the key sealed, or for something else
-)
-
-func unusable(id string, e *entry) error {
-	return &store.Error{
-		Op: "use key", Kind: store.KindDenied, Reason: ReasonKeyState, Resource: id,
-		Err: fmt.Errorf("the key is %v", e.state), Hint: "enable it with: cairn key enable " + id,
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"cairn/internal/xgcm"
 	"cairn/store"
 )
 
@@ -22,67 +23,68 @@ const (
 // Context is what a message is for. It must be the same to open it.
 type Context map[string]string
 
-// GenerateDataKey makes a data key, and wraps it under a key.
-func (s *Service) GenerateDataKey(ctx context.Context, id string, c Context) (plain [32]byte, wrapped []byte, err error) {
-	plain = newMaterial()
-	wrapped, err = s.Encrypt(ctx, id, plain[:], c)
-	return plain, wrapped, err
+// NewDataKey makes a data key and returns it wrapped under a key, as [Service.Encrypt] does.
+func (s *Service) NewDataKey(ctx context.Context, id string, u Use) ([]byte, error) {
+	plain := newSecret()
+	return s.Encrypt(ctx, id, plain[:], u.or("GenerateDataKeyWithoutPlaintext"))
 }
 
 // Encrypt seals a message under the newest version of a key. The result says which key
-// that is. Errors: [ReasonKey], [ReasonKeyState].
-func (s *Service) Encrypt(ctx context.Context, id string, message []byte, c Context) ([]byte, error) {
+// that is. Errors: [ReasonKey], [ReasonAccess], [ReasonKeyState].
+func (s *Service) Encrypt(ctx context.Context, id string, message []byte, u Use) ([]byte, error) {
 	if len(message) > MaxMessage {
 		return nil, store.Errorf(store.KindTooLarge, "encrypt", "%d bytes; %d are allowed", len(message), MaxMessage)
 	}
-	e, err := s.usable(ctx, id, 1)
+	e, err := s.usable(ctx, id, 1, u.or("Encrypt"))
 	if err != nil {
 		return nil, err
 	}
-	k, err := s.material(id, e, len(e.versions))
+	material, err := s.material(ctx, e, len(e.Versions))
 	if err != nil {
 		return nil, err
 	}
 	raw, _ := parseID(id) // there is such a key
 	b := append([]byte{sealedFormat}, raw...)
-	b = binary.BigEndian.AppendUint32(b, uint32(len(e.versions)))
-	return k.Seal(b, message, bound(b, c)), nil
+	b = binary.BigEndian.AppendUint32(b, uint32(len(e.Versions)))
+	return xgcm.New(material).Seal(b, message, bound(b, u.Context)), nil
 }
 
-// Decrypt opens what Encrypt or GenerateDataKey sealed for the same context. Errors:
-// [ReasonKeyState], and [ReasonSealed] if anything differs.
-func (s *Service) Decrypt(ctx context.Context, sealed []byte, c Context) ([]byte, error) {
-	if len(sealed) > 0 && sealed[0] != sealedFormat {
-		return nil, &store.Error{Op: "decrypt", Kind: store.KindUnknownFormat, Hint: "a newer version sealed it; upgrade this node"}
-	}
-	if len(sealed) < sealedHead {
-		return nil, notSealed("")
+// Decrypt opens what Encrypt sealed for the same context. Errors: those of Encrypt, and
+// [ReasonSealed] if anything differs.
+func (s *Service) Decrypt(ctx context.Context, sealed []byte, u Use) ([]byte, error) {
+	id, err := KeyOf(sealed)
+	if err != nil {
+		return nil, err
 	}
 	head := sealed[:sealedHead]
-	id, version := formatID(head[1:1+idSize]), binary.BigEndian.Uint32(head[1+idSize:])
+	version := binary.BigEndian.Uint32(head[1+idSize:])
 	if version == 0 || version > maxVersions {
 		return nil, notSealed(id)
 	}
-	e, err := s.usable(ctx, id, int(version))
+	e, err := s.usable(ctx, id, int(version), u.or("Decrypt"))
 	if err != nil {
 		return nil, err
 	}
-	k, err := s.material(id, e, int(version))
+	material, err := s.material(ctx, e, int(version))
 	if err != nil {
 		return nil, err
 	}
-	message, ok := k.Open(sealed[sealedHead:], bound(head, c))
+	message, ok := xgcm.New(material).Open(sealed[sealedHead:], bound(head, u.Context))
 	if !ok {
 		return nil, notSealed(id)
 	}
 	return message, nil
 }
 
-func notSealed(id string) error {
-	return &store.Error{
-		Op: "decrypt", Kind: store.KindCorrupt, Reason: ReasonSealed, Resource: id,
-		Hint: "it was changed, or sealed for something else",
+// KeyOf returns the id of the key that a sealed message claims to be of.
+func KeyOf(sealed []byte) (string, error) {
+	if len(sealed) > 0 && sealed[0] != sealedFormat {
+		return "", &store.Error{Op: "decrypt", Kind: store.KindUnknownFormat, Hint: "a newer version sealed it; upgrade this node"}
 	}
+	if len(sealed) < sealedHead {
+		return "", notSealed("")
+	}
+	return formatID(sealed[1 : 1+idSize]), nil
 }
 
 // bound returns the head of a sealed message and its context, as no other pair has them.
@@ -97,33 +99,20 @@ func bound(head []byte, c Context) []byte {
 	return b
 }
 
-// usable returns a key that is enabled and has the version.
-func (s *Service) usable(ctx context.Context, id string, version int) (*entry, error) {
-	n, e, err := s.lookup(ctx, id)
-	if err != nil || e.state == Enabled && len(e.versions) >= version {
+// usable returns a key that the caller may use so, that is enabled and has the version.
+func (s *Service) usable(ctx context.Context, id string, version int, u Use) (*entry, error) {
+	e, err := s.permitted(ctx, id, u)
+	if err != nil || e.State == Enabled && len(e.Versions) >= version {
 		return e, err
 	}
-	if n, err = s.names.ReadName(ctx, store.NameKey, id); err == nil { // the copy may be behind
-		e, err = decodeEntry(n)
-	}
+	e, err = s.entry(ctx, s.names.ReadName, id) // the copy may be behind
 	switch {
 	case err != nil:
 		return nil, err
-	case e.state != Enabled:
-		return nil, unusable(id, e)
-	case len(e.versions) < version:
+	case e.State != Enabled:
+		return nil, e.unusable()
+	case len(e.Versions) < version:
 		return nil, notSealed(id)
 	}
-	return e, nil
-}
-
-// lookup reads this node's copy of a key that is not deleted.
-func (s *Service) lookup(ctx context.Context, id string) (n store.Name, e *entry, err error) {
-	if n, err = s.names.Lookup(ctx, store.NameKey, id); err == nil {
-		e, err = decodeEntry(n)
-	}
-	if store.Is(err, store.KindNotFound) || err == nil && e.state == Deleted {
-		err = noKey(id)
-	}
-	return n, e, err
+	return e, e.permit(ctx, u)
 }

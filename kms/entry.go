@@ -2,7 +2,8 @@ package kms
 
 import (
 	"encoding/binary"
-	"fmt"
+	"encoding/json"
+	"sync/atomic"
 
 	"cairn/internal/xgcm"
 	"cairn/store"
@@ -24,65 +25,84 @@ var stateNames = [...]string{"", "enabled", "disabled", "pending deletion", "del
 // String returns the state in words.
 func (s State) String() string { return stateNames[s] }
 
-// maxVersions is how often a key can be rotated, but for one.
-const maxVersions = 1000
+const (
+	// maxVersions is how often a key can be rotated, but for one.
+	maxVersions = 1000
+	// maxSettings bounds the bytes of an entry without its versions. With all of those it
+	// still fits into the registry, so a key can always be disabled and deleted.
+	maxSettings = 110 << 10
+)
 
 // entry is the attributes of a key.
 //
-// Format 1: u8 format | u8 state | u64 deletion ms | for each version, from 1 on: 24 B
-// nonce | sealed material.
+// Format 2: u8 format | the entry in JSON.
+// Format 1, which is only read: u8 format | u8 state | u64 deletion ms | for each version, from
+// 1 on: 24 B nonce | sealed material.
 type entry struct {
-	state    State
-	deletion store.Time // of one that is [Deleting]
-	versions [][]byte   // sealed
+	Key
+	// Envelope is the envelope key, wrapped under [Key.RootKey]. A key of format 1 has none until
+	// it is rotated or wrapped anew.
+	Envelope []byte   `json:",omitempty"`
+	Versions [][]byte `json:",omitempty"` // sealed
+
+	gen  uint64
+	open atomic.Pointer[xgcm.Key] // the envelope key, once it was unwrapped
 }
 
 const (
-	entryFormat = 1
-	entryHead   = 1 + 1 + 8
+	entryFormat = 2
+
+	firstFormat = 1
+	firstHead   = 1 + 1 + 8
 	versionSize = xgcm.NonceSize + xgcm.KeySize + xgcm.Overhead
 )
 
-func (e *entry) encode() []byte {
-	b := binary.BigEndian.AppendUint64([]byte{entryFormat, byte(e.state)}, uint64(e.deletion))
-	for _, v := range e.versions {
-		b = append(b, v...)
+func (e *entry) encode() []byte { return append([]byte{entryFormat}, marshal(e)...) }
+
+func marshal(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic("kms: " + err.Error()) // only for a type that has no JSON
 	}
 	return b
 }
 
+// fits refuses a key whose settings have grown too large.
+func (k *Key) fits() error {
+	settings := *k
+	if settings.Rotations = nil; len(marshal(&settings)) > maxSettings {
+		return store.Errorf(store.KindTooLarge, "change key", "its policy, grants and tags together may have %d KiB", maxSettings>>10)
+	}
+	return nil
+}
+
 func decodeEntry(n store.Name) (*entry, error) {
-	b := n.Attrs
-	if len(b) > 0 && b[0] != entryFormat {
+	e, ok := &entry{gen: n.Gen}, false
+	switch b := n.Attrs; {
+	case len(b) == 0:
+	case b[0] == entryFormat:
+		ok = json.Unmarshal(b[1:], e) == nil
+	case b[0] == firstFormat:
+		ok = e.decodeFirst(b)
+	default:
 		return nil, &store.Error{Op: "open key", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version made this key; upgrade this node"}
 	}
-	if len(b) < entryHead || b[1] < byte(Enabled) || b[1] > byte(Deleted) || (len(b)-entryHead)%versionSize != 0 {
+	if !ok || e.State < Enabled || e.State > Deleted || e.State != Deleted && len(e.Versions) != len(e.Rotations)+1 {
 		return nil, store.Errorf(store.KindCorrupt, "open key", "%s does not decode", n.Name)
 	}
-	e := &entry{state: State(b[1]), deletion: store.Time(binary.BigEndian.Uint64(b[2:]))}
-	for b = b[entryHead:]; len(b) > 0; b = b[versionSize:] {
-		e.versions = append(e.versions, b[:versionSize:versionSize])
-	}
+	e.ID, e.Owner, e.Created = n.Name, n.Owner, n.Created
+	e.rules = new(rules)
 	return e, nil
 }
 
-// addVersion gives a key new material, which is used from now on.
-func (s *Service) addVersion(id string, e *entry) {
-	material := newMaterial()
-	e.versions = append(e.versions, s.cluster.Seal(nil, material[:], versionOf(id, len(e.versions)+1)))
-}
-
-// material returns what a version seals with.
-func (s *Service) material(id string, e *entry, version int) (*xgcm.Key, error) {
-	b, ok := s.cluster.Open(e.versions[version-1], versionOf(id, version))
-	if !ok || len(b) != xgcm.KeySize {
-		return nil, &store.Error{
-			Op: "open key", Kind: store.KindCorrupt, Resource: id,
-			Hint: "it was sealed under another cluster key; give every node the same one",
-		}
+func (e *entry) decodeFirst(b []byte) bool {
+	if len(b) < firstHead || (len(b)-firstHead)%versionSize != 0 {
+		return false
 	}
-	return xgcm.New([xgcm.KeySize]byte(b)), nil
+	e.State, e.Deletion, e.RootKey = State(b[1]), store.Time(binary.BigEndian.Uint64(b[2:])), "cluster"
+	for b = b[firstHead:]; len(b) > 0; b = b[versionSize:] {
+		e.Versions = append(e.Versions, b[:versionSize:versionSize])
+	}
+	e.Rotations = make([]Rotation, max(len(e.Versions)-1, 0))
+	return true
 }
-
-// versionOf is what a version's material is bound to.
-func versionOf(id string, version int) []byte { return fmt.Appendf(nil, "%s/%d", id, version) }

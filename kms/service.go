@@ -6,8 +6,14 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
+	"strings"
+	"sync"
+	"time"
 
+	"cairn/iam"
 	"cairn/internal/xgcm"
+	"cairn/kms/rootkey"
 	"cairn/store"
 )
 
@@ -17,64 +23,149 @@ const pageSize = 500
 // Service manages and uses keys. Make one with [New].
 type Service struct {
 	names   store.Names
-	cluster *xgcm.Key // seals material
+	root    rootkey.Ring
+	cluster *xgcm.Key // seals the material of keys that have no envelope key
+	now     func() time.Time
+
+	// entries has the *entry of each key that was used, as the node's copy last had it.
+	entries sync.Map
 }
 
-// New returns a service over a cluster's names. Every node of the cluster must be given
-// the same clusterKey.
-func New(names store.Names, clusterKey [32]byte) *Service {
+// New returns a service over a cluster's names. Behind the given root keys comes that of the
+// cluster's key. Every node of the cluster must be given the same.
+func New(names store.Names, clusterKey [32]byte, root ...rootkey.Key) *Service {
 	own, err := hkdf.Key(sha256.New, clusterKey[:], nil, "cairn kms material v1", xgcm.KeySize)
 	if err != nil {
 		panic("kms: " + err.Error()) // only for a key that is too long
 	}
-	return &Service{names: names, cluster: xgcm.New([xgcm.KeySize]byte(own))}
-}
-
-// Key is what can be told of a key.
-type Key struct {
-	ID       string
-	State    State
-	Aliases  []string // filled in by [Service.Keys]
-	Versions int      // of its material
-	Created  store.Time
-	Deletion store.Time // when a key that is [Deleting] goes
-}
-
-func keyOf(n store.Name, e *entry) Key {
-	return Key{ID: n.Name, State: e.state, Versions: len(e.versions), Created: n.Created, Deletion: e.deletion}
-}
-
-// Keys lists all keys by id, but for deleted ones.
-func (s *Service) Keys(ctx context.Context) (keys []Key, err error) {
-	aliases := make(map[string][]string)
-	if err := s.each(ctx, store.NameKeyAlias, "", func(n store.Name) error {
-		aliases[n.Owner] = append(aliases[n.Owner], n.Name)
-		return nil
-	}); err != nil {
-		return nil, err
+	return &Service{
+		names: names, root: append(slices.Clone(root), rootkey.OfCluster(clusterKey)),
+		cluster: xgcm.New([xgcm.KeySize]byte(own)), now: time.Now,
 	}
-	err = s.each(ctx, store.NameKey, "", func(n store.Name) error {
+}
+
+// Key is what can be told of a key. What it refers to must not be changed.
+type Key struct {
+	ID      string     `json:"-"`
+	Owner   string     `json:"-"` // the canonical id of its account; "": the cluster
+	Created store.Time `json:"-"`
+
+	State       State
+	Deletion    store.Time        `json:",omitempty"` // when a key that is [Deleting] goes
+	Description string            `json:",omitempty"`
+	Tags        map[string]string `json:",omitempty"`
+	// DefaultOf is the service whose default key this is in its account, such as [ViaS3].
+	DefaultOf string `json:",omitempty"`
+	// OwnPolicy is nil if the key has the default one; see [Key.PolicyText].
+	OwnPolicy *iam.ResourcePolicy `json:",omitempty"`
+	Grants    []Grant             `json:",omitempty"`
+
+	Rotations    []Rotation `json:",omitempty"` // one for each version but the first
+	RotationDays int        `json:",omitempty"` // 0: it is not rotated by itself
+	NextRotation store.Time `json:",omitempty"`
+
+	// RootKey names what its material is sealed under.
+	RootKey string `json:",omitempty"`
+
+	rules *rules
+}
+
+// clusterAccount stands for the account in the ARNs of the cluster's keys.
+const clusterAccount = "000000000000"
+
+// accountOf returns the number of an owner's account.
+func accountOf(owner string) string {
+	if owner == "" {
+		return clusterAccount
+	}
+	return iam.AccountID(owner)
+}
+
+// ARN returns the name that AWS gives a resource of an owner: "key/ID" or "alias/NAME".
+func ARN(region, owner, resource string) string {
+	return "arn:aws:kms:" + region + ":" + accountOf(owner) + ":" + resource
+}
+
+// ARN returns the key's name as AWS writes it.
+func (k *Key) ARN(region string) string { return ARN(region, k.Owner, "key/"+k.ID) }
+
+// ARN returns the ARN of a key, be it deleted. If that cannot be found out now it returns the
+// id, which names the key too.
+func (s *Service) ARN(ctx context.Context, region, id string) string {
+	n, err := s.names.Lookup(ctx, store.NameKey, id)
+	if err != nil {
+		return id
+	}
+	return ARN(region, n.Owner, "key/"+id)
+}
+
+// Get returns a key as this node's copy has it. Error: [ReasonKey].
+func (s *Service) Get(ctx context.Context, id string) (Key, error) {
+	e, err := s.lookup(ctx, id)
+	if err != nil {
+		return Key{}, err
+	}
+	return e.Key, nil
+}
+
+// Keys lists the keys of an owner ("": all) by id, but for deleted ones.
+func (s *Service) Keys(ctx context.Context, owner string) (keys []Key, err error) {
+	err = s.each(ctx, store.NameKey, owner, "", func(n store.Name) error {
 		e, err := decodeEntry(n)
-		if err != nil || e.state == Deleted {
-			return err
+		if err == nil && e.State != Deleted {
+			keys = append(keys, e.Key)
 		}
-		k := keyOf(n, e)
-		k.Aliases = aliases[k.ID]
-		keys = append(keys, k)
-		return nil
+		return err
 	})
 	return keys, err
 }
 
-// each calls f for every name of a kind that an owner has ("": anyone).
-func (s *Service) each(ctx context.Context, kind store.NameKind, owner string, f func(store.Name) error) error {
-	after := ""
+// lookup reads this node's copy of a key that is not deleted.
+func (s *Service) lookup(ctx context.Context, id string) (*entry, error) {
+	return s.entry(ctx, s.names.Lookup, id)
+}
+
+// entry returns a key that is not deleted. It is shared and must not be changed.
+func (s *Service) entry(ctx context.Context, read func(context.Context, store.NameKind, string) (store.Name, error), id string) (*entry, error) {
+	n, err := read(ctx, store.NameKey, id)
+	if store.Is(err, store.KindNotFound) {
+		return nil, noKey(id)
+	} else if err != nil {
+		return nil, err
+	}
+	cached, _ := s.entries.Load(id)
+	before, _ := cached.(*entry)
+	if before != nil && before.gen == n.Gen {
+		return before, nil
+	}
+	e, err := decodeEntry(n)
+	if err != nil {
+		return nil, err
+	}
+	if e.State == Deleted {
+		s.entries.Delete(id)
+		return nil, noKey(id)
+	}
+	if before != nil && slices.Equal(before.Envelope, e.Envelope) { // spares asking the root key
+		e.open.Store(before.open.Load())
+	}
+	s.entries.Store(id, e)
+	return e, nil
+}
+
+// each calls f for every name of a kind that an owner has ("": anyone) and that is longer than
+// prefix and begins with it.
+func (s *Service) each(ctx context.Context, kind store.NameKind, owner, prefix string, f func(store.Name) error) error {
+	after := prefix
 	for {
 		page, err := s.names.ListNames(ctx, kind, owner, after, pageSize)
 		if err != nil {
 			return err
 		}
 		for _, n := range page {
+			if !strings.HasPrefix(n.Name, prefix) {
+				return nil
+			}
 			if err := f(n); err != nil {
 				return err
 			}
@@ -86,15 +177,10 @@ func (s *Service) each(ctx context.Context, kind store.NameKind, owner string, f
 	}
 }
 
-func newMaterial() (m [xgcm.KeySize]byte) {
-	rand.Read(m[:]) // never fails
-	return m
-}
-
 // newID returns a random UUID, as AWS's ids of keys are.
 func newID() string {
 	var b [idSize]byte
-	rand.Read(b[:])
+	rand.Read(b[:]) // never fails
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
 	return formatID(b[:])
 }
