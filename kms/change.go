@@ -18,10 +18,14 @@ const day = 24 * time.Hour
 
 // Disable makes a key useless until it is enabled: nothing is sealed under it, and data
 // keys that are not in use already cannot be had.
-func (s *Service) Disable(ctx context.Context, id string) (Key, error) { return s.turn(ctx, id, Disabled) }
+func (s *Service) Disable(ctx context.Context, id string) (Key, error) {
+	return s.turn(ctx, id, Disabled)
+}
 
 // Enable makes a key that is disabled usable again.
-func (s *Service) Enable(ctx context.Context, id string) (Key, error) { return s.turn(ctx, id, Enabled) }
+func (s *Service) Enable(ctx context.Context, id string) (Key, error) {
+	return s.turn(ctx, id, Enabled)
+}
 
 func (s *Service) turn(ctx context.Context, id string, to State) (Key, error) {
 	return s.change(ctx, id, func(e *entry) error {

@@ -16,12 +16,12 @@ import (
 
 var clusterKey = [32]byte{1}
 
-var disk = Context{"service": "ebs", "family": "12"}
+var disk = Use{Context: Context{"service": "ebs", "family": "12"}}
 
 func newService(t *testing.T) (*Service, *memstore.Store, string) {
 	st := memstore.New()
 	s := New(st, clusterKey)
-	k, err := s.Create(t.Context(), "backups")
+	k, err := s.Create(t.Context(), Spec{Alias: "backups"})
 	require.NoError(t, err)
 	return s, st, k.ID
 }
@@ -35,11 +35,12 @@ func requireFails(t *testing.T, err error, kind store.ErrKind, reason string) {
 func TestWhatIsSealedOpensForItsContextOnly(t *testing.T) {
 	ctx := t.Context()
 	s, st, id := newService(t)
-	plain, wrapped, err := s.GenerateDataKey(ctx, id, disk)
+	plain := newSecret()
+	wrapped, err := s.Encrypt(ctx, id, plain[:], disk)
 	require.NoError(t, err)
 	require.NotContains(t, string(wrapped), string(plain[:]))
 
-	got, err := New(st, clusterKey).Decrypt(ctx, wrapped, Context{"family": "12", "service": "ebs"})
+	got, err := New(st, clusterKey).Decrypt(ctx, wrapped, disk)
 	require.NoError(t, err)
 	require.Equal(t, plain[:], got)
 
@@ -47,7 +48,7 @@ func TestWhatIsSealedOpensForItsContextOnly(t *testing.T) {
 		"none": nil, "less": {"service": "ebs"}, "another value": {"service": "ebs", "family": "13"},
 		"cut elsewhere": {"service": "ebs", "family1": "2"}, "in one": {"service": "ebsfamily12"},
 	} {
-		_, err := s.Decrypt(ctx, wrapped, c)
+		_, err := s.Decrypt(ctx, wrapped, Use{Context: c})
 		requireFails(t, err, store.KindCorrupt, ReasonSealed)
 		require.NotContains(t, err.Error(), string(plain[:]), name)
 	}
@@ -75,9 +76,9 @@ func TestMaterialIsBound(t *testing.T) {
 	row.Name = newID()
 	_, err = st.CreateName(ctx, row)
 	require.NoError(t, err)
-	_, err = s.Encrypt(ctx, row.Name, []byte("x"), nil)
+	_, err = s.Encrypt(ctx, row.Name, []byte("x"), Use{})
 	requireFails(t, err, store.KindCorrupt, "")
-	_, err = New(st, [32]byte{2}).Encrypt(ctx, id, []byte("x"), nil)
+	_, err = New(st, [32]byte{2}).Encrypt(ctx, id, []byte("x"), Use{})
 	requireFails(t, err, store.KindCorrupt, "")
 }
 
@@ -94,11 +95,10 @@ func TestRotationKeepsWhatWasSealed(t *testing.T) {
 		})
 	}
 	tasks.Wait()
-	keys, err := s.Keys(ctx)
+	keys, err := s.Keys(ctx, "")
 	require.NoError(t, err)
 	require.Len(t, keys, 1)
-	require.Equal(t, 6, keys[0].Versions)
-	require.Equal(t, []string{"alias/backups"}, keys[0].Aliases)
+	require.Equal(t, 5, len(keys[0].Rotations))
 
 	young, err := s.Encrypt(ctx, id, []byte("young"), disk)
 	require.NoError(t, err)
@@ -115,13 +115,13 @@ func TestStates(t *testing.T) {
 	s, st, id := newService(t)
 	now := time.Now().Add(1000 * time.Hour) // another than this process's
 	st.SetClock(func() time.Time { return now })
-	sealed, err := s.Encrypt(ctx, id, []byte("x"), nil)
+	sealed, err := s.Encrypt(ctx, id, []byte("x"), Use{})
 	require.NoError(t, err)
 	useless := func() {
 		t.Helper()
-		_, err = s.Encrypt(ctx, id, []byte("x"), nil)
+		_, err = s.Encrypt(ctx, id, []byte("x"), Use{})
 		requireFails(t, err, store.KindDenied, ReasonKeyState)
-		_, err = s.Decrypt(ctx, sealed, nil)
+		_, err = s.Decrypt(ctx, sealed, Use{})
 		requireFails(t, err, store.KindDenied, ReasonKeyState)
 		_, err = s.Rotate(ctx, id)
 		requireFails(t, err, store.KindDenied, ReasonKeyState)
@@ -131,7 +131,7 @@ func TestStates(t *testing.T) {
 	useless()
 	_, err = s.Enable(ctx, id)
 	require.NoError(t, err)
-	_, err = s.Decrypt(ctx, sealed, nil)
+	_, err = s.Decrypt(ctx, sealed, Use{})
 	require.NoError(t, err)
 
 	_, err = s.Delete(ctx, id, MinWindow-1)
@@ -140,27 +140,30 @@ func TestStates(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, store.TimeOf(now.Add(MinWindow)), k.Deletion)
 	useless()
-	require.NoError(t, s.Purge(ctx))
-	_, err = s.Enable(ctx, id)
+	require.NoError(t, s.Tidy(ctx))
+	_, err = s.CancelDeletion(ctx, id)
 	require.NoError(t, err, "its time had not come")
-	_, err = s.Decrypt(ctx, sealed, nil)
+	useless()
+	_, err = s.Enable(ctx, id)
+	require.NoError(t, err)
+	_, err = s.Decrypt(ctx, sealed, Use{})
 	require.NoError(t, err)
 
 	_, err = s.Delete(ctx, id, MinWindow)
 	require.NoError(t, err)
 	now = now.Add(MinWindow + time.Second)
-	_, err = s.Enable(ctx, id)
+	_, err = s.CancelDeletion(ctx, id)
 	requireFails(t, err, store.KindNotFound, ReasonKey)
 	_, err = s.Delete(ctx, id, MinWindow)
-	requireFails(t, err, store.KindNotFound, ReasonKey)
+	requireFails(t, err, store.KindDenied, ReasonKeyState)
 	for range 2 {
-		require.NoError(t, s.Purge(ctx))
+		require.NoError(t, s.Tidy(ctx))
 	}
-	_, err = s.Decrypt(ctx, sealed, nil)
+	_, err = s.Decrypt(ctx, sealed, Use{})
 	requireFails(t, err, store.KindNotFound, ReasonKey)
 	_, err = s.Enable(ctx, id)
 	requireFails(t, err, store.KindNotFound, ReasonKey)
-	again, err := s.Create(ctx, "backups")
+	again, err := s.Create(ctx, Spec{Alias: "backups"})
 	require.NoError(t, err, "the alias is free")
 	require.NotEqual(t, id, again.ID)
 }
@@ -171,19 +174,19 @@ func TestNames(t *testing.T) {
 	for _, name := range []string{
 		id, "backups", "alias/backups", "arn:aws:kms:eu-1:000000000000:key/" + id, "arn:aws:kms:eu-1:000000000000:alias/backups",
 	} {
-		got, err := s.Resolve(ctx, name)
+		got, err := s.Resolve(ctx, "", name)
 		require.NoError(t, err, name)
 		require.Equal(t, id, got)
 	}
 	for _, name := range []string{"", "no", "alias/", "alias/aws/s4", newID(), "a b", "arn:"} {
-		_, err := s.Resolve(ctx, name)
+		_, err := s.Resolve(ctx, "", name)
 		requireFails(t, err, store.KindNotFound, ReasonKey)
 	}
-	_, err := s.Create(ctx, "alias/backups")
+	_, err := s.Create(ctx, Spec{Alias: "alias/backups"})
 	requireFails(t, err, store.KindExists, "")
 	for _, name := range []string{"aws/ebs", "alias/", "a b", "ä"} {
-		_, err = s.Create(ctx, name)
-		requireFails(t, err, store.KindInvalid, "")
+		_, err = s.Create(ctx, Spec{Alias: name})
+		requireFails(t, err, store.KindInvalid, ReasonAlias)
 	}
 }
 
@@ -196,9 +199,9 @@ func TestFirstUse(t *testing.T) {
 	for i := range ids {
 		tasks.Go(func() {
 			s := New(st, clusterKey)
-			id, err := s.Resolve(ctx, EBS)
+			id, err := s.Resolve(ctx, "", EBS)
 			require.NoError(t, err)
-			_, err = s.Encrypt(ctx, id, []byte("x"), nil)
+			_, err = s.Encrypt(ctx, id, []byte("x"), Use{})
 			require.NoError(t, err)
 			ids[i] = id
 		})
@@ -207,7 +210,7 @@ func TestFirstUse(t *testing.T) {
 	for _, id := range ids {
 		require.Equal(t, ids[0], id)
 	}
-	keys, err := New(st, clusterKey).Keys(ctx)
+	keys, err := New(st, clusterKey).Keys(ctx, "")
 	require.NoError(t, err)
 	require.Len(t, keys, 1)
 }
@@ -230,23 +233,23 @@ func TestDeathWhileAKeyIsMade(t *testing.T) {
 	ctx := t.Context()
 	for _, alias := range []string{"alias/mine", EBS} {
 		st := memstore.New()
-		_, _, err := New(&dying{Names: st}, clusterKey).create(ctx, alias)
+		_, _, err := New(&dying{Names: st}, clusterKey).create(ctx, Key{}, alias)
 		require.EqualError(t, err, "died")
 		s := New(st, clusterKey)
-		keys, err := s.Keys(ctx)
+		keys, err := s.Keys(ctx, "")
 		require.NoError(t, err)
 		require.Empty(t, keys)
 		if alias != EBS {
-			_, err = s.Resolve(ctx, alias)
+			_, err = s.Resolve(ctx, "", alias)
 			requireFails(t, err, store.KindNotFound, ReasonKey)
-			_, err = s.Create(ctx, alias)
+			_, err = s.Create(ctx, Spec{Alias: alias})
 			require.NoError(t, err)
 		}
-		id, err := s.Resolve(ctx, alias)
+		id, err := s.Resolve(ctx, "", alias)
 		require.NoError(t, err)
-		_, err = s.Encrypt(ctx, id, []byte("x"), nil)
+		_, err = s.Encrypt(ctx, id, []byte("x"), Use{})
 		require.NoError(t, err)
-		again, err := s.Resolve(ctx, alias)
+		again, err := s.Resolve(ctx, "", alias)
 		require.NoError(t, err)
 		require.Equal(t, id, again, "one key, whoever begins")
 	}

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/netip"
 
-	"cairn/kms"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
@@ -142,7 +141,7 @@ func (q *request) setEncryption(info *sse.Info) {
 		q.set(header+"-customer-algorithm", "AES256")
 		q.set(header+"-customer-key-MD5", q.customer.MD5)
 	case info.Mode == sse.KMS:
-		q.set(header+"-aws-kms-key-id", kms.ARN(q.g.region, info.KeyID))
+		q.set(header+"-aws-kms-key-id", q.g.keys.ARN(q.ctx(), q.g.region, info.KeyID))
 		if info.BucketKey {
 			q.set(header+"-bucket-key-enabled", "true")
 		}

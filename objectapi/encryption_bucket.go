@@ -12,7 +12,7 @@ var encryptionSetting = setting[sse.Config]{
 	check: func(q *request, _ *bucket.Bucket, c *sse.Config) error {
 		err := q.refuseInDirectory("Default encryption")
 		if err == nil && c.KeyID != "" {
-			_, err = q.g.keys.Resolve(q.ctx(), c.KeyID)
+			_, err = q.g.keys.Resolve(q.ctx(), q.b, c.KeyID)
 		}
 		return err
 	},

@@ -55,9 +55,9 @@ func (e *env) kms() *kms.Service { return kms.New(e.mem, [32]byte{7}) }
 
 // kmsKey makes a key and returns its ARN and id.
 func (e *env) kmsKey(alias string) (arn, id string) {
-	k, err := e.kms().Create(e.t.Context(), alias)
+	k, err := e.kms().Create(e.t.Context(), kms.Spec{Alias: alias})
 	require.NoError(e.t, err)
-	return kms.ARN("us-east-1", k.ID), k.ID
+	return kms.ARN("us-east-1", "", "key/"+k.ID), k.ID
 }
 
 // succeeds sends a request that must succeed.
@@ -251,9 +251,9 @@ func TestAKMSKeyGuardsItsObjects(t *testing.T) {
 		require.Equal(t, context, h.Get(sseHeader+"-context"))
 	}
 	h, _ := e.succeeds(put, "/b-1/default", []byte("x"), sseHeader, "aws:kms")
-	own, err := e.kms().Resolve(t.Context(), "alias/aws/s3")
+	own, err := e.kms().Resolve(t.Context(), "", "alias/aws/s3")
 	require.NoError(t, err)
-	require.Equal(t, kms.ARN("us-east-1", own), h.Get(keyIDHeader))
+	require.Equal(t, kms.ARN("us-east-1", "", "key/"+own), h.Get(keyIDHeader))
 
 	_, err = e.kms().Disable(t.Context(), id)
 	require.NoError(t, err)

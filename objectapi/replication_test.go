@@ -194,7 +194,7 @@ func TestExistingObjectsAreWalkedOnce(t *testing.T) {
 func TestEncryptedObjectsAreReplicatedIfTheyCanBeRead(t *testing.T) {
 	s := newPeer(t)
 	s.versioned("src", "dst", "other")
-	k, err := kms.New(s.mem, [32]byte{7}).Create(t.Context(), "alias/replicas")
+	k, err := kms.New(s.mem, [32]byte{7}).Create(t.Context(), kms.Spec{Alias: "alias/replicas"})
 	require.NoError(t, err)
 	withKMS := strings.Replace(toBucket(toDst), "</Bucket>", "</Bucket><EncryptionConfiguration><ReplicaKmsKeyID>"+k.ID+"</ReplicaKmsKeyID></EncryptionConfiguration>", 1) +
 		"<SourceSelectionCriteria><SseKmsEncryptedObjects><Status>Enabled</Status></SseKmsEncryptedObjects></SourceSelectionCriteria>"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cairn/blockapi/catalog"
+	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
 	"cairn/store"
 )
@@ -14,11 +15,15 @@ import (
 // Multi-Attach only such hosts may; if it cannot be made sure that this holds, the error is
 // [store.KindTimeout], as that of [Service.Reserve].
 func (s *Service) Attach(ctx context.Context, who string, id catalog.VolumeID, x *machine.Attach) (*Volume, error) {
-	if _, err := s.Volume(ctx, who, id); err != nil {
+	v, err := s.Volume(ctx, who, id)
+	if err == nil {
+		err = crypt.Permit(ctx, s.keys, id.Family, &v.Encryption)
+	}
+	if err != nil {
 		return nil, err
 	}
 	x.Branch = id.Branch
-	err := s.families.Attach(ctx, id.Family, x)
+	err = s.families.Attach(ctx, id.Family, x)
 	if err != nil && store.ReasonOf(err) != machine.ReasonAttached {
 		return nil, about(id, err)
 	}

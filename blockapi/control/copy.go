@@ -6,16 +6,17 @@ import (
 	"time"
 
 	"cairn/blockapi/catalog"
+	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
 	"cairn/store"
 )
 
 // apart reports whether what a user wants to be made of something cannot share its data:
 // because that is not encrypted, because it is another user's, whose key then must not
-// open it, or because the user says so.
-func (s *Service) apart(ctx context.Context, user, owner string, src *machine.Encryption, want Encrypt) (bool, error) {
+// open it, or because the user says so. It refuses a caller who may not decrypt the source.
+func (s *Service) apart(ctx context.Context, family store.NS, user, owner string, src *machine.Encryption, want Encrypt) (bool, error) {
 	if src.On() {
-		return want.NewDataKey || want.Key != "" && user != owner, nil
+		return want.NewDataKey || want.Key != "" && user != owner, crypt.Permit(ctx, s.keys, family, src)
 	}
 	always, err := s.EncryptByDefault(ctx, user)
 	return want.On || always.On, err

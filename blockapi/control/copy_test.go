@@ -138,9 +138,9 @@ func TestEncryptWhatExists(t *testing.T) {
 // of his own.
 func TestOwnDataKey(t *testing.T) {
 	e := newEnv(t)
-	_, err := e.keys.Create(ctx, "alices")
+	_, err := e.keys.Create(ctx, kms.Spec{Alias: "alices"})
 	require.NoError(t, err)
-	his, err := e.keys.Create(ctx, "bobs")
+	his, err := e.keys.Create(ctx, kms.Spec{Alias: "bobs"})
 	require.NoError(t, err)
 	plain := e.scattered(20)
 	first, err := e.CopySnapshot(ctx, alice, plain.ID, "", Encrypt{On: true, Key: "alias/alices"}, machine.SnapshotAttributes{})

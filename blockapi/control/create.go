@@ -33,7 +33,7 @@ type CreateVolume struct {
 
 // Create makes a volume, if its owner's quota has room for it.
 func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Volume, error) {
-	if err := s.checkCreate(ctx, x); err != nil {
+	if err := s.checkCreate(ctx, p.User, x); err != nil {
 		return nil, err
 	}
 	p, err := s.Plan(ctx, who, x)
@@ -63,8 +63,8 @@ func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Vol
 	return v, afterwards(err)
 }
 
-func (s *Service) checkCreate(ctx context.Context, x *CreateVolume) error {
-	if err := s.checkKey(ctx, x.Encrypt); err != nil || x.Name == "" {
+func (s *Service) checkCreate(ctx context.Context, user string, x *CreateVolume) error {
+	if err := s.checkKey(ctx, user, x.Encrypt); err != nil || x.Name == "" {
 		return err
 	}
 	if x.Token != "" {

@@ -20,6 +20,11 @@ type Encrypt struct {
 	NewDataKey bool
 }
 
+// KeyARN returns the ARN of the key of an id.
+func (s *Service) KeyARN(ctx context.Context, region, id string) string {
+	return s.keys.ARN(ctx, region, id)
+}
+
 // EncryptByDefault is what holds for all that a user makes.
 type EncryptByDefault struct {
 	On  bool   // nobody can opt out
@@ -82,18 +87,18 @@ func (s *Service) Key(ctx context.Context, user, name string) (string, error) {
 			name = kms.EBS
 		}
 	}
-	return s.keys.Resolve(ctx, name)
+	return s.keys.Resolve(ctx, user, name)
 }
 
 // checkKey refuses a wish that no key can fulfil, before anything is made.
-func (s *Service) checkKey(ctx context.Context, want Encrypt) error {
+func (s *Service) checkKey(ctx context.Context, user string, want Encrypt) error {
 	if !want.On && (want.Key != "" || want.NewDataKey) {
 		return &store.Error{Op: "encrypt", Kind: store.KindInvalid, Resource: want.Key, Hint: "a key goes with encryption"}
 	}
 	if want.Key == "" {
 		return nil
 	}
-	_, err := s.keys.Resolve(ctx, want.Key)
+	_, err := s.keys.Resolve(ctx, user, want.Key)
 	return err
 }
 

@@ -19,11 +19,11 @@ func gibs(n uint32) machine.Attributes { return machine.Attributes{Spec: machine
 // TestEncryption follows a data key from a volume to what is made of it.
 func TestEncryption(t *testing.T) {
 	e := newEnv(t)
-	mine, err := e.keys.Create(ctx, "mine")
+	mine, err := e.keys.Create(ctx, kms.Spec{Alias: "mine"})
 	require.NoError(t, err)
 	v, err := e.Create(ctx, alice, &CreateVolume{Name: "db", Encrypt: Encrypt{On: true}, Attributes: gibs(1)})
 	require.NoError(t, err)
-	id, err := e.keys.Resolve(ctx, kms.EBS)
+	id, err := e.keys.Resolve(ctx, "", kms.EBS)
 	require.NoError(t, err)
 	require.Equal(t, id, v.Encryption.KeyID)
 	require.True(t, v.Encryption.Default)
@@ -66,7 +66,7 @@ func TestEncryption(t *testing.T) {
 
 func TestEncryptionByDefault(t *testing.T) {
 	e := newEnv(t)
-	mine, err := e.keys.Create(ctx, "mine")
+	mine, err := e.keys.Create(ctx, kms.Spec{Alias: "mine"})
 	require.NoError(t, err)
 	require.NoError(t, e.SetEncryptByDefault(ctx, alice, func(x *EncryptByDefault) { x.On, x.Key = true, mine.ID }))
 	v := e.volume(alice, "db", 1)
@@ -117,9 +117,9 @@ func TestTokenLeadsBackToAFamily(t *testing.T) {
 	second, err := create(Encrypt{On: true})
 	require.NoError(t, err)
 	require.Equal(t, first.ID.Family, second.ID.Family)
-	one, err := e.keys.Decrypt(ctx, first.Encryption.Wrapped, kms.Context{"service": "ebs", "family": "1"})
+	one, err := e.keys.Decrypt(ctx, first.Encryption.Wrapped, kms.Use{Context: kms.Context{"service": "ebs", "family": "1"}})
 	require.NoError(t, err)
-	two, err := e.keys.Decrypt(ctx, second.Encryption.Wrapped, kms.Context{"service": "ebs", "family": "1"})
+	two, err := e.keys.Decrypt(ctx, second.Encryption.Wrapped, kms.Use{Context: kms.Context{"service": "ebs", "family": "1"}})
 	require.NoError(t, err)
 	require.Equal(t, one, two)
 }

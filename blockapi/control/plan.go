@@ -41,7 +41,7 @@ func (s *Service) Plan(ctx context.Context, who string, x *CreateVolume) (*Plan,
 		return p, err
 	}
 	p.Size, p.Encrypted = cmp.Or(p.Size, p.source.size), p.Encrypted || p.source.encryption.On()
-	p.apart, err = s.apart(ctx, p.User, p.source.owner, &p.source.encryption, x.Encrypt)
+	p.apart, err = s.apart(ctx, p.source.family, p.User, p.source.owner, &p.source.encryption, x.Encrypt)
 	return p, err
 }
 

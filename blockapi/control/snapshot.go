@@ -56,14 +56,14 @@ func (s *Service) CopySnapshot(ctx context.Context, who string, id catalog.Snaps
 	if who != Operator {
 		a.Owner = who
 	}
-	if err := s.checkKey(ctx, want); err != nil {
+	if err := s.checkKey(ctx, a.Owner, want); err != nil {
 		return nil, err
 	}
 	src, err := s.Snapshot(ctx, who, id)
 	if err != nil {
 		return nil, err
 	}
-	if apart, err := s.apart(ctx, a.Owner, src.Owner, &src.Encryption, want); err != nil {
+	if apart, err := s.apart(ctx, id.Family, a.Owner, src.Owner, &src.Encryption, want); err != nil {
 		return nil, err
 	} else if apart {
 		return s.copyApart(ctx, who, src, token, want, a)

@@ -41,7 +41,7 @@ func (s *Service) Run(ctx context.Context) {
 }
 
 // Tidy ends what was begun and what has had its time, takes up copies that nobody works
-// at, takes the snapshots that are scheduled, deletes the keys whose time has come, and
+// at, takes the snapshots that are scheduled, deletes and rotates the keys whose time has come, and
 // tidies the registry. It goes on behind what fails and returns all errors. Any number may
 // run at once.
 func (s *Service) Tidy(ctx context.Context) error {
@@ -57,5 +57,5 @@ func (s *Service) Tidy(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	return errors.Join(append(errs, s.catalog.Tidy(ctx), s.keys.Purge(ctx))...)
+	return errors.Join(append(errs, s.catalog.Tidy(ctx), s.keys.Tidy(ctx))...)
 }

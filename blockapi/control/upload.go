@@ -16,7 +16,7 @@ import (
 // for x.Timeout, it fails within minutes, and goes three days later.
 func (s *Service) StartSnapshot(ctx context.Context, who string, parent catalog.SnapshotID, want Encrypt, x *machine.StartSnapshot) (*Snapshot, error) {
 	x.Owner = who
-	if err := s.checkKey(ctx, want); err != nil {
+	if err := s.checkKey(ctx, who, want); err != nil {
 		return nil, err
 	}
 	x.Token = userToken(who, x.Token)

@@ -109,7 +109,7 @@ func TestDataKeyIsOfItsFamily(t *testing.T) {
 	keys := kms.New(memstore.New(), [32]byte{1})
 	ids := [2]string{}
 	for i, alias := range []string{"one", "two"} {
-		k, err := keys.Create(ctx, alias)
+		k, err := keys.Create(ctx, kms.Spec{Alias: alias})
 		require.NoError(t, err)
 		ids[i] = k.ID
 	}

@@ -10,24 +10,33 @@ import (
 	"cairn/store"
 )
 
-// purpose is what a family's data key is wrapped for.
-func purpose(family store.NS) kms.Context {
-	return kms.Context{"service": "ebs", "family": strconv.FormatUint(family.ID(), 10)}
+// use is one of the key that wraps a family's data key; an empty action is the method's.
+func use(family store.NS, action string) kms.Use {
+	return kms.Use{Action: action, Via: kms.ViaEC2, Context: kms.Context{"service": "ebs", "family": strconv.FormatUint(family.ID(), 10)}}
+}
+
+// Permit refuses a volume or snapshot to a caller who may not decrypt its data key. A data key
+// that is open serves many, so each of them is asked for when it comes.
+func Permit(ctx context.Context, keys *kms.Service, family store.NS, e *machine.Encryption) error {
+	if !e.On() {
+		return nil
+	}
+	return keys.Permit(ctx, e.KeyID, use(family, "Decrypt"))
 }
 
 // New makes the data key of a new family, wrapped under the key of the given id.
 func New(ctx context.Context, keys *kms.Service, family store.NS, id string) (machine.Encryption, error) {
-	_, wrapped, err := keys.GenerateDataKey(ctx, id, purpose(family))
+	wrapped, err := keys.NewDataKey(ctx, id, use(family, ""))
 	return machine.Encryption{KeyID: id, Wrapped: wrapped}, err
 }
 
 // Rewrap returns a family's data key as another key wraps it.
 func Rewrap(ctx context.Context, keys *kms.Service, family store.NS, e *machine.Encryption, id string) (machine.Encryption, error) {
-	plain, err := keys.Decrypt(ctx, e.Wrapped, purpose(family))
+	plain, err := keys.Decrypt(ctx, e.Wrapped, use(family, "ReEncryptFrom"))
 	if err != nil {
 		return machine.Encryption{}, err
 	}
-	wrapped, err := keys.Encrypt(ctx, id, plain, purpose(family))
+	wrapped, err := keys.Encrypt(ctx, id, plain, use(family, "ReEncryptTo"))
 	return machine.Encryption{KeyID: id, Wrapped: wrapped}, err
 }
 
@@ -60,7 +69,7 @@ func Open(ctx context.Context, keys *kms.Service, family store.NS, e *machine.En
 	if !e.On() {
 		return Pages{}, nil
 	}
-	plain, err := keys.Decrypt(ctx, e.Wrapped, purpose(family))
+	plain, err := keys.Decrypt(ctx, e.Wrapped, use(family, ""))
 	if err != nil {
 		return Pages{}, err
 	}

@@ -14,7 +14,6 @@ import (
 	"cairn/blockapi/permit"
 	"cairn/iam"
 	"cairn/iam/access"
-	"cairn/kms"
 )
 
 // startRequest is the body of StartSnapshot.
@@ -85,7 +84,7 @@ func startSnapshot(q *request) (*access.Reply, error) {
 	}
 	key, sse := "", "none"
 	if s.Encryption.On() {
-		key, sse = kms.ARN(q.region, s.Encryption.KeyID), "sse-kms"
+		key, sse = q.volumes.KeyARN(q.Context(), q.region, s.Encryption.KeyID), "sse-kms"
 	}
 	return document(http.StatusCreated, &startReply{
 		Description: s.Description, SnapshotID: s.ID.String(), OwnerID: iam.AccountID(s.Owner), Status: status(s.State),

@@ -5,7 +5,6 @@ import (
 
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
-	"cairn/kms"
 )
 
 // encrypt takes the parameters that ask for encryption at rest.
@@ -18,11 +17,11 @@ func (p *params) encrypt() control.Encrypt {
 }
 
 // keyOf names the key of something; "" if it is not encrypted.
-func (h *Handler) keyOf(e *machine.Encryption) string {
+func (q *request) keyOf(e *machine.Encryption) string {
 	if !e.On() {
 		return ""
 	}
-	return kms.ARN(h.region, e.KeyID)
+	return q.volumes.KeyARN(q.ctx, q.region, e.KeyID)
 }
 
 // dataKey names the data key of a snapshot, which all of its family have.
@@ -77,7 +76,7 @@ func getDefaultKey(q *request) (result, error) {
 		return nil, err
 	}
 	id, err := q.volumes.Key(q.ctx, q.who, "")
-	return &defaultKey{Key: kms.ARN(q.region, id)}, err
+	return &defaultKey{Key: q.volumes.KeyARN(q.ctx, q.region, id)}, err
 }
 
 func modifyDefaultKey(q *request) (result, error) {
@@ -89,7 +88,7 @@ func modifyDefaultKey(q *request) (result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &defaultKey{Key: kms.ARN(q.region, id)}, q.volumes.SetEncryptByDefault(q.ctx, q.who, func(x *control.EncryptByDefault) { x.Key = id })
+	return &defaultKey{Key: q.volumes.KeyARN(q.ctx, q.region, id)}, q.volumes.SetEncryptByDefault(q.ctx, q.who, func(x *control.EncryptByDefault) { x.Key = id })
 }
 
 func resetDefaultKey(q *request) (result, error) {

@@ -30,7 +30,7 @@ type snapshotItem struct {
 	Tags           set[tag] `xml:"tagSet"`
 }
 
-func (h *Handler) snapshot(s *control.Snapshot) snapshotItem {
+func (q *request) snapshot(s *control.Snapshot) snapshotItem {
 	status, progress := snapshotStatus(s)
 	why := ""
 	if s.Copy != nil {
@@ -38,7 +38,7 @@ func (h *Handler) snapshot(s *control.Snapshot) snapshotItem {
 	}
 	return snapshotItem{
 		s.ID.String(), s.Volume().String(), status, why, stamp(s.Started), stamp(s.Completed), progress, iam.AccountID(s.Owner), s.Size,
-		s.Description, s.Encryption.On(), h.keyOf(&s.Encryption), dataKey(s), sseType(&s.Encryption), tierOf(s), stamp(s.Tier.Until), s.FullSize(), tagSet(s.Tags),
+		s.Description, s.Encryption.On(), q.keyOf(&s.Encryption), dataKey(s), sseType(&s.Encryption), tierOf(s), stamp(s.Tier.Until), s.FullSize(), tagSet(s.Tags),
 	}
 }
 

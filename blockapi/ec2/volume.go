@@ -26,11 +26,11 @@ type volumeItem struct {
 	Tags        set[tag]            `xml:"tagSet"`
 }
 
-func (h *Handler) volume(v *control.Volume) volumeItem {
+func (q *request) volume(v *control.Volume) volumeItem {
 	x := volumeItem{
-		VolumeID: v.ID.String(), Size: v.Size, Zone: h.zoneName(v.Zone), ZoneID: v.Zone, Status: volumeState(v), CreateTime: stamp(v.Created),
+		VolumeID: v.ID.String(), Size: v.Size, Zone: q.zoneName(v.Zone), ZoneID: v.Zone, Status: volumeState(v), CreateTime: stamp(v.Created),
 		VolumeType: v.Type.String(), IOPS: v.Performance().IOPS, Throughput: v.Throughput,
-		Encrypted: v.Encryption.On(), Key: h.keyOf(&v.Encryption), SSEType: sseType(&v.Encryption), MultiAttach: v.MultiAttach, Tags: tagSet(v.Tags),
+		Encrypted: v.Encryption.On(), Key: q.keyOf(&v.Encryption), SSEType: sseType(&v.Encryption), MultiAttach: v.MultiAttach, Tags: tagSet(v.Tags),
 	}
 	if from, ok := v.From(); ok {
 		x.SnapshotID = from.String()

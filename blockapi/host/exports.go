@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/blockapi/catalog"
+	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
 	"cairn/blockapi/nbd"
 	"cairn/store"
@@ -34,6 +35,7 @@ type found struct {
 	host       string            // of the client
 	attachment uint64            // that the client comes under, see [attached]; 0: it needs none
 	snapshot   *machine.Snapshot // nil: the volume itself
+	encryption *machine.Encryption
 	info       nbd.Info
 }
 
@@ -88,6 +90,7 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 		return nil, &store.Error{Op: "attach volume", Kind: store.KindDenied, Reason: machine.ReasonAttachment, Resource: name, Hint: "it is not attached to this host; one that is attached by name says that behind the volume's, as in db:i-1"}
 	}
 	f.info.Size, f.info.Description = int64(v.Size)<<30, fmt.Sprintf("%d GiB %v", v.Size, v.Type)
+	f.encryption = &v.Encryption
 	f.info.Rotational = v.Type >= machine.TypeST1
 	return f, nil
 }
@@ -104,7 +107,7 @@ func (e exports) snapshot(ctx context.Context, f *found, name string) error {
 	case id.Family != f.volume.Family || s.Branch != f.volume.Branch:
 		return unknown(f.info.Name)
 	}
-	f.snapshot, f.info.ReadOnly = s, true
+	f.snapshot, f.encryption, f.info.ReadOnly = s, &s.Encryption, true
 	f.info.Size, f.info.Description = int64(s.Size)<<30, "snapshot of "+s.Started.Std().Format("2006-01-02 15:04:05")
 	return nil
 }
@@ -166,6 +169,9 @@ func (e exports) confirm(ctx context.Context, peer nbd.Peer, f *found) error {
 // Attach implements [nbd.Exports].
 func (e exports) Attach(ctx context.Context, peer nbd.Peer, name string) (nbd.Export, error) {
 	f, err := e.find(ctx, peer, name)
+	if err == nil {
+		err = crypt.Permit(ctx, e.host.cfg.Keys, f.volume.Family, f.encryption)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -129,7 +129,7 @@ func (e *env) config() Config {
 func (e *env) create(gib uint32) machine.Branch {
 	x := &machine.CreateVolume{Attributes: machine.Attributes{Spec: machine.Spec{Size: gib}}}
 	if e.secret {
-		id, err := e.keys.Resolve(ctx, kms.EBS)
+		id, err := e.keys.Resolve(ctx, "", kms.EBS)
 		require.NoError(e.t, err)
 		x.Encryption, err = crypt.New(ctx, e.keys, e.ns, id)
 		require.NoError(e.t, err)

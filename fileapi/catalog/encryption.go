@@ -15,29 +15,30 @@ type Encryption struct {
 	Wrapped []byte
 }
 
-func purpose(name string) kms.Context {
-	return kms.Context{"service": "elasticfilesystem", "filesystem": name}
+func use(name string) kms.Use {
+	return kms.Use{Via: kms.ViaEFS, Context: kms.Context{"service": "elasticfilesystem", "filesystem": name}}
 }
 
-// NewEncryption makes a data key for a filesystem that is to have a name. key is the id, an
-// alias or the ARN of what wraps it; empty: [kms.EFS]. Errors are those of [kms.Service].
-func NewEncryption(ctx context.Context, keys *kms.Service, name, key string) (*Encryption, error) {
-	id, err := keys.Resolve(ctx, cmp.Or(key, kms.EFS))
+// NewEncryption makes a data key for a filesystem that is to have an owner and a name. key is the id,
+// an alias or the ARN of what wraps it; empty: [kms.EFS]. Errors are those of [kms.Service].
+func NewEncryption(ctx context.Context, keys *kms.Service, owner, name, key string) (*Encryption, error) {
+	id, err := keys.Resolve(ctx, owner, cmp.Or(key, kms.EFS))
 	if err != nil {
 		return nil, err
 	}
-	_, wrapped, err := keys.GenerateDataKey(ctx, id, purpose(name))
+	wrapped, err := keys.NewDataKey(ctx, id, use(name))
 	return &Encryption{id, wrapped}, err
 }
 
 // DataKey returns what the filesystem's data is encrypted with; nil: it is not. While the key that
-// wraps it is disabled, or if that was deleted, the error is [store.KindDenied].
+// wraps it is disabled, if that was deleted, or if the caller of ctx may not decrypt with it, the
+// error is [store.KindDenied].
 func (f *Filesystem) DataKey(ctx context.Context, keys *kms.Service) ([]byte, error) {
 	s, err := f.Settings()
 	if err != nil || s.Encryption == nil {
 		return nil, err
 	}
-	plain, err := keys.Decrypt(ctx, s.Encryption.Wrapped, purpose(f.Name))
+	plain, err := keys.Decrypt(ctx, s.Encryption.Wrapped, use(f.Name))
 	if store.ReasonOf(err) == kms.ReasonKey {
 		err = &store.Error{
 			Op: "open filesystem", Kind: store.KindDenied, Reason: kms.ReasonKey, Resource: f.Name,

@@ -65,7 +65,7 @@ func (c *Catalog) replicaOf(ctx context.Context, keys *kms.Service, f *Filesyste
 	}
 	s := &Settings{}
 	if of.Encryption != nil {
-		if s.Encryption, err = NewEncryption(ctx, keys, name, of.Encryption.KeyID); err != nil {
+		if s.Encryption, err = NewEncryption(ctx, keys, f.Owner, name, of.Encryption.KeyID); err != nil {
 			return nil, err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
 	"cairn/iam"
-	"cairn/kms"
 	"cairn/store"
 )
 
@@ -67,7 +66,7 @@ func (q *request) view(f *catalog.Filesystem) (*fileSystem, error) {
 		x.PerformanceMode = maxIO
 	}
 	if e := s.Encryption; e != nil {
-		x.Encrypted, x.KmsKeyId = true, kms.ARN(q.cfg.Region, e.KeyID)
+		x.Encrypted, x.KmsKeyId = true, q.cfg.Keys.ARN(q.Context(), q.cfg.Region, e.KeyID)
 	}
 	x.SizeInBytes.Timestamp = seconds(time.Now())
 	if f.Deleting {
@@ -139,7 +138,7 @@ func createFileSystem(q *request) (any, error) {
 		s.Backup = &catalog.BackupPolicy{Enabled: true}
 	}
 	if in.Encrypted {
-		if s.Encryption, err = catalog.NewEncryption(q.Context(), q.cfg.Keys, in.CreationToken, in.KmsKeyId); err != nil {
+		if s.Encryption, err = catalog.NewEncryption(q.Context(), q.cfg.Keys, q.Who.CanonicalID, in.CreationToken, in.KmsKeyId); err != nil {
 			return nil, err
 		}
 	}

@@ -105,13 +105,13 @@ func TestEncryptedFileSystems(t *testing.T) {
 		require.Equal(t, made["KmsKeyId"], told["KmsKeyId"])
 		return told["KmsKeyId"].(string)
 	}
-	byDefault, err := e.kms.Resolve(t.Context(), kms.EFS)
+	byDefault, err := e.kms.Resolve(t.Context(), "", kms.EFS)
 	require.NoError(t, err)
-	require.Equal(t, kms.ARN("us-east-1", byDefault), key("a", ""))
-	own, err := e.kms.Create(t.Context(), "own")
+	require.Equal(t, kms.ARN("us-east-1", "", "key/"+byDefault), key("a", ""))
+	own, err := e.kms.Create(t.Context(), kms.Spec{Alias: "own"})
 	require.NoError(t, err)
-	for token, name := range map[string]string{"b": "alias/own", "c": own.ID, "d": kms.ARN("us-east-1", own.ID)} {
-		require.Equal(t, kms.ARN("us-east-1", own.ID), key(token, `,"KmsKeyId":"`+name+`"`))
+	for token, name := range map[string]string{"b": "alias/own", "c": own.ID, "d": kms.ARN("us-east-1", "", "key/"+own.ID)} {
+		require.Equal(t, kms.ARN("us-east-1", "", "key/"+own.ID), key(token, `,"KmsKeyId":"`+name+`"`))
 	}
 	e.refused(409, "FileSystemAlreadyExists", "POST file-systems", `{"CreationToken":"a","Encrypted":true}`)
 	e.create("plain")

@@ -54,7 +54,7 @@ func newWorld(t require.TestingT, key string) *world {
 	w.st, w.keys = &classed{w.mem, map[store.BlobID]store.Class{}}, kms.New(w.mem, [32]byte{1})
 	files, s, err := catalog.New(w.st, slog.New(slog.DiscardHandler)), &catalog.Settings{}, error(nil)
 	if key != "" {
-		s.Encryption, err = catalog.NewEncryption(ctx, w.keys, "home", key)
+		s.Encryption, err = catalog.NewEncryption(ctx, w.keys, "", "home", key)
 		require.NoError(t, err)
 	}
 	w.fs, _, err = files.Create(ctx, "home", "alice", s)

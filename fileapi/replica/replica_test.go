@@ -85,7 +85,7 @@ func newWorld(t require.TestingT, key string) *world {
 func (w *world) make(name string) *catalog.Filesystem {
 	s, err := &catalog.Settings{}, error(nil)
 	if w.key != "" {
-		s.Encryption, err = catalog.NewEncryption(ctx, w.keys, name, w.key)
+		s.Encryption, err = catalog.NewEncryption(ctx, w.keys, "", name, w.key)
 		require.NoError(w.t, err)
 	}
 	f, _, err := w.files.Create(ctx, name, "alice", s)

@@ -93,9 +93,10 @@ func (g *global) changeBucketKey(c *cobra.Command, bucket, action, done string) 
 
 func newBucketKeyRewrapCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "rewrap", Short: "Wrap the keys of all buckets under the first root key",
-		Long: `Wrap the keys of all buckets anew under the first root key of the node that is asked.
-Every node must have that key. Afterwards the other root keys can be taken away.`,
+		Use: "rewrap", Short: "Wrap the keys of all buckets and of KMS under the first root key",
+		Long: `Wrap the keys of all buckets, and those of "cairn key", anew under the first root key
+of the node that is asked. Every node must have that key. Afterwards the other root keys
+can be taken away.`,
 		Example: "  cairn bucket key rewrap", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			api, err := g.client()

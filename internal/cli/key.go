@@ -15,6 +15,7 @@ import (
 func newKeyCommand(g *global) *cobra.Command {
 	c := group("key", "Manage the keys of encryption at rest")
 	c.Example = "  cairn key create backups && cairn volume create db --size 10GiB --encrypted --key backups"
+	c.PersistentFlags().String("account", "", "whose key or alias it is (default root; list shows those of all)")
 	c.AddCommand(
 		newMasterKeyCreateCommand(g), newMasterKeyListCommand(g),
 		newMasterKeyActionCommand(g, "rotate", "Give a key new material", `Give a key new material, which wraps data keys from now on. What was wrapped before
@@ -23,15 +24,22 @@ stays readable, and nothing is encrypted again.`),
 protects cannot be opened, nor objects read. Volumes that are in use go on until the
 process that serves them gives them up, mounts of filesystems for up to 5 minutes.`),
 		newMasterKeyActionCommand(g, "enable", "Make a disabled key usable again", `Make a disabled key usable again, or end the deletion of one.`),
+		newMasterKeyActionCommand(g, "reset-policy", "Give a key the default policy again", `Give a key the default policy again, which leaves all to its account's own policies:
+for an account that has locked itself out. The key's grants stay.`),
 		newMasterKeyDeleteCommand(g),
 	)
 	return c
 }
 
+// inAccount returns the query that tells the API of --account.
+func inAccount(c *cobra.Command) string {
+	return "?account=" + url.QueryEscape(c.Flag("account").Value.String())
+}
+
 func newMasterKeyCreateCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "create [ALIAS]", Short: "Make a key",
-		Long:    "Make a key. Volumes that name none have alias/aws/ebs, and filesystems alias/aws/elasticfilesystem,\nwhich are made by themselves.",
+		Long:    "Make a key of an account. Volumes that name none have its alias/aws/ebs, and filesystems\nits alias/aws/elasticfilesystem, which are made by themselves.",
 		Example: "  cairn key create backups", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -39,7 +47,7 @@ func newMasterKeyCreateCommand(g *global) *cobra.Command {
 				return err
 			}
 			var k admin.MasterKey
-			if err := api.post(c.Context(), "/v1/keys", &admin.MasterKeyRequest{Alias: strings.Join(args, "")}, &k); err != nil {
+			if err := api.post(c.Context(), "/v1/keys"+inAccount(c), &admin.MasterKeyRequest{Alias: strings.Join(args, "")}, &k); err != nil {
 				return err
 			}
 			if g.json {
@@ -55,8 +63,9 @@ func newMasterKeyListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List keys", Example: "  cairn key list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/keys", "KEY\tALIASES\tSTATE\tVERSIONS\tCREATED", func(k *admin.MasterKey) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s", k.ID, orDash(strings.Join(k.Aliases, " ")), keyState(k), k.Versions, k.Created.Format(time.RFC3339))
+			return list(g, c, "/v1/keys"+inAccount(c), "KEY\tALIASES\tSTATE\tVERSIONS\tCREATED\tACCOUNT\tROOT KEY", func(k *admin.MasterKey) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", k.ID, orDash(strings.Join(k.Aliases, " ")), keyState(k), k.Versions,
+					k.Created.Format(time.RFC3339), orDash(k.Account), k.RootKey)
 			})
 		},
 	}
@@ -73,7 +82,7 @@ func newMasterKeyActionCommand(g *global, action, short, long string) *cobra.Com
 				return err
 			}
 			var k admin.MasterKey
-			if err := api.post(c.Context(), masterKeyPath(args[0])+"/"+action, nil, &k); err != nil {
+			if err := api.post(c.Context(), masterKeyPath(args[0])+"/"+action+inAccount(c), nil, &k); err != nil {
 				return err
 			}
 			return g.showKey(args[0], &k)
@@ -110,7 +119,7 @@ objects that it protects are lost then; until then ` + "`cairn key enable`" + ` 
 				return err
 			}
 			var k admin.MasterKey
-			if err := api.delete(c.Context(), masterKeyPath(args[0])+"?days="+strconv.Itoa(days), &k); err != nil {
+			if err := api.delete(c.Context(), masterKeyPath(args[0])+inAccount(c)+"&days="+strconv.Itoa(days), &k); err != nil {
 				return err
 			}
 			return g.showKey(args[0], &k)

@@ -22,6 +22,7 @@ import (
 	"cairn/internal/egress"
 	"cairn/internal/table"
 	"cairn/kms"
+	"cairn/kms/kmsapi"
 	"cairn/kms/rootkey"
 	"cairn/node"
 	"cairn/node/admin"
@@ -54,6 +55,7 @@ type services struct {
 func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard, root ...rootkey.Key) *services {
 	s := &services{dir: dir, names: names, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
 	s := &services{dir: dir, key: clusterKey, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
+	s := &services{dir: dir, key: clusterKey, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey, root...), registry: prometheus.NewRegistry()}
 	s.sse = sse.New(names, clusterKey, root...)
 	s.targets = targets.New(names, s.keys, guard)
 	return s
@@ -119,6 +121,9 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 	}
 	cfg.Services[iamapi.Service] = s.iamAPI
 	cfg.Audit, cfg.Ready, cfg.Services[cloudtrail.Name] = s.audit, s.audit.DeliverBy, s.audit.Handler()
+	if cfg.Services[kmsapi.Service], err = kmsapi.New(access.Config{IAM: s.iam, Region: cfg.Region, Logger: cfg.Logger, Registerer: s.registry}, s.keys); err != nil {
+		return err
+	}
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}

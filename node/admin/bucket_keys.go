@@ -31,8 +31,10 @@ func (s *Server) bucketKeys(r *http.Request) (any, error) {
 	return s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return b, nil })
 }
 
+// rewrapBucketKeys brings all that root keys wrap under the first: the keys of KMS too.
 func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
-	return s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(r.Context(), b) })
+	all, err := s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(r.Context(), b) })
+	return all, errors.Join(err, s.cfg.Keys.Rewrap(r.Context()))
 }
 
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.

@@ -199,7 +199,7 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	}
 	settings := &catalog.Settings{Throughput: limit}
 	if q.Encrypted {
-		settings.Encryption, err = catalog.NewEncryption(r.Context(), s.cfg.Keys, q.Name, q.Key)
+		settings.Encryption, err = catalog.NewEncryption(r.Context(), s.cfg.Keys, u.CanonicalID, q.Name, q.Key)
 	} else if q.Key != "" {
 		err = &store.Error{Op: "make filesystem", Kind: store.KindInvalid, Resource: q.Key, Hint: "a key goes with --encrypted"}
 	}

@@ -103,7 +103,8 @@ func Start(cfg Config) (*Server, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	s.server = &http.Server{
-		Handler: s.audited(s.routes()), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
+		Handler:     s.audited(s.routes()), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
 	go func() { s.served <- s.server.Serve(l) }()

@@ -27,7 +27,7 @@ type Keys struct {
 // node must have, comes that of the cluster's key.
 func New(names store.Names, clusterKey [32]byte, root ...rootkey.Key) *Keys {
 	ring := append(slices.Clone(root), rootkey.OfCluster(clusterKey))
-	return &Keys{buckets: bucket.NewRegistry(names), root: ring, kms: kms.New(names, clusterKey)}
+	return &Keys{buckets: bucket.NewRegistry(names), root: ring, kms: kms.New(names, clusterKey, root...)}
 }
 
 // Object is the open key of one version of an object. The zero value is that of a plain one.
@@ -64,7 +64,7 @@ func (k *Keys) wrap(ctx context.Context, b *bucket.Bucket, name string, c Choice
 	inner := secret[:]
 	switch c.Mode {
 	case KMS:
-		if o.KeyID, err = k.Resolve(ctx, c.KeyID); err == nil {
+		if o.KeyID, err = k.Resolve(ctx, b, c.KeyID); err == nil {
 			inner, err = k.encrypt(ctx, b, name, &o.Info, inner)
 		}
 		if err != nil {

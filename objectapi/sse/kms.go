@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 
 	"cairn/kms"
 	"cairn/objectapi/bucket"
@@ -15,24 +16,28 @@ import (
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/UsingKMSEncryption.html#encryption-context
 const arnKey = "aws:s3:arn"
 
-// Resolve returns the id of the KMS key that is named by id, alias or ARN; of none, aws/s3.
-func (k *Keys) Resolve(ctx context.Context, name string) (string, error) {
-	id, err := k.kms.Resolve(ctx, cmp.Or(name, kms.S3))
+// Resolve returns the id of the KMS key that is named for a bucket by id, alias or ARN; of
+// none, aws/s3. An alias is one of the caller's account, as at AWS.
+func (k *Keys) Resolve(ctx context.Context, b *bucket.Bucket, name string) (string, error) {
+	id, err := k.kms.Resolve(ctx, b.Owner, cmp.Or(name, kms.S3))
 	return id, ofKMS(err)
 }
 
+// ARN returns that of the KMS key of an id.
+func (k *Keys) ARN(ctx context.Context, region, id string) string { return k.kms.ARN(ctx, region, id) }
+
 func (k *Keys) encrypt(ctx context.Context, b *bucket.Bucket, name string, i *Info, secret []byte) ([]byte, error) {
-	sealed, err := k.kms.Encrypt(ctx, i.KeyID, secret, i.context(b, name))
+	sealed, err := k.kms.Encrypt(ctx, i.KeyID, secret, i.use("GenerateDataKey", b, name))
 	return sealed, ofKMS(err)
 }
 
 func (k *Keys) decrypt(ctx context.Context, b *bucket.Bucket, name string, i *Info, sealed []byte) ([]byte, error) {
-	secret, err := k.kms.Decrypt(ctx, sealed, i.context(b, name))
+	secret, err := k.kms.Decrypt(ctx, sealed, i.use("Decrypt", b, name))
 	return secret, ofKMS(err)
 }
 
-// context returns what the KMS key binds an object's key to.
-func (i *Info) context(b *bucket.Bucket, name string) kms.Context {
+// use returns that of the KMS key for an object's key, with what it binds that to.
+func (i *Info) use(action string, b *bucket.Bucket, name string) kms.Use {
 	c := kms.Context{}
 	if i.Context != "" {
 		_ = json.Unmarshal([]byte(i.Context), &c) // parseContext has accepted it
@@ -40,7 +45,7 @@ func (i *Info) context(b *bucket.Bucket, name string) kms.Context {
 	if c[arnKey] = b.ARN(); !i.BucketKey {
 		c[arnKey] += "/" + name
 	}
-	return c
+	return kms.Use{Action: action, Via: kms.ViaS3, Context: c}
 }
 
 // ofKMS gives what is wrong with a KMS key its S3 form.
@@ -50,6 +55,8 @@ func ofKMS(err error) error {
 		return s3err.New(s3err.KMSNotFound).Because(err)
 	case store.ReasonOf(err) == kms.ReasonKeyState:
 		return s3err.New(s3err.KMSDisabled).Because(err)
+	case store.ReasonOf(err) == kms.ReasonAccess:
+		return s3err.Msg(s3err.AccessDenied, errors.Unwrap(err).Error())
 	}
 	return err
 }

@@ -25,9 +25,9 @@ type sealed struct {
 	Secrets map[string]string `json:"secrets,omitempty"`
 }
 
-// context has all that decides who is given the secrets, and is not sealed itself.
-func (e *entry) context(name string) kms.Context {
-	return kms.Context{"target": name, "kind": string(e.Kind), "ca": e.CA}
+// use has all that decides who is given the secrets, and is not sealed itself.
+func (e *entry) use(name string) kms.Use {
+	return kms.Use{Context: kms.Context{"target": name, "kind": string(e.Kind), "ca": e.CA}}
 }
 
 func (e *entry) encode() []byte {

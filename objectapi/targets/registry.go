@@ -55,14 +55,14 @@ func (r *Registry) Add(ctx context.Context, owner string, s Spec, replace bool) 
 }
 
 func (r *Registry) seal(ctx context.Context, name string, s Spec, u *url.URL) ([]byte, error) {
-	key, err := r.keys.Resolve(ctx, kms.Targets)
+	key, err := r.keys.Resolve(kms.AsCluster(ctx), "", kms.Targets)
 	if err != nil {
 		return nil, err
 	}
 	f := forms[s.Kind]
 	e := entry{Kind: s.Kind, Address: f.shown(u), Secrets: slices.Sorted(maps.Keys(s.Secrets)), CA: s.CA}
 	plain, _ := json.Marshal(sealed{s.URL, s.Secrets}) // strings
-	if e.Sealed, err = r.keys.Encrypt(ctx, key, plain, e.context(name)); err != nil {
+	if e.Sealed, err = r.keys.Encrypt(kms.AsCluster(ctx), key, plain, e.use(name)); err != nil {
 		return nil, fmt.Errorf("seal the URL and secrets of target %s: %w", s.Name, err)
 	}
 	return e.encode(), nil
@@ -83,7 +83,7 @@ func (r *Registry) Open(ctx context.Context, owner, name string) (*Target, error
 	if err != nil {
 		return nil, err
 	}
-	plain, err := r.keys.Decrypt(ctx, e.Sealed, e.context(n.Name))
+	plain, err := r.keys.Decrypt(kms.AsCluster(ctx), e.Sealed, e.use(n.Name))
 	if err != nil {
 		return nil, fmt.Errorf("open the secrets of target %s: %w", name, err)
 	}
