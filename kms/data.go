@@ -100,8 +100,9 @@ func bound(head []byte, c Context) []byte {
 }
 
 // usable returns a key that the caller may use so, that is enabled and has the version.
-func (s *Service) usable(ctx context.Context, id string, version int, u Use) (*entry, error) {
-	e, err := s.permitted(ctx, id, u)
+func (s *Service) usable(ctx context.Context, id string, version int, u Use) (e *entry, err error) {
+	defer func() { s.record(ctx, id, &u, err) }()
+	e, err = s.permitted(ctx, id, u)
 	if err != nil || e.State == Enabled && len(e.Versions) >= version {
 		return e, err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/iamtest"
 	"cairn/internal/xgcm"
@@ -169,6 +170,27 @@ func TestAutomaticRotation(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, k.Rotations, step[1])
 	}
+}
+
+// calls is an audit.
+type calls []audit.Call
+
+func (c *calls) Record(_ context.Context, call *audit.Call) { *c = append(*c, *call) }
+func (c *calls) Watches(string) bool                        { return false }
+
+// KM-10: a bucket key spares the records of what succeeds.
+func TestUsesByServicesAreRecorded(t *testing.T) {
+	w, recorded := newWorld(t), calls{}
+	s, ctx := New(w.Names, clusterKey), audit.With(as(w, w.Root("alice")), &recorded)
+	id, err := s.Resolve(ctx, "", S3)
+	require.NoError(t, err)
+	for _, u := range []Use{{Via: ViaS3}, {Via: ViaS3, Quiet: true}, {Via: ViaEC2, Quiet: true}} {
+		_, err = s.Encrypt(ctx, id, []byte("x"), u)
+		require.Equal(t, u.Via == ViaS3, err == nil)
+	}
+	require.Len(t, recorded, 2)
+	require.Equal(t, s.ARN(ctx, "eu-1", id), recorded[0].Resources[0].ARN)
+	require.Equal(t, []string{"s3.amazonaws.com", "AccessDenied"}, []string{recorded[0].InvokedBy, recorded[1].ErrorCode})
 }
 
 // behind is a registry whose copy has stopped at one entry.

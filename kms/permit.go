@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/policy"
 	"cairn/store"
@@ -30,6 +31,7 @@ type Use struct {
 	Tokens  []string // of grants that may be too young for this node to know
 	Keys    iam.Keys // further condition keys
 	Grant   *Grant   // the one that is to be made
+	Quiet   bool     // a service's use is left out of the audit unless it is refused
 }
 
 func (u Use) or(action string) Use {
@@ -41,23 +43,22 @@ type asCluster struct{}
 
 // overruled is the caller that a context had when it was given to [AsCluster].
 type overruled struct {
-	who  *iam.Identity
-	from *iam.Origin
-	ok   bool
+	who *iam.Identity
+	ok  bool
 }
 
 // AsCluster returns a context in which the cluster itself uses keys, whoever has caused that: for
 // its administrator, or for secrets of its own. A caller that is named later counts again.
 func AsCluster(ctx context.Context) context.Context {
-	who, from, ok := iam.CallerOf(ctx)
-	return context.WithValue(ctx, asCluster{}, overruled{who, from, ok})
+	who, _, ok := iam.CallerOf(ctx)
+	return context.WithValue(ctx, asCluster{}, overruled{who, ok})
 }
 
 // callerOf returns who uses keys in ctx; ok is false if it is the cluster. A client's request
 // that has no caller is an anonymous one.
 func callerOf(ctx context.Context) (who *iam.Identity, from *iam.Origin, ok bool) {
 	who, from, ok = iam.CallerOf(ctx)
-	if ctx.Value(asCluster{}) == (overruled{who, from, ok}) {
+	if ctx.Value(asCluster{}) == (overruled{who, ok}) {
 		return nil, nil, false
 	}
 	return who, from, ok || ctx.Value(http.ServerContextKey) != nil
@@ -67,7 +68,30 @@ func callerOf(ctx context.Context) (who *iam.Identity, from *iam.Origin, ok bool
 // Errors: [ReasonKey], [ReasonAccess].
 func (s *Service) Permit(ctx context.Context, id string, u Use) error {
 	_, err := s.permitted(ctx, id, u)
+	s.record(ctx, id, &u, err)
 	return err
+}
+
+// record tells the audit of a use that a service has made in a caller's name. The API's gate
+// tells it of the others.
+func (s *Service) record(ctx context.Context, id string, u *Use, err error) {
+	recorder := audit.From(ctx)
+	if recorder == nil || u.Via == "" || u.Quiet && err == nil {
+		return
+	}
+	who, from, _ := callerOf(ctx)
+	if who == nil || from == nil {
+		return
+	}
+	c := audit.Call{
+		Service: "kms", Name: u.Action, ReadOnly: true, Who: who, InvokedBy: u.Via + ".amazonaws.com",
+		Input: struct{ EncryptionContext Context }{u.Context},
+	}
+	if k, err := s.Get(ctx, id); err == nil && k.Owner != "" {
+		c.Touch(k.ARN(from.Region), k.Owner)
+	}
+	c.Fail(err)
+	recorder.Record(ctx, &c)
 }
 
 func (s *Service) permitted(ctx context.Context, id string, u Use) (*entry, error) {

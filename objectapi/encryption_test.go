@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/stretchr/testify/require"
 
+	"cairn/iam"
 	"cairn/kms"
 	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
@@ -55,9 +56,9 @@ func (e *env) kms() *kms.Service { return kms.New(e.mem, [32]byte{7}) }
 
 // kmsKey makes a key and returns its ARN and id.
 func (e *env) kmsKey(alias string) (arn, id string) {
-	k, err := e.kms().Create(e.t.Context(), kms.Spec{Alias: alias})
+	k, err := e.kms().Create(e.t.Context(), kms.Spec{Owner: e.actor(e.key).id, Alias: alias})
 	require.NoError(e.t, err)
-	return kms.ARN("us-east-1", "", "key/"+k.ID), k.ID
+	return k.ARN("us-east-1"), k.ID
 }
 
 // succeeds sends a request that must succeed.
@@ -245,15 +246,15 @@ func TestAKMSKeyGuardsItsObjects(t *testing.T) {
 	e.bucket("b-1")
 	arn, id := e.kmsKey("mine")
 	context := b64([]byte(`{"team":"a"}`))
-	for _, name := range []string{id, arn, "alias/mine", "arn:aws:kms:us-east-1:000000000000:alias/mine"} {
+	for _, name := range []string{id, arn, "alias/mine", kms.ARN("us-east-1", e.actor(e.key).id, "alias/mine")} {
 		h, _ := e.succeeds(put, "/b-1/k", []byte("x"), sseHeader, "aws:kms", keyIDHeader, name, sseHeader+"-context", context)
 		require.Equal(t, arn, h.Get(keyIDHeader))
 		require.Equal(t, context, h.Get(sseHeader+"-context"))
 	}
 	h, _ := e.succeeds(put, "/b-1/default", []byte("x"), sseHeader, "aws:kms")
-	own, err := e.kms().Resolve(t.Context(), "", "alias/aws/s3")
+	own, err := e.kms().Resolve(t.Context(), e.actor(e.key).id, "alias/aws/s3")
 	require.NoError(t, err)
-	require.Equal(t, kms.ARN("us-east-1", "", "key/"+own), h.Get(keyIDHeader))
+	require.Equal(t, kms.ARN("us-east-1", e.actor(e.key).id, "key/"+own), h.Get(keyIDHeader))
 
 	_, err = e.kms().Disable(t.Context(), id)
 	require.NoError(t, err)
@@ -267,6 +268,38 @@ func TestAKMSKeyGuardsItsObjects(t *testing.T) {
 	_, err = e.kms().Rotate(t.Context(), id)
 	require.NoError(t, err)
 	require.Equal(t, "x", string(e.get("b-1", "k")))
+}
+
+// KM-8, KM-10: who may read a bucket needs its objects' key too, at each request.
+func TestAKeysPolicyRulesItsObjects(t *testing.T) {
+	e := newEnv(t)
+	alice, bob, _ := e.cast()
+	alice.can("PUT /bkt?policy", `{"Statement":{"Effect":"Allow","Principal":{"CanonicalUser":"`+bob.id+`"},"Action":"s3:*","Resource":"arn:aws:s3:::bkt/*"}}`)
+	arn, id := e.kmsKey("mine")
+	under := []string{sseHeader, "aws:kms", keyIDHeader, arn}
+	alice.can("PUT /bkt/k", "x", under...)
+	alice.can("PUT /bkt/other", "x", under...)
+	alice.can("PUT /bkt/wide", "x", append(under, sseHeader+"-bucket-key-enabled", "true")...)
+	alice.can("PUT /bkt/default", "x", under[:2]...)
+	allow := func(action, context string) {
+		_, err := e.kms().PutPolicy(t.Context(), id, &iam.ResourcePolicy{Text: `{"Statement":{"Effect":"Allow","Principal":"*","Resource":"*","Action":"` + action +
+			`","Condition":{"StringEquals":{"kms:ViaService":"s3.us-east-1.amazonaws.com","kms:EncryptionContext:aws:s3:arn":"arn:aws:s3:::` + context + `"}}}}`})
+		require.NoError(t, err)
+	}
+	alice.can("GET /bkt/k", "")
+	bob.cannot("GET /bkt/k", "")
+	bob.cannot("GET /bkt/default", "")
+	bob.cannot("PUT /bkt/copy", "", "x-amz-copy-source", "bkt/k")
+
+	allow("kms:Decrypt", "bkt/k")
+	require.Equal(t, "x", bob.can("GET /bkt/k", ""))
+	bob.cannot("GET /bkt/other", "")
+	bob.cannot("PUT /bkt/k", "y", under...)
+	allow("kms:GenerateDataKey", "bkt/k")
+	bob.can("PUT /bkt/k", "y", under...)
+	bob.cannot("GET /bkt/k", "")
+	allow("kms:Decrypt", "bkt")
+	bob.can("GET /bkt/wide", "")
 }
 
 func encryptionRule(algorithm, key, more string) []byte {

@@ -33,10 +33,10 @@ type CreateVolume struct {
 
 // Create makes a volume, if its owner's quota has room for it.
 func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Volume, error) {
-	if err := s.checkCreate(ctx, p.User, x); err != nil {
-		return nil, err
-	}
 	p, err := s.Plan(ctx, who, x)
+	if err == nil {
+		err = s.checkCreate(ctx, p.User, x)
+	}
 	if err != nil {
 		return nil, err
 	}

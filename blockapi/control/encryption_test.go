@@ -9,6 +9,8 @@ import (
 
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
+	"cairn/blockapi/nbd"
+	"cairn/iam"
 	"cairn/internal/arena"
 	"cairn/kms"
 	"cairn/store"
@@ -23,7 +25,7 @@ func TestEncryption(t *testing.T) {
 	require.NoError(t, err)
 	v, err := e.Create(ctx, alice, &CreateVolume{Name: "db", Encrypt: Encrypt{On: true}, Attributes: gibs(1)})
 	require.NoError(t, err)
-	id, err := e.keys.Resolve(ctx, "", kms.EBS)
+	id, err := e.keys.Resolve(ctx, alice, kms.EBS)
 	require.NoError(t, err)
 	require.Equal(t, id, v.Encryption.KeyID)
 	require.True(t, v.Encryption.Default)
@@ -62,6 +64,39 @@ func TestEncryption(t *testing.T) {
 	clone, err := e.Create(ctx, bob, &CreateVolume{Volume: theirs.ID, Attributes: gibs(0)})
 	require.NoError(t, err)
 	require.Equal(t, copied.Encryption, clone.Encryption)
+}
+
+// KM-8: every way to a volume's data asks the key about its caller, also while the volume is open.
+func TestKeyPolicyRulesVolumes(t *testing.T) {
+	e := newEnv(t)
+	owner := iam.WithCaller(ctx, &iam.Identity{CanonicalID: alice}, &iam.Origin{Region: "r"})
+	user := iam.WithCaller(ctx, &iam.Identity{CanonicalID: alice, Principal: &iam.Principal{Type: iam.TypeUser}}, &iam.Origin{Region: "r"})
+	_, err := e.keys.Create(ctx, kms.Spec{Owner: alice, Alias: "mine"})
+	require.NoError(t, err)
+	mine := Encrypt{On: true, Key: "mine"}
+	v, err := e.Create(owner, alice, &CreateVolume{Name: "db", Encrypt: mine, Attributes: gibs(1)})
+	require.NoError(t, err)
+	open, err := e.host.Exports().Attach(owner, nbd.Peer{}, "db")
+	require.NoError(t, err)
+	defer open.Detach()
+	snap := e.Complete(ctx, alice, e.snapshot(alice, v))
+
+	refused := func(_ any, err error) {
+		t.Helper()
+		requireFails(t, err, store.KindDenied, kms.ReasonAccess)
+	}
+	refused(e.host.Exports().Attach(user, nbd.Peer{}, "db"))
+	refused(e.host.Exports().Attach(user, nbd.Peer{}, "db@"+snap.ID.String()))
+	refused(e.Attach(user, alice, v.ID, &machine.Attach{}))
+	refused(nil, e.ReadBlock(user, alice, snap.ID, 0, make([]byte, machine.BlockSize)))
+	refused(e.Create(user, alice, &CreateVolume{Encrypt: mine, Attributes: gibs(1)}))
+	for _, want := range []Encrypt{{}, {On: true, Key: kms.EBS}, {On: true, Key: kms.EBS, NewDataKey: true}} {
+		refused(e.Create(user, alice, &CreateVolume{Volume: v.ID, Encrypt: want}))
+		refused(e.Create(user, alice, &CreateVolume{Snapshot: snap.ID, Encrypt: want}))
+		refused(e.CopySnapshot(user, alice, snap.ID, "", want, machine.SnapshotAttributes{}))
+	}
+	_, err = e.Create(user, alice, &CreateVolume{Encrypt: Encrypt{On: true}, Attributes: gibs(1)})
+	require.NoError(t, err, "the default key is for everybody in the account")
 }
 
 func TestEncryptionByDefault(t *testing.T) {

@@ -105,13 +105,15 @@ func TestEncryptedFileSystems(t *testing.T) {
 		require.Equal(t, made["KmsKeyId"], told["KmsKeyId"])
 		return told["KmsKeyId"].(string)
 	}
-	byDefault, err := e.kms.Resolve(t.Context(), "", kms.EFS)
+	alice, err := iam.New(e.mem, [32]byte{1}).Find(t.Context(), "alice")
 	require.NoError(t, err)
-	require.Equal(t, kms.ARN("us-east-1", "", "key/"+byDefault), key("a", ""))
-	own, err := e.kms.Create(t.Context(), kms.Spec{Alias: "own"})
+	byDefault, err := e.kms.Resolve(t.Context(), alice.CanonicalID, kms.EFS)
 	require.NoError(t, err)
-	for token, name := range map[string]string{"b": "alias/own", "c": own.ID, "d": kms.ARN("us-east-1", "", "key/"+own.ID)} {
-		require.Equal(t, kms.ARN("us-east-1", "", "key/"+own.ID), key(token, `,"KmsKeyId":"`+name+`"`))
+	require.Equal(t, kms.ARN("us-east-1", alice.CanonicalID, "key/"+byDefault), key("a", ""))
+	own, err := e.kms.Create(t.Context(), kms.Spec{Owner: alice.CanonicalID, Alias: "own"})
+	require.NoError(t, err)
+	for token, name := range map[string]string{"b": "alias/own", "c": own.ID, "d": own.ARN("us-east-1")} {
+		require.Equal(t, own.ARN("us-east-1"), key(token, `,"KmsKeyId":"`+name+`"`))
 	}
 	e.refused(409, "FileSystemAlreadyExists", "POST file-systems", `{"CreationToken":"a","Encrypted":true}`)
 	e.create("plain")

@@ -102,11 +102,13 @@ func noAccess(q *access.Request, action string) error {
 		"exist, no resource-based policies allow access, or a resource-based policy explicitly denies access", q.Who.ARN(), action)
 }
 
-// discreet makes the refusal of another account's key the same as if there were none.
-func discreet(q *access.Request, k *kms.Key, action string, err error) error {
+// discreet makes the refusal of another account's key the same as if there were none. Any other
+// outcome is recorded as about that key.
+func (a *api) discreet(q *access.Request, k *kms.Key, action string, err error) error {
 	if reason := store.ReasonOf(err); k.Owner != q.Who.CanonicalID && (reason == kms.ReasonAccess || reason == kms.ReasonKey) {
 		return noAccess(q, action)
 	}
+	q.Call.Touch(k.ARN(a.region), k.Owner)
 	return err
 }
 
@@ -120,7 +122,7 @@ func (a *api) key(q *access.Request, name string, u kms.Use) (kms.Key, error) {
 	if err != nil {
 		return k, err
 	}
-	return k, discreet(q, &k, u.Action, a.keys.Permit(q.Context(), k.ID, u))
+	return k, a.discreet(q, &k, u.Action, a.keys.Permit(q.Context(), k.ID, u))
 }
 
 // permit asks the caller's own policies for an operation that is about no key.

@@ -49,7 +49,7 @@ func (a *api) seal(q *access.Request, name string, message []byte, u kms.Use) (k
 		return k, nil, err
 	}
 	sealed, err := a.keys.Encrypt(q.Context(), k.ID, message, u)
-	return k, sealed, discreet(q, &k, u.Action, err)
+	return k, sealed, a.discreet(q, &k, u.Action, err)
 }
 
 // open decrypts, and returns the key too. If name is not empty, it must be that key's.
@@ -63,7 +63,7 @@ func (a *api) open(q *access.Request, name string, sealed []byte, u kms.Use) (k 
 			err = noAccess(q, u.Action)
 		}
 	} else if k, err = a.find(q, name, u.Action); err == nil && k.ID != id {
-		if err = discreet(q, &k, u.Action, a.keys.Permit(q.Context(), k.ID, u)); err == nil {
+		if err = a.discreet(q, &k, u.Action, a.keys.Permit(q.Context(), k.ID, u)); err == nil {
 			err = refuse("IncorrectKeyException", "The key in the request is not the one that encrypted the ciphertext.")
 		}
 	}
@@ -71,7 +71,7 @@ func (a *api) open(q *access.Request, name string, sealed []byte, u kms.Use) (k 
 		return k, nil, err
 	}
 	message, err = a.keys.Decrypt(q.Context(), sealed, u)
-	return k, message, discreet(q, &k, u.Action, err)
+	return k, message, a.discreet(q, &k, u.Action, err)
 }
 
 type encryptInput struct {

@@ -87,6 +87,7 @@ func (a *api) createKey(q *access.Request, in *createKeyInput) (*described, erro
 	if err != nil {
 		return nil, err
 	}
+	q.Call.Touch(k.ARN(a.region), k.Owner)
 	return a.describe(&k), nil
 }
 

@@ -56,7 +56,7 @@ var ofOwnAccount = doc{
 func (e *env) inputOf(op string) doc {
 	key := e.key()
 	in := doc{
-		"KeyId": key, "TargetKeyId": key, "DestinationKeyId": key, "AliasName": "alias/a" + idOf(key), "Description": "d",
+		"KeyId": key, "TargetKeyId": key, "DestinationKeyId": key, "AliasName": "alias/a" + idOf(key)[:13], "Description": "d",
 		"Plaintext": hello, "NumberOfBytes": 8, "GranteePrincipal": e.bob.ARN, "RetiringPrincipal": e.alice.ARN, "Operations": []string{"Decrypt"},
 	}
 	switch op {

@@ -13,6 +13,7 @@ import (
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
 	"cairn/fileapi/mount"
+	"cairn/iam"
 	"cairn/kms"
 	"cairn/store"
 	"cairn/store/memstore"
@@ -26,9 +27,9 @@ func TestEncryptedFilesystem(t *testing.T) {
 	st := memstore.New(machine.New())
 	c := newCluster(t, st)
 	id, key := c.user("alice")
-	k, err := c.keys.Create(ctx, kms.Spec{Alias: "files"})
+	k, err := c.keys.Create(ctx, kms.Spec{Owner: id, Alias: "files"})
 	require.NoError(t, err)
-	e, err := catalog.NewEncryption(ctx, c.keys, "", "", "home", "files")
+	e, err := catalog.NewEncryption(ctx, c.keys, id, "home", "files")
 	require.NoError(t, err)
 	_, _, err = catalog.New(st, log).Create(ctx, "home", id, &catalog.Settings{Encryption: e})
 	require.NoError(t, err)
@@ -49,6 +50,15 @@ func TestEncryptedFilesystem(t *testing.T) {
 	_, err = f.Write(ctx, data, 0)
 	require.NoError(t, err)
 	require.NoError(t, f.Sync(ctx))
+
+	forbidding := &iam.ResourcePolicy{Text: `{"Statement":{"Effect":"Allow","Principal":"*","Action":"kms:*","Resource":"*",
+		"Condition":{"StringNotLike":{"kms:ViaService":"elasticfilesystem.*"}}}}`}
+	_, err = c.keys.PutPolicy(ctx, k.ID, forbidding)
+	require.NoError(t, err)
+	_, err = c.client(key, "home", node)
+	require.Equal(t, kms.ReasonAccess, store.ReasonOf(err), "KM-8: a mount takes kms:Decrypt")
+	_, err = c.keys.PutPolicy(ctx, k.ID, nil)
+	require.NoError(t, err)
 
 	_, err = c.keys.Rotate(ctx, k.ID)
 	require.NoError(t, err)

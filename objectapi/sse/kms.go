@@ -45,7 +45,7 @@ func (i *Info) use(action string, b *bucket.Bucket, name string) kms.Use {
 	if c[arnKey] = b.ARN(); !i.BucketKey {
 		c[arnKey] += "/" + name
 	}
-	return kms.Use{Action: action, Via: kms.ViaS3, Context: c}
+	return kms.Use{Action: action, Via: kms.ViaS3, Context: c, Quiet: i.BucketKey}
 }
 
 // ofKMS gives what is wrong with a KMS key its S3 form.
