@@ -22,8 +22,8 @@ type Resource struct {
 	shared []string // canonical ids
 }
 
-// shareable are the actions that sharing a snapshot allows to other accounts.
-var shareable = []string{
+// Shareable are the actions that sharing a snapshot allows to other accounts.
+var Shareable = []string{
 	"ec2:CreateVolume", "ec2:CopySnapshot", "ec2:EnableFastSnapshotRestores", "ec2:DisableFastSnapshotRestores",
 	"ebs:ListSnapshotBlocks", "ebs:ListChangedBlocks", "ebs:GetSnapshotBlock",
 }
@@ -31,7 +31,7 @@ var shareable = []string{
 // Request returns the question whether a caller has an action on the resource.
 func (r Resource) Request(action string, who *iam.Identity) iam.Request {
 	q := iam.Request{Action: action, Resource: r.ARN, Owner: r.Owner, Keys: r.Keys}
-	if who != nil && (r.public || slices.Contains(r.shared, who.CanonicalID)) && slices.Contains(shareable, action) {
+	if who != nil && (r.public || slices.Contains(r.shared, who.CanonicalID)) && slices.Contains(Shareable, action) {
 		q.Granted = policy.AllowAccount
 	}
 	return q

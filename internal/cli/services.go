@@ -128,9 +128,7 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 		return err
 	}
 	s.admin.ServeLifecycle(s.gateway.Lifecycle())
-	s.admin.ServeAnalyzer(&analyzer.Analyzer{IAM: s.iam, Region: cfg.Region, Services: map[string]analyzer.Service{
-		"s3": s.gateway.Analysis(), "iam": analyzer.Roles{IAM: s.iam},
-	}})
+	s.admin.ServeAnalyzer(gateway.NewAnalyzer(cfg.Region, s.iam, s.keys, s.gateway, s.volumes, s.files))
 	return s.admin.Announce(s.gateway.URL())
 }
 

@@ -25,7 +25,6 @@ import (
 	"cairn/fileapi/quota"
 	"cairn/filebucket"
 	"cairn/iam"
-	"cairn/iam/analyzer"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
 	"cairn/objectapi/lifecycle"
@@ -126,6 +125,3 @@ func (s *Server) Close() error {
 	}
 	return err
 }
-
-// Analysis returns the buckets for the analyzer.
-func (s *Server) Analysis() analyzer.Service { return s.gateway.Analysis() }
