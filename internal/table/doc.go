@@ -14,8 +14,9 @@
 // Commands, queries and rows begin with the format byte 1. Numbers are uvarints, byte strings
 // have their length before them, and lists their count.
 //
-//	command   1 | partition | conditions (key, value) | puts (key, value) | deletes (key)
+//	command   1 | partition | conditions (key, value) | puts (key, value) | deletes (key) | additions (key, tally), if any
 //	query     1 | 1 | partition | from | to | limit | strings to contain     rows of a partition
 //	          1 | 2 | partition                                              the first one from there
+//	          1 | 3 | partition | keys                                       their values
 //	row       1 | value, under the partition as key and the row's key as suffix
 package table

@@ -33,7 +33,7 @@ func (Machine) Kind() store.Kind { return Kind }
 // Inspect implements [store.Machine].
 func (Machine) Inspect(cmd []byte) (frees bool, err error) {
 	_, b, err := decodeBatch(cmd)
-	return len(b.Put) == 0, err
+	return len(b.Put)+len(b.Add) == 0, err
 }
 
 // References implements [store.Machine]: no row refers to a blob.
@@ -67,6 +67,11 @@ func (Machine) Apply(tx store.Txn, _ store.Time, cmd []byte) ([]byte, error) {
 		row = append(append(row[:0], format), r.Value...)
 		tx.Put(column, partition, r.Key, row)
 	}
+	for _, a := range b.Add {
+		if err := a.apply(tx, partition); err != nil {
+			return nil, err
+		}
+	}
 	return nil, nil
 }
 
@@ -83,11 +88,17 @@ func (Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 	if what == queryRows {
 		r = Range{From: d.bytes(), To: d.bytes(), Limit: int(min(d.number(), pageVisits)), Contains: d.list()}
 	}
+	var keys [][]byte
+	if what == queryKeys {
+		keys = d.list()
+	}
 	switch err := d.end(); {
 	case err != nil:
 		return nil, err
 	case what == queryRows:
 		return readRows(rd, partition, r)
+	case what == queryKeys:
+		return readKeys(rd, partition, keys)
 	case what == queryPartition:
 		return readPartition(rd, partition)
 	}

@@ -17,6 +17,7 @@ type Batch struct {
 	If     []Row // must be there as given; with a nil value, must be absent
 	Delete [][]byte
 	Put    []Row
+	Add    []Addition
 }
 
 // Range selects the rows with From ≤ key < To.

@@ -12,6 +12,7 @@ const format = 1
 const (
 	queryRows      = 1
 	queryPartition = 2
+	queryKeys      = 3
 )
 
 func appendBytes(b, s []byte) []byte { return append(binary.AppendUvarint(b, uint64(len(s))), s...) }
@@ -104,7 +105,8 @@ func (d *decoder) end() error {
 }
 
 func (b Batch) encode(partition string) []byte {
-	return appendList(appendRows(appendRows(appendBytes([]byte{format}, []byte(partition)), b.If), b.Put), b.Delete)
+	cmd := appendRows(appendRows(appendBytes([]byte{format}, []byte(partition)), b.If), b.Put)
+	return appendAdditions(appendList(cmd, b.Delete), b.Add)
 }
 
 func decodeBatch(cmd []byte) (partition []byte, b Batch, err error) {
@@ -112,7 +114,7 @@ func decodeBatch(cmd []byte) (partition []byte, b Batch, err error) {
 		return nil, b, store.Errorf(store.KindTooLarge, "write table", "a batch of %d bytes; %d are allowed", len(cmd), MaxBatch)
 	}
 	d := decode(cmd)
-	partition, b = d.bytes(), Batch{If: d.rows(), Put: d.rows(), Delete: d.list()}
+	partition, b = d.bytes(), Batch{If: d.rows(), Put: d.rows(), Delete: d.list(), Add: d.additions()}
 	if len(partition) == 0 {
 		d.fail()
 	}
