@@ -25,6 +25,9 @@ var countedMethods = map[string]requestmetrics.Kind{
 	get: requestmetrics.Get, put: requestmetrics.Put, remove: requestmetrics.Delete, head: requestmetrics.Head, post: requestmetrics.Post,
 }
 
+// RequestMetrics returns the counts of the requests that buckets' filters match.
+func (g *Gateway) RequestMetrics() *requestmetrics.Counter { return g.observer.byBucket }
+
 // count tells the metrics of a bucket of a request that was answered.
 func (q *request) count(b *bucket.Bucket) {
 	r := requestmetrics.Request{Key: q.key, Status: q.w.status, Received: q.received, Sent: q.w.sent, Took: time.Since(q.began)}

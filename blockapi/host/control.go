@@ -59,12 +59,19 @@ func (p *place) stats() Stats {
 	if s == nil || s.own == nil {
 		return Stats{}
 	}
-	c := &s.own.counts
+	st := s.own.counted()
+	st.Owner, st.Stats = p.host.self, s.own.volume.Stats()
+	return st
+}
+
+// counted returns the part of the volume's stats that its requests make.
+func (o *owned) counted() Stats {
+	c := &o.counts
 	return Stats{
-		Owner: p.host.self, Reads: c.reads.Load(), Writes: c.writes.Load(),
+		Reads: c.reads.Load(), Writes: c.writes.Load(),
 		ReadBytes: c.readBytes.Load(), WriteBytes: c.writeBytes.Load(),
 		ReadTime: time.Duration(c.readTime.Load()), WriteTime: time.Duration(c.writeTime.Load()),
 		Failed: c.failed.Load(), Idle: time.Duration(c.idle.Load()) + c.quietFor(), Queue: c.queued.Load(),
-		Balance: s.own.limit.Balance(), Stats: s.own.volume.Stats(),
+		Balance: o.limit.Balance(),
 	}
 }

@@ -38,6 +38,7 @@ func (p *place) guard(s *site) {
 		p.host.log.Warn("another process has taken the volume over", "volume", p.id, "epoch", s.own.epoch)
 	}
 	_ = s.own.close(closeTime) // there is nothing left to flush
+	p.host.activities.note(p.id, s.own)
 }
 
 // giveUp flushes a volume that is served here and lets go of it. Requests that come

@@ -60,6 +60,8 @@ type Host struct {
 	running  sync.WaitGroup
 	untidy   chan struct{} // wakes tidy; has room for one
 
+	activities activities
+
 	stop struct { // may be locked inside place.mu, and mu may not
 		sync.Mutex
 		begun bool

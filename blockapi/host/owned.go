@@ -17,9 +17,11 @@ import (
 type owned struct {
 	volume  engine
 	epoch   uint64
+	user    string // whose it is
 	limit   *qos.Limiter
 	callers callers
 	counts  counts
+	told    told // of the counts; see [activities]
 	proof   *proof
 	gate    *gate // for all requests; closed when the volume is
 
@@ -34,12 +36,13 @@ type owned struct {
 func newOwned(v engine, limit *qos.Limiter) *owned {
 	row := v.Info()
 	o := &owned{
-		volume: v, epoch: row.Epoch, limit: limit, proof: newProof(), gate: newGate(),
+		volume: v, epoch: row.Epoch, user: row.User, limit: limit, proof: newProof(), gate: newGate(),
 		reloading: make(chan struct{}, 1), closed: make(chan struct{}),
 	}
 	o.rights.Store(newRights(&row))
 	o.callers.last = make(map[string]*caller)
 	o.counts.quiet.Store(time.Now().UnixNano())
+	o.told = told{time.Now(), o.counted()}
 	return o
 }
 

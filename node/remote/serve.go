@@ -8,6 +8,7 @@ import (
 
 	"cairn/fileapi/machine"
 	"cairn/iam"
+	"cairn/fileapi/traffic"
 	"cairn/iam/sigv4"
 	"cairn/internal/uri"
 	pb "cairn/proto"
@@ -146,6 +147,11 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 	if err != nil {
 		return err
 	}
+	kind := traffic.Metadata
+	if machine.MovesData(cmd) {
+		kind = traffic.Write
+	}
+	s.Traffic.Add(v.FS, v.name, kind, len(cmd)+len(reply))
 	return c.reply(&pb.RemoteDone{}, reply)
 }
 
@@ -173,6 +179,9 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	}
 	if err != nil {
 		return err
+	}
+	if !c.waits {
+		s.Traffic.Add(v.FS, v.name, traffic.Metadata, len(query)+len(reply))
 	}
 	return c.reply(&pb.RemoteDone{}, reply)
 }

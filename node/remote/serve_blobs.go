@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"cairn/fileapi/traffic"
 	"cairn/node/root"
 	pb "cairn/proto"
 	"cairn/store"
@@ -42,6 +43,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	if err != nil {
 		return err
 	}
+	s.Traffic.Add(v.FS, v.name, traffic.Write, int(n))
 	s.owners.know(placed.Blob, v.FS)
 	s.guard.Stored(&v.Mount, placed.Blob)
 	placed.Proof = s.seals.prove(v.FS, &placed)
@@ -92,6 +94,7 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 	err = c.reply(&pb.RemoteBytes{Crc: sum(b.Parts()...)}, b.Parts()...)
 	if err == nil {
 		s.metrics.sent.Add(float64(q.N))
+		s.Traffic.Add(v.FS, v.name, traffic.Read, int(q.N))
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"cairn/audit"
 	"cairn/fileapi/guard"
 	"cairn/fileapi/qos"
+	"cairn/fileapi/traffic"
 	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/internal/sockio"
@@ -62,6 +63,9 @@ const (
 
 // Server serves clients at an address of its own.
 type Server struct {
+	// Traffic is what mounts have moved through this server.
+	Traffic traffic.Counter
+
 	cfg      Config
 	seals    seals
 	signers  *sigv4.Authenticator

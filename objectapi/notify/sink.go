@@ -18,6 +18,8 @@ type Message struct {
 	ID   string // a UUID; the same whenever the event is sent again
 	Key  string // BUCKET/KEY: messages of one key belong in order
 	Body []byte // JSON
+	// Subject is for targets that have one, as SNS does; empty: that of S3's events.
+	Subject string
 }
 
 // A Sink is a connection to a target. One goroutine uses it at a time.

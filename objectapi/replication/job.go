@@ -163,7 +163,7 @@ func (r *run) publish(ctx context.Context) error {
 		lanes[idOf(arn)] = r.lane(idOf(arn)).snapshot()
 	}
 	r.state.Lanes = lanes
-	r.Metrics.show(r.state.status(r.bucket.Name, r.config, r.Now()))
+	r.Metrics.show(r.bucket, r.config, r.state.status(r.bucket.Name, r.config, r.Now()))
 	if time.Now().Before(r.save) {
 		return nil
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"cairn/objectapi/bucket"
 )
 
 // shownFor is how long a gateway shows the lag of a bucket whose job it no longer runs.
@@ -21,8 +23,9 @@ var (
 type Metrics struct {
 	operations, bytes *prometheus.CounterVec
 
-	mu   sync.Mutex
-	lags map[string]shown // by bucket
+	mu     sync.Mutex
+	lags   map[string]shown   // by bucket
+	recent map[string]*recent // by bucket
 }
 
 type shown struct {
@@ -39,23 +42,28 @@ func NewMetrics() *Metrics {
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cairn_s3_replication_bytes_total", Help: "Bytes of the versions that were replicated.",
 		}, labels),
-		lags: map[string]shown{},
+		lags: map[string]shown{}, recent: map[string]*recent{},
 	}
 }
 
 func (m *Metrics) count(bucket, arn string, size int64, failed bool) {
 	if failed {
 		m.operations.WithLabelValues(bucket, arn, "failed").Inc()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.recentLocked(bucket).failed[arn]++
 		return
 	}
 	m.operations.WithLabelValues(bucket, arn, "completed").Inc()
 	m.bytes.WithLabelValues(bucket, arn).Add(float64(size))
 }
 
-func (m *Metrics) show(s *Status) {
+func (m *Metrics) show(b *bucket.Bucket, c *Config, s *Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.lags[s.Bucket] = shown{s, time.Now().Add(shownFor)}
+	r := m.recentLocked(b.Name)
+	r.bucket, r.config, r.status = b, c, s
 }
 
 // Describe implements prometheus.Collector.

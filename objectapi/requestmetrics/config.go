@@ -1,8 +1,8 @@
 // Package requestmetrics counts the requests to a bucket by the filters that its owner has
-// configured, as S3 does for CloudWatch, and shows the counts to Prometheus.
+// configured, for CloudWatch ([Counter.Take]) and for Prometheus.
 //
 // Counts are those of one gateway since it started, in memory. A filter gets its series with the
-// first request that it matches, and loses them at the first scrape after it is deleted. Users
+// first request that it matches, and loses them at the first scrape or Take after it is deleted. Users
 // configure filters and the operator pays for the series, so a gateway keeps those of at most
 // 2,000 filters, and counts the requests that found no room. The package starts no goroutine.
 //

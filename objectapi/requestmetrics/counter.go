@@ -63,6 +63,7 @@ type counts struct {
 	clientErrors, serverErrors uint64
 	received, sent             int64
 	took                       time.Duration
+	recent                     Recent
 }
 
 // NewCounter returns a counter that asks buckets which filters are still there.
@@ -75,12 +76,12 @@ func (c *Counter) Add(b *bucket.Bucket, r *Request) {
 	all, _ := Configs.Of(b) // GetBucketMetricsConfiguration tells of a corrupt one
 	for _, e := range all {
 		if e.Value.matches(r) {
-			c.add(filterID{b.Name, e.ID}, b.ID, r)
+			c.add(filterID{b.Name, e.ID}, b, r)
 		}
 	}
 }
 
-func (c *Counter) add(id filterID, bucketID uint64, r *Request) {
+func (c *Counter) add(id filterID, b *bucket.Bucket, r *Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.filters[id]
@@ -88,10 +89,11 @@ func (c *Counter) add(id filterID, bucketID uint64, r *Request) {
 		c.uncounted++
 		return
 	}
-	if n == nil || n.bucketID != bucketID {
-		n = &counts{bucketID: bucketID}
+	if n == nil || n.bucketID != b.ID {
+		n = &counts{bucketID: b.ID, recent: Recent{Owner: b.Owner, Bucket: id.bucket, Filter: id.id}}
 		c.filters[id] = n
 	}
+	n.recent.add(r)
 	n.requests[r.Kind]++
 	switch r.Status / 100 {
 	case 4:
@@ -131,17 +133,21 @@ func (c *Counter) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(uncountedDesc, prometheus.CounterValue, float64(uncounted))
 	for id, n := range filters {
-		gone := c.deleted(ctx, id, n.bucketID)
-		c.mu.Lock()
-		if gone && c.filters[id] == n {
-			delete(c.filters, id)
-		}
-		now := *n
-		c.mu.Unlock()
-		if !gone {
+		if now, gone := c.forgetDeleted(ctx, id, n); !gone {
 			now.collect(ch, id)
 		}
 	}
+}
+
+// forgetDeleted drops the counts of a filter if it is no more, and returns a copy of them.
+func (c *Counter) forgetDeleted(ctx context.Context, id filterID, n *counts) (now counts, gone bool) {
+	gone = c.deleted(ctx, id, n.bucketID)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if gone && c.filters[id] == n {
+		delete(c.filters, id)
+	}
+	return *n, gone
 }
 
 // deleted reports whether a filter is known to be no more.

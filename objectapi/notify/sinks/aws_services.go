@@ -65,7 +65,7 @@ func sendToSNS(ctx context.Context, s *awsSink, batch []notify.Message) error {
 	for i, m := range batch {
 		entry := "PublishBatchRequestEntries.member." + strconv.Itoa(i+1) + "."
 		form.Set(entry+"Id", strconv.Itoa(i))
-		form.Set(entry+"Subject", "Amazon S3 Notification")
+		form.Set(entry+"Subject", cmp.Or(m.Subject, "Amazon S3 Notification"))
 		form.Set(entry+"Message", string(m.Body))
 		if strings.HasSuffix(topic, ".fifo") {
 			form.Set(entry+"MessageGroupId", group(m))
