@@ -167,6 +167,9 @@ func startDevServices(ctx context.Context, cell *local.Cell, o devOptions, log *
 		err = s.startDevFiles(cell, nodes[0], o, log)
 	}
 	if err == nil {
+		err = s.startMonitor(gateway.MonitorConfig{Store: st, Region: devRegion, Logger: log, Requests: requestLog(log, o.logLevel)})
+	}
+	if err == nil {
 		err = s.startS3(gateway.Config{Addr: o.s3, Plain: o.encryption.Plain(), RestoreTime: o.restoreTime, Store: st, Region: devRegion, Logger: requestLog(log, o.logLevel)})
 	}
 	if err != nil {

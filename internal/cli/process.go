@@ -191,6 +191,9 @@ func (p *process) startServices(ctx context.Context) error {
 		return err
 	}
 	ready.Files = p.service.files.Addr()
+	if err := p.service.startMonitor(gateway.MonitorConfig{Store: p.node.Store(), Region: p.cfg.Region, Logger: p.log, Requests: p.log}); err != nil {
+		return err
+	}
 	if p.cfg.S3 != "" {
 		cert, err := p.certificate(ctx, p.cfg.S3TLS)
 		if err != nil {

@@ -24,6 +24,7 @@ import (
 	"cairn/kms"
 	"cairn/kms/kmsapi"
 	"cairn/kms/rootkey"
+	"cairn/monitor/cloudwatch"
 	"cairn/node"
 	"cairn/node/admin"
 	"cairn/node/gateway"
@@ -49,6 +50,7 @@ type services struct {
 	audit    *cloudtrail.Service
 	volumes  *gateway.Volumes
 	files    *gateway.Files
+	monitor  *gateway.Monitor
 	gateway  *gateway.Server
 }
 
@@ -109,11 +111,19 @@ func (s *services) startFiles(cfg gateway.FilesConfig, from *node.Node) (err err
 	return err
 }
 
-// startS3 comes behind startVolumes and startFiles, whose APIs are at the same address.
+// startMonitor comes behind startVolumes and startFiles, on which it reports.
+func (s *services) startMonitor(cfg gateway.MonitorConfig) (err error) {
+	cfg.IAM, cfg.Targets, cfg.Volumes, cfg.Files, cfg.Registerer = s.iam, s.targets, s.volumes, s.files, s.registry
+	s.monitor, err = gateway.StartMonitor(cfg)
+	return err
+}
+
+// startS3 comes behind the other services, whose APIs are at the same address.
 func (s *services) startS3(cfg gateway.Config) (err error) {
 	cfg.IAM, cfg.Registerer, cfg.Services = s.iam, s.registry, maps.Clone(s.volumes.APIs)
 	cfg.Keys = s.sse
 	cfg.Services[efs.Service] = s.files.API
+	cfg.Services[cloudwatch.Service], cfg.Monitor = s.monitor.API, s.monitor
 	cfg.Targets = s.targets
 	gate := access.Config{IAM: s.iam, Region: cfg.Region, Logger: cfg.Logger, Registerer: s.registry}
 	if s.iamAPI, err = iamapi.New(gate, s.names, nil); err != nil {
@@ -156,6 +166,9 @@ func (s *services) Close() error {
 	}
 	if s.volumes != nil {
 		errs = append(errs, s.volumes.Close())
+	}
+	if s.monitor != nil {
+		s.monitor.Close()
 	}
 	if s.admin != nil {
 		errs = append(errs, s.admin.Close())

@@ -46,6 +46,7 @@ type Config struct {
 	Ready       func(func(*iam.Identity) http.RoundTripper)
 	Plain       bool // objects are encrypted only if that is asked for
 	Targets     *targets.Registry
+	Monitor     *Monitor // reports on buckets; may be nil
 	Region      string
 	Domains     []string
 	Day         time.Duration           // of rules that count days; 24 hours if zero
@@ -86,6 +87,9 @@ func Start(cfg Config) (*Server, error) {
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
+	}
+	if cfg.Monitor != nil {
+		cfg.Monitor.watch(g)
 	}
 	s := &Server{
 		gateway: g, server: objectapi.NewServer(&router{g, cfg.Services}, cfg.Logger), listener: l,

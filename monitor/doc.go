@@ -1,0 +1,25 @@
+// Package monitor runs the metrics and alarms of a process: it reports what the process has
+// counted, and takes its share of what one process does for the whole cluster. Package metric
+// keeps points, package alarm the alarms, package sources knows what there is to measure, and
+// package cloudwatch is the API.
+//
+// # Reports
+//
+// When a minute ends, each process asks its sources what has happened in it and adds that to the
+// accounts' metrics. If nothing has, it writes nothing. Reports that the store does not take wait
+// in memory for an hour. A process that is killed loses them, and the minute that runs.
+//
+// # Turns
+//
+// Evaluating alarms, surveys and expiry are jobs that are due once in a span of time. A job has a
+// row that says for which span it was last done, and until when somebody holds its turn. Every
+// process looks once a minute, and the first that finds the job due takes the turn. If that one
+// dies, the turn runs out before the others look for the second time. A process that was paused
+// may go on beside its successor for a moment, so all that jobs write is conditional or harmless
+// when it happens twice. A job that has nothing to work on takes no turn.
+//
+// # Goroutines
+//
+// [Service.Run] has one for reports, one for messages, and one for each job, with a second while
+// the job runs.
+package monitor
