@@ -35,13 +35,11 @@ type Service struct {
 	keys                 *rowCache[openKey]
 	users, groups, roles *rowCache[holder]
 	policies             *rowCache[Source]
-	sessions             memo[string, *claims] // by their tokens
-	sessionPolicies      memo[string, *Source] // by their documents
-
-	uses keyUses
 	trusts               *rowCache[policy.Policy] // of roles
 	sessions             memo[string, *claims]    // by their tokens
 	sessionPolicies      memo[string, *Source]    // by their documents
+
+	uses keyUses
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every

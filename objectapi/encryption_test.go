@@ -20,6 +20,7 @@ import (
 
 	"cairn/iam"
 	"cairn/kms"
+	"cairn/objectapi/bucket"
 	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
 )
@@ -132,7 +133,7 @@ func TestEightMiBAreOneBlob(t *testing.T) {
 	for _, size := range []int{frame.Max, frame.Max + 1} {
 		for _, body := range []io.Reader{bytes.NewReader(pattern(size)), io.MultiReader(bytes.NewReader(pattern(size)))} {
 			q := e.gateway.newRequest(httptest.NewRecorder(), httptest.NewRequest(put, "/", nil))
-			q.sealing.Key = frame.NewKey([32]byte{})
+			q.b, q.sealing.Key = &bucket.Bucket{}, frame.NewKey([32]byte{})
 			known := int64(unknownSize)
 			if _, ok := body.(*bytes.Reader); ok {
 				known = int64(size)

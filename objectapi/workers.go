@@ -16,11 +16,10 @@ import (
 	"cairn/store"
 )
 
-// startCopiers starts replication and batch jobs, the work that is done in an account's name.
 // ReplicationMetrics returns those of the replication that this gateway runs.
 func (g *Gateway) ReplicationMetrics() *replication.Metrics { return g.observer.replicas }
 
-// startCopiers starts replication and batch jobs, the work that is done in a user's name.
+// startCopiers starts replication and batch jobs, the work that is done in an account's name.
 func (g *Gateway) startCopiers(ctx context.Context, cfg *Config) {
 	g.replicator = &replication.Job{
 		Buckets: g.buckets, Objects: g.objects, RowsOf: g.rowsOf, Targets: cfg.Targets, Metrics: g.observer.replicas,

@@ -119,10 +119,11 @@ func (s *Service) Search(ctx context.Context, account string, f history.Filter, 
 // sealer seals under the key that the cluster has for its own secrets.
 type sealer struct{ keys *kms.Service }
 
-var sealedFor = kms.Context{"aws:cloudtrail": "signing-key"}
+var sealedFor = kms.Use{Context: kms.Context{"aws:cloudtrail": "signing-key"}}
 
 func (s sealer) Seal(ctx context.Context, secret []byte) ([]byte, error) {
-	id, err := s.keys.Resolve(ctx, kms.Targets)
+	ctx = kms.AsCluster(ctx)
+	id, err := s.keys.Resolve(ctx, "", kms.Targets)
 	if err != nil {
 		return nil, err
 	}
@@ -130,5 +131,5 @@ func (s sealer) Seal(ctx context.Context, secret []byte) ([]byte, error) {
 }
 
 func (s sealer) Open(ctx context.Context, sealed []byte) ([]byte, error) {
-	return s.keys.Decrypt(ctx, sealed, sealedFor)
+	return s.keys.Decrypt(kms.AsCluster(ctx), sealed, sealedFor)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/audit"
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/machine"
@@ -31,6 +32,7 @@ type Exports struct {
 	Volumes   *control.Service
 	Authority *Authority
 	Region    string
+	Audit     audit.Recorder // nil: none
 }
 
 var _ nbd.Exports = (*Exports)(nil)
@@ -61,11 +63,14 @@ func (e *Exports) List(ctx context.Context, peer nbd.Peer) (list []nbd.Listing, 
 	return list, nil
 }
 
-// Describe implements [nbd.Exports].
+// Describe implements [nbd.Exports]. Only a refusal is recorded: clients give up on it.
 func (e *Exports) Describe(ctx context.Context, peer nbd.Peer, name string) (info nbd.Info, err error) {
 	v := e.visitor(peer)
 	if err = v.admit(ctx, name); err == nil {
 		info, err = e.Host.Describe(v.context(ctx), v.peer, v.export)
+	}
+	if err != nil {
+		v.record(ctx, eventConnect, err)
 	}
 	return v.describe(info), err
 }
@@ -99,8 +104,15 @@ func (e *Exports) Attach(ctx context.Context, peer nbd.Peer, name string) (nbd.E
 	if err == nil {
 		x, err = e.Host.Attach(v.context(ctx), v.peer, v.export)
 	}
+	v.record(ctx, eventConnect, err)
 	if err != nil {
 		return nil, err
 	}
 	return v.guard(ctx, x)
+}
+
+// Refused records a peer whose certificate was not accepted; see [nbd.TLS].
+func (e *Exports) Refused(ctx context.Context, peer nbd.Peer, err error) {
+	peer.TLS = true
+	e.visitor(peer).record(ctx, eventConnect, err)
 }

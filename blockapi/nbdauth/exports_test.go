@@ -6,9 +6,11 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"fmt"
 	"log/slog"
 	"math/big"
 	"net/url"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -16,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/audit"
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/control/controltest"
@@ -35,6 +38,9 @@ type env struct {
 	rows      *countedRows
 	alice     string // canonical id
 	db, other *control.Volume
+
+	mu     sync.Mutex
+	events []string
 }
 
 // countedRows counts the queries of rows.
@@ -55,7 +61,7 @@ func newEnv(t testing.TB) *env {
 	authority, err := NewAuthority(e.IAM, [32]byte{1})
 	require.NoError(t, err)
 	e.Exports = &Exports{
-		Host: host.Exports(), Catalog: catalog.New(mem), Authority: authority, Region: "r",
+		Host: host.Exports(), Catalog: catalog.New(mem), Authority: authority, Region: "r", Audit: e,
 		Volumes: control.New(control.Config{Store: e.rows, Keys: controltest.Keys(mem), Host: host, Logger: slog.New(slog.DiscardHandler)}),
 	}
 	e.alice = e.Identity(e.Root("alice")).CanonicalID
@@ -66,6 +72,14 @@ func newEnv(t testing.TB) *env {
 	e.db, err = e.Volumes.Create(t.Context(), e.alice, &control.CreateVolume{Name: "db", Attributes: a})
 	require.NoError(t, err)
 	return e
+}
+
+func (e *env) Watches(string) bool { return false }
+
+func (e *env) Record(_ context.Context, c *audit.Call) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.events = append(e.events, fmt.Sprint(c.Name, " ", c.Who.ARN(), " ", len(c.Resources), " ", c.ErrorCode))
 }
 
 func (e *env) onDB(action string) string {
@@ -279,9 +293,32 @@ func TestRightsAreLost(t *testing.T) {
 				time.Sleep(2*time.Second - 2*patience)
 				require.True(t, cut.Load())
 				x.Detach()
+				require.Len(t, e.events, 2)
+				require.Regexp(t, `^DisconnectVolume arn:\S+ 1 \w+$`, e.events[1])
 				require.NotEqual(t, map[bool]string{true: "ro", false: "rw"}[x.Info().ReadOnly], e.access(peer, "db"))
 			})
 		})
+	}
+}
+
+func TestConnectionsAreRecorded(t *testing.T) {
+	e := newEnv(t)
+	user, bob := e.User("alice", iamtest.Inline(e.onDB(ActionRead))), e.Root("bob")
+	for _, c := range []struct {
+		peer       nbd.Peer
+		name, want string
+	}{
+		{nbd.Peer{}, "db", "anonymous 1 "},
+		{e.issued(user), "db", user.ARN + " 1 "},
+		{e.issued(user), e.other.ID.String(), user.ARN + " 1 AccessDenied"},
+		{signed("bob"), "db", bob.ARN + " 0 NotFound"},
+		{signed("carol"), "db", "anonymous 0 AccessDenied"},
+	} {
+		e.events = nil
+		if x, err := e.Attach(t.Context(), c.peer, c.name); err == nil {
+			x.Detach()
+		}
+		require.Equal(t, []string{"ConnectVolume " + c.want}, e.events)
 	}
 }
 
@@ -314,5 +351,6 @@ func FuzzVisitor(f *testing.F) {
 		}
 		_, err := e.Describe(context.Background(), peer, export)
 		require.True(t, err != nil || name == "alice")
+		e.events = nil
 	})
 }

@@ -45,6 +45,7 @@ func (v *visitor) guard(ctx context.Context, x nbd.Export) (nbd.Export, error) {
 	}
 	ref := v.who.Reference()
 	if err := v.confirm(ctx, ref); err != nil { // opening a volume may take long
+		v.record(ctx, eventCut, err)
 		g.Detach()
 		return nil, err
 	}
@@ -65,6 +66,7 @@ func (v *visitor) watch(life context.Context, ref iam.Reference) {
 		}
 		if err := v.confirm(life, ref); err != nil && life.Err() == nil {
 			v.peer.Disconnect()
+			v.record(life, eventCut, err)
 			return
 		}
 	}

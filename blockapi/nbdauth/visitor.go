@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/audit"
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/host"
@@ -164,4 +165,24 @@ func (k notedKeys) Values(key string) []string {
 func (v *visitor) describe(info nbd.Info) nbd.Info {
 	info.Name, info.ReadOnly = v.name, info.ReadOnly || v.readOnly
 	return info
+}
+
+// The names of the events in the audit.
+const (
+	eventConnect = "ConnectVolume"
+	eventCut     = "DisconnectVolume" // by the server, for want of permission
+)
+
+func (v *visitor) record(ctx context.Context, event string, err error) {
+	if v.Audit == nil {
+		return
+	}
+	input := map[string]any{"export": fmt.Sprintf("%.256s", v.name), "tls": v.peer.TLS, "readOnly": v.readOnly}
+	if c := v.peer.Certificate; c != nil {
+		input["certificateSubject"], input["certificateSerial"] = fmt.Sprintf("%.256s", c.Subject.CommonName), c.SerialNumber.Text(16)
+	}
+	c := &audit.Call{Service: "ec2", Name: event, Who: v.who, Remote: v.peer.Remote, Input: input}
+	c.Touch(v.resource.ARN, v.resource.Owner)
+	c.Fail(err)
+	v.Audit.Record(ctx, c)
 }

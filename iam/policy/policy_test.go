@@ -62,7 +62,7 @@ func TestStatements(t *testing.T) {
 		{nil, "x:List", "arn:home/ab/*", Silent},
 		{nil, "x:List", "arn:home/a*/k", Silent},
 	} {
-		got := p.Evaluate(&Request{c.who, c.action, c.resource, keys{"aws:username": {"a*"}}})
+		got := p.Evaluate(&Request{Principals: c.who, Action: c.action, Resource: c.resource, Context: keys{"aws:username": {"a*"}}})
 		require.Equal(t, c.want, got, "%+v", c)
 	}
 }

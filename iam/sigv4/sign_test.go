@@ -10,7 +10,7 @@ import (
 // longer when it was changed.
 func TestSigned(t *testing.T) {
 	r := newRequest(t, "POST", "node:7000", "/session?filesystem=a%20b&client=0a")
-	AccessKey{accessKey, secret}.Sign(r, "us-east-1", "s3", at)
+	AccessKey{ID: accessKey, Secret: secret}.Sign(r, "us-east-1", "s3", at)
 	_, err := verify(r)
 	require.NoError(t, err)
 	r.Query[0].Value = "c"

@@ -16,13 +16,9 @@ import (
 	"cairn/fileapi/efs"
 	file "cairn/fileapi/machine"
 	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/iam/iamapi"
-	"cairn/iam/analyzer"
 	"cairn/internal/egress"
 	"cairn/internal/table"
 	"cairn/kms"
-	"cairn/kms/kmsapi"
 	"cairn/kms/rootkey"
 	"cairn/monitor/cloudwatch"
 	"cairn/node"
@@ -38,10 +34,9 @@ import (
 // the admin API, volumes, filesystems, and S3 with the other services of AWS.
 type services struct {
 	dir      string
-	names    store.Names
+	guard    *egress.Guard
 	key      [32]byte // the cluster's
 	iam      *iam.Service
-	iamAPI   *iamapi.API
 	keys     *kms.Service
 	sse      *sse.Keys
 	targets  *targets.Registry
@@ -51,13 +46,13 @@ type services struct {
 	volumes  *gateway.Volumes
 	files    *gateway.Files
 	monitor  *gateway.Monitor
+	identity *gateway.Identity
 	gateway  *gateway.Server
 }
 
 func newServices(dir string, names store.Names, clusterKey [32]byte, guard *egress.Guard, root ...rootkey.Key) *services {
-	s := &services{dir: dir, names: names, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
-	s := &services{dir: dir, key: clusterKey, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey), registry: prometheus.NewRegistry()}
-	s := &services{dir: dir, key: clusterKey, iam: iam.New(names, clusterKey), keys: kms.New(names, clusterKey, root...), registry: prometheus.NewRegistry()}
+	s := &services{dir: dir, key: clusterKey, guard: guard, registry: prometheus.NewRegistry()}
+	s.iam, s.keys = iam.New(names, clusterKey), kms.New(names, clusterKey, root...)
 	s.sse = sse.New(names, clusterKey, root...)
 	s.targets = targets.New(names, s.keys, guard)
 	return s
@@ -90,7 +85,7 @@ func (s *services) startAudit(cfg cloudtrail.Config) (err error) {
 // startVolumes needs a store that works.
 func (s *services) startVolumes(cfg gateway.VolumesConfig) (err error) {
 	cfg.IAM, cfg.Keys, cfg.Registerer = s.iam, s.keys, s.registry
-	cfg.Key = s.key
+	cfg.Key, cfg.Audit = s.key, s.audit
 	if s.volumes, err = gateway.StartVolumes(cfg); err != nil || s.admin == nil {
 		return err
 	}
@@ -101,6 +96,7 @@ func (s *services) startVolumes(cfg gateway.VolumesConfig) (err error) {
 // startFiles needs a store that works.
 func (s *services) startFiles(cfg gateway.FilesConfig, from *node.Node) (err error) {
 	cfg.IAM, cfg.Keys, cfg.Key, cfg.Registerer = s.iam, s.keys, from.ClusterKey(), s.registry
+	cfg.Audit = s.audit
 	cfg.Hosts = func() map[string][]string { return hostsOf(from) }
 	if cfg.Credentials, err = from.Credentials(); err != nil {
 		return err
@@ -125,15 +121,11 @@ func (s *services) startS3(cfg gateway.Config) (err error) {
 	cfg.Services[efs.Service] = s.files.API
 	cfg.Services[cloudwatch.Service], cfg.Monitor = s.monitor.API, s.monitor
 	cfg.Targets = s.targets
-	gate := access.Config{IAM: s.iam, Region: cfg.Region, Logger: cfg.Logger, Registerer: s.registry}
-	if s.iamAPI, err = iamapi.New(gate, s.names, nil); err != nil {
-		return err
-	}
-	cfg.Services[iamapi.Service] = s.iamAPI
 	cfg.Audit, cfg.Ready, cfg.Services[cloudtrail.Name] = s.audit, s.audit.DeliverBy, s.audit.Handler()
-	if cfg.Services[kmsapi.Service], err = kmsapi.New(access.Config{IAM: s.iam, Region: cfg.Region, Logger: cfg.Logger, Registerer: s.registry}, s.keys); err != nil {
+	if s.identity, err = gateway.StartIdentity(&cfg, s.keys, s.guard); err != nil {
 		return err
 	}
+	maps.Copy(cfg.Services, s.identity.APIs)
 	if s.gateway, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
@@ -158,8 +150,8 @@ func (s *services) Close() error {
 	if s.gateway != nil {
 		errs = append(errs, s.gateway.Close())
 	}
-	if s.iamAPI != nil {
-		s.iamAPI.Close()
+	if s.identity != nil {
+		s.identity.Close()
 	}
 	if s.files != nil {
 		errs = append(errs, s.files.Close())

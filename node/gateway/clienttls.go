@@ -51,7 +51,7 @@ func (t *ClientTLS) policy(exports *nbdauth.Exports) nbd.TLS {
 		cfg.ClientCAs = t.clients.Clone()
 	}
 	cfg.ClientCAs.AddCert(exports.Authority.Certificate())
-	return nbd.TLS{Policy: nbd.TLSRequired, Config: cfg}
+	return nbd.TLS{Policy: nbd.TLSRequired, Config: cfg, Refused: exports.Refused}
 }
 
 // roots returns the authorities that a client with an issued certificate needs: the cluster's,

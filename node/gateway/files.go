@@ -14,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit"
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/efs"
 	"cairn/fileapi/lifecycle"
@@ -36,6 +37,7 @@ type FilesConfig struct {
 	Peers       store.Peers
 	IAM         *iam.Service
 	Keys        *kms.Service
+	Audit       audit.Recorder // nil: mounts are not recorded
 	Region      string
 	Day         time.Duration              // of lifecycle rules; 0: 24 hours
 	Hosts       func() map[string][]string // of the nodes, by their zones
@@ -77,7 +79,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	if cfg.Addr != "" {
 		f.server, err = remote.Start(remote.Config{
 			Addr: cfg.Addr, TLS: cfg.Credentials.TLS(), Store: cfg.Store, Users: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region,
-			Key: cfg.Key, Standbys: f.targets.standbys, Clock: time.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
+			Key: cfg.Key, Audit: cfg.Audit, Standbys: f.targets.standbys, Clock: time.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
 		})
 		if err != nil {
 			f.API.Close()

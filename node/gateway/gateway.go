@@ -78,8 +78,6 @@ func Start(cfg Config) (*Server, error) {
 	files := quota.New(cfg.Store, cfg.IAM, time.Now, cfg.Logger).Rows(objectapi.Present(cfg.Store))
 	g, err := objectapi.New(objectapi.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
-		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(objectapi.Present(cfg.Store)), Region: cfg.Region, Domains: cfg.Domains,
-		Keys: cfg.Keys, Plain: cfg.Plain,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
 		Day: cfg.Day, RestoreTime: cfg.RestoreTime,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,

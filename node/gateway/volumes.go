@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/audit"
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/control"
 	"cairn/blockapi/ebs"
@@ -34,7 +35,8 @@ type VolumesConfig struct {
 	Journals   store.Journals
 	Peers      store.Peers
 	IAM        *iam.Service
-	Key        [32]byte // the cluster's
+	Key        [32]byte       // the cluster's
+	Audit      audit.Recorder // nil: connections are not recorded
 	Region     string
 	Zones      func() []string // of the cluster
 	Logger     *slog.Logger
@@ -85,7 +87,7 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 		Store: cfg.Store, Keys: cfg.Keys, Host: v.host, Quota: cfg.quota, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
 	v.running.Go(func() { v.Run(life) })
-	exports := &nbdauth.Exports{Host: v.host.Exports(), Catalog: catalog.New(cfg.Store), Volumes: v.Service, Region: cfg.Region}
+	exports := &nbdauth.Exports{Host: v.host.Exports(), Catalog: catalog.New(cfg.Store), Volumes: v.Service, Region: cfg.Region, Audit: cfg.Audit}
 	if exports.Authority, err = nbdauth.NewAuthority(cfg.IAM, cfg.Key); err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cairn/fileapi/machine"
-	"cairn/iam"
 	"cairn/fileapi/traffic"
+	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/internal/uri"
 	pb "cairn/proto"
@@ -151,7 +151,7 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 	if machine.MovesData(cmd) {
 		kind = traffic.Write
 	}
-	s.Traffic.Add(v.FS, v.name, kind, len(cmd)+len(reply))
+	s.Traffic.Add(v.FS, v.Filesystem, kind, len(cmd)+len(reply))
 	return c.reply(&pb.RemoteDone{}, reply)
 }
 
@@ -181,7 +181,7 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	if !c.waits {
-		s.Traffic.Add(v.FS, v.name, traffic.Metadata, len(query)+len(reply))
+		s.Traffic.Add(v.FS, v.Filesystem, traffic.Metadata, len(query)+len(reply))
 	}
 	return c.reply(&pb.RemoteDone{}, reply)
 }

@@ -43,7 +43,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	if err != nil {
 		return err
 	}
-	s.Traffic.Add(v.FS, v.name, traffic.Write, int(n))
+	s.Traffic.Add(v.FS, v.Filesystem, traffic.Write, int(n))
 	s.owners.know(placed.Blob, v.FS)
 	s.guard.Stored(&v.Mount, placed.Blob)
 	placed.Proof = s.seals.prove(v.FS, &placed)
@@ -94,7 +94,7 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 	err = c.reply(&pb.RemoteBytes{Crc: sum(b.Parts()...)}, b.Parts()...)
 	if err == nil {
 		s.metrics.sent.Add(float64(q.N))
-		s.Traffic.Add(v.FS, v.name, traffic.Read, int(q.N))
+		s.Traffic.Add(v.FS, v.Filesystem, traffic.Read, int(q.N))
 	}
 	return err
 }

@@ -21,23 +21,23 @@ var (
 	twice = Code{"standard", "RS(3,3)"}
 )
 
-// bucket is one with versions, on a store whose blobs take twice their bytes.
-type bucket struct {
+// versioned is a bucket with versions, on a store whose blobs take twice their bytes.
+type versioned struct {
 	*testing.T
 	mem     *memstore.Store
 	objects *machine.Client
 	now     time.Time
 }
 
-func newBucket(t *testing.T) *bucket {
-	b := &bucket{T: t, mem: memstore.New(machine.New()), now: time.Unix(1_800_000_000, 0)}
+func newBucket(t *testing.T) *versioned {
+	b := &versioned{T: t, mem: memstore.New(machine.New()), now: time.Unix(1_800_000_000, 0)}
 	b.mem.SetClock(func() time.Time { return b.now })
 	b.objects = machine.NewClient(b.mem).Under(machine.Rules{Gen: 1, Versioning: machine.Enabled}, machine.Cause{})
 	return b
 }
 
 // body has size bytes in each blob, or in the row if there are none.
-func (b *bucket) body(key string, blobs, size int) (machine.Body, int64) {
+func (b *versioned) body(key string, blobs, size int) (machine.Body, int64) {
 	if blobs == 0 {
 		return machine.Body{Inline: make([]byte, size)}, int64(size)
 	}
@@ -50,7 +50,7 @@ func (b *bucket) body(key string, blobs, size int) (machine.Body, int64) {
 	return body, int64(blobs * size)
 }
 
-func (b *bucket) put(key, class string, blobs, size int) {
+func (b *versioned) put(key, class string, blobs, size int) {
 	p := &machine.Put{Meta: machine.Meta{StorageClass: class}}
 	p.Body, p.Size = b.body(key, blobs, size)
 	_, err := b.objects.Put(b.Context(), ns, key, p)
@@ -58,7 +58,7 @@ func (b *bucket) put(key, class string, blobs, size int) {
 }
 
 // upload begins one with parts of one blob each, and returns what completes it.
-func (b *bucket) upload(key, class string, sizes ...int) (complete func()) {
+func (b *versioned) upload(key, class string, sizes ...int) (complete func()) {
 	id, err := b.objects.CreateUpload(b.Context(), ns, key, &machine.Upload{Meta: machine.Meta{StorageClass: class}})
 	require.NoError(b, err)
 	var list []machine.CompletePart
@@ -75,7 +75,7 @@ func (b *bucket) upload(key, class string, sizes ...int) (complete func()) {
 	}
 }
 
-func (b *bucket) measure() (total Usage, pages int) {
+func (b *versioned) measure() (total Usage, pages int) {
 	m := Meter{Objects: b.objects, Now: b.now, Day: day, Locate: func(r store.Ref) (Code, int64) { return twice, 2 * int64(r.Len) }}
 	for cursor := []byte(nil); cursor != nil || pages == 0; pages++ {
 		var page Usage

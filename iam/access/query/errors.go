@@ -67,7 +67,7 @@ func ofSignature(e *sigv4.Error) *access.Error {
 	switch e.Code {
 	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
 		return access.Errorf(forbidden, "InvalidClientTokenId", "The security token included in the request is invalid.")
-	case "ExpiredToken":
+	case sigv4.ExpiredToken:
 		return access.Errorf(forbidden, "ExpiredToken", "The security token included in the request is expired")
 	case sigv4.SignatureDoesNotMatch:
 		return access.Errorf(forbidden, "SignatureDoesNotMatch", "The request signature we calculated does not match the signature you provided. Check your AWS Secret Access Key and signing method.")
