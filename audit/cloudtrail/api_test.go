@@ -114,3 +114,5 @@ func TestRecordsWaitWhileTheStoreIsAway(t *testing.T) {
 	require.Eventually(t, func() bool { return e.writer.Held() == 0 }, time.Minute, 10*time.Millisecond)
 	require.Len(t, e.search(e.account(), history.Filter{Name: "CreateBucket"}), 1)
 }
+
+func TestFeatures(t *testing.T) { iamtest.Documented(t, "cloudtrail", (*Service)(nil).api().Names()) }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"cairn/iam"
+	"cairn/iam/federation"
 	"cairn/iam/iamtest"
 )
 
@@ -191,4 +192,9 @@ func (c client) ledgerGen() uint64 {
 	n, err := c.Names.ReadName(c.T.Context(), iam.NameLedger, c.Identity(c.caller).AccountID())
 	require.NoError(c.T, err)
 	return n.Gen
+}
+
+func TestFeatures(t *testing.T) {
+	providers := maps.Keys(federation.New(nil).Operations())
+	iamtest.Documented(t, "iam", slices.AppendSeq(newClient(t).api.Names(), providers))
 }

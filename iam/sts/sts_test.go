@@ -169,3 +169,5 @@ func TestProvidersAreKept(t *testing.T) {
 		require.Equal(t, step[2], e.call(e.root, step[0], params...).text(step[1]), step[0])
 	}
 }
+
+func TestFeatures(t *testing.T) { iamtest.Documented(t, "sts", newEnv(t).sts.Names()) }

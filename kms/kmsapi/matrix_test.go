@@ -75,3 +75,5 @@ func (e *env) inputOf(op string) doc {
 	}
 	return in
 }
+
+func TestFeatures(t *testing.T) { iamtest.Documented(t, "kms", newEnv(t).handler.Names()) }

@@ -101,3 +101,5 @@ func TestResourcesAndConditionKeys(t *testing.T) {
 		require.Equal(t, c[2], code(e.json(u, c[0], c[1])), c)
 	}
 }
+
+func TestFeatures(t *testing.T) { iamtest.Documented(t, "cloudwatch", newEnv(t).h.query.Names()) }
