@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 func TestS3Scripts(t *testing.T) { runScripts(t, "s3") }
 
 // TestAWSScripts runs testdata/aws in the same way: the other services, from an empty cluster.
+// Every script has accounts of its own.
 func TestAWSScripts(t *testing.T) { runScripts(t, "aws") }
 
 func runScripts(t *testing.T, dir string) {
@@ -35,7 +37,7 @@ func runScripts(t *testing.T, dir string) {
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", dir),
 		RequireExplicitExec: true,
-		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"keep": keep, "until": until},
+		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"account": account, "keep": keep, "until": until},
 		Condition: func(name string) (bool, error) {
 			if name != "recent" {
 				return false, fmt.Errorf("unknown condition %q", name)
@@ -55,12 +57,41 @@ func runScripts(t *testing.T, dir string) {
 }
 
 // shim returns a directory with an aws that is told its endpoint. An older one, such as Debian's,
-// does not read $AWS_ENDPOINT_URL, and would go to AWS.
+// does not read $AWS_ENDPOINT_URL, and would go to AWS. Beside it is `aws-as FILE ARG…`, which
+// signs with the access key, secret and, if there is one, session token on the file's first line.
 func (a *awsCLI) shim(t *testing.T) string {
 	dir := t.TempDir()
 	script := fmt.Sprintf("#!/bin/sh\nexec %q --endpoint-url \"$AWS_ENDPOINT_URL\" \"$@\"\n", a.path)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "aws"), []byte(script), 0o755))
+	const as = `#!/bin/sh
+read -r AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN <"$1"
+export AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN
+shift
+exec aws "$@"
+`
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "aws-as"), []byte(as), 0o755))
 	return dir
+}
+
+// account is `account NAME`: it adds that account, whose root aws is from here on. $ACCOUNT is its
+// number, and the file NAME.key is for aws-as.
+func account(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: account NAME")
+	}
+	var made struct {
+		Number string `json:"account_id"`
+		Key    string `json:"access_key_id"`
+		Secret string `json:"secret_access_key"`
+	}
+	for _, command := range [][]string{{"account", "add"}, {"iam", "key", "add"}} {
+		ts.Check(ts.Exec("cairn", append(command, args[0], "--json")...))
+		ts.Check(json.Unmarshal([]byte(ts.ReadFile("stdout")), &made))
+	}
+	ts.Setenv("ACCOUNT", made.Number)
+	ts.Setenv("AWS_ACCESS_KEY_ID", made.Key)
+	ts.Setenv("AWS_SECRET_ACCESS_KEY", made.Secret)
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]+".key"), []byte(made.Key+" "+made.Secret+"\n"), 0o600))
 }
 
 // keep is `keep NAME`: what the last program printed becomes the value of $NAME.
