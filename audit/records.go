@@ -78,7 +78,9 @@ func Source(service string) string {
 func (c *Call) caller() Caller {
 	switch {
 	case c.Caller != nil:
-		return *c.Caller
+		who := *c.Caller
+		who.PrincipalID, who.UserName = cut(who.PrincipalID), cut(who.UserName)
+		return who
 	case c.Who == nil:
 		return Caller{Type: Unknown, AccessKey: c.AccessKey}
 	case c.Who.Service != nil:

@@ -104,6 +104,7 @@ func (s *service) trusting(q *access.Request, arn string, session *iam.Session, 
 	} else if err != nil {
 		return nil, err
 	}
+	q.Call.Touch(r.who.ARN(), r.who.CanonicalID) // the caller has no account: the record is for the role's
 	for _, request := range r.requests(q, session, maps.Clone(keys).Set("aws:FederatedProvider", session.Provider)) {
 		if !r.trusts(session.Provider, &request) {
 			return nil, denied("Not authorized to perform %s", request.Action)

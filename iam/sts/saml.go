@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/federation"
@@ -58,6 +59,7 @@ func (s *service) assumeRoleWithSAML(q *access.Request, in *samlInput) (*samlOut
 	accountID, name, _ := federation.SAML.Split(p.ARN)
 	sum := sha1.Sum([]byte(a.Issuer + accountID + "/" + name)) // AWS's formula; a name, not a proof
 	qualifier := base64.StdEncoding.EncodeToString(sum[:])
+	q.Call.Caller = &audit.Caller{Type: "SAMLUser", PrincipalID: qualifier + ":" + a.Subject, UserName: a.Subject, IdentityProvider: qualifier}
 	session, end, err := samlSession(q, in, a)
 	if err != nil {
 		return nil, err

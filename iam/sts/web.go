@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/federation"
@@ -28,6 +29,9 @@ func (s *service) assumeRoleWithWebIdentity(q *access.Request, in *webIdentityIn
 	p, claims, err := s.verifyToken(q, in)
 	if err != nil {
 		return nil, err
+	}
+	q.Call.Caller = &audit.Caller{
+		Type: "WebIdentityUser", PrincipalID: p.ARN + ":" + claims.ClientID + ":" + claims.Subject, UserName: claims.Subject, IdentityProvider: p.ARN,
 	}
 	session, err := webSession(q, in, p, claims)
 	if err != nil {
