@@ -85,14 +85,14 @@ func (c *Claim) Verify(r *Request, keys *Keys, secret string) (*Signer, error) {
 			with("AWSAccessKeyId", c.AccessKey).
 			with("StringToSign", toSign).
 			with("SignatureProvided", c.signature).
-			with("CanonicalRequest", keyHeader.ReplaceAllString(string(canonical), "${1}(hidden)"))
+			with("CanonicalRequest", hiddenValues.ReplaceAllString(string(canonical), "${1}(hidden)"))
 	}
 	return s, nil
 }
 
-// keyHeader finds a client's own key of encryption in a canonical request. Clients log the
-// errors they get.
-var keyHeader = regexp.MustCompile(`(?m)^(x-amz-[a-z-]*customer-key:).*$`)
+// hiddenValues finds a client's own key of encryption and its session's token in a canonical request,
+// as headers or in the query. Clients log the errors they get.
+var hiddenValues = regexp.MustCompile(`(?im)((?:^|&)x-amz-(?:[a-z-]*customer-key|security-token)[:=])[^&\n]*`)
 
 func stringToSign(at, scope string, canonical []byte) string {
 	sum := sha256.Sum256(canonical)
