@@ -18,6 +18,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"cairn/iam/sigv4"
+	"cairn/internal/awsconfig"
 	"cairn/node/gateway"
 	"cairn/node/remote"
 	"cairn/store"
@@ -80,7 +81,7 @@ func checkProfile(ctx context.Context, env *config.EnvConfig, profile string) er
 // loadCredentials gets credentials as AWS's tools do, from the settings as they are now.
 func loadCredentials(ctx context.Context, profile, region string) (aws.Credentials, error) {
 	client := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.Proxy, t.DisableKeepAlives = notToAWS, true })
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(profile), config.WithRegion(region), config.WithHTTPClient(client))
+	cfg, err := awsconfig.Load(ctx, config.WithSharedConfigProfile(profile), config.WithRegion(region), config.WithHTTPClient(client))
 	if err != nil {
 		return aws.Credentials{}, err
 	}

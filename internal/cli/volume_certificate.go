@@ -31,6 +31,7 @@ import (
 
 	"cairn/blockapi/ec2"
 	"cairn/blockapi/nbdauth"
+	"cairn/internal/awsconfig"
 	"cairn/store"
 )
 
@@ -163,7 +164,7 @@ func (o *certificateOptions) call(ctx context.Context, answer any, form url.Valu
 		}
 		options = append(options, config.WithBaseEndpoint(o.server))
 	}
-	cfg, err := config.LoadDefaultConfig(ctx, options...)
+	cfg, err := awsconfig.Load(ctx, options...)
 	if err != nil {
 		return usagef("read the settings of AWS's tools: %w", err)
 	}

@@ -13,12 +13,12 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
-	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
+	"cairn/internal/awsconfig"
 	"cairn/store"
 )
 
@@ -26,7 +26,7 @@ import (
 // configuration of AWS's tools describe it. An endpoint that is not empty goes before
 // theirs.
 func NewClient(ctx context.Context, endpoint string) (*s3.Client, error) {
-	cfg, err := config.LoadDefaultConfig(ctx)
+	cfg, err := awsconfig.Load(ctx)
 	if err != nil {
 		return nil, &store.Error{Op: "read the configuration of S3", Kind: store.KindInvalid, Err: err, Hint: "see AWS_PROFILE, AWS_CONFIG_FILE and ~/.aws"}
 	}
