@@ -3,6 +3,7 @@ package nbd
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -41,13 +42,18 @@ type answer struct {
 
 // Connect connects to an export by its name.
 func Connect(ctx context.Context, network, address, export string) (*Client, error) {
+	return ConnectTLS(ctx, network, address, export, nil)
+}
+
+// ConnectTLS is [Connect] that starts TLS before it names the export, unless secure is nil.
+func ConnectTLS(ctx context.Context, network, address, export string, secure *tls.Config) (*Client, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
 	c := &Client{conn: conn, in: bufio.NewReaderSize(conn, 64<<10), waiting: map[uint64]*answer{}}
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	if err := c.handshake(export); err != nil {
+	if err := c.handshake(export, secure); err != nil {
 		return nil, errors.Join(fmt.Errorf("connect to export %q: %w", export, err), conn.Close())
 	}
 	if !stop() {
@@ -58,7 +64,7 @@ func Connect(ctx context.Context, network, address, export string) (*Client, err
 }
 
 // handshake agrees on the fixed newstyle and asks for the export.
-func (c *Client) handshake(export string) error {
+func (c *Client) handshake(export string, secure *tls.Config) error {
 	var greeting [18]byte
 	if _, err := io.ReadFull(c.in, greeting[:]); err != nil {
 		return err
@@ -66,13 +72,26 @@ func (c *Client) handshake(export string) error {
 	if binary.BigEndian.Uint64(greeting[:]) != magicGreeting || binary.BigEndian.Uint64(greeting[8:]) != magicOption {
 		return errors.New("it is no NBD server of the newstyle")
 	}
-	b := binary.BigEndian.AppendUint32(nil, flagFixedNewstyle|flagNoZeroes)
-	b = binary.BigEndian.AppendUint64(b, magicOption)
-	b = binary.BigEndian.AppendUint32(b, uint32(optGo))
-	b = binary.BigEndian.AppendUint32(b, uint32(4+len(export)+2))
-	b = binary.BigEndian.AppendUint32(b, uint32(len(export)))
-	b = append(b, export...)
-	if _, err := c.conn.Write(binary.BigEndian.AppendUint16(b, 0)); err != nil {
+	if _, err := c.conn.Write(binary.BigEndian.AppendUint32(nil, flagFixedNewstyle|flagNoZeroes)); err != nil {
+		return err
+	}
+	if secure != nil {
+		if err := c.ask(optStartTLS, nil); err != nil {
+			return err
+		}
+		c.conn = tls.Client(c.conn, secure)
+		c.in.Reset(c.conn) // drops what came in clear behind the reply
+	}
+	name := append(binary.BigEndian.AppendUint32(nil, uint32(len(export))), export...)
+	return c.ask(optGo, binary.BigEndian.AppendUint16(name, 0))
+}
+
+// ask sends an option and reads all replies to it.
+func (c *Client) ask(opt option, data []byte) error {
+	b := binary.BigEndian.AppendUint64(nil, magicOption)
+	b = binary.BigEndian.AppendUint32(b, uint32(opt))
+	b = binary.BigEndian.AppendUint32(b, uint32(len(data)))
+	if _, err := c.conn.Write(append(b, data...)); err != nil {
 		return err
 	}
 	for {
@@ -83,7 +102,7 @@ func (c *Client) handshake(export string) error {
 	}
 }
 
-// optionReply reads one reply to GO; the last one is an acknowledgement or an
+// optionReply reads one reply to an option; the last one is an acknowledgement or an
 // error.
 func (c *Client) optionReply() (done bool, err error) {
 	var head [lenOptionReply]byte
