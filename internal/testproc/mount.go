@@ -23,21 +23,25 @@ func (c *Cluster) Mount(ctx context.Context, filesystem, dir string, flags ...st
 		return nil, err
 	}
 	env := append(environ(), "AWS_ACCESS_KEY_ID="+keys.AccessKey, "AWS_SECRET_ACCESS_KEY="+keys.Secret, "AWS_PROFILE=")
-	m := &Mount{Dir: dir, Log: dir + ".log"}
 	for _, n := range c.nodes {
-		if !n.Running() {
-			continue
+		if n.Running() {
+			return c.MountAs(ctx, env, filesystem, dir, append([]string{"--admin", n.Dir}, flags...)...)
 		}
-		m.proc, err = run(n.bin, m.Log, append([]string{"mount", "--foreground", "--json", "--admin", n.Dir, filesystem, dir}, flags...), env)
-		if err == nil {
-			_, err = m.proc.wait(ctx, "mounted", m.Log)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("mount %s (log: %s): %w", dir, m.Log, err)
-		}
-		return m, nil
 	}
 	return nil, errors.New("no node runs")
+}
+
+// MountAs mounts a filesystem by a process that knows nothing but env and flags.
+func (c *Cluster) MountAs(ctx context.Context, env []string, filesystem, dir string, flags ...string) (_ *Mount, err error) {
+	m := &Mount{Dir: dir, Log: dir + ".log"}
+	m.proc, err = run(c.opts.Binary, m.Log, append([]string{"mount", "--foreground", "--json", filesystem, dir}, flags...), env)
+	if err == nil {
+		_, err = m.proc.wait(ctx, "mounted", m.Log)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("mount %s (log: %s): %w", dir, m.Log, err)
+	}
+	return m, nil
 }
 
 // unmountTime is what a mount gets to end by itself.

@@ -15,9 +15,7 @@ const filesystem = "projects"
 
 // TestFiles mounts one filesystem twice, in processes of their own, as two machines would.
 func TestFiles(t *testing.T) {
-	if _, err := os.Stat("/dev/fuse"); err != nil || os.Geteuid() != 0 {
-		t.Skip("mounting needs root and /dev/fuse")
-	}
+	needFUSE(t)
 	o := chaosOptions()
 	o.Settings = append(o.Settings, "lifecycle_day: "+lifecycleDay)
 	c := startCluster(t, o)
@@ -53,6 +51,18 @@ func TestFiles(t *testing.T) {
 			}
 			test.run(t, c, sub, filepath.Join(there, test.name))
 		})
+	}
+}
+
+func canMount() bool {
+	_, err := os.Stat("/dev/fuse")
+	return err == nil && os.Geteuid() == 0
+}
+
+func needFUSE(t *testing.T) {
+	t.Helper()
+	if !canMount() {
+		t.Skip("mounting needs root and /dev/fuse")
 	}
 }
 

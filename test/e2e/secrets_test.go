@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"cairn/internal/offsite"
@@ -46,8 +48,8 @@ func (r *recorder) Do(req *http.Request) (*http.Response, error) {
 }
 
 // TestPlantedSecrets has a node use secrets of every kind, rightly and wrongly, while its root key
-// is replaced. Then it looks for them in all that the node has left: answers, logs, disks, Raft logs,
-// and the rows of every group, which are what a snapshot and a backup consist of.
+// is replaced. Then it looks for them in all that the node has left: answers, logs, the audit, disks,
+// Raft logs, and the rows of every group, which are what a snapshot and a backup consist of.
 func TestPlantedSecrets(t *testing.T) {
 	secrets := map[string][]byte{}
 	plant := func(name string) []byte {
@@ -58,7 +60,9 @@ func TestPlantedSecrets(t *testing.T) {
 	keyFile := filepath.Join(t.TempDir(), "root.key")
 	oldRoot, newRoot := plant("the old root key"), plant("the new root key")
 	require.NoError(t, os.WriteFile(keyFile, fmt.Appendf(nil, "%x\n", oldRoot), 0o600))
-	c := startCluster(t, testproc.Options{Zones: 1, Nodes: 1, Settings: []string{"log_level: debug", "encryption: {key_file: " + keyFile + "}"}})
+	c := startCluster(t, testproc.Options{Zones: 1, Nodes: 1, Settings: []string{
+		"log_level: debug", "encryption: {key_file: " + keyFile + "}", "egress_allow: [127.0.0.1]",
+	}})
 	n, ctx := c.Node("a1"), t.Context()
 	var said bytes.Buffer
 	cairn := func(args ...string) string {
@@ -84,12 +88,19 @@ func TestPlantedSecrets(t *testing.T) {
 	text, marker := plant("an object's bytes"), rand.Text() // that one is no secret, and must be found
 	client.createBucket(t, "secrets")
 	writeSecrets(t, client, forger, text, plant("a client's key"), marker)
+	root := caller{t: t, url: n.S3, http: answers, keys: aws.Credentials{AccessKeyID: keys.AccessKey, SecretAccessKey: keys.Secret}}
+	maps.Copy(secrets, useIdentitySecrets(t, root))
+	maps.Copy(secrets, useKeySecrets(t, root))
 
 	restart(fmt.Sprintf("%x\n%x\n", newRoot, oldRoot))
 	cairn("bucket", "key", "rewrap")
 	restart(fmt.Sprintf("%x\n", newRoot))
 	require.Equal(t, text, client.get(t, "secrets", "AES256-1"))
 	cairn("bucket", "key", "list")
+	for _, name := range []string{"CreateAccessKey", "CreateVirtualMFADevice", "GetSessionToken", "AssumeRoleWithWebIdentity", "Encrypt", "Decrypt", "GenerateDataKey"} {
+		root.awaitEvent(name, "", "")
+	}
+	history := root.events()
 	rows := rowsOfBackup(t, n, cairn("backup", t.TempDir()))
 	require.NoError(t, n.Stop())
 
@@ -97,7 +108,9 @@ func TestPlantedSecrets(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(log), "SignatureDoesNotMatch")
 	require.Contains(t, answers.errors.String(), "CanonicalRequest")
-	places := map[string][]byte{"the log": log, "an error": answers.errors.Bytes(), "a command's output": said.Bytes(), "a row": rows}
+	places := map[string][]byte{
+		"the log": log, "an error": answers.errors.Bytes(), "a command's output": said.Bytes(), "a row": rows, "the audit": []byte(strings.Join(history, "")),
+	}
 	marked := 0
 	require.NoError(t, filepath.WalkDir(n.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() && path != c.CredentialsFile() {
@@ -111,7 +124,7 @@ func TestPlantedSecrets(t *testing.T) {
 	for name, secret := range secrets {
 		for _, form := range []string{string(secret), hex.EncodeToString(secret), base64.StdEncoding.EncodeToString(secret)} {
 			for place, content := range places {
-				require.False(t, bytes.Contains(content, []byte(form[:16])), "%s is in %s", name, place)
+				assert.False(t, bytes.Contains(content, []byte(form[:16])), "%s is in %s", name, place)
 			}
 		}
 	}
