@@ -14,6 +14,7 @@ import (
 	"cairn/fileapi/machine"
 	"cairn/fileapi/mount"
 	"cairn/iam"
+	"cairn/iam/sigv4"
 	"cairn/kms"
 	"cairn/store"
 	"cairn/store/memstore"
@@ -57,6 +58,10 @@ func TestEncryptedFilesystem(t *testing.T) {
 	require.NoError(t, err)
 	_, err = c.client(key, "home", node)
 	require.Equal(t, kms.ReasonAccess, store.ReasonOf(err), "KM-8: a mount takes kms:Decrypt")
+	admin, err := c.users.CreateKey(ctx, iam.RootAccount)
+	require.NoError(t, err)
+	root := sigv4.AccessKey{ID: admin.ID, Secret: admin.Secret}
+	require.Equal(t, cl.DataKey(), c.open(root, "home", node).DataKey(), "the cluster's root makes backups")
 	_, err = c.keys.PutPolicy(ctx, k.ID, nil)
 	require.NoError(t, err)
 
@@ -67,6 +72,8 @@ func TestEncryptedFilesystem(t *testing.T) {
 	_, err = c.client(key, "home", node)
 	denies(t, err)
 	require.Equal(t, kms.ReasonKeyState, store.ReasonOf(err))
+	_, err = c.client(root, "home", node)
+	denies(t, err)
 	require.Equal(t, data, readAll(t, f, len(data)), "the token holds still")
 	ahead.Add(int64(sessionLife))
 	_, err = f.Read(ctx, make([]byte, 10), 0)

@@ -11,6 +11,7 @@ import (
 	"cairn/iam"
 	"cairn/iam/sigv4"
 	"cairn/internal/uri"
+	"cairn/kms"
 	pb "cairn/proto"
 	"cairn/store"
 )
@@ -47,13 +48,22 @@ func (s *Server) enter(ctx context.Context, c *call, a *attempt) (*pb.RemoteSess
 	if a.found, a.mount, err = s.guard.Enter(ctx, a.who, from, a.filesystem, a.accessPoint); err != nil {
 		return nil, err
 	}
-	key, err := a.found.DataKey(iam.WithCaller(ctx, a.who, from), s.cfg.Keys)
+	key, err := a.found.DataKey(a.usingKeys(ctx, from), s.cfg.Keys)
 	if err != nil {
 		return nil, err
 	}
 	a.mount.Client = s.seals.clientNumber(a.found.NS, [nonceSize]byte(nonce), a.who.CanonicalID)
 	token, err := s.seals.token(&session{*a.mount, from.Time.Add(sessionLife)})
 	return &pb.RemoteSession{Token: token, Ns: uint64(a.found.NS), LifeMs: sessionLife.Milliseconds(), DataKey: key}, err
+}
+
+// usingKeys says for whom the filesystem's key is used. The cluster's root backs up and restores
+// the filesystems of all accounts, whose keys' policies do not know it.
+func (a *attempt) usingKeys(ctx context.Context, from *iam.Origin) context.Context {
+	if a.who.Root() && a.who.CanonicalID != a.found.Owner {
+		return kms.AsCluster(ctx)
+	}
+	return iam.WithCaller(ctx, a.who, from)
 }
 
 // identify finds out who has signed an attempt.
