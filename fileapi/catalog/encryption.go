@@ -15,8 +15,9 @@ type Encryption struct {
 	Wrapped []byte
 }
 
-func use(name string) kms.Use {
-	return kms.Use{Via: kms.ViaEFS, Context: kms.Context{"service": "elasticfilesystem", "filesystem": name}}
+// use is one of the key of a filesystem; an empty action is the method's.
+func use(name, action string) kms.Use {
+	return kms.Use{Action: action, Via: kms.ViaEFS, Context: kms.Context{"service": "elasticfilesystem", "filesystem": name}}
 }
 
 // NewEncryption makes a data key for a filesystem that is to have an owner and a name. key is the id,
@@ -26,7 +27,7 @@ func NewEncryption(ctx context.Context, keys *kms.Service, owner, name, key stri
 	if err != nil {
 		return nil, err
 	}
-	wrapped, err := keys.NewDataKey(ctx, id, use(name))
+	wrapped, err := keys.NewDataKey(ctx, id, use(name, ""))
 	return &Encryption{id, wrapped}, err
 }
 
@@ -38,7 +39,7 @@ func (f *Filesystem) DataKey(ctx context.Context, keys *kms.Service) ([]byte, er
 	if err != nil || s.Encryption == nil {
 		return nil, err
 	}
-	plain, err := keys.Decrypt(ctx, s.Encryption.Wrapped, use(f.Name))
+	plain, err := keys.Decrypt(ctx, s.Encryption.Wrapped, use(f.Name, ""))
 	if store.ReasonOf(err) == kms.ReasonKey {
 		err = &store.Error{
 			Op: "open filesystem", Kind: store.KindDenied, Reason: kms.ReasonKey, Resource: f.Name,

@@ -65,6 +65,10 @@ func (c *Catalog) replicaOf(ctx context.Context, keys *kms.Service, f *Filesyste
 	}
 	s := &Settings{}
 	if of.Encryption != nil {
+		// The cluster copies, and the replica's key has another context: so the caller is asked here.
+		if err := keys.Permit(ctx, of.Encryption.KeyID, use(f.Name, "Decrypt")); err != nil {
+			return nil, err
+		}
 		if s.Encryption, err = NewEncryption(ctx, keys, f.Owner, name, of.Encryption.KeyID); err != nil {
 			return nil, err
 		}

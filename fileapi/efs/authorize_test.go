@@ -237,6 +237,17 @@ func TestReplicationIsNoWayRound(t *testing.T) {
 	require.True(t, replicate(e.user(base, read, allow("ReplicationWrite", "arn:*/"+to, "")), fs, to))
 }
 
+// KM-8: the context of a replica's key has its own name, which a key's policy may treat otherwise.
+func TestReplicationIsNoWayRoundAKey(t *testing.T) {
+	e := newEnv(t)
+	fs := e.do(201, "POST file-systems", `{"CreationToken":"home","Encrypted":true}`)["FileSystemId"].(string)
+	request := "POST file-systems/" + fs + `/replication-configuration {"Destinations":[{}]}`
+	all := iamtest.Policy("Allow", "*", "*")
+	w := e.send(e.world.User("alice", iamtest.Inline(all, iamtest.Policy("Deny", "kms:Decrypt", "*"))), request)
+	require.Contains(t, w.Body.String(), "kms:Decrypt")
+	require.Equal(t, 200, e.send(e.world.User("alice", iamtest.Inline(all)), request).Code)
+}
+
 // EF-46; a filesystem's policy rules the API, too, and has nothing in it that cannot apply.
 func TestPolicyRulesTheAPI(t *testing.T) {
 	e := newEnv(t)
