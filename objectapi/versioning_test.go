@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"cairn/iam/iamtest"
 	"cairn/objectapi/machine"
 )
 
@@ -117,6 +118,13 @@ func TestMFADelete(t *testing.T) {
 	e.expect(403, put, "/mfa?versioning", versioningDoc("Suspended", ""))
 	e.expect(403, remove, "/mfa/k?versionId="+id, "")
 	e.expect(403, remove, "/mfa/k?versionId="+id, "", first...)
+	user := e.world().User("alice", iamtest.Inline(iamtest.All))
+	own := e.world().Device(user)
+	code, err := own.Code(time.Now())
+	require.NoError(t, err)
+	resp, body := e.as(user).do("DELETE /mfa/k?versionId="+id, "", "X-Amz-Mfa", own.Serial+" "+code)
+	require.Equal(t, 403, resp.StatusCode, "who has the root's key can make a user with a device")
+	require.Contains(t, body, "by the root of the account")
 	list := "<Delete><Object><Key>k</Key><VersionId>" + id + "</VersionId></Object></Delete>"
 	sum := md5.Sum([]byte(list))
 	e.expect(403, post, "/mfa?delete", list, "Content-MD5", b64(sum[:]))

@@ -132,6 +132,15 @@ func (w World) Identity(c Caller) *iam.Identity {
 	return who
 }
 
+// Device gives a user another MFA device.
+func (w World) Device(user Caller) iam.Device {
+	who := w.Identity(user)
+	account := w.account(who.DisplayName)
+	d := &iam.DeviceRow{Entity: entity("AMFA"), Enabled: time.Now(), User: who.Principal.Issuer.Name, UserID: who.Principal.ID}
+	seed := w.IAM.SeedDevice(account, d)
+	return iam.Device{Serial: w.add(account, store.NameDevice, "mfa", &d.Entity, d), Account: account.Name, Seed: seed}
+}
+
 // Permit replaces the permissions of a user or role.
 func (w World) Permit(arn string, p iam.Permissions) {
 	account, word, name, _ := iam.SplitARN(arn)

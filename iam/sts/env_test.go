@@ -1,7 +1,11 @@
 package sts_test
 
 import (
+	"context"
+	"crypto/rand"
+	"crypto/rsa"
 	"crypto/sha256"
+	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"log/slog"
@@ -9,6 +13,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,6 +21,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/stretchr/testify/require"
 
+	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/access"
 	"cairn/iam/access/query"
@@ -36,7 +42,12 @@ type env struct {
 	root           iamtest.Caller
 	account        string
 	presign        bool
+	last           audit.Record // of the last call, as its first recipient has it
 }
+
+func (e *env) Watches(string) bool { return false }
+
+func (e *env) Record(_ context.Context, c *audit.Call) { e.last = c.Records("r", time.Now())[0] }
 
 var (
 	nobody iamtest.Caller
@@ -63,6 +74,20 @@ func (e *env) restart() {
 	e.sts, err = sts.New(sts.Config{Store: e.store, IAM: e.IAM, Guard: guard, Region: "us-east-1", Logger: quiet})
 	require.NoError(e.T, err)
 }
+
+// recorded requires that the last call is in the account's audit under a caller, without secrets.
+func (e *env) recorded(caller string, secrets ...string) {
+	e.T.Helper()
+	require.Equal(e.T, e.account+" "+caller, e.last.Recipient+" "+e.last.Caller.Type+" "+e.last.Caller.UserName)
+	text, err := json.Marshal(e.last)
+	require.NoError(e.T, err)
+	for _, secret := range secrets {
+		require.NotContains(e.T, string(text), secret[:min(len(secret), 40)])
+	}
+}
+
+// rsaKey is of the kind that most providers sign with.
+var rsaKey = sync.OnceValues(func() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 2048) })
 
 // answer is a document of XML.
 type answer string
@@ -102,7 +127,7 @@ func (e *env) call(c iamtest.Caller, action string, params ...string) answer {
 		require.NoError(e.T, v4.NewSigner().SignHTTP(r.Context(), credentials, r, fmt.Sprintf("%x", sha256.Sum256([]byte(form.Encode()))), service, "us-east-1", time.Now()))
 	}
 	w := httptest.NewRecorder()
-	h.ServeHTTP(w, r)
+	h.ServeHTTP(w, r.WithContext(audit.With(r.Context(), e)))
 	return answer(w.Body.String())
 }
 

@@ -1,6 +1,7 @@
 package sts_test
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -28,6 +29,10 @@ type idp struct {
 func newIDP(t testing.TB) *idp {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
+	return idpWith(t, key)
+}
+
+func idpWith(t testing.TB, key crypto.Signer) *idp {
 	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, key.Public(), key)
 	require.NoError(t, err)
 	signer, err := dsig.NewSigningContext(key, [][]byte{der})
@@ -64,7 +69,14 @@ func response(content string) string {
 }
 
 func TestAssumeRoleWithSAML(t *testing.T) {
-	e, p := newEnv(t), newIDP(t)
+	key, err := rsaKey()
+	require.NoError(t, err)
+	t.Run("RSA", func(t *testing.T) { testSAML(t, idpWith(t, key)) })
+	t.Run("ECDSA", func(t *testing.T) { testSAML(t, newIDP(t)) })
+}
+
+func testSAML(t *testing.T, p *idp) {
+	e := newEnv(t)
 	provider := e.call(e.root, "CreateSAMLProvider", "Name", "idp", "SAMLMetadataDocument", p.metadata).text("SAMLProviderArn")
 	role := e.Role("acme", trust("Federated", provider, "sts:*", `"StringEquals":{"SAML:sub":"ann","SAML:aud":"https://signin.aws.amazon.com/saml"}`), all)
 	assume := func(document string) answer {
@@ -76,6 +88,7 @@ func TestAssumeRoleWithSAML(t *testing.T) {
 	used := p.sign(fresh())
 	a := assume(response(used))
 	e.lasts(20*time.Minute, a)
+	e.recorded("SAMLUser ann", base64.StdEncoding.EncodeToString([]byte(response(used))), a.caller().Secret)
 	require.Equal(t, map[string]string{"team": "red"}, e.Identity(a.caller()).Principal.Tags)
 	e.is("", assume(p.sign(response(fresh()))))
 	e.is("", assume(p.sign(response(p.sign(fresh())))))

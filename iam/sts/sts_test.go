@@ -136,6 +136,27 @@ func TestSessionAndFederationTokens(t *testing.T) {
 	e.is("AccessDenied", e.assume(bob.caller(), e.Role("acme", "", all)))
 }
 
+func TestAUsersDevice(t *testing.T) {
+	e := newEnv(t)
+	ann, bob := e.User("acme", all), e.User("acme", all)
+	guarded := e.Role("acme", trust("AWS", e.account, "sts:AssumeRole", `"Bool":{"aws:MultiFactorAuthPresent":"true"}`), all)
+	shown := func(d iam.Device) []string {
+		code, err := d.Code(time.Now())
+		require.NoError(t, err)
+		return []string{"SerialNumber", d.Serial, "TokenCode", code}
+	}
+	phone := shown(e.Device(ann))
+	e.is("AccessDenied", e.assume(bob, guarded, phone...))
+	e.is("AccessDenied", e.call(e.root, "GetSessionToken", phone...))
+	e.is("", e.assume(ann, guarded, phone...))
+	e.is("AccessDenied", e.assume(ann, guarded, phone...), "the code was used")
+
+	e.is("AccessDenied", e.assume(e.call(ann, "GetSessionToken").caller(), guarded))
+	strong := e.is("", e.call(ann, "GetSessionToken", shown(e.Device(ann))...))
+	require.True(t, e.may(strong, "iam:CreateUser"))
+	e.is("", e.assume(strong.caller(), guarded))
+}
+
 func TestProvidersAreKept(t *testing.T) {
 	e := newEnv(t)
 	for _, url := range []string{"http://idp.example", "https://", "https://a@idp.example", "https://idp.example?a"} {

@@ -28,8 +28,10 @@ func TestAssumeRoleWithWebIdentity(t *testing.T) {
 	a := e.is("", assume(role, tagged))
 	require.Equal(t, map[string]string{"team": "red"}, e.Identity(a.caller()).Principal.Tags)
 	require.Equal(t, "ann", a.text("SubjectFromWebIdentityToken"))
+	e.recorded("WebIdentityUser ann", tagged, a.caller().Secret, a.caller().Token)
 
 	e.is("AccessDenied", assume(role, i.Token("bob", nil)))
+	e.recorded("WebIdentityUser bob")
 	e.is("AccessDenied", assume(role+"x", tagged))
 	e.is("AccessDenied", assume(e.Role("acme", trust("Federated", provider, "sts:AssumeRoleWithWebIdentity", ""), all), tagged))
 	e.is("AccessDenied", assume(e.Role("acme", trust("AWS", "*", "sts:*", ""), all), tagged))
@@ -55,9 +57,33 @@ func TestAssumeRoleWithWebIdentity(t *testing.T) {
 		"too early":                 i.Token("ann", claims{"nbf": time.Now().Add(time.Hour).Unix()}),
 	} {
 		require.NotContains(t, e.is("InvalidIdentityToken", assume(role, token), name), token)
+		require.Empty(t, e.last.Recipient, "%s: a bad token must not write into an account's audit", name)
 	}
 	e.call(e.root, "UpdateOpenIDConnectProviderThumbprint", "OpenIDConnectProviderArn", provider, "ThumbprintList.member.1", strings.Repeat("0", 40))
 	require.Contains(t, e.is("IDPCommunicationError", assume(role, tagged)).text("Message"), "thumbprint")
+}
+
+func TestTokensSignedWithRSA(t *testing.T) {
+	e, i := newEnv(t), oidctest.New(t)
+	key, err := rsaKey()
+	require.NoError(t, err)
+	i.SetKey(jose.JSONWebKey{Key: key, KeyID: "k"}) // like those of Entra ID, it names no algorithm
+	provider := e.call(e.root, "CreateOpenIDConnectProvider", "Url", i.URL, "ClientIDList.member.1", oidctest.ClientID, "ThumbprintList.member.1", i.Thumbprint).text("OpenIDConnectProviderArn")
+	role := e.Role("acme", trust("Federated", provider, "sts:*", ""), all)
+	assume := func(token string) answer {
+		return e.call(nobody, "AssumeRoleWithWebIdentity", "RoleArn", role, "RoleSessionName", "web", "WebIdentityToken", token)
+	}
+	signed := func(algorithm string, key any, subject string) string {
+		return i.SignWith(jose.JSONWebKey{Key: key, KeyID: "k", Algorithm: algorithm}, subject, nil)
+	}
+	ann, bob := signed("RS256", key, "ann"), signed("RS256", key, "bob")
+	for _, token := range []string{ann, ann /* SDKs show one again */, signed("RS384", key, "ann"), signed("RS512", key, "ann")} {
+		e.is("", assume(token))
+	}
+	changed := ann[:strings.LastIndex(ann, ".")] + bob[strings.LastIndex(bob, "."):]
+	for _, token := range []string{changed, signed("PS256", key, "ann"), signed("HS256", x509.MarshalPKCS1PublicKey(&key.PublicKey), "ann")} {
+		e.is("InvalidIdentityToken", assume(token))
+	}
 }
 
 func TestKeysRotateAndAreFetchedSeldom(t *testing.T) {
