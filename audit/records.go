@@ -57,14 +57,31 @@ func (c *Call) Records(region string, at time.Time) []Record {
 	return records
 }
 
-// seenBy returns an account's copy. The owner of one resource does not learn of another's.
+// seenBy returns an account's copy. The owner of one resource does not learn of another's, nor a
+// caller who was refused whose it is that he asked for, or that it exists.
 func (r Record) seenBy(account string) Record {
 	r.ID, r.Recipient = newID(), account
 	if r.Caller.Account != "" && r.Caller.Account != account {
 		r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), func(res Resource) bool { return res.Account != account })
 		r.Caller = Caller{Type: "AWSAccount", PrincipalID: r.Caller.PrincipalID, Account: r.Caller.Account, InvokedBy: r.Caller.InvokedBy}
+	} else if r.Caller.Account == account && r.ErrorCode != "" {
+		r.Resources, r.SharedID = withoutOwners(r.Resources, account), ""
 	}
 	return r
+}
+
+// withoutOwners hides whose those resources are that are not an account's. The ARN of a bucket or
+// a snapshot does not tell, and stays; trails select by it.
+func withoutOwners(all []Resource, account string) (shown []Resource) {
+	for _, res := range all {
+		switch {
+		case res.Account == account:
+			shown = append(shown, res)
+		case !strings.Contains(res.ARN, ":"+res.Account+":"):
+			shown = append(shown, Resource{Type: res.Type, ARN: res.ARN})
+		}
+	}
+	return shown
 }
 
 // Source returns the eventSource of a service.

@@ -13,6 +13,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"cairn/audit"
+	"cairn/iam"
+	"cairn/iam/iamtest"
+	"cairn/kms"
 )
 
 // CT-3, CT-5 to CT-9.
@@ -141,4 +146,40 @@ func TestDataEventsAreRecordedOnlyWhereSelected(t *testing.T) {
 		require.Equal(t, map[string]int{"StartLogging": 1, "PutEventSelectors": 1, "PutObject": 1}, e.delivered("logs"))
 		require.NotContains(t, e.call("LookupEvents", `{}`), `"EventName":"PutObject"`)
 	}
+}
+
+func TestTrailsGoWithTheirAccount(t *testing.T) {
+	e, ctx := newEnv(t), t.Context()
+	account, keeper := e.account(), e.root
+	e.root = e.Root("guest")
+	guest := e.account()
+	require.Equal(t, 200, e.send(keeper, "PUT", "/logs", "", "").Code)
+	open := `{"Statement":{"Effect":"Allow","Principal":{"Service":"cloudtrail.amazonaws.com"},"Action":"s3:PutObject","Resource":"arn:aws:s3:::logs/*"}}`
+	require.Less(t, e.send(keeper, "PUT", "/logs?policy", "", open).Code, 300)
+	for _, e.root = range []iamtest.Caller{e.root, keeper} {
+		e.call("CreateTrail", `{"Name":"main","S3BucketName":"logs","EnableLogFileValidation":true}`)
+		e.call("StartLogging", `{"Name":"main"}`)
+	}
+	e.writer.Sync(guest)
+	require.NoError(t, e.IAM.RemoveAccount(ctx, "guest"))
+	for range 2 {
+		require.NoError(t, e.deliver(ctx, guest))
+		require.NoError(t, e.pass(2*time.Minute))
+	}
+	require.Empty(t, e.trails.Of(guest))
+	require.True(t, e.trails.Of(account)[0].Logging)
+	require.Equal(t, 2, e.delivered("logs")["StartLogging"], "what it had recorded is delivered")
+}
+
+func TestWhoIsRefusedDoesNotLearnWhoseItIs(t *testing.T) {
+	const owner = "owner"
+	c := audit.Call{Service: "s3", Name: "CopyObject", Who: &iam.Identity{CanonicalID: "stranger"}}
+	c.Touch("arn:aws:s3:::theirs", owner)
+	c.Touch(kms.ARN(region, owner, "key/k"), owner)
+	require.Len(t, c.Records(region, time.Now())[0].Resources, 2)
+	c.ErrorCode = "AccessDenied"
+	records := c.Records(region, time.Now())
+	require.Equal(t, []audit.Resource{{Type: "AWS::S3::Bucket", ARN: "arn:aws:s3:::theirs"}}, records[0].Resources)
+	require.Empty(t, records[0].SharedID)
+	require.Equal(t, c.Resources, records[1].Resources)
 }

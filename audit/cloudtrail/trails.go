@@ -168,8 +168,7 @@ type nameInput struct {
 
 func (s *Service) deleteTrail(q *access.Request, in *nameInput) (*query.None, error) {
 	return nil, s.change(q, in.Name, noKeys, func(t *trail.Trail) error {
-		t.Deleted = s.cfg.Now()
-		t.Stop(t.Deleted)
+		t.Delete(s.cfg.Now())
 		return nil
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"cairn/audit/history"
+	"cairn/audit/trail"
+	"cairn/store"
 )
 
 const (
@@ -62,10 +64,27 @@ func (s *Service) work(ctx context.Context) {
 func (s *Service) deliver(ctx context.Context, account string) (err error) {
 	if d := s.deliverer.Load(); d != nil {
 		for _, t := range s.trails.Of(account) {
-			err = errors.Join(err, d.Deliver(ctx, account, t.ID))
+			err = errors.Join(err, s.deleteIfOrphan(ctx, &t), d.Deliver(ctx, account, t.ID))
 		}
 	}
 	return err
+}
+
+// deleteIfOrphan deletes the trails of an account that was removed. They would write digests to
+// another account's bucket for ever, or fail for ever.
+func (s *Service) deleteIfOrphan(ctx context.Context, t *trail.Trail) error {
+	if !t.Deleted.IsZero() {
+		return nil
+	}
+	if _, err := s.cfg.IAM.Settings(ctx, t.Owner); !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	return s.trails.Change(ctx, t.Account(), func(all []trail.Trail) ([]trail.Trail, error) {
+		for i := range all {
+			all[i].Delete(s.cfg.Now())
+		}
+		return all, nil
+	})
 }
 
 func (s *Service) expire(ctx context.Context) {

@@ -61,6 +61,14 @@ func (t *Trail) Stop(now time.Time) {
 	}
 }
 
+// Delete stops the trail for good. It goes when it has delivered what it has.
+func (t *Trail) Delete(now time.Time) {
+	if t.Deleted.IsZero() {
+		t.Deleted = now
+		t.Stop(now)
+	}
+}
+
 // lastWords is for how long a trail that was stopped takes calls of CloudTrail. So it has the one
 // that stopped it, whose record is made afterwards.
 const lastWords = 5 * time.Second
