@@ -3,6 +3,7 @@ package kms
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"cairn/store"
@@ -54,6 +55,31 @@ func (s *Service) Delete(ctx context.Context, id string, window time.Duration) (
 		e.State, e.Deletion = Deleting, now+store.Time(window.Milliseconds())
 		return nil
 	})
+}
+
+// RemoveOwner calls remove, which removes an account, and then schedules the deletion of that
+// account's default keys. A key that it has made may serve other accounts, so it must be pending
+// deletion already: [store.KindNotEmpty]. Who dies in between leaves default keys that nobody may use.
+func (s *Service) RemoveOwner(ctx context.Context, owner string, remove func() error) error {
+	keys, err := s.Keys(ctx, owner)
+	if err != nil {
+		return err
+	}
+	keys = slices.DeleteFunc(keys, func(k Key) bool { return k.Owner != owner || k.State == Deleting })
+	if i := slices.IndexFunc(keys, func(k Key) bool { return k.DefaultOf == "" }); i >= 0 {
+		return &store.Error{
+			Op: "remove account", Kind: store.KindNotEmpty, Resource: "key " + keys[i].ID,
+			Hint: "schedule the deletion of the account's keys first, with `cairn key delete`",
+		}
+	}
+	if err := remove(); err != nil {
+		return err
+	}
+	for _, k := range keys {
+		_, failed := s.Delete(ctx, k.ID, MaxWindow)
+		err = errors.Join(err, failed)
+	}
+	return err
 }
 
 // CancelDeletion ends a deletion whose time has not come, and leaves the key disabled.

@@ -173,6 +173,29 @@ func TestAutomaticRotation(t *testing.T) {
 }
 
 // calls is an audit.
+func TestKeysGoWithTheirAccount(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	s, alice := New(w.Names, clusterKey), w.Identity(w.Root("alice")).CanonicalID
+	own, err := s.Create(ctx, Spec{Owner: alice})
+	require.NoError(t, err)
+	state := func(owner string) State {
+		k, err := s.Find(ctx, owner, Name{Alias: S3})
+		require.NoError(t, err)
+		return k.State
+	}
+	require.Equal(t, []State{Enabled, Enabled}, []State{state(alice), state("bob")})
+	remove := func(name string) error {
+		return s.RemoveOwner(ctx, alice, func() error { return w.IAM.RemoveAccount(ctx, name) })
+	}
+	require.True(t, store.Is(remove("alice"), store.KindNotEmpty))
+	_, err = s.Delete(ctx, own.ID, MinWindow)
+	require.NoError(t, err)
+	require.Error(t, remove("nobody"))
+	require.Equal(t, Enabled, state(alice), "an account that stays keeps its keys")
+	require.NoError(t, remove("alice"))
+	require.Equal(t, []State{Deleting, Enabled}, []State{state(alice), state("bob")})
+}
+
 type calls []audit.Call
 
 func (c *calls) Record(_ context.Context, call *audit.Call) { *c = append(*c, *call) }

@@ -57,7 +57,10 @@ func newAccountListCommand(g *global) *cobra.Command {
 func newAccountRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ACCOUNT", Short: "Remove an account with its users, roles and access keys",
-		Long:    "Remove an account with its users, roles and access keys. One that owns buckets, volumes, snapshots or filesystems stays.",
+		Long: `Remove an account with its users, roles and access keys. One that owns buckets, volumes,
+snapshots, filesystems, targets, or KMS keys that are not pending deletion stays. Its trails
+deliver what they have and end, its alarms and metrics go, and its default KMS keys are
+deleted after 30 days.`,
 		Example: "  cairn account remove alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, accountPath(args[0]), "account "+args[0])

@@ -9,7 +9,7 @@ import (
 	"cairn/store"
 )
 
-// User is a user of the cluster.
+// User is an account, under the name that this API has for it.
 type User struct {
 	Name        string    `json:"name"`
 	CanonicalID string    `json:"canonical_id"`
@@ -43,7 +43,7 @@ func (s *Server) users(r *http.Request) (any, error) {
 	return out, err
 }
 
-// nameBody is the request that names a user.
+// nameBody is the request that names an account.
 type nameBody struct {
 	Name string `json:"name"`
 }
@@ -58,27 +58,28 @@ func (s *Server) addUser(r *http.Request) (any, error) {
 }
 
 func (s *Server) removeUser(r *http.Request) (any, error) {
-	if err := s.ownsNoVolumes(r.Context(), r.PathValue("name")); err != nil {
+	ctx, name := r.Context(), r.PathValue("name")
+	a, err := s.cfg.IAM.Find(ctx, name)
+	if err == nil {
+		err = s.ownsNoVolumes(ctx, a)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return OK{true}, s.cfg.IAM.RemoveAccount(r.Context(), r.PathValue("name"))
+	return OK{true}, s.cfg.Keys.RemoveOwner(ctx, a.CanonicalID, func() error { return s.cfg.IAM.RemoveAccount(ctx, name) })
 }
 
-// ownsNoVolumes refuses the removal of a user that owns volumes or snapshots: nobody
+// ownsNoVolumes refuses the removal of an account that owns volumes or snapshots: nobody
 // but the operator could use them any more.
-func (s *Server) ownsNoVolumes(ctx context.Context, name string) error {
-	u, err := s.cfg.IAM.Find(ctx, name)
-	if err != nil {
-		return err
-	}
+func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
 	c, err := s.volumes()
 	if err != nil {
 		return err
 	}
-	if some, err := c.OwnsSome(ctx, u.CanonicalID); err != nil || !some {
+	if some, err := c.OwnsSome(ctx, a.CanonicalID); err != nil || !some {
 		return err
 	}
-	return &store.Error{Op: "remove user", Kind: store.KindNotEmpty, Resource: name, Hint: "delete the user's volumes and snapshots first"}
+	return &store.Error{Op: "remove account", Kind: store.KindNotEmpty, Resource: a.Name, Hint: "delete the account's volumes and snapshots first"}
 }
 
 func (s *Server) keys(r *http.Request) (any, error) {
