@@ -27,6 +27,8 @@ import (
 	"cairn/blockapi/permit"
 	"cairn/iam"
 	"cairn/iam/iamtest"
+	"cairn/iam/managed"
+	"cairn/kms"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -154,6 +156,34 @@ func TestMatrix(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestBuiltInPolicies(t *testing.T) {
+	e := newEnv(t)
+	for name, want := range map[string]string{
+		"CairnVolumeClientReadWriteAccess": "rw", "CairnVolumeClientReadOnlyAccess": "ro", "AmazonEC2FullAccess": "rw", "AmazonEC2ReadOnlyAccess": denied,
+	} {
+		user := e.User("alice", iam.Permissions{Attached: []string{managed.Prefix + "/" + name}})
+		require.Equal(t, want, e.access(e.issued(user), "db"), name)
+		require.Equal(t, want != denied, e.Identity(user).Decide(&iam.Request{Action: "ec2:CreateClientCertificate", Resource: "*"}).Allowed(), name)
+	}
+}
+
+// KM-8: the key is asked about the principal of a certificate, also while another has the volume open.
+func TestAnEncryptedVolumeTakesItsKey(t *testing.T) {
+	e := newEnv(t)
+	_, err := controltest.Keys(e.rows).Create(t.Context(), kms.Spec{Owner: e.alice, Alias: "mine"})
+	require.NoError(t, err)
+	_, err = e.Volumes.Create(t.Context(), e.alice, &control.CreateVolume{
+		Name: "sealed", Encrypt: control.Encrypt{On: true, Key: "mine"}, Attributes: machine.Attributes{Spec: machine.Spec{Size: 1}},
+	})
+	require.NoError(t, err)
+	volumes := iamtest.Policy("Allow", "ec2:*", "*")
+	x, err := e.Attach(t.Context(), e.issued(e.User("alice", iamtest.Inline(volumes, iamtest.Policy("Allow", "kms:Decrypt", "*")))), "sealed")
+	require.NoError(t, err)
+	defer x.Detach()
+	_, err = e.Attach(t.Context(), e.issued(e.User("alice", iamtest.Inline(volumes))), "sealed")
+	require.Equal(t, kms.ReasonAccess, store.ReasonOf(err))
 }
 
 func TestWhomCertificatesName(t *testing.T) {

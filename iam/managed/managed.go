@@ -1,6 +1,7 @@
 // Package managed has the policies that every account can attach without writing them. They go
 // by the names of AWS's managed policies and allow what those allow of the services that Cairn
-// has. They are part of the program: no request changes them, and an upgrade may.
+// has; those that begin with Cairn are its own. They are part of the program: no request
+// changes them, and an upgrade may.
 // Source: https://docs.aws.amazon.com/aws-managed-policy/latest/reference/policy-list.html
 package managed
 
@@ -64,6 +65,8 @@ const (
 	// The settings of buckets, and the names of objects without their contents.
 	viewS3 = `s3:List* s3:GetBucket* s3:GetAccountPublicAccessBlock s3:GetEncryptionConfiguration s3:GetInventoryConfiguration
 		s3:GetLifecycleConfiguration s3:GetReplicationConfiguration s3:GetObjectAcl s3:GetObjectVersionAcl s3:GetObjectTagging`
+	// The data of volumes, for which AWS has no actions.
+	readVolumes = "ec2:CreateClientCertificate ec2:ClientRead ec2:DescribeVolumes"
 	// What a client of volumes or filesystems shows beside them.
 	around = "ec2:DescribeAvailabilityZones kms:DescribeKey kms:ListAliases cloudwatch:GetMetricData cloudwatch:DescribeAlarmsForMetric"
 )
@@ -86,6 +89,9 @@ func All() []Policy {
 		{"/", "AmazonEC2FullAccess", "Allows everything with volumes and snapshots, and with metrics.", allow("ec2:* cloudwatch:*")},
 		{"/", "AmazonEC2ReadOnlyAccess", "Allows describing volumes and snapshots, and reading metrics.",
 			allow(readEC2, "cloudwatch:Describe* cloudwatch:GetMetricStatistics cloudwatch:ListMetrics")},
+		{"/", "CairnVolumeClientReadWriteAccess", "Allows attaching volumes, and reading and writing them over NBD.",
+			allow(readVolumes, "ec2:ClientWrite ec2:AttachVolume ec2:DetachVolume")},
+		{"/", "CairnVolumeClientReadOnlyAccess", "Allows reading volumes over NBD.", allow(readVolumes)},
 
 		{"/", "AmazonElasticFileSystemFullAccess", "Allows managing filesystems.", allow(readEFS, around, `
 			elasticfilesystem:Create* elasticfilesystem:Delete* elasticfilesystem:Modify* elasticfilesystem:Put* elasticfilesystem:Update*
