@@ -84,7 +84,7 @@ func (c *contents) refuseInDirectory(what string) error {
 // deletes no file.
 type DirectoryBucket struct {
 	Name      string
-	Owner     string // canonical id of the user whose keys may use it, beside root's
+	Owner     string // canonical id of the filesystem's account
 	Created   store.Time
 	Directory []byte // for [Directories]
 }

@@ -37,5 +37,5 @@ func (q *request) authenticateSigner() error {
 	return nil
 }
 
-// signerName stands for the user of a signed URL. No user can have it.
+// signerName stands for the bearer of a signed URL. No account can have it.
 const signerName = "(signer)"

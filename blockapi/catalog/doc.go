@@ -6,8 +6,8 @@
 //
 //   - A family, which holds a volume, its snapshots and its clones, is an entry
 //     of store.NameVolume. It gives the family its namespace. Its owner is the
-//     user that made the family.
-//   - A guest is a user that may have something in a family that another one
+//     account that made the family.
+//   - A guest is an account that may have something in a family that another one
 //     made: a clone of a shared snapshot, or the right to make one. Each has an
 //     entry of store.NameBlock that is owned by the guest.
 //   - A name that a user gave a volume is an entry of store.NameExport. Its

@@ -6,7 +6,8 @@
 //
 // # Contract
 //
-// Every operation takes who asks for it: a user's canonical id, or [Operator].
+// Every operation takes who asks for it: an account's canonical id, which this package calls
+// a user, or [Operator].
 // What is not his and not shared with him does not exist for him. Errors are
 // [store.Error]s with the reasons of package machine, and an operation that is
 // refused has changed nothing. After [store.KindTimeout], or the context's own error,

@@ -68,7 +68,7 @@ mount it. That cannot be changed later.`,
 
 // addNewFilesystemFlags adds the flags for what cannot be changed later.
 func addNewFilesystemFlags(c *cobra.Command, q *admin.FilesystemRequest) {
-	c.Flags().StringVar(&q.User, "user", "", "the user whose access keys may mount it, beside root's (default root)")
+	c.Flags().StringVar(&q.User, "user", "", "the account that owns it (default root)")
 	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt it at rest")
 	c.Flags().StringVar(&q.Key, "key", "", "the key's alias or id (default alias/aws/elasticfilesystem)")
 }

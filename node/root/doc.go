@@ -1,6 +1,6 @@
 // Package root is the small replicated table that everything else starts from:
 // nodes, disks, policies, placement groups, Raft groups, ranges, and the
-// registry of names (buckets, volumes, filesystems, users, access keys).
+// registry of names (buckets, volumes, filesystems, identities, keys).
 //
 // # Parts
 //

@@ -1,5 +1,5 @@
 // Package targets keeps the places outside the cluster that S3 sends to: webhooks and
-// brokers for events, other stores for replication. The operator adds them for a user,
+// brokers for events, other stores for replication. The operator adds them for an account,
 // whose buckets' configurations then name them.
 //
 // A target is one entry of the cluster's registry of names, a store.NameTarget called
