@@ -170,8 +170,14 @@ func (r refusal) Error() string { return string(r) }
 // Sentence says what a verdict is, as AWS does.
 func (i *Identity) Sentence(r *Request, v Verdict) string {
 	const form = "User: %s is %s to perform: %s on resource: %s %s"
+	own := v.Allowed() && v.By == LayerIdentity
+	abroad := own && r.Owner != "" && r.Owner != i.CanonicalID
 	switch {
-	case v.Allowed() && v.By == LayerIdentity && i.Principal == nil:
+	case abroad && i.Principal == nil:
+		return fmt.Sprintf(form, i.ARN(), "authorized", r.Action, r.Resource, "by "+LayerResource.withArticle())
+	case abroad:
+		return fmt.Sprintf(form, i.ARN(), "authorized", r.Action, r.Resource, "by "+v.By.withArticle()+" and "+LayerResource.withArticle())
+	case own && i.Principal == nil:
 		return fmt.Sprintf(form, i.ARN(), "authorized", r.Action, r.Resource, "as the root of its account")
 	case v.Allowed():
 		return fmt.Sprintf(form, i.ARN(), "authorized", r.Action, r.Resource, "by "+v.By.withArticle())
