@@ -65,7 +65,10 @@ func (r Record) seenBy(account string) Record {
 		r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), func(res Resource) bool { return res.Account != account })
 		r.Caller = Caller{Type: "AWSAccount", PrincipalID: r.Caller.PrincipalID, Account: r.Caller.Account, InvokedBy: r.Caller.InvokedBy}
 	} else if r.Caller.Account == account && r.ErrorCode != "" {
-		r.Resources, r.SharedID = withoutOwners(r.Resources, account), ""
+		all := len(r.Resources)
+		if r.Resources = withoutOwners(r.Resources, account); len(r.Resources) < all {
+			r.SharedID = "" // it would tell that somebody else has a record
+		}
 	}
 	return r
 }
