@@ -31,6 +31,7 @@ type Client struct {
 	prober  prober
 	lag     laggard
 
+	life   context.Context // until Close
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }
@@ -53,7 +54,7 @@ func StartClient(cfg ClientConfig) *Client {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Client{
 		fabric: cfg.Fabric, log: cfg.Logger, view: NewView(), live: &Live{},
-		finder: leader.New(cfg.Fabric), seeds: cfg.Seeds, session: cfg.Session, cancel: cancel,
+		finder: leader.New(cfg.Fabric), seeds: cfg.Seeds, session: cfg.Session, life: ctx, cancel: cancel,
 		prober: prober{fabric: cfg.Fabric, outcomes: map[placement.NodeID]outcome{}},
 	}
 	c.done.Go(func() { c.follow(ctx) })

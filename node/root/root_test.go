@@ -129,6 +129,20 @@ func TestViewsAgree(t *testing.T) {
 	}
 }
 
+// A node that stops with its cluster does not wait for the root to answer a question that was handed on.
+func TestCloseEndsASync(t *testing.T) {
+	f := fabric.NewNetwork().Join(2)
+	defer f.Close()
+	c := client(f, 1<<63|2)
+	gathered := &syncRound{done: make(chan struct{})}
+	c.sync.running, c.sync.next = true, gathered
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	c.runSyncs(ctx, &syncRound{done: make(chan struct{})})
+	c.Close()
+	require.ErrorIs(t, gathered.err, context.Canceled)
+}
+
 // Invariant 2: no two processes ever make blob ids with the same number.
 func TestWriterNumbersAreUsedOnce(t *testing.T) {
 	s := start(t)

@@ -57,7 +57,7 @@ func (c *Client) runSyncs(ctx context.Context, round *syncRound) {
 	s.running = next != nil
 	s.mu.Unlock()
 	if next != nil {
-		c.done.Go(func() { c.runSyncs(context.WithoutCancel(ctx), next) })
+		c.done.Go(func() { c.runSyncs(c.life, next) })
 	}
 }
 
