@@ -1,21 +1,34 @@
-// Package iam says who a caller is ([Identity]) and what it may ([Identity.Decide]).
+// Package iam says who a caller is and what he may.
 //
-// An [Account] is a tenant and owns everything by its canonical id. In it are its root, users,
-// groups, roles and policies, which package iamapi changes. That a caller is of the owner's
-// account proves no permission: every operation asks Decide.
+// An [Account] is a tenant. It owns buckets, volumes, filesystems and keys by its canonical id, and
+// has a root, [User]s, [Group]s, [Role]s and managed policies. All are rows of the cluster's
+// registry of names; package iamapi changes those inside an account.
 //
-// All of them live in the cluster's registry of names: an account as a store.NameAccount whose
-// owner is its canonical id, an access key as a store.NameAccessKey whose owner is the account's
-// name. A secret is kept because Signature Version 4 needs it; it is sealed with AES-256-GCM
-// under a key of the cluster, bound to the access key's id, its user and the account's number,
-// so that a row copied to another name, or a key left behind by a removed account of the same
-// name, opens nothing. A [Session] is stored nowhere: it is sealed in its token.
+// A request goes through three steps:
 //
-// A mutation is durable in the root group when it returns. [Service.Authenticate] and
-// [Service.Resolve] read this node's copy of the registry, so a removed key or a changed policy
-// counts on every node within milliseconds. Removing an account marks it as deleting first,
-// which makes its credentials useless at once, then removes what it has, then the account; a
-// crash in between leaves one that is refused and can be removed again.
+//   - [Service.Authenticate] or [Service.AuthenticateSession] makes an [Identity] of an access key,
+//     with all its policies, compiled. Package sigv4 checks the signature with its secret.
+//   - [Service.Admit] charges the request to its account's budgets.
+//   - [Identity.Decide] answers for each action and resource, without I/O. That a caller's account
+//     owns a resource proves nothing by itself.
 //
-// A Service may be used concurrently. Secrets are never logged and stand in no error.
+// # When a change is in force
+//
+// A change is durable in the root group when it returns. Identities are made from this node's copy
+// of the registry, which follows the root within milliseconds, and what is compiled is kept by the
+// generation of its row, so nothing waits to expire. What outlives a request keeps a [Reference] and
+// resolves it again every second. A node that cannot reach the root group goes on with what it
+// knew last: the root's being down does not stop data.
+//
+// # Secrets
+//
+// The secret of an access key is kept because Signature Version 4 needs it. It is sealed with
+// AES-256-GCM under a key of the cluster, bound to the key's id, its account and its user, so that a
+// row that is copied or left behind opens nothing. A [Session] is not stored: its token has it,
+// sealed. Secrets are never logged and stand in no error.
+//
+// Removing an account marks it as deleting first, which makes all its credentials useless at once;
+// a crash behind that leaves an account that is refused and can be removed again.
+//
+// A Service starts no goroutine and may be used concurrently.
 package iam

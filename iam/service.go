@@ -29,7 +29,8 @@ type Service struct {
 	// account is gone; accountIDs the canonical ids of accounts' numbers. Neither ever changes.
 	accountNames, accountIDs sync.Map
 
-	budgets sync.Map // *budget by budgetKey
+	guessing guessing
+	budgets  sync.Map // *budget by budgetKey
 
 	settings             *rowCache[Settings]
 	keys                 *rowCache[openKey]

@@ -12,6 +12,7 @@ import (
 	"crypto/sha256"
 	"log/slog"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -119,7 +120,7 @@ func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byt
 	began := time.Now()
 	q := &Request{Request: r, ID: newID(), Origin: iam.OriginOf(r, g.cfg.Region, began)}
 	conn := http.NewResponseController(w)
-	err, slots := g.recognize(q), g.slots
+	err, slots, leave := g.recognize(q), g.slots, func() {}
 	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned
 	if guest { // its body comes first, or anybody could hold all places by sending slowly
 		r.Body = http.MaxBytesReader(w, r.Body, maxGuestBody)
@@ -128,7 +129,8 @@ func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byt
 	if err == nil {
 		select {
 		case slots <- struct{}{}:
-			defer func() { <-slots }()
+			leave = sync.OnceFunc(func() { <-slots })
+			defer leave()
 		case <-r.Context().Done():
 			return
 		}
@@ -141,11 +143,20 @@ func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byt
 	if err == nil && !guest {
 		err = g.identify(q)
 	}
+	var pass *iam.Pass
+	if err == nil && !guest {
+		pass, err = g.cfg.IAM.Admit(q.Context(), q.Who.CanonicalID)
+		defer pass.Done()
+	}
 	a := answer(q, err)
 	if a.Done != nil {
 		defer a.Done()
 	}
 	g.record(q, a)
+	if pass != nil { // an account that waits for its bandwidth must not keep others out
+		leave()
+		_ = pass.Wait(q.Context(), len(q.Body)+len(a.Body)) // fails only if the client has left
+	}
 	_ = conn.SetWriteDeadline(time.Now().Add(replyTime))
 	a.send(w, q)
 	g.account(q, a, time.Since(began))

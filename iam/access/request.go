@@ -81,12 +81,9 @@ func readInto(buf []byte, r io.Reader) ([]byte, error) {
 
 // identify verifies the signature.
 func (g *Gate) identify(q *Request) error {
-	who, err := g.auth.Authenticate(q.Context(), q.signed(hex.EncodeToString(q.Sum[:])), time.Now())
-	if g.cfg.Unsigned && errors.Is(err, &sigv4.Error{Code: sigv4.SignatureDoesNotMatch}) {
-		if again, aerr := g.auth.Authenticate(q.Context(), q.signed(string(sigv4.Unsigned)), time.Now()); aerr == nil {
-			who, err = again, nil
-		}
-	}
+	signed := q.signed(hex.EncodeToString(q.Sum[:]))
+	signed.OrUnsigned = g.cfg.Unsigned
+	who, err := g.auth.Authenticate(q.Context(), signed, time.Now())
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,14 @@ func (a *Authenticator) Authenticate(ctx context.Context, r *Request, now time.T
 	if err != nil || c == nil {
 		return nil, err
 	}
-	signer, err := c.Verify(r, &a.keys, who.Secret)
+	var signer *Signer
+	err = a.users.Attempt(ctx, who, func() (err error) {
+		if signer, err = c.Verify(r, &a.keys, who.Secret); err != nil && r.OrUnsigned && r.Header.Get(headerPayload) == "" {
+			c.Payload = Unsigned
+			signer, err = c.Verify(r, &a.keys, who.Secret)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +96,7 @@ func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy s
 	if err != nil {
 		return nil, err
 	}
-	if err := c.VerifyPolicy(policy, who.Secret); err != nil {
+	if err := a.users.Attempt(ctx, who, func() error { return c.VerifyPolicy(policy, who.Secret) }); err != nil {
 		return nil, err
 	}
 	a.users.NoteUse(who, a.service, a.region, now)

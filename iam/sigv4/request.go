@@ -21,6 +21,8 @@ type Request struct {
 	// BodyHash is the body's SHA-256 in hex, for a service whose clients sign it
 	// without naming it in x-amz-content-sha256. Empty: that header must be there.
 	BodyHash string
+	// OrUnsigned accepts too a signature that leaves the body out without saying so.
+	OrUnsigned bool
 }
 
 // headerValue returns the canonical value of a header by its lower-case name:
