@@ -60,6 +60,11 @@ func New(cfg Config) (*Service, error) {
 		Store: cfg.Store, Metrics: s.Metrics, Targets: cfg.Targets, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Messages: messages,
 	})
 	s.addJobs()
+	s.points.WithLabelValues("lost") // a rise from zero is seen only if there was a zero
+	messages.WithLabelValues("failed")
+	for _, j := range s.jobs {
+		s.runs.WithLabelValues(j.name, "failed")
+	}
 	if r := cfg.Registerer; r != nil {
 		return s, errors.Join(r.Register(s.points), r.Register(s.runs), r.Register(messages))
 	}

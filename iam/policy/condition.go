@@ -72,8 +72,16 @@ func (e *evaluation) holdAll(conditions []condition) bool {
 	return true
 }
 
+// values remembers the last key: the statements of a large policy mostly test the same.
+func (e *evaluation) values(key string) []string {
+	if key != e.key {
+		e.key, e.got = key, e.context.Values(key)
+	}
+	return e.got
+}
+
 func (e *evaluation) holds(c *condition) bool {
-	got := e.context.Values(c.key)
+	got := e.values(c.key)
 	switch {
 	case c.null && len(got) == 0:
 		return e.satisfies(c, "true")

@@ -8,16 +8,26 @@ import (
 
 func (e *evaluation) matchAny(patterns []pattern, s string) bool {
 	for i := range patterns {
-		if p := &patterns[i]; p.mayBegin(s) && e.match(*p, s) {
+		if e.matchQuickly(&patterns[i], s) {
 			return true
 		}
 	}
 	return false
 }
 
-// mayBegin is a shortcut: most patterns fail at their first literal.
-func (p *pattern) mayBegin(s string) bool {
-	return len(p.tokens) == 0 || p.tokens[0].kind != literal || strings.HasPrefix(s, p.tokens[0].text)
+// matchQuickly is match with shortcuts: most patterns are a text or a prefix, or fail at their first literal.
+func (e *evaluation) matchQuickly(p *pattern, s string) bool {
+	t := p.tokens
+	switch {
+	case len(t) == 0 || t[0].kind != literal:
+	case len(t) == 1:
+		return s == t[0].text
+	case !strings.HasPrefix(s, t[0].text):
+		return false
+	case len(t) == 2 && t[1].kind == anyRun:
+		return true
+	}
+	return e.match(*p, s)
 }
 
 // match reports whether all of s matches p. It goes back only to the last *, since what an

@@ -190,6 +190,9 @@ const (
 type evaluation struct {
 	context Context
 	steps   int // that are left
+
+	key string   // the last one of a condition
+	got []string // its values
 }
 
 // spend accounts for a step that looks at n bytes.

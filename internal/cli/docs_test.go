@@ -76,7 +76,9 @@ func eachCommand(c *cobra.Command, f func(*cobra.Command)) {
 		f(c)
 	}
 	for _, sub := range c.Commands() {
-		eachCommand(sub, f)
+		if !sub.Hidden { // a former name
+			eachCommand(sub, f)
+		}
 	}
 }
 

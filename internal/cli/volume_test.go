@@ -42,7 +42,7 @@ func runVolumeScripts(t *testing.T, folder string, env ...string) {
 	dir := t.TempDir()
 	s, err := admin.Start(admin.Config{
 		Addr: "127.0.0.1:0", Dir: dir, Nodes: func() []*node.Node { return nil }, IAM: users, Keys: controltest.Keys(st),
-		Gatherer: prometheus.NewRegistry(), Logger: log,
+		BucketKeys: sse.New(st, [32]byte{1}), Gatherer: prometheus.NewRegistry(), Logger: log,
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
