@@ -11,6 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/stretchr/testify/require"
+
+	"cairn/iam"
 )
 
 func inventoryOf(id string, format types.InventoryFormat, versions types.InventoryIncludedObjectVersions, fields ...types.InventoryOptionalField) *types.InventoryConfiguration {
@@ -109,7 +111,10 @@ func TestInventory(t *testing.T) {
 		"EncryptionStatus", "ObjectLockRetainUntilDate", "ObjectLockMode", "ObjectLockLegalHoldStatus", "IntelligentTieringAccessTier",
 		"BucketKeyStatus", "ChecksumAlgorithm", "ObjectAccessControlList", "ObjectOwner", "LifecycleExpirationDate",
 		"IntelligentTieringReferenceDate")
-	arn, _ := e.kmsKey("alias/reports")
+	arn, id := e.kmsKey("alias/reports")
+	_, err = e.kms().PutPolicy(t.Context(), id, &iam.ResourcePolicy{Text: `{"Statement":{"Effect":"Allow","Action":"kms:*","Resource":"*",` +
+		`"Principal":{"Service":"s3.amazonaws.com","AWS":"` + iam.AccountID(e.actor(e.key).id) + `"}}}`})
+	require.NoError(t, err)
 	c.Destination.S3BucketDestination.Encryption = &types.InventoryEncryption{SSEKMS: &types.SSEKMS{KeyId: &arn}}
 	e.putInventory(b, c)
 	schema, key = e.awaitReport("current")

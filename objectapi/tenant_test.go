@@ -22,7 +22,8 @@ func (e *env) setQuota(q iam.Quota) {
 func TestQuotaHoldsEveryWayIn(t *testing.T) {
 	e, ctx := newEnv(t), t.Context()
 	e.bucket("b-1")
-	c := e.bucket("b-2")
+	e.bucket("b-2")
+	c := e.alice()
 	e.setQuota(iam.Quota{Bytes: 1000, Objects: 3})
 	write := func(bucket, key string, n int) error {
 		_, err := c.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(pattern(n))})
@@ -49,7 +50,8 @@ func TestQuotaHoldsEveryWayIn(t *testing.T) {
 
 func TestBudgetsOfAnAccount(t *testing.T) {
 	e, ctx := newEnv(t), t.Context()
-	c := e.bucket("b-1")
+	e.bucket("b-1")
+	c := e.alice()
 	const rate = 1 << 20
 	e.setQuota(iam.Quota{Bandwidth: rate})
 	began, body := time.Now(), strings.Repeat("x", rate*6/10)
