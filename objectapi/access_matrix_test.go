@@ -87,12 +87,20 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 	e := newEnv(t)
 	alice, bob, _ := e.cast()
 	calls := e.allRoutes(alice)
-	forged := iam.Key{ID: alice.key.ID, Secret: bob.key.Secret}
+	fresh := func() iam.Key { // one key's wrong signatures would soon be slowed
+		key, err := e.iam.CreateKey(t.Context(), "alice")
+		require.NoError(t, err)
+		return key
+	}
+	forged := func() iam.Key { return iam.Key{ID: fresh().ID, Secret: bob.key.Secret} }
 	signed := func(key iam.Key, payload string) func(*http.Request) {
 		return func(r *http.Request) {
 			r.Header.Set("X-Amz-Decoded-Content-Length", "0")
 			e.sign(r, key, payload, time.Now())
 		}
+	}
+	forging := func(payload string) func(*http.Request) {
+		return func(r *http.Request) { signed(forged(), payload)(r) }
 	}
 	scheme := func(value string) func(*http.Request) {
 		return func(r *http.Request) { r.Header.Set("Authorization", value) }
@@ -102,14 +110,14 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 		status int
 	}
 	forgeries := map[string]authForm{
-		"header":            {signed(forged, emptyHash), 403},
-		"unsigned payload":  {signed(forged, "UNSIGNED-PAYLOAD"), 403},
-		"streaming":         {signed(forged, "STREAMING-AWS4-HMAC-SHA256-PAYLOAD"), 403},
-		"streaming trailer": {signed(forged, "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER"), 403},
-		"unsigned trailer":  {signed(forged, "STREAMING-UNSIGNED-PAYLOAD-TRAILER"), 403},
-		"presigned":         {func(r *http.Request) { e.presign(r, forged) }, 403},
+		"header":            {forging(emptyHash), 403},
+		"unsigned payload":  {forging("UNSIGNED-PAYLOAD"), 403},
+		"streaming":         {forging("STREAMING-AWS4-HMAC-SHA256-PAYLOAD"), 403},
+		"streaming trailer": {forging("STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER"), 403},
+		"unsigned trailer":  {forging("STREAMING-UNSIGNED-PAYLOAD-TRAILER"), 403},
+		"presigned":         {func(r *http.Request) { e.presign(r, forged()) }, 403},
 		"unknown key":       {signed(iam.Key{ID: "AKIANOBODY", Secret: "s"}, emptyHash), 403},
-		"another's request": {func(r *http.Request) { signed(alice.key, emptyHash)(r); r.URL.RawQuery += "&more" }, 403},
+		"another's request": {func(r *http.Request) { signed(fresh(), emptyHash)(r); r.URL.RawQuery += "&more" }, 403},
 		"unknown scheme":    {scheme("Bearer " + alice.key.ID), 400},
 		"version 2":         {scheme("AWS " + alice.key.ID + ":c2ln"), 400},
 		"version 2 query":   {func(r *http.Request) { r.URL.RawQuery += "&AWSAccessKeyId=" + alice.key.ID + "&Signature=c2ln" }, 400},
@@ -136,7 +144,7 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 				}
 			}
 		}
-		e.key = forged
+		e.key = forged()
 		resp, _ := e.post("bkt", []byte("x"), `{"key":"k"}`, "key", "k")
 		require.Equal(t, 403, resp.StatusCode)
 		e.key = alice.key
