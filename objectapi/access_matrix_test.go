@@ -87,11 +87,13 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 	e := newEnv(t)
 	alice, bob, _ := e.cast()
 	calls := e.allRoutes(alice)
-	fresh := func() iam.Key { // one key's wrong signatures would soon be slowed
-		key, err := e.iam.CreateKey(t.Context(), "alice")
+	keys, used := make([]iam.Key, 32), 0 // the wrong signatures of one would soon be slowed
+	for i := range keys {
+		var err error
+		keys[i], err = e.iam.CreateKey(t.Context(), "alice")
 		require.NoError(t, err)
-		return key
 	}
+	fresh := func() iam.Key { used++; return keys[used%len(keys)] }
 	forged := func() iam.Key { return iam.Key{ID: fresh().ID, Secret: bob.key.Secret} }
 	signed := func(key iam.Key, payload string) func(*http.Request) {
 		return func(r *http.Request) {
