@@ -38,12 +38,13 @@ type Provider struct {
 
 	ClientIDs   []string `json:",omitempty"` // of OIDC
 	Thumbprints []string `json:",omitempty"`
+	PlainHTTP   bool     `json:",omitempty"` // its URL begins with http://
 
 	Metadata   []byte    `json:",omitempty"` // of SAML
 	ValidUntil time.Time `json:",omitzero"`
 }
 
-// ARN returns that of a provider. The name of one of OIDC is its URL without "https://".
+// ARN returns that of a provider. The name of one of OIDC is its URL without the scheme.
 func (k Kind) ARN(accountID, name string) string {
 	return "arn:aws:iam::" + accountID + ":" + string(k) + "/" + name
 }

@@ -30,12 +30,12 @@ type createOIDCOutput struct {
 }
 
 func (s *Providers) createOIDC(q *access.Request, in *createOIDCInput) (*createOIDCOutput, error) {
-	name, secure := strings.CutPrefix(in.URL, "https://")
+	scheme, name, _ := strings.Cut(in.URL, "://")
 	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`?#*\`, r) }
-	if u, err := url.Parse(in.URL); err != nil || !secure || u.Hostname() == "" || u.User != nil || strings.ContainsFunc(name, odd) {
-		return nil, invalid("The URL of a provider must begin with https:// and have a host, and neither user, query nor fragment.")
+	if u, err := url.Parse(in.URL); err != nil || scheme != "https" && scheme != "http" || u.Hostname() == "" || u.User != nil || strings.ContainsFunc(name, odd) {
+		return nil, invalid("The URL of a provider must begin with https:// or http:// and have a host, and neither user, query nor fragment.")
 	}
-	p := &Provider{Thumbprints: in.ThumbprintList}
+	p := &Provider{Thumbprints: in.ThumbprintList, PlainHTTP: scheme == "http"}
 	for _, id := range in.ClientIDList {
 		p.addClientID(id)
 	}
@@ -43,6 +43,15 @@ func (s *Providers) createOIDC(q *access.Request, in *createOIDCInput) (*createO
 		return nil, err
 	}
 	return &createOIDCOutput{oidcARN{p.ARN}, p.tagList()}, nil
+}
+
+// Issuer returns the URL of a provider of OIDC, as its tokens must have it.
+func (p *Provider) Issuer() string {
+	_, name, _ := OIDC.Split(p.ARN)
+	if p.PlainHTTP {
+		return "http://" + name
+	}
+	return "https://" + name
 }
 
 func (p *Provider) addClientID(id string) {
@@ -64,8 +73,7 @@ func (s *Providers) getOIDC(q *access.Request, in *oidcARN) (*getOIDCOutput, err
 	if err != nil {
 		return nil, err
 	}
-	_, name, _ := OIDC.Split(p.ARN)
-	return &getOIDCOutput{name, p.ClientIDs, p.Thumbprints, p.Created, p.tagList()}, nil
+	return &getOIDCOutput{strings.TrimPrefix(p.Issuer(), "https://"), p.ClientIDs, p.Thumbprints, p.Created, p.tagList()}, nil
 }
 
 type listed struct {

@@ -75,11 +75,15 @@ func signs(k jose.JSONWebKey) bool {
 // network or of what was answered.
 func (v *Verifier) get(ctx context.Context, p Provider, url string, into any) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil || r.URL.Scheme != "https" {
+	guard, refused := v.guard, "its server is not public"
+	switch {
+	case err == nil && r.URL.Scheme == "http" && strings.HasPrefix(p.Issuer, "http://"):
+		guard, refused = guard.Named(), "it is a URL of http"
+	case err != nil || r.URL.Scheme != "https":
 		return errors.New("it is not a URL of https")
 	}
 	r.Close = true
-	client := v.guard.Client(&tls.Config{
+	client := guard.Client(&tls.Config{
 		InsecureSkipVerify: true, // VerifyConnection does it
 		VerifyConnection:   func(c tls.ConnectionState) error { return p.trust(r.URL.Hostname(), c.PeerCertificates) },
 	})
@@ -89,7 +93,7 @@ func (v *Verifier) get(ctx context.Context, p Provider, url string, into any) er
 	case errors.Is(err, errUntrusted):
 		return errUntrusted
 	case store.ReasonOf(err) == egress.ReasonRefused:
-		return errors.New("its address is not public; the operator can allow it with the setting egress_allow")
+		return errors.New(refused + "; the operator can allow its address with the setting egress_allow")
 	case err != nil:
 		return errors.New("the server does not answer")
 	}

@@ -8,6 +8,9 @@
 // for an hour while the issuer does not answer. A token that none of them verifies has them fetched
 // again, but an issuer is asked at most once in ten seconds, whatever tokens come.
 //
+// An issuer whose own URL is one of http may be asked without TLS, but only at addresses that the
+// operator has named: whoever is on the way there can put in keys.
+//
 // A token may be shown any number of times while it is valid, as to AWS: the SDKs read the same
 // file for each renewal.
 // Source: OpenID Connect Core 1.0, 3.1.3.7; Discovery 1.0, 4; RFC 8725.
@@ -40,7 +43,7 @@ var algorithms = []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512, j
 
 // Provider is an issuer that somebody trusts.
 type Provider struct {
-	Issuer    string // a URL of https, exactly as tokens have it
+	Issuer    string // a URL, exactly as tokens have it
 	ClientIDs []string
 	// Thumbprints are the SHA-1, in hex, of certificates that are trusted for the issuer's
 	// servers, besides the system's authorities.

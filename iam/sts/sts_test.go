@@ -159,7 +159,7 @@ func TestAUsersDevice(t *testing.T) {
 
 func TestProvidersAreKept(t *testing.T) {
 	e := newEnv(t)
-	for _, url := range []string{"http://idp.example", "https://", "https://a@idp.example", "https://idp.example?a"} {
+	for _, url := range []string{"ftp://idp.example", "https://", "https://a@idp.example", "https://idp.example?a"} {
 		e.is("InvalidInput", e.call(e.root, "CreateOpenIDConnectProvider", "Url", url), url)
 	}
 	e.is("InvalidInput", e.call(e.root, "CreateSAMLProvider", "Name", "idp", "SAMLMetadataDocument", "<a/>"))

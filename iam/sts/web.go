@@ -55,14 +55,14 @@ func (s *service) verifyToken(q *access.Request, in *webIdentityInput) (*federat
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := s.providers.Find(q.Context(), federation.OIDC, accountID, strings.TrimPrefix(token.Issuer, "https://"))
+	_, name, _ := strings.Cut(token.Issuer, "://")
+	p, err := s.providers.Find(q.Context(), federation.OIDC, accountID, name)
 	if store.Is(err, store.KindNotFound) {
 		return nil, nil, bad(invalidToken, "No OpenIDConnect provider found in your account for %.255s", token.Issuer)
 	} else if err != nil {
 		return nil, nil, err
 	}
-	_, name, _ := federation.OIDC.Split(p.ARN)
-	claims, err := s.oidc.Verify(q.Context(), oidc.Provider{Issuer: "https://" + name, ClientIDs: p.ClientIDs, Thumbprints: p.Thumbprints}, token, q.Origin.Time)
+	claims, err := s.oidc.Verify(q.Context(), oidc.Provider{Issuer: p.Issuer(), ClientIDs: p.ClientIDs, Thumbprints: p.Thumbprints}, token, q.Origin.Time)
 	return p, claims, err
 }
 

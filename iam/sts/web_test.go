@@ -3,6 +3,7 @@ package sts_test
 import (
 	"crypto/x509"
 	"encoding/base64"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -84,6 +85,24 @@ func TestTokensSignedWithRSA(t *testing.T) {
 	for _, token := range []string{changed, signed("PS256", key, "ann"), signed("HS256", x509.MarshalPKCS1PublicKey(&key.PublicKey), "ann")} {
 		e.is("InvalidIdentityToken", assume(token))
 	}
+}
+
+func TestIssuerWithoutTLSIsAskedOnlyWhereTheOperatorAllows(t *testing.T) {
+	e, i := newEnv(t), oidctest.New(t)
+	plain := httptest.NewUnstartedServer(i)
+	name := plain.Listener.Addr().String() + "/realm"
+	i.URL = "http://" + name
+	plain.Start()
+	defer plain.Close()
+	assume := func(account, url, issuer string) answer {
+		provider := e.call(e.Root(account), "CreateOpenIDConnectProvider", "Url", url, "ClientIDList.member.1", oidctest.ClientID).text("OpenIDConnectProviderArn")
+		role := e.Role(account, trust("Federated", provider, "sts:*", ""), all)
+		return e.call(nobody, "AssumeRoleWithWebIdentity", "RoleArn", role, "RoleSessionName", "web", "WebIdentityToken", i.Token("ann", claims{"iss": issuer}))
+	}
+	e.is("", assume("named", i.URL, i.URL))
+	e.is("IDPCommunicationError", assume("secure", "https://"+name, i.URL), "a token does not choose the scheme")
+	const public = "http://1.1.1.1"
+	require.Contains(t, e.is("IDPCommunicationError", assume("public", public, public)).text("Message"), "egress_allow")
 }
 
 func TestKeysRotateAndAreFetchedSeldom(t *testing.T) {

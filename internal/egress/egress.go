@@ -33,7 +33,8 @@ const dialTime = 10 * time.Second
 
 // Guard decides which addresses may be reached. The zero Guard allows only public ones.
 type Guard struct {
-	allowed []netip.Prefix
+	allowed   []netip.Prefix
+	namedOnly bool
 }
 
 // New returns a guard that allows, besides public addresses, those in the prefixes
@@ -54,16 +55,24 @@ func New(allow []string) (*Guard, error) {
 	return g, nil
 }
 
+// Named returns a guard that allows only what the operator has named, and no other public address.
+// It is for exchanges that nothing but the network protects.
+func (g *Guard) Named() *Guard { return &Guard{allowed: g.allowed, namedOnly: true} }
+
 // Check returns nil if the address may be connected to, else [store.KindDenied].
 func (g *Guard) Check(a netip.Addr) error {
 	a = a.WithZone("") // no prefix contains an address with a zone
 	meant := embedded(a)
-	if public(meant) || within(g.allowed, meant) {
+	if public(meant) && !g.namedOnly || within(g.allowed, meant) {
 		return nil
+	}
+	why := "it is not a public address"
+	if g.namedOnly {
+		why = "the connection would not be encrypted"
 	}
 	return &store.Error{
 		Op: "connect to", Kind: store.KindDenied, Reason: ReasonRefused, Resource: a.String(),
-		Hint: "it is not a public address; the operator can allow it with the setting egress_allow",
+		Hint: why + "; the operator can allow it with the setting egress_allow",
 	}
 }
 
