@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"github.com/stretchr/testify/require"
 
 	"cairn/store"
@@ -154,6 +155,10 @@ func TestBucketCreation(t *testing.T) {
 	require.EqualValues(t, "eu-test-1", out.LocationConstraint)
 	_, err = e.alice().ListBuckets(t.Context(), &s3.ListBucketsInput{})
 	code(t, "AuthorizationHeaderMalformed", err)
+	_, err = e.alice().HeadBucket(t.Context(), &s3.HeadBucketInput{Bucket: aws.String("located")})
+	var refused *smithyhttp.ResponseError
+	require.ErrorAs(t, err, &refused)
+	require.Equal(t, "eu-test-1", refused.Response.Header.Get("x-amz-bucket-region"), "S3-01")
 	_, err = c.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("public"), ACL: types.BucketCannedACLPublicRead})
 	code(t, "InvalidBucketAclWithObjectOwnership", err)
 }

@@ -108,6 +108,9 @@ func ofSignature(refused *sigv4.Error) *s3err.Error {
 	}
 	for _, f := range refused.Fields {
 		e.Fields = append(e.Fields, s3err.Field(f))
+		if f.Name == "Region" { // the answer to a HEAD has no body to tell the client where to sign for
+			e = e.WithHeader("x-amz-bucket-region", f.Value)
+		}
 	}
 	return e
 }
