@@ -113,13 +113,13 @@ func (fs *FS) pinned(n *node, p []byte, off int64) error {
 	for {
 		fs.mu.Lock()
 		key, named := fs.keyLocked(n)
-		tag := n.tag
+		tag, asked := n.tag, fs.moves
 		fs.mu.Unlock()
 		if !named {
 			return stale(n.no)
 		}
 		err := changed(n.no, fs.get(fs.ctx, key, tag, p, off))
-		if now, _ := fs.key(n); err == nil || now == key {
+		if err == nil || !fs.moved(n, asked) {
 			return err
 		}
 	}

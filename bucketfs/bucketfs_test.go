@@ -3,6 +3,7 @@ package bucketfs
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -12,10 +13,12 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"cairn/fileapi/machine"
+	"cairn/fileapi/mount"
 	"cairn/store"
 )
 
@@ -117,6 +120,59 @@ func TestRenamingLeavesOtherClientsObjects(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "ours", e.get("new-"+name))
 		require.Equal(t, "theirs", e.get(name))
+	}
+}
+
+// TestRenamesOvertakeQuestions renames a directory while a question about it is on its way to the
+// bucket, which so has nothing there; and back again before the answer arrives, or not.
+func TestRenamesOvertakeQuestions(t *testing.T) {
+	questions := map[string]func(e *env, dir machine.Ino, f mount.File){
+		"stat": func(e *env, dir machine.Ino, _ mount.File) {
+			_, err := e.fs.Attr(ctx, dir)
+			require.NoError(e.t, err)
+		},
+		"look up": func(e *env, dir machine.Ino, _ mount.File) { e.lookup(e.fs, dir, "g") },
+		"list":    func(e *env, dir machine.Ino, _ mount.File) { require.Len(e.t, e.names(e.fs, dir), 2) },
+		"read":    func(e *env, _ machine.Ino, f mount.File) { require.Equal(e.t, "text", e.read(f, 4)) },
+	}
+	for name, ask := range questions {
+		for _, back := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, " back=", back), func(t *testing.T) {
+				e := newEnv(t)
+				e.put("a/f", "text")
+				e.put("a/g", "text")
+				dir := e.lookup(e.fs, machine.Root, "a").Ino
+				f, err := e.fs.Open(ctx, &root, e.lookup(e.fs, dir, "f").Ino, unix.O_RDONLY)
+				require.NoError(t, err)
+				defer f.Close()
+				e.fs.nodes[dir].seen = time.Time{}
+				e.overtake(dir, back)
+				ask(e, dir, f)
+			})
+		}
+	}
+}
+
+// overtake has the next question about what is in directory a answered while that is b.
+func (e *env) overtake(dir machine.Ino, back bool) {
+	move := func(to string) {
+		assert.NoError(e.t, e.fs.moveDir(e.fs.nodes[dir], place{e.fs.root, to, to}))
+	}
+	var done atomic.Bool
+	e.front = func(w http.ResponseWriter, r *http.Request, gateway http.Handler) {
+		inside := strings.HasPrefix(r.URL.Path, "/photos/a/") || r.URL.Query().Get("prefix") == "a/"
+		if !inside || done.Swap(true) {
+			gateway.ServeHTTP(w, r)
+			return
+		}
+		move("b")
+		answer := httptest.NewRecorder()
+		gateway.ServeHTTP(answer, r)
+		if back {
+			move("a")
+		}
+		w.WriteHeader(answer.Code)
+		_, _ = answer.Body.WriteTo(w)
 	}
 }
 

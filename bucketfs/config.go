@@ -52,6 +52,7 @@ type FS struct {
 	mu     sync.Mutex // owns the tree of nodes; never held over a request
 	nodes  map[machine.Ino]*node
 	last   machine.Ino
+	moves  uint64             // renames, counted
 	listed map[*node]struct{} // directories that may have a listing
 	ahead  int64              // bytes that are being read ahead
 }

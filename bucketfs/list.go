@@ -157,12 +157,12 @@ func (fs *FS) list(ctx context.Context, d *node, age time.Duration) (*listing, e
 		fs.mu.Unlock()
 		return l, nil
 	}
-	prefix, ok := fs.keyLocked(d)
+	_, ok := fs.keyLocked(d)
 	c := d.coming
 	if ok && c == nil {
 		c = &coming{done: make(chan struct{})}
 		d.coming = c
-		fs.work.Go(func() { fs.fetch(d, c, prefix) })
+		fs.work.Go(func() { fs.fetch(d, c) })
 	}
 	fs.mu.Unlock()
 	if !ok {
@@ -176,18 +176,30 @@ func (fs *FS) list(ctx context.Context, d *node, age time.Duration) (*listing, e
 	}
 }
 
-// fetch asks the bucket for a listing, again if the directory was moved meanwhile: half of it may
-// have been gone.
-func (fs *FS) fetch(d *node, c *coming, prefix string) {
-	defer close(c.done)
-	now := time.Now()
-	all, err := fs.entries(prefix)
-	for key, ok := fs.key(d); ok && key != prefix && err == nil; key, ok = fs.key(d) {
-		prefix, now = key, time.Now()
-		all, err = fs.entries(prefix)
+// entriesLocked asks the bucket what is in a directory, again if that was moved meanwhile: half
+// of it may have been gone. It lets go of FS.mu while it waits, and returns when it asked.
+func (fs *FS) entriesLocked(d *node) ([]*entry, time.Time, error) {
+	for {
+		prefix, ok := fs.keyLocked(d)
+		now, asked := time.Now(), fs.moves
+		if !ok {
+			return nil, now, stale(d.no)
+		}
+		fs.mu.Unlock()
+		all, err := fs.entries(prefix)
+		fs.mu.Lock()
+		if err != nil || !d.movedLocked(asked) {
+			return all, now, err
+		}
 	}
+}
+
+// fetch gets a listing for all who wait for it.
+func (fs *FS) fetch(d *node, c *coming) {
+	defer close(c.done)
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
+	all, now, err := fs.entriesLocked(d)
 	d.coming, c.err = nil, err
 	if err != nil {
 		return

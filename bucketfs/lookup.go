@@ -62,24 +62,27 @@ func (fs *FS) usable(ctx context.Context, n *node) error {
 
 // current checks that a node still has its name, by answers that are not older than an age.
 func (fs *FS) current(ctx context.Context, n *node, age time.Duration) error {
-	fs.mu.Lock()
-	d, name := n.parent, n.name
-	fs.mu.Unlock()
-	if d == nil {
-		return stale(n.no)
-	}
-	m, err := fs.find(ctx, d, name, age)
-	if absent(err) {
-		return stale(n.no)
-	}
-	if err != nil {
+	for {
+		fs.mu.Lock()
+		d, name, asked := n.parent, n.name, fs.moves
+		fs.mu.Unlock()
+		if d == nil {
+			return stale(n.no)
+		}
+		m, err := fs.find(ctx, d, name, age)
+		if err == nil {
+			fs.Forget(m.no, 1)
+		}
+		switch {
+		case m == n:
+			return nil
+		case fs.moved(n, asked):
+			continue
+		case err == nil || absent(err):
+			return stale(n.no)
+		}
 		return err
 	}
-	fs.Forget(m.no, 1)
-	if m != n {
-		return stale(n.no)
-	}
-	return nil
 }
 
 // find returns what has a name, by answers that are not older than an age. The node counts as
@@ -95,7 +98,7 @@ func (fs *FS) find(ctx context.Context, d *node, name string, age time.Duration)
 		if ok && known && n != nil {
 			n.refs++
 		}
-		before := d.children[name]
+		before, asked := d.children[name], fs.moves
 		fs.mu.Unlock()
 		switch {
 		case !ok:
@@ -111,9 +114,9 @@ func (fs *FS) find(ctx context.Context, d *node, name string, age time.Duration)
 		}
 		fs.mu.Lock()
 		// What was changed here while the question was on its way is newer than the answer, which is
-		// of another place if the directory was moved.
-		now, _ := fs.keyLocked(d)
-		if _, known := fs.knownLocked(d, name, age); !known && d.children[name] == before && now == prefix {
+		// of another place if something was moved.
+		moved := d.movedLocked(asked) || before.movedLocked(asked)
+		if _, known := fs.knownLocked(d, name, age); !known && d.children[name] == before && !moved {
 			fs.learnLocked(d, name, e)
 		}
 		fs.mu.Unlock()

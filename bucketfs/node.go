@@ -30,6 +30,7 @@ type node struct {
 	name     string           // in the parent
 	part     string           // of the key
 	children map[string]*node // of a directory, by name
+	moved    uint64           // FS.moves, when it was renamed last
 	refs     uint64           // how often the kernel was given it
 	opens    int              // how often a file is open
 	writers  int              // how often to be written
@@ -66,6 +67,23 @@ func (fs *FS) key(n *node) (string, bool) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	return fs.keyLocked(n)
+}
+
+// movedLocked reports whether a node or one above it was renamed since FS.moves was since. What
+// the bucket has said of its key meanwhile counts for nothing, even if that is its key again.
+func (n *node) movedLocked(since uint64) bool {
+	for ; n != nil; n = n.parent {
+		if n.moved > since {
+			return true
+		}
+	}
+	return false
+}
+
+func (fs *FS) moved(n *node, since uint64) bool {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	return n.movedLocked(since)
 }
 
 // node returns what has a number.

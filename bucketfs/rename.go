@@ -138,6 +138,8 @@ func (fs *FS) moveFile(n *node, p place, exclusive bool) error {
 func (fs *FS) moveLocked(n *node, p place) {
 	fs.removedLocked(n)
 	n.parent, n.name, n.part = p.dir, p.name, p.part
+	fs.moves++
+	n.moved = fs.moves
 	fs.attachLocked(n)
 	n.noteLocked()
 }
