@@ -8,12 +8,6 @@ import (
 	"cairn/store"
 )
 
-// The kinds of rows that stand beside an account's entities. Numbers are stored.
-const (
-	NameLedger store.NameKind = 40 // by the account's number; package iamapi orders its changes by it
-	NameKeyUse store.NameKind = 41 // a [KeyUse]
-)
-
 // Entity is what users, groups, roles and managed policies have in common. Each is a row of
 // the registry, named by [RowName], whose owner is the account's canonical id and whose
 // attributes are [Encode]'s.

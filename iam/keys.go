@@ -67,9 +67,9 @@ func (s *Service) RemoveKey(ctx context.Context, id string) error {
 	if err := s.names.DeleteName(ctx, store.NameAccessKey, id, n.Gen); err != nil {
 		return err
 	}
-	use, err := s.names.ReadName(ctx, NameKeyUse, id)
+	use, err := s.names.ReadName(ctx, store.NameKeyUse, id)
 	if err == nil {
-		err = s.names.DeleteName(ctx, NameKeyUse, id, use.Gen)
+		err = s.names.DeleteName(ctx, store.NameKeyUse, id, use.Gen)
 	}
 	return ignoring(err, store.KindNotFound, store.KindConflict)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // KeyUse is when and for what an access key signed a request. It is the attributes of a
-// [NameKeyUse], which has the key's id as its name and the key's owner.
+// [store.NameKeyUse], which has the key's id as its name and the key's owner.
 //
 // Uses are noted in memory, and stored so rarely that the root does not feel it. A process that
 // ends takes with it those that it had not stored.
@@ -61,10 +61,10 @@ func (s *Service) LastUse(ctx context.Context, key store.Name) (KeyUse, error) {
 
 // storedUse returns the row of a key's last use, which has no ID if there is none.
 func (s *Service) storedUse(ctx context.Context, key store.Name) (n store.Name, use KeyUse, err error) {
-	n, err = s.names.ReadName(ctx, NameKeyUse, key.Name)
+	n, err = s.names.ReadName(ctx, store.NameKeyUse, key.Name)
 	switch {
 	case store.Is(err, store.KindNotFound):
-		return store.Name{Kind: NameKeyUse, Name: key.Name}, use, nil
+		return store.Name{Kind: store.NameKeyUse, Name: key.Name}, use, nil
 	case err == nil && n.Owner == key.Owner:
 		err = Decode(n, &use)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/table"
 	"cairn/internal/tally"
 	"cairn/monitor/metric"
 	"cairn/store"
@@ -27,7 +26,7 @@ func TestIdleClusterWritesNothing(t *testing.T) {
 		p.work()
 	}
 	require.Zero(t, c.writes.Load())
-	names, err := c.ListNames(t.Context(), table.NameKind, "", "", 1)
+	names, err := c.ListNames(t.Context(), store.NameTable, "", "", 1)
 	require.NoError(t, err)
 	require.Empty(t, names)
 }

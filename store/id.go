@@ -19,10 +19,11 @@ const (
 	KindObject Kind = 0
 	KindFile   Kind = 1
 	KindBlock  Kind = 2
+	KindTable  Kind = 3
 )
 
-// NS names a namespace: a bucket, a filesystem, a family of volumes. The top
-// two bits are its [Kind], the rest an id that is never reused.
+// NS names a namespace: a bucket, a filesystem, a family of volumes, a table. The
+// top two bits are its [Kind], the rest an id that is never reused.
 type NS uint64
 
 // MakeNS builds the namespace of kind k with the given id (below 2^62).

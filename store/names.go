@@ -30,6 +30,12 @@ const (
 	NameInstanceProfile NameKind = 21
 	NameProvider        NameKind = 22 // of identities, by OIDC or SAML
 	NameAccountAlias    NameKind = 23
+
+	NameTable  NameKind = 30 // sorted rows that a service keeps of its own
+	NameTrails NameKind = 31 // the trails of an account, by its number
+	NameAudit  NameKind = 32 // what all trails share: their index, and the key that signs digests
+	NameLedger NameKind = 40 // what orders the changes of an account's IAM, by its number
+	NameKeyUse NameKind = 41 // when an access key was used last
 )
 
 // NameState is where a name is in its life.
@@ -41,8 +47,8 @@ const (
 	NameDeleting NameState = 1 // no new contents; goes back to active or away
 )
 
-// Name is one entry of the cluster's registry. Buckets, families of volumes and
-// filesystems own a namespace, the others do not.
+// Name is one entry of the cluster's registry. Buckets, families of volumes,
+// filesystems and tables own a namespace, the others do not.
 type Name struct {
 	Kind    NameKind
 	Name    string

@@ -56,7 +56,7 @@ type failing struct {
 
 func (f *failing) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) (reply []byte, err error) {
 	apply, answer := true, true
-	if fault := f.fault.Load(); fault != nil && ns.Kind() == table.Kind {
+	if fault := f.fault.Load(); fault != nil && ns.Kind() == store.KindTable {
 		apply, answer = (*fault)()
 	}
 	if apply {

@@ -43,7 +43,7 @@ type keyPair struct {
 
 // PublicKeys returns the keys that have signed digests in this cluster: none before the first.
 func (r *Registry) PublicKeys(ctx context.Context) ([]PublicKey, error) {
-	n, err := r.names.Lookup(ctx, nameShared, keyName)
+	n, err := r.names.Lookup(ctx, store.NameAudit, keyName)
 	if store.Is(err, store.KindNotFound) {
 		return nil, nil
 	} else if err != nil {
@@ -55,11 +55,11 @@ func (r *Registry) PublicKeys(ctx context.Context) ([]PublicKey, error) {
 
 // keyPair returns the cluster's, which the first caller makes.
 func (r *Registry) keyPair(ctx context.Context, s Sealer, since time.Time) (keyPair, error) {
-	n, err := r.names.Lookup(ctx, nameShared, keyName)
+	n, err := r.names.Lookup(ctx, store.NameAudit, keyName)
 	if store.Is(err, store.KindNotFound) {
 		var pair keyPair
 		if pair, err = newKeyPair(ctx, s, since); err == nil {
-			n, err = r.names.CreateName(ctx, store.Name{Kind: nameShared, Name: keyName, Attrs: encode(pair)})
+			n, err = r.names.CreateName(ctx, store.Name{Kind: store.NameAudit, Name: keyName, Attrs: encode(pair)})
 		}
 	}
 	if err != nil && !store.Is(err, store.KindExists) {

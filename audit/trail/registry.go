@@ -11,12 +11,6 @@ import (
 	"cairn/store"
 )
 
-// The kinds of names. Numbers are stored.
-const (
-	nameTrails store.NameKind = 31 // the trails of an account, by its number
-	nameShared store.NameKind = 32 // indexName and keyName
-)
-
 // indexName lists the accounts that have had a trail, so that a gateway finds all trails in its own
 // copy of the registry.
 const indexName = "accounts"
@@ -86,14 +80,14 @@ func (r *Registry) Watches(canonicalID string) bool { return r.view.Load().watch
 func (r *Registry) Refresh(ctx context.Context) error {
 	r.refreshing.Lock()
 	defer r.refreshing.Unlock()
-	index, err := r.ensure(ctx, r.names.Lookup, nameShared, indexName)
+	index, err := r.ensure(ctx, r.names.Lookup, store.NameAudit, indexName)
 	if err != nil {
 		return err
 	}
 	accounts, err := decode[[]string](index.Attrs)
 	old, v := r.view.Load(), &view{map[string]uint64{}, map[string][]Trail{}, map[string]bool{}}
 	for _, account := range accounts {
-		n, failed := r.names.Lookup(ctx, nameTrails, account)
+		n, failed := r.names.Lookup(ctx, store.NameTrails, account)
 		trails := old.trails[account]
 		if failed == nil && n.Gen != old.gens[account] {
 			trails, failed = decode[[]Trail](n.Attrs)
@@ -127,7 +121,7 @@ func (r *Registry) ensure(ctx context.Context, read reader, kind store.NameKind,
 
 // Read returns an account's trails linearizably, without the deleted ones.
 func (r *Registry) Read(ctx context.Context, account string) ([]Trail, error) {
-	n, err := r.names.ReadName(ctx, nameTrails, account)
+	n, err := r.names.ReadName(ctx, store.NameTrails, account)
 	if err != nil && !store.Is(err, store.KindNotFound) {
 		return nil, err
 	}
@@ -140,9 +134,9 @@ func (r *Registry) Read(ctx context.Context, account string) ([]Trail, error) {
 func (r *Registry) Change(ctx context.Context, account string, f func([]Trail) ([]Trail, error)) error {
 	// The row before the index, and both before the first trail: what the index names exists, and no
 	// trail is left out of it.
-	_, err := r.ensure(ctx, r.names.Lookup, nameTrails, account)
+	_, err := r.ensure(ctx, r.names.Lookup, store.NameTrails, account)
 	if err == nil {
-		err = change(ctx, r, nameShared, indexName, func(all []string) ([]string, error) {
+		err = change(ctx, r, store.NameAudit, indexName, func(all []string) ([]string, error) {
 			if !slices.Contains(all, account) {
 				all = append(all, account)
 			}
@@ -150,7 +144,7 @@ func (r *Registry) Change(ctx context.Context, account string, f func([]Trail) (
 		})
 	}
 	if err == nil {
-		err = change(ctx, r, nameTrails, account, f)
+		err = change(ctx, r, store.NameTrails, account, f)
 	}
 	if err == nil {
 		_ = r.Refresh(ctx) // the change is made; who refreshes in rounds reports what is wrong

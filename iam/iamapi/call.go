@@ -41,7 +41,7 @@ type call struct {
 	authorized bool
 }
 
-// ledger is the attributes of an account's [iam.NameLedger].
+// ledger is the attributes of an account's [store.NameLedger].
 type ledger struct {
 	Counts map[store.NameKind]int `json:",omitempty"` // of its entities
 	Alias  string                 `json:",omitempty"`
@@ -98,7 +98,7 @@ func attempt[In, Out any](a *API, r *access.Request, in *In, run func(*call, *In
 }
 
 func (c *call) begin() error {
-	c.ledgerRow = c.row(iam.NameLedger, c.accountID)
+	c.ledgerRow = c.row(store.NameLedger, c.accountID)
 	c.account = c.row(store.NameAccount, c.Who.DisplayName)
 	c.ledger.Counts = map[store.NameKind]int{}
 	switch owner := c.Who.CanonicalID; {

@@ -60,7 +60,7 @@ func TestLastUseIsWrittenRarely(t *testing.T) {
 	service := func(at client) string { return at.do("GetAccessKeyLastUsed", "AccessKeyId="+id).get("ServiceName") }
 	writes := func(at client, now time.Time) uint64 {
 		require.NoError(t, at.IAM.SaveKeyUses(t.Context(), now))
-		n, _ := c.Names.ReadName(t.Context(), iam.NameKeyUse, id)
+		n, _ := c.Names.ReadName(t.Context(), store.NameKeyUse, id)
 		return n.Gen
 	}
 	c.as(iamtest.Caller{AccessKey: id, Secret: "forged"}).fails("SignatureDoesNotMatch", "GetUser")

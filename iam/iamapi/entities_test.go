@@ -11,6 +11,7 @@ import (
 	"cairn/iam"
 	"cairn/iam/iamtest"
 	"cairn/iam/managed"
+	"cairn/store"
 )
 
 func (c client) summary() map[string]string {
@@ -225,7 +226,7 @@ func TestLimits(t *testing.T) {
 		c.fails("LimitExceeded", "Attach"+title+"Policy", who, "PolicyArn="+managed.All()[10].ARN())
 	}
 
-	row, err := c.Names.ReadName(t.Context(), iam.NameLedger, c.Identity(c.caller).AccountID())
+	row, err := c.Names.ReadName(t.Context(), store.NameLedger, c.Identity(c.caller).AccountID())
 	require.NoError(t, err)
 	var l ledger
 	require.NoError(t, iam.Decode(row, &l))

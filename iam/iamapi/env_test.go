@@ -34,7 +34,7 @@ const (
 // allKinds are those of the rows that IAM has.
 var allKinds = []store.NameKind{
 	store.NameAccount, store.NameAccessKey, store.NameDevice, store.NameUser, store.NameGroup, store.NameRole, store.NamePolicy,
-	store.NameInstanceProfile, store.NameProvider, store.NameAccountAlias, iam.NameLedger, iam.NameKeyUse,
+	store.NameInstanceProfile, store.NameProvider, store.NameAccountAlias, store.NameLedger, store.NameKeyUse,
 }
 
 // client calls one gateway as one caller.

@@ -165,7 +165,7 @@ func deleteAccessKey(c *call, in *keyInput) (*none, error) {
 		return nil, err
 	}
 	c.change(store.NameDelete, k.stored)
-	if use := c.row(iam.NameKeyUse, in.AccessKeyId); use.ID != 0 {
+	if use := c.row(store.NameKeyUse, in.AccessKeyId); use.ID != 0 {
 		c.change(store.NameDelete, use)
 	}
 	if owner != nil {

@@ -189,7 +189,7 @@ func (c client) refuses(m iamtest.Case, operation string, parameters []string) {
 }
 
 func (c client) ledgerGen() uint64 {
-	n, err := c.Names.ReadName(c.T.Context(), iam.NameLedger, c.Identity(c.caller).AccountID())
+	n, err := c.Names.ReadName(c.T.Context(), store.NameLedger, c.Identity(c.caller).AccountID())
 	require.NoError(c.T, err)
 	return n.Gen
 }

@@ -7,12 +7,6 @@ import (
 	"cairn/store"
 )
 
-// The kinds of a table's namespace and of its name. Numbers are stored.
-const (
-	Kind     store.Kind     = 3
-	NameKind store.NameKind = 30
-)
-
 const (
 	column store.Col = 0x10
 
@@ -28,7 +22,7 @@ const (
 type Machine struct{}
 
 // Kind implements [store.Machine].
-func (Machine) Kind() store.Kind { return Kind }
+func (Machine) Kind() store.Kind { return store.KindTable }
 
 // Inspect implements [store.Machine].
 func (Machine) Inspect(cmd []byte) (frees bool, err error) {

@@ -48,17 +48,17 @@ func (t *Table) namespace(ctx context.Context, create bool) (store.NS, error) {
 	if ns := t.ns.Load(); ns != 0 {
 		return store.NS(ns), nil
 	}
-	n, err := t.store.Lookup(ctx, NameKind, t.name)
+	n, err := t.store.Lookup(ctx, store.NameTable, t.name)
 	if store.Is(err, store.KindNotFound) {
 		if !create {
 			return 0, nil
 		}
-		n, err = t.store.CreateName(ctx, store.Name{Kind: NameKind, Name: t.name})
+		n, err = t.store.CreateName(ctx, store.Name{Kind: store.NameTable, Name: t.name})
 	}
 	if err != nil && !store.Is(err, store.KindExists) {
 		return 0, err
 	}
-	ns := store.MakeNS(Kind, n.ID)
+	ns := store.MakeNS(store.KindTable, n.ID)
 	t.ns.Store(uint64(ns))
 	return ns, nil
 }

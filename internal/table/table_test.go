@@ -19,7 +19,7 @@ func TestABatchIsAtomicWithItsConditions(t *testing.T) {
 	v, err := tb.Get(ctx, "p", []byte("a"))
 	require.NoError(t, err)
 	require.Nil(t, v)
-	_, err = s.Lookup(ctx, NameKind, "t")
+	_, err = s.Lookup(ctx, store.NameTable, "t")
 	require.True(t, store.Is(err, store.KindNotFound), "reading makes no table")
 
 	first := Batch{If: []Row{{Key: []byte("a")}}, Put: []Row{row("a", "1"), row("b", "2")}}
@@ -73,7 +73,7 @@ func FuzzMachine(f *testing.F) {
 	f.Add(Batch{Put: []Row{row("b", "2")}}.encode("p"))
 	f.Add([]byte{format, queryRows, 1, 'p', 0, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, message []byte) {
-		s, ns := memstore.New(Machine{}), store.MakeNS(Kind, 1)
+		s, ns := memstore.New(Machine{}), store.MakeNS(store.KindTable, 1)
 		_, _ = s.Do(t.Context(), ns, []byte("p"), message)
 		_, _ = s.Ask(t.Context(), ns, []byte("p"), message)
 	})

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/internal/table"
 	pb "cairn/proto"
 	"cairn/store"
 )
@@ -51,8 +50,8 @@ func namespaceKind(k store.NameKind) (store.Kind, bool) {
 		return store.KindFile, true
 	case store.NameVolume:
 		return store.KindBlock, true
-	case table.NameKind:
-		return table.Kind, true
+	case store.NameTable:
+		return store.KindTable, true
 	}
 	return 0, false
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"cairn/internal/table"
 	"cairn/node/raftgroup"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -206,8 +205,8 @@ func (v *View) Describe(ns store.NS) string {
 		kind, word = store.NameVolume, "volume family"
 	case store.KindFile:
 		kind, word = store.NameFilesystem, "filesystem"
-	case table.Kind:
-		kind, word = table.NameKind, "table"
+	case store.KindTable:
+		kind, word = store.NameTable, "table"
 	}
 	v.mu.RLock()
 	defer v.mu.RUnlock()
