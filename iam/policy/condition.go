@@ -53,6 +53,7 @@ func parseCondition(name, key string, texts []string, variables bool) (condition
 		if err != nil {
 			return c, fmt.Errorf("%s of %.80q: %w", name, key, err)
 		}
+		v.narrow = v.narrow && !strings.EqualFold(text, anonymous)
 		c.values = append(c.values, v)
 	}
 	return c, nil

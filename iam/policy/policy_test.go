@@ -198,6 +198,7 @@ func TestPublic(t *testing.T) {
 		allowIf(`"StringEquals":{"aws:userid":"${aws:userid}"}`):    true,
 		allowIf(`"StringEqualsIfExists":{"aws:userid":"1"}`):        true,
 		allowIf(`"ForAllValues:StringEquals":{"aws:userid":"1"}`):   true,
+		allowIf(`"StringEquals":{"aws:userid":"anonymous"}`):        true,
 		allowIf(`"Null":{"aws:userid":"false"}`):                    true,
 		allowIf(`"StringEquals":{"aws:Referer":"secret"}`):          true,
 	} {

@@ -18,6 +18,9 @@ var confiningKeys = []string{
 	"aws:sourceaccount", "aws:sourcearn", "aws:sourceip", "aws:sourceowner", "aws:sourcevpc", "aws:sourcevpce",
 }
 
+// anonymous is the account of all who have not signed their request.
+const anonymous = "anonymous"
+
 // confines reports whether the condition keeps the public out. One that holds without its
 // key does not.
 func (c condition) confines() bool {
