@@ -17,6 +17,7 @@ import (
 	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/iamtest"
+	"cairn/iam/policy"
 	"cairn/kms"
 )
 
@@ -122,6 +123,33 @@ func TestARefusingBucketIsToldOfAndCanBeLeft(t *testing.T) {
 	require.NoError(t, e.pass(time.Minute))
 	require.Equal(t, 1, e.delivered("other")["DeleteBucketPolicy"])
 	require.NotContains(t, e.call("GetTrailStatus", `{"Name":"main"}`), "Error")
+}
+
+// The key's policy is the one that AWS documents for trails.
+func TestLogFilesAreEncryptedWithTheTrailsKey(t *testing.T) {
+	e := newEnv(t)
+	e.startTrail()
+	useKey := func(statements string) (arn, exception string) {
+		root := `{"Effect":"Allow","Principal":{"AWS":"` + e.account() + `"},"Action":"kms:*","Resource":"*"}`
+		p, err := e.IAM.NewResourcePolicy(t.Context(), policy.OfKey, `{"Statement":[`+root+statements+`]}`)
+		require.NoError(t, err)
+		key, err := e.cfg.Keys.Create(t.Context(), kms.Spec{Owner: e.Identity(e.root).CanonicalID, Policy: p})
+		require.NoError(t, err)
+		arn = e.cfg.Keys.ARN(t.Context(), region, key.ID)
+		exception, _ = e.try(e.root, "UpdateTrail", `{"Name":"main","KmsKeyId":"`+arn+`"}`)
+		return arn, exception
+	}
+	_, exception := useKey("")
+	require.Equal(t, "InsufficientEncryptionPolicyException", exception)
+	trail := "arn:aws:cloudtrail:" + region + ":" + e.account() + ":trail/main"
+	key, exception := useKey(`,{"Effect":"Allow","Principal":{"Service":"cloudtrail.amazonaws.com"},"Action":"kms:GenerateDataKey*","Resource":"*",` +
+		`"Condition":{"StringEquals":{"aws:SourceArn":"` + trail + `","kms:EncryptionContext:aws:cloudtrail:arn":"` + trail + `"}}}`)
+	require.Empty(t, exception)
+
+	require.NoError(t, e.pass(0))
+	require.Equal(t, 1, e.delivered("logs")["StartLogging"])
+	file := e.send(e.root, "HEAD", "/logs/"+e.keys("logs", "CloudTrail")[0], "", "")
+	require.Equal(t, key, file.Header().Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"))
 }
 
 // CT-4.

@@ -2,6 +2,7 @@ package trail
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -186,6 +187,8 @@ func (d *Deliverer) put(ctx context.Context, t *Trail, o *object, body []byte) e
 	} else if o.To.KeyID != "" {
 		h.Set("X-Amz-Server-Side-Encryption", "aws:kms")
 		h.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", o.To.KeyID)
+		// Key policies that are written for CloudTrail ask for it.
+		h.Set("X-Amz-Server-Side-Encryption-Context", base64.StdEncoding.EncodeToString(encode(map[string]string{"aws:cloudtrail:arn": t.ARN(d.Region)})))
 	}
 	who := iam.ServiceCall{Principal: audit.TrailService, SourceARN: t.ARN(d.Region), SourceOwner: t.Owner}
 	_, err := s3client.Client{Transport: d.Transport(who.Identity())}.Do(ctx,
