@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"cairn/node/admin"
 )
@@ -26,8 +27,8 @@ func newAccountAddCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var u admin.User
-			if err := api.post(c.Context(), "/v1/iam/users", map[string]string{"name": args[0]}, &u); err != nil {
+			var u admin.Account
+			if err := api.post(c.Context(), "/v1/iam/accounts", map[string]string{"name": args[0]}, &u); err != nil {
 				return err
 			}
 			if g.json {
@@ -43,7 +44,7 @@ func newAccountListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List accounts", Example: "  cairn account list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/iam/users", "ACCOUNT\tCREATED\tNUMBER\tCANONICAL ID", func(u *admin.User) string {
+			return list(g, c, "/v1/iam/accounts", "ACCOUNT\tCREATED\tNUMBER\tCANONICAL ID", func(u *admin.Account) string {
 				note := ""
 				if u.Removing {
 					note = " (being removed)"
@@ -83,4 +84,11 @@ func (g *global) remove(c *cobra.Command, path, what string) error {
 	}
 	_, err = fmt.Fprintf(g.out, "removed %s\n", what)
 	return err
+}
+
+// accountFlag adds --account to a set of flags, and its former name, which scripts have.
+func accountFlag(flags *pflag.FlagSet, account *string, usage string) {
+	flags.StringVar(account, "account", "", usage)
+	flags.StringVar(account, "user", "", usage)
+	flags.Lookup("user").Hidden = true
 }

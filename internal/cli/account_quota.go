@@ -48,7 +48,7 @@ func (l quotaLimit) limitWords(q *iam.Quota) string {
 	return l.words(l.of(q))
 }
 
-func accountPath(name string) string { return "/v1/iam/users/" + url.PathEscape(name) }
+func accountPath(name string) string { return "/v1/iam/accounts/" + url.PathEscape(name) }
 
 func newAccountQuotaCommand(g *global) *cobra.Command {
 	c := &cobra.Command{

@@ -39,11 +39,11 @@ func newFSCreateCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use: "create NAME", Short: "Make a shared filesystem",
 		Long: `Make a shared filesystem with an empty root directory that belongs to uid 0. It
-grows with what is in it. If the user has one of that name, nothing changes.
+grows with what is in it. If the account has one of that name, nothing changes.
 
 With --encrypted, what files contain is encrypted before it leaves the machines that
 mount it. That cannot be changed later.`,
-		Example: "  cairn fs create home\n  cairn fs create web --user alice --encrypted\n  cairn fs create scratch --throughput 100", Args: cobra.ExactArgs(1),
+		Example: "  cairn fs create home\n  cairn fs create web --account alice --encrypted\n  cairn fs create scratch --throughput 100", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
 			if err != nil {
@@ -57,7 +57,7 @@ mount it. That cannot be changed later.`,
 			if g.json {
 				return writeJSON(g.out, f)
 			}
-			_, err = fmt.Fprintf(g.out, "%s is there (%s), for %s\n", f.Name, f.ID, f.User)
+			_, err = fmt.Fprintf(g.out, "%s is there (%s), for %s\n", f.Name, f.ID, f.Account)
 			return err
 		},
 	}
@@ -68,7 +68,7 @@ mount it. That cannot be changed later.`,
 
 // addNewFilesystemFlags adds the flags for what cannot be changed later.
 func addNewFilesystemFlags(c *cobra.Command, q *admin.FilesystemRequest) {
-	c.Flags().StringVar(&q.User, "user", "", "the account that owns it (default root)")
+	accountFlag(c.Flags(), &q.Account, "the account that owns it (default root)")
 	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt it at rest")
 	c.Flags().StringVar(&q.Key, "key", "", "the key's alias or id (default alias/aws/elasticfilesystem)")
 }
@@ -77,8 +77,8 @@ func newFSListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List shared filesystems", Example: "  cairn fs list --json", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/files", "NAME\tID\tDATA\tINODES\tSTATE\tUSER", func(f *admin.Filesystem) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s", f.Name, f.ID, size(f.Bytes), f.Inodes, f.State, f.User)
+			return list(g, c, "/v1/files", "NAME\tID\tDATA\tINODES\tSTATE\tACCOUNT", func(f *admin.Filesystem) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s", f.Name, f.ID, size(f.Bytes), f.Inodes, f.State, f.Account)
 			})
 		},
 	}

@@ -17,7 +17,7 @@ func newFSExposeCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use: "expose NAME[:/PATH]", Short: "Make a directory of a shared filesystem an S3 bucket",
 		Long: `Make a directory of a shared filesystem an S3 bucket, to be read and written as files
-and as objects at the same time. The keys of the filesystem's user may use it, and
+and as objects at the same time. The keys of the filesystem's account may use it, and
 root's. In the filesystem everything is done as --uid and --gid, or else as who owns
 the directory.`,
 		Example: "  cairn fs expose home:/photos --bucket photos && aws s3 ls s3://photos\n  cairn fs expose home --bucket home --uid 1000 --gid 1000",

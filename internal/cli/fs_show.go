@@ -39,7 +39,7 @@ func newFSShowCommand(g *global) *cobra.Command {
 
 func fsRows(f *admin.Filesystem) [][2]string {
 	rows := [][2]string{
-		{"name", f.Name}, {"id", f.ID}, {"user", f.User}, {"state", f.State}, {"created", f.Created.Format(time.RFC3339)},
+		{"name", f.Name}, {"id", f.ID}, {"account", f.Account}, {"state", f.State}, {"created", f.Created.Format(time.RFC3339)},
 		{"data", treeSize(f.Bytes, f.Inodes)},
 		{"addresses", strings.Join(f.Addresses, ", ")}, {"fingerprint", f.Fingerprint},
 	}

@@ -21,13 +21,13 @@ func newKeyAddCommand(g *global) *cobra.Command {
 				return err
 			}
 			var k admin.Key
-			if err := api.post(c.Context(), "/v1/iam/keys", map[string]string{"user": args[0]}, &k); err != nil {
+			if err := api.post(c.Context(), "/v1/iam/keys", map[string]string{"account": args[0]}, &k); err != nil {
 				return err
 			}
 			if g.json {
 				return writeJSON(g.out, k)
 			}
-			_, err = fmt.Fprintf(g.out, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", k.User, k.ID, k.Secret)
+			_, err = fmt.Fprintf(g.out, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", k.Account, k.ID, k.Secret)
 			return err
 		},
 	}
@@ -40,10 +40,10 @@ func newKeyListCommand(g *global) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			path := "/v1/iam/keys"
 			if len(args) == 1 {
-				path += "?user=" + url.QueryEscape(args[0])
+				path += "?account=" + url.QueryEscape(args[0])
 			}
 			return list(g, c, path, "ACCESS KEY\tACCOUNT\tCREATED", func(k *admin.Key) string {
-				return fmt.Sprintf("%s\t%s\t%s", k.ID, k.User, k.Created.Format(time.RFC3339))
+				return fmt.Sprintf("%s\t%s\t%s", k.ID, k.Account, k.Created.Format(time.RFC3339))
 			})
 		},
 	}

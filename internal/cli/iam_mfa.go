@@ -21,13 +21,13 @@ into an authenticator (time-based, six digits); it is shown this once.`,
 				return err
 			}
 			var d admin.Device
-			if err := api.post(c.Context(), "/v1/iam/mfa", map[string]string{"user": args[0]}, &d); err != nil {
+			if err := api.post(c.Context(), "/v1/iam/mfa", map[string]string{"account": args[0]}, &d); err != nil {
 				return err
 			}
 			if g.json {
 				return writeJSON(g.out, d)
 			}
-			_, err = fmt.Fprintf(g.out, "serial  %s\nseed    %s\nlink    otpauth://totp/Cairn:%s?secret=%[2]s&issuer=Cairn\n", d.Serial, d.Seed, url.PathEscape(d.User))
+			_, err = fmt.Fprintf(g.out, "serial  %s\nseed    %s\nlink    otpauth://totp/Cairn:%s?secret=%[2]s&issuer=Cairn\n", d.Serial, d.Seed, url.PathEscape(d.Account))
 			return err
 		},
 	}

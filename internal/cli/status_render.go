@@ -165,7 +165,7 @@ func renderWork(b *textBuffer, s *health.Status, p paint) {
 	renderJob(b, p, j.Compaction, "compact", size(d.Uncompacted)+" of deleted shards still take space")
 	renderJob(b, p, j.Orphans, "orphans", passWords(j.Orphans))
 	renderJob(b, p, j.Scrub, "scrub", passWords(j.Scrub))
-	fmt.Fprintf(b, "names    %d buckets, %d users\n", s.Names["buckets"], s.Names["users"])
+	fmt.Fprintf(b, "names    %d buckets, %d accounts\n", s.Names["buckets"], s.Names["accounts"])
 }
 
 func since(now time.Time, t *time.Time) string {

@@ -75,7 +75,7 @@ var storyTime = time.Date(2026, 11, 25, 12, 0, 0, 0, time.UTC)
 func newStory(t *testing.T) *story {
 	f := &story{&health.Facts{
 		Now: storyTime, Asked: 1, Epoch: 7, Cluster: &pb.ClusterRow{ClusterId: make([]byte, 16), Formed: true, ExpectNodes: 6},
-		Names:    map[string]int{"buckets": 2, "users": 1},
+		Names:    map[string]int{"buckets": 2, "accounts": 1},
 		Liveness: map[placement.NodeID]health.NodeLive{}, Beats: map[placement.DiskID]*pb.DiskBeat{},
 		Reports: map[placement.NodeID]*health.Report{},
 	}}

@@ -13,23 +13,23 @@ import (
 	"cairn/objectapi/targets"
 )
 
-// targetUser is the flag --user of the commands about targets.
-type targetUser string
+// targetAccount is the flag --account of the commands about targets.
+type targetAccount string
 
-func (u targetUser) path(rest string) string {
-	return "/v1/targets" + rest + "?user=" + url.QueryEscape(string(u))
+func (u targetAccount) path(rest string) string {
+	return "/v1/targets" + rest + "?account=" + url.QueryEscape(string(u))
 }
 
 func newTargetCommand(g *global) *cobra.Command {
 	c := group("target", "Manage where S3 sends events and replicas")
 	c.Example = "  cairn target add thumbnails webhook https://example.com/s3-events && cairn target test thumbnails"
-	user := new(targetUser)
-	c.PersistentFlags().StringVar((*string)(user), "user", "", "whose buckets may use the target (default root; for list, everybody)")
-	c.AddCommand(newTargetAddCommand(g, user), newTargetListCommand(g, user), newTargetTestCommand(g, user), newTargetRemoveCommand(g, user))
+	account := new(targetAccount)
+	accountFlag(c.PersistentFlags(), (*string)(account), "whose buckets may use the target (default root; for list, everybody)")
+	c.AddCommand(newTargetAddCommand(g, account), newTargetListCommand(g, account), newTargetTestCommand(g, account), newTargetRemoveCommand(g, account))
 	return c
 }
 
-func newTargetAddCommand(g *global, user *targetUser) *cobra.Command {
+func newTargetAddCommand(g *global, account *targetAccount) *cobra.Command {
 	var secrets, ca string
 	var req admin.TargetRequest
 	c := &cobra.Command{
@@ -50,7 +50,7 @@ func newTargetAddCommand(g *global, user *targetUser) *cobra.Command {
 Secrets are lines of NAME=VALUE in a file. A URL that is itself secret goes there too, as
 url=. An address that is not public must be allowed by the setting egress_allow.`,
 		Example: `  cairn target add thumbnails webhook https://example.com/s3-events
-  cairn target add orders kafka kafkas://kafka.example.com/orders --secrets kafka.secrets --user alice`,
+  cairn target add orders kafka kafkas://kafka.example.com/orders --secrets kafka.secrets --account alice`,
 		Args: cobra.RangeArgs(2, 3),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Name, req.Kind, req.URL = args[0], targets.Kind(args[1]), strings.Join(args[2:], "")
@@ -62,13 +62,13 @@ url=. An address that is not public must be allowed by the setting egress_allow.
 				return err
 			}
 			var t admin.Target
-			if err := api.post(c.Context(), user.path(""), &req, &t); err != nil {
+			if err := api.post(c.Context(), account.path(""), &req, &t); err != nil {
 				return err
 			}
 			if g.json {
 				return writeJSON(g.out, t)
 			}
-			_, err = fmt.Fprintf(g.out, "%s of %s: %s at %s\n", t.Name, t.User, t.Kind, t.Address)
+			_, err = fmt.Fprintf(g.out, "%s of %s: %s at %s\n", t.Name, t.Account, t.Kind, t.Address)
 			return err
 		},
 	}
@@ -128,29 +128,29 @@ func parseSecrets(s *targets.Spec, text string) error {
 	return nil
 }
 
-func newTargetListCommand(g *global, user *targetUser) *cobra.Command {
+func newTargetListCommand(g *global, account *targetAccount) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List targets, without their secrets", Example: "  cairn target list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, user.path(""), "TARGET\tUSER\tKIND\tADDRESS\tSECRETS", func(t *admin.Target) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%s\t%s", t.Name, orDash(t.User), t.Kind, t.Address, orDash(strings.Join(t.Secrets, " ")))
+			return list(g, c, account.path(""), "TARGET\tACCOUNT\tKIND\tADDRESS\tSECRETS", func(t *admin.Target) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%s\t%s", t.Name, orDash(t.Account), t.Kind, t.Address, orDash(strings.Join(t.Secrets, " ")))
 			})
 		},
 	}
 }
 
-func newTargetTestCommand(g *global, user *targetUser) *cobra.Command {
+func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {
 	return &cobra.Command{
 		Use: "test NAME", Short: "Try a target from the node that is asked",
 		Long:    "Try a target from the node that is asked. One for events is sent an s3:TestEvent.",
 		Example: "  cairn target test thumbnails", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.act(c, user.path("/"+url.PathEscape(args[0])+"/test"), args[0]+" works")
+			return g.act(c, account.path("/"+url.PathEscape(args[0])+"/test"), args[0]+" works")
 		},
 	}
 }
 
-func newTargetRemoveCommand(g *global, user *targetUser) *cobra.Command {
+func newTargetRemoveCommand(g *global, account *targetAccount) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove a target",
 		Long:    "Remove a target. For buckets that still name it, it is like one that does not answer.",
@@ -161,7 +161,7 @@ func newTargetRemoveCommand(g *global, user *targetUser) *cobra.Command {
 				return err
 			}
 			var ok admin.OK
-			if err := api.delete(c.Context(), user.path("/"+url.PathEscape(args[0])), &ok); err != nil || !g.json {
+			if err := api.delete(c.Context(), account.path("/"+url.PathEscape(args[0])), &ok); err != nil || !g.json {
 				return err
 			}
 			return writeJSON(g.out, ok)

@@ -153,8 +153,8 @@ func newVolumeListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List volumes", Example: "  cairn volume list --json", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/volumes", "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tUSER", func(v *admin.Volume) string {
-				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.Data)), v.Type, progress(v.State, v.Progress), v.User)
+			return list(g, c, "/v1/volumes", "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT", func(v *admin.Volume) string {
+				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.Data)), v.Type, progress(v.State, v.Progress), v.Account)
 			})
 		},
 	}

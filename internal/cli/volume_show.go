@@ -46,7 +46,7 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 
 func volumeRows(v *admin.Volume) [][2]string {
 	rows := [][2]string{
-		{"name", v.Name}, {"id", v.ID}, {"user", v.User}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
+		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
 		{"size", fmt.Sprintf("%d GiB, %s of data; %s kept with %d snapshots", v.SizeGiB, size(uint64(v.Data)), size(uint64(v.Stored)), v.Snapshots)},
 		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.Throughput)},
 		{"made of", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},

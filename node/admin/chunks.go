@@ -134,7 +134,7 @@ func (s *Server) putChunk(r *http.Request) (any, error) {
 	return OK{true}, c.PutChunk(r.Context(), control.Operator, id, chunk, p)
 }
 
-// startSnapshot makes a snapshot of the root user's that chunks are put into.
+// startSnapshot makes a snapshot of the root account's that chunks are put into.
 func (s *Server) startSnapshot(r *http.Request) (any, error) {
 	var body SnapshotUpload
 	if err := readBody(r, &body); err != nil {

@@ -22,13 +22,13 @@
 //	POST   /v1/restore/check         what refers to blobs that are gone (lines of CheckLine)
 //	POST   /v1/restore/accept        let collection go on after a restore
 //	POST   /v1/token                 an invitation for new nodes (Token)
-//	GET    /v1/iam/users             and POST, DELETE /v1/iam/users/{name}
-//	GET    /v1/iam/users/{name}/quota  and PATCH (iam.Quota); GET …/usage in the same shape
-//	GET    /v1/iam/keys?user=        and POST, DELETE /v1/iam/keys/{id}
-//	POST   /v1/iam/mfa               and DELETE /v1/iam/mfa/{user}
+//	GET    /v1/iam/accounts          and POST, DELETE /v1/iam/accounts/{name}
+//	GET    /v1/iam/accounts/{name}/quota  and PATCH (iam.Quota); GET …/usage in the same shape
+//	GET    /v1/iam/keys?account=     and POST, DELETE /v1/iam/keys/{id}
+//	POST   /v1/iam/mfa               and DELETE /v1/iam/mfa/{account}
 //	GET    /v1/keys                  and POST ([]MasterKey, MasterKeyRequest): of encryption at rest
 //	POST   /v1/keys/{key}/{action}   enable, disable, rotate; DELETE /v1/keys/{key}?days=
-//	GET    /v1/targets?user=         and POST ([]Target, TargetRequest), DELETE /v1/targets/{name}
+//	GET    /v1/targets?account=      and POST ([]Target, TargetRequest), DELETE /v1/targets/{name}
 //	POST   /v1/targets/{name}/test   try it from this node
 //	GET    /v1/buckets/{bucket}/lifecycle           its passes (lifecycle.Status)
 //	POST   /v1/buckets/{bucket}/lifecycle/run       ask for one (LifecycleAsked)

@@ -14,12 +14,12 @@ import (
 )
 
 // Filesystem is a shared filesystem. With its name, Addresses, Fingerprint and an access
-// key of its user it can be mounted.
+// key of its account it can be mounted.
 type Filesystem struct {
 	ID      string    `json:"id"`
 	Name    string    `json:"name"`
-	User    string    `json:"user"`  // whose it is: a name, or a canonical id without a user
-	State   string    `json:"state"` // available, or deleting: nobody can use it any more
+	Account string    `json:"account"` // whose it is: a name, or a canonical id without an account
+	State   string    `json:"state"`   // available, or deleting: nobody can use it any more
 	Created time.Time `json:"created"`
 	Bytes   uint64    `json:"bytes"`         // of data; holes do not count
 	Inodes  uint64    `json:"inodes"`        // files, directories and all else that has a name
@@ -41,8 +41,8 @@ type Filesystem struct {
 
 // FilesystemRequest asks for a filesystem.
 type FilesystemRequest struct {
-	Name string `json:"name"`
-	User string `json:"user,omitempty"` // whose it is to be; empty: root's
+	Name    string `json:"name"`
+	Account string `json:"account,omitempty"` // whose it is to be; empty: root's
 
 	Encrypted bool   `json:"encrypted,omitempty"`
 	Key       string `json:"key,omitempty"` // an alias or id; empty: the default
@@ -72,8 +72,8 @@ func (s *Server) findFilesystem(r *http.Request) (*gateway.Files, *catalog.Files
 }
 
 // viewFilesystem tells what there is of a filesystem, and how much of it.
-func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem, users map[string]string) (*Filesystem, error) {
-	x := &Filesystem{ID: f.ID(), Name: f.Name, User: cmp.Or(users[f.Owner], f.Owner), State: "available", Created: f.Created.Std()}
+func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem, accounts map[string]string) (*Filesystem, error) {
+	x := &Filesystem{ID: f.ID(), Name: f.Name, Account: cmp.Or(accounts[f.Owner], f.Owner), State: "available", Created: f.Created.Std()}
 	settings, err := f.Settings()
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	users, err := s.userNames(r.Context())
+	accounts, err := s.accountNames(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 	}
 	out := []*Filesystem{}
 	for _, f := range all {
-		x, err := s.viewFilesystem(r.Context(), c, f, users)
+		x, err := s.viewFilesystem(r.Context(), c, f, accounts)
 		if err != nil {
 			return nil, err
 		}
@@ -128,11 +128,11 @@ func (s *Server) showFilesystem(r *http.Request) (any, error) {
 
 // describeFilesystem tells all of a filesystem but its mounts.
 func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*Filesystem, error) {
-	users, err := s.userNames(ctx)
+	accounts, err := s.accountNames(ctx)
 	if err != nil {
 		return nil, err
 	}
-	x, err := s.viewFilesystem(ctx, c, f, users)
+	x, err := s.viewFilesystem(ctx, c, f, accounts)
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +189,7 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.User, iam.RootAccount))
+	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.Account, iam.RootAccount))
 	if err != nil {
 		return nil, err
 	}

@@ -78,13 +78,13 @@ func TestServerNeedsToken(t *testing.T) {
 	bearer := func(v string) func(*http.Request) {
 		return func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+v) }
 	}
-	for _, path := range []string{"/v1/status", "/v1/iam/users", "/metrics", "/debug/pprof/", "/nothing"} {
+	for _, path := range []string{"/v1/status", "/v1/iam/accounts", "/metrics", "/debug/pprof/", "/nothing"} {
 		code, _ := call(t, s, "GET", path, "", nil)
 		require.Equal(t, http.StatusForbidden, code, path)
 		code, _ = call(t, s, "GET", path, "", bearer(token[1:]))
 		require.Equal(t, http.StatusForbidden, code, path)
 	}
-	code, body := call(t, s, "GET", "/v1/iam/users", "", bearer(token))
+	code, body := call(t, s, "GET", "/v1/iam/accounts", "", bearer(token))
 	require.Equal(t, http.StatusOK, code)
 	require.Equal(t, "[]\n", body)
 	code, _ = call(t, s, "GET", "/healthz", "", nil)
@@ -115,14 +115,14 @@ func TestErrorsKeepTheirKind(t *testing.T) {
 		method, path, body string
 		code               int
 	}{
-		{"POST", "/v1/iam/users", `{"name":"bob"}`, 200},
-		{"POST", "/v1/iam/users", `{"name":"bob"}`, 409},
-		{"POST", "/v1/iam/users", `{"nmae":"bob"}`, 400},
-		{"POST", "/v1/iam/users", `{`, 400},
-		{"POST", "/v1/iam/users", `"` + strings.Repeat("x", 1<<17) + `"`, 400},
-		{"POST", "/v1/iam/keys", `{"user":"nobody"}`, 404},
-		{"DELETE", "/v1/iam/users/nobody", "", 404},
-		{"DELETE", "/v1/iam/users/bob", "", 200},
+		{"POST", "/v1/iam/accounts", `{"name":"bob"}`, 200},
+		{"POST", "/v1/iam/accounts", `{"name":"bob"}`, 409},
+		{"POST", "/v1/iam/accounts", `{"nmae":"bob"}`, 400},
+		{"POST", "/v1/iam/accounts", `{`, 400},
+		{"POST", "/v1/iam/accounts", `"` + strings.Repeat("x", 1<<17) + `"`, 400},
+		{"POST", "/v1/iam/keys", `{"account":"nobody"}`, 404},
+		{"DELETE", "/v1/iam/accounts/nobody", "", 404},
+		{"DELETE", "/v1/iam/accounts/bob", "", 200},
 		{"POST", "/v1/nodes/a1/eat", "", 404},
 		{"POST", "/v1/nodes/a1/start", "", 500},
 		{"POST", "/v1/token", `{"valid_s":0}`, 400},

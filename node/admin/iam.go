@@ -9,11 +9,11 @@ import (
 	"cairn/store"
 )
 
-// User is an account, under the name that this API has for it.
-type User struct {
+// Account is a tenant of the cluster.
+type Account struct {
 	Name        string    `json:"name"`
 	CanonicalID string    `json:"canonical_id"`
-	AccountID   string    `json:"account_id"` // as policies and S3 Control name the user
+	AccountID   string    `json:"account_id"` // as policies and S3 Control name it
 	Created     time.Time `json:"created"`
 	Removing    bool      `json:"removing"` // refused; a removal was begun and not finished
 }
@@ -21,24 +21,24 @@ type User struct {
 // Key is an access key. The secret is there only in the answer that makes it.
 type Key struct {
 	ID      string    `json:"access_key_id"`
-	User    string    `json:"user"`
+	Account string    `json:"account"`
 	Secret  string    `json:"secret_access_key,omitempty"`
 	Created time.Time `json:"created"`
 }
 
-func userOf(u iam.Account) User {
-	return User{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
+func accountOf(u iam.Account) Account {
+	return Account{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
 }
 
 func keyOf(k iam.Key) Key {
-	return Key{ID: k.ID, User: k.Account, Secret: k.Secret, Created: k.Created.Std()}
+	return Key{ID: k.ID, Account: k.Account, Secret: k.Secret, Created: k.Created.Std()}
 }
 
-func (s *Server) users(r *http.Request) (any, error) {
+func (s *Server) accounts(r *http.Request) (any, error) {
 	list, err := s.cfg.IAM.Accounts(r.Context())
-	out := []User{}
+	out := []Account{}
 	for _, u := range list {
-		out = append(out, userOf(u))
+		out = append(out, accountOf(u))
 	}
 	return out, err
 }
@@ -48,16 +48,16 @@ type nameBody struct {
 	Name string `json:"name"`
 }
 
-func (s *Server) addUser(r *http.Request) (any, error) {
+func (s *Server) addAccount(r *http.Request) (any, error) {
 	var body nameBody
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
 	u, err := s.cfg.IAM.CreateAccount(r.Context(), body.Name)
-	return userOf(u), err
+	return accountOf(u), err
 }
 
-func (s *Server) removeUser(r *http.Request) (any, error) {
+func (s *Server) removeAccount(r *http.Request) (any, error) {
 	ctx, name := r.Context(), r.PathValue("name")
 	a, err := s.cfg.IAM.Find(ctx, name)
 	if err == nil {
@@ -83,7 +83,7 @@ func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
 }
 
 func (s *Server) keys(r *http.Request) (any, error) {
-	list, err := s.cfg.IAM.Keys(r.Context(), r.URL.Query().Get("user"))
+	list, err := s.cfg.IAM.Keys(r.Context(), r.URL.Query().Get("account"))
 	out := []Key{}
 	for _, k := range list {
 		out = append(out, keyOf(k))
@@ -93,7 +93,7 @@ func (s *Server) keys(r *http.Request) (any, error) {
 
 // keyBody is the request for a new access key or MFA device.
 type keyBody struct {
-	User string `json:"user"`
+	Account string `json:"account"`
 }
 
 func (s *Server) addKey(r *http.Request) (any, error) {
@@ -101,7 +101,7 @@ func (s *Server) addKey(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	k, err := s.cfg.IAM.CreateKey(r.Context(), body.User)
+	k, err := s.cfg.IAM.CreateKey(r.Context(), body.Account)
 	return keyOf(k), err
 }
 
@@ -111,9 +111,9 @@ func (s *Server) removeKey(r *http.Request) (any, error) {
 
 // Device is an MFA device, in the answer that makes it.
 type Device struct {
-	Serial string `json:"serial"`
-	User   string `json:"user"`
-	Seed   string `json:"seed"`
+	Serial  string `json:"serial"`
+	Account string `json:"account"`
+	Seed    string `json:"seed"`
 }
 
 func (s *Server) addDevice(r *http.Request) (any, error) {
@@ -121,10 +121,10 @@ func (s *Server) addDevice(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.User)
-	return Device{Serial: d.Serial, User: d.Account, Seed: d.Seed}, err
+	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.Account)
+	return Device{Serial: d.Serial, Account: d.Account, Seed: d.Seed}, err
 }
 
 func (s *Server) removeDevice(r *http.Request) (any, error) {
-	return OK{true}, s.cfg.IAM.RemoveDevice(r.Context(), r.PathValue("user"))
+	return OK{true}, s.cfg.IAM.RemoveDevice(r.Context(), r.PathValue("account"))
 }

@@ -16,7 +16,7 @@ type Snapshot struct {
 	ID          string            `json:"id"`
 	Volume      string            `json:"volume"`         // the id of what it was taken of
 	Name        string            `json:"name,omitempty"` // that volume's name, if it has one
-	User        string            `json:"user"`
+	Account     string            `json:"account"`
 	State       string            `json:"state"`              // pending, completed, error, or recoverable: in the recycle bin
 	Progress    int               `json:"progress,omitempty"` // in percent, of one that is pending because it is copied
 	Problem     string            `json:"problem,omitempty"`  // why there is an error
@@ -41,9 +41,9 @@ var snapshotStates = map[machine.SnapshotState]string{
 	machine.SnapshotFailed: "error",
 }
 
-func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, users map[string]string) Snapshot {
+func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, accounts map[string]string) Snapshot {
 	out := Snapshot{
-		ID: x.ID.String(), Volume: x.Volume().String(), Name: names[x.Volume()], User: cmp.Or(users[x.Owner], x.Owner),
+		ID: x.ID.String(), Volume: x.Volume().String(), Name: names[x.Volume()], Account: cmp.Or(accounts[x.Owner], x.Owner),
 		State: snapshotStates[x.State], SizeGiB: x.Size, Data: x.FullSize(), Key: x.Encryption.KeyID, Description: x.Description,
 		Created: x.Started.Std(), Tags: tagMap(x.Tags),
 	}
@@ -76,7 +76,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	users, err := s.userNames(r.Context())
+	accounts, err := s.accountNames(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 			return nil, err
 		}
 		if only == nil || x.Volume() == only.ID {
-			out = append(out, snapshotOf(x, names, users))
+			out = append(out, snapshotOf(x, names, accounts))
 		}
 	}
 	return out, nil
@@ -108,7 +108,7 @@ func (s *Server) takeSnapshot(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	users, err := s.userNames(r.Context())
+	accounts, err := s.accountNames(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (s *Server) takeSnapshot(r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), snapshotTime)
 	defer cancel()
-	return snapshotOf(c.Complete(ctx, control.Operator, x), names, users), nil
+	return snapshotOf(c.Complete(ctx, control.Operator, x), names, accounts), nil
 }
 
 func (s *Server) deleteSnapshot(r *http.Request) (any, error) {

@@ -17,36 +17,36 @@ const probeTime = 30 * time.Second
 // Target is a place outside the cluster that S3 sends to, without its secrets.
 type Target struct {
 	Name    string       `json:"name"`
-	User    string       `json:"user"`
+	Account string       `json:"account"`
 	Kind    targets.Kind `json:"kind"`
 	Address string       `json:"address"`
 	Secrets []string     `json:"secrets"` // their names
 	Created time.Time    `json:"created"`
 }
 
-func targetOf(i targets.Info, user string) Target {
-	return Target{Name: i.Name, User: user, Kind: i.Kind, Address: i.Address, Secrets: append([]string{}, i.Secrets...), Created: i.Created.Std()}
+func targetOf(i targets.Info, account string) Target {
+	return Target{Name: i.Name, Account: account, Kind: i.Kind, Address: i.Address, Secrets: append([]string{}, i.Secrets...), Created: i.Created.Std()}
 }
 
-// targetOwner returns the user that the query names, or root.
+// targetOwner returns the account that the query names, or root.
 func (s *Server) targetOwner(r *http.Request) (iam.Account, error) {
-	return s.cfg.IAM.Find(r.Context(), cmp.Or(r.URL.Query().Get("user"), iam.RootAccount))
+	return s.cfg.IAM.Find(r.Context(), cmp.Or(r.URL.Query().Get("account"), iam.RootAccount))
 }
 
 func (s *Server) listTargets(r *http.Request) (any, error) {
 	var only iam.Account
-	if r.URL.Query().Get("user") != "" {
+	if r.URL.Query().Get("account") != "" {
 		var err error
 		if only, err = s.targetOwner(r); err != nil {
 			return nil, err
 		}
 	}
-	users, err := s.cfg.IAM.Accounts(r.Context())
+	accounts, err := s.cfg.IAM.Accounts(r.Context())
 	if err != nil {
 		return nil, err
 	}
-	names := make(map[string]string, len(users))
-	for _, u := range users {
+	names := make(map[string]string, len(accounts))
+	for _, u := range accounts {
 		names[u.CanonicalID] = u.Name
 	}
 	list, err := s.cfg.Targets.List(r.Context(), only.CanonicalID)

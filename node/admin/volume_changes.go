@@ -12,7 +12,7 @@ import (
 	"cairn/store"
 )
 
-// createVolume makes a volume of the root user's.
+// createVolume makes a volume of the root account's.
 func (s *Server) createVolume(r *http.Request) (any, error) {
 	var body VolumeRequest
 	if err := readBody(r, &body); err != nil {

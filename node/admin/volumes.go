@@ -24,7 +24,7 @@ import (
 type Volume struct {
 	ID          string     `json:"id"`
 	Name        string     `json:"name,omitempty"`     // what it is called in the cluster
-	User        string     `json:"user"`               // whose it is: a name, or a canonical id without a user
+	Account     string     `json:"account"`            // whose it is: a name, or a canonical id without an account
 	State       string     `json:"state"`              // available, in-use, creating, error, or recoverable: in the recycle bin
 	Progress    int        `json:"progress,omitempty"` // in percent, of one that is being created by a copy
 	Problem     string     `json:"problem,omitempty"`  // why there is an error
@@ -206,17 +206,17 @@ func (s *Server) nodesOfDisks(disks []uint32) (names []string) {
 	return names
 }
 
-// volumeView returns what shows volumes with the names of them and of their users.
+// volumeView returns what shows volumes with the names of them and of their accounts.
 func (s *Server) volumeView(ctx context.Context, c *control.Service) (func(*control.Volume) Volume, error) {
 	names, err := c.Names(ctx, control.Operator)
 	if err != nil {
 		return nil, err
 	}
-	users, err := s.userNames(ctx)
+	accounts, err := s.accountNames(ctx)
 	return func(v *control.Volume) Volume {
 		p := v.Performance()
 		x := Volume{
-			ID: v.ID.String(), Name: names[v.ID], User: cmp.Or(users[v.User], v.User), State: "available", Impaired: v.Impaired,
+			ID: v.ID.String(), Name: names[v.ID], Account: cmp.Or(accounts[v.User], v.User), State: "available", Impaired: v.Impaired,
 			SizeGiB: v.Size, Type: v.Type.String(), IOPS: p.IOPS, Throughput: p.Throughput >> 20,
 			Data: v.Referenced(), Stored: v.Used(), Snapshots: v.Snapshots, Zone: v.Zone, Key: v.Encryption.KeyID, Created: v.Created.Std(), ServingNode: s.nodeOf(v.Owner),
 			Attachments: []Attachment{}, Tags: tagMap(v.Tags), NBD: s.nbdAddress(cmp.Or(names[v.ID], v.ID.String())),
@@ -242,11 +242,11 @@ func (s *Server) volumeView(ctx context.Context, c *control.Service) (func(*cont
 	}, err
 }
 
-// userNames returns the names of users by their canonical ids.
-func (s *Server) userNames(ctx context.Context) (map[string]string, error) {
+// accountNames returns the names of accounts by their canonical ids.
+func (s *Server) accountNames(ctx context.Context) (map[string]string, error) {
 	names := map[string]string{}
-	users, err := s.cfg.IAM.Accounts(ctx)
-	for _, u := range users {
+	accounts, err := s.cfg.IAM.Accounts(ctx)
+	for _, u := range accounts {
 		names[u.CanonicalID] = u.Name
 	}
 	return names, err

@@ -29,7 +29,7 @@ type Facts struct {
 	PGs      []placement.PG
 	Groups   []*pb.GroupRow
 	Plan     *pb.PlanRow    // nil: none was ever applied
-	Names    map[string]int // how many buckets, users, … there are
+	Names    map[string]int // how many buckets, accounts, … there are
 
 	Liveness map[placement.NodeID]NodeLive
 	Beats    map[placement.DiskID]*pb.DiskBeat

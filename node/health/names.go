@@ -11,7 +11,7 @@ func countNames(v *root.View) map[string]int {
 		"buckets":     v.NameCount(store.NameBucket),
 		"volumes":     v.NameCount(store.NameVolume),
 		"filesystems": v.NameCount(store.NameFilesystem),
-		"users":       v.NameCount(store.NameAccount),
+		"accounts":    v.NameCount(store.NameAccount),
 		"access_keys": v.NameCount(store.NameAccessKey),
 	}
 }
