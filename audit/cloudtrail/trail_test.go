@@ -149,7 +149,7 @@ func TestLogFilesAreEncryptedWithTheTrailsKey(t *testing.T) {
 	require.NoError(t, e.pass(0))
 	require.Equal(t, 1, e.delivered("logs")["StartLogging"])
 	file := e.send(e.root, "HEAD", "/logs/"+e.keys("logs", "CloudTrail")[0], "", "")
-	require.Equal(t, key, file.Header().Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"))
+	require.Equal(t, []string{key}, file.Header()["x-amz-server-side-encryption-aws-kms-key-id"])
 }
 
 // CT-4.

@@ -188,7 +188,8 @@ func (d *Deliverer) put(ctx context.Context, t *Trail, o *object, body []byte) e
 		h.Set("X-Amz-Server-Side-Encryption", "aws:kms")
 		h.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", o.To.KeyID)
 		// Key policies that are written for CloudTrail ask for it.
-		h.Set("X-Amz-Server-Side-Encryption-Context", base64.StdEncoding.EncodeToString(encode(map[string]string{"aws:cloudtrail:arn": t.ARN(d.Region)})))
+		bound := fmt.Appendf(nil, `{"aws:cloudtrail:arn":%q}`, t.ARN(d.Region))
+		h.Set("X-Amz-Server-Side-Encryption-Context", base64.StdEncoding.EncodeToString(bound))
 	}
 	who := iam.ServiceCall{Principal: audit.TrailService, SourceARN: t.ARN(d.Region), SourceOwner: t.Owner}
 	_, err := s3client.Client{Transport: d.Transport(who.Identity())}.Do(ctx,

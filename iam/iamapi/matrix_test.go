@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
 	"cairn/iam/federation"
 	"cairn/iam/iamtest"
+	"cairn/store"
 )
 
 // sample is a request that succeeds in the account that furnish makes.

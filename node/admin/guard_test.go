@@ -34,7 +34,7 @@ func start(t *testing.T, dev bool) (s *admin.Server, token string) {
 	st := memstore.New(machine.New())
 	cfg := admin.Config{
 		Addr: "127.0.0.1:0", Dir: dir, Nodes: func() []*node.Node { return nil },
-		IAM: iam.New(st, [32]byte{1}), Logger: slog.New(slog.DiscardHandler),
+		IAM: iam.New(st, [32]byte{1}), Keys: controltest.Keys(st), Logger: slog.New(slog.DiscardHandler),
 	}
 	if dev {
 		cfg.Cell = cell{}
