@@ -313,25 +313,25 @@ func TestLargeFiles(t *testing.T) {
 	require.Zero(t, other.ahead)
 }
 
-// TestLookedUpInOrder looks at all files of a directory as `ls -l` does, where each answer takes
-// a while. Most are there before the question.
+// TestLookedUpInOrder begins to look at the files of a directory as `ls -l` does. The next ones are
+// known before the question, and the bucket is not asked for them again.
 func TestLookedUpInOrder(t *testing.T) {
 	e := newEnv(t)
-	const files, delay = 100, 20 * time.Millisecond
-	for i := range files {
+	for i := range namesAhead {
 		e.put(fmt.Sprintf("d/%d", i), "x")
 	}
 	d := e.lookup(e.fs, machine.Root, "d").Ino
 	names := e.names(e.fs, d)
-	e.front = func(w http.ResponseWriter, r *http.Request, gateway http.Handler) {
-		time.Sleep(delay)
-		gateway.ServeHTTP(w, r)
+	for _, name := range names[:2] {
+		e.lookup(e.fs, d, name)
 	}
-	began := time.Now()
-	for _, name := range names {
-		require.EqualValues(t, 1, e.lookup(e.fs, d, name).Size)
+	e.fs.work.Wait()
+	e.front = func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { w.WriteHeader(http.StatusForbidden) }
+	for _, name := range names[2:] {
+		n, err := e.fs.find(ctx, e.fs.nodes[d], name, time.Hour)
+		require.NoError(t, err)
+		require.EqualValues(t, 1, n.size)
 	}
-	require.Less(t, time.Since(began), files*delay/2)
 }
 
 // TestWhatTheKernelForgetsIsForgotten looks at much, and then at the memory.
@@ -379,11 +379,9 @@ func TestOthersChangesAreSeen(t *testing.T) {
 	require.True(t, absent(err))
 	require.Empty(t, e.names(e.fs, machine.Root))
 	e.put("f", "")
-	require.Eventually(t, func() bool {
-		a, err := e.fs.Lookup(ctx, &root, machine.Root, "f")
-		return err == nil && a.Size == 0
-	}, 2*believed, 10*time.Millisecond)
-	require.Eventually(t, func() bool { return len(e.names(e.fs, machine.Root)) == 1 }, 2*believed, 10*time.Millisecond)
+	time.Sleep(believed)
+	e.lookup(e.fs, machine.Root, "f")
+	require.Len(t, e.names(e.fs, machine.Root), 1)
 }
 
 // TestRefusedForGood has the reasons that programs fall back by.
