@@ -1,6 +1,7 @@
 package sockio
 
 import (
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -10,12 +11,14 @@ import (
 )
 
 // Conn is a TCP connection. Reads and writes behave as those of [net.TCPConn],
-// deadlines and Close included.
+// deadlines and Close included, but for [Listener.Lenient].
 type Conn struct {
 	*net.TCPConn
 	raw syscall.RawConn
 	in  half
 	out half
+
+	lenient bool
 }
 
 // half is one direction: the call that is under way, and its mutex.
@@ -107,11 +110,20 @@ func (c *Conn) Write(b []byte) (int, error) {
 	defer h.Unlock()
 	h.buf, h.n, h.errno = b, 0, 0
 	err := c.raw.Write(h.call)
+	if err != nil && c.lenient && errors.Is(err, os.ErrDeadlineExceeded) && c.writeAtOnce() {
+		err = nil
+	}
 	h.buf = nil
 	if err == nil && h.errno != 0 {
 		err = c.failed("write", h.errno)
 	}
 	return h.n, err
+}
+
+// writeAtOnce reports whether the write that is under way could be ended without waiting.
+func (c *Conn) writeAtOnce() (done bool) {
+	err := c.raw.Control(func(fd uintptr) { done = c.out.write(fd) })
+	return err == nil && done
 }
 
 func (c *Conn) failed(op string, errno syscall.Errno) error {
@@ -171,7 +183,14 @@ func (h *half) write(fd uintptr) bool {
 }
 
 // Listener accepts connections as [Wrap] makes them.
-type Listener struct{ net.Listener }
+type Listener struct {
+	net.Listener
+
+	// Lenient lets a write whose deadline has passed succeed if the kernel has room for it. Linux
+	// wakes a writer only when a third of its buffer, of up to 4 MiB, is free: without this, a
+	// peer that reads slowly looks like one that does not read.
+	Lenient bool
+}
 
 // Accept implements [net.Listener].
 func (l Listener) Accept() (net.Conn, error) {
@@ -179,5 +198,9 @@ func (l Listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Wrap(c), nil
+	c = Wrap(c)
+	if direct, ok := c.(*Conn); ok {
+		direct.lenient = l.Lenient
+	}
+	return c, nil
 }

@@ -22,7 +22,7 @@ func pair(t *testing.T) (a, b net.Conn) {
 	defer l.Close()
 	a, err = net.Dial("tcp", l.Addr().String())
 	require.NoError(t, err)
-	b, err = Listener{l}.Accept()
+	b, err = Listener{Listener: l}.Accept()
 	require.NoError(t, err)
 	require.IsType(t, &Conn{}, b)
 	t.Cleanup(func() { a.Close(); b.Close() })
@@ -64,6 +64,34 @@ func TestBothWays(t *testing.T) {
 		require.NoError(t, <-errs)
 		require.True(t, bytes.Equal(data, <-got))
 	}
+}
+
+// Behind its deadline a lenient connection takes what there is room for, and waits for no more.
+func TestSlowReaderIsNotStalled(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer l.Close()
+	reader, err := net.Dial("tcp", l.Addr().String())
+	require.NoError(t, err)
+	defer reader.Close()
+	writer, err := Listener{Listener: l, Lenient: true}.Accept()
+	require.NoError(t, err)
+	defer writer.Close()
+
+	require.NoError(t, writer.SetWriteDeadline(time.Now().Add(-time.Second)))
+	piece, sent := make([]byte, 64<<10), int64(0)
+	for err == nil {
+		var n int
+		n, err = writer.Write(piece)
+		sent += int64(n)
+	}
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded, "the peer does not read")
+	_, err = io.CopyN(io.Discard, reader, sent)
+	require.NoError(t, err)
+	require.Eventually(t, func() bool {
+		_, err := writer.Write([]byte("more"))
+		return err == nil
+	}, time.Minute, time.Millisecond, "the peer has read")
 }
 
 func TestDeadlines(t *testing.T) {

@@ -97,7 +97,7 @@ func Start(cfg Config) (*Server, error) {
 	if cfg.Ready != nil {
 		cfg.Ready(g.Transport)
 	}
-	l = sockio.Listener{Listener: l}
+	l = sockio.Listener{Listener: l, Lenient: true}
 	if cfg.Cert != nil {
 		s.scheme = "https"
 		l = tls.NewListener(l, cfg.Cert.TLS())
