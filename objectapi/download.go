@@ -204,6 +204,7 @@ func (d *download) get(f *fetched, p machine.Piece) {
 			f.bytes = store.NewBytes(f.parts, func() { f.g.store.FreeBuffer(run) })
 		}
 	case key != nil:
+		p.Ref = p.Ref.Unsummed()
 		from, n := frame.Span(p.Stored(), p.Off, p.Len)
 		if f.bytes, f.err = f.g.getStored(d.ctx, &p, from, n); f.err == nil {
 			f.sealed = key.Open(p.Frame, p.Place, p.Stored(), f.bytes.Parts(), p.Off, p.Len)

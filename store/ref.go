@@ -13,6 +13,15 @@ type Ref struct {
 	CRC  uint32
 }
 
+// Unsummed returns the ref for a reader that checks every byte by a cipher's tag, which proves
+// more than the payload's sum. [Blobs.Get] then saves a pass over the bytes: it checks the sums of
+// the shards alone, as for a range. It is not to be stored.
+func (r Ref) Unsummed() Ref { return Ref{Blob: r.Blob, Len: r.Len} }
+
+// Summed reports whether a whole payload is to be compared with CRC. One in 2^32 has the sum 0,
+// and is read like an unsummed one.
+func (r Ref) Summed() bool { return r.CRC != 0 }
+
 // Placed is the receipt of [Blobs.Put]. It goes unchanged into the [Rows.Do]
 // that first refers to the blob: the engine records in that same command which
 // shards are still owed (Missing, a bit a shard) and under which generation of

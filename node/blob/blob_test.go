@@ -235,12 +235,17 @@ func TestTooMuchDamageIsAnError(t *testing.T) {
 	}
 	_, err = b.Get(context.Background(), placed.Ref, 0, 1<<20)
 	require.Equal(t, store.KindCorrupt, store.KindOf(err))
+	_, err = b.Get(context.Background(), placed.Unsummed(), 0, 1<<20)
+	require.Equal(t, store.KindCorrupt, store.KindOf(err))
 
 	ref := placed.Ref
 	clear(b.fake.bad)
 	ref.CRC++
 	_, err = b.Get(context.Background(), ref, 0, 1<<20)
 	require.Equal(t, store.KindCorrupt, store.KindOf(err))
+	got, err := b.Get(context.Background(), ref.Unsummed(), 0, 1<<20)
+	require.NoError(t, err)
+	got.Release()
 }
 
 // Every shard can be rebuilt from the others, byte for byte.

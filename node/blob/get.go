@@ -110,7 +110,7 @@ func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n == int(g.ref.Len) && g.crc(out) != g.ref.CRC {
+	if n == int(g.ref.Len) && g.ref.Summed() && g.crc(out) != g.ref.CRC {
 		out.Release()
 		return nil, &store.Error{
 			Op: "get blob", Kind: store.KindCorrupt, Resource: g.ref.Blob.String(),

@@ -101,7 +101,7 @@ func (c *Client) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Byt
 	var reply pb.RemoteBytes
 	q := &request{path: pathGet, head: getOf(ref, off, n), reply: &reply, into: b}
 	q.check = func() error {
-		if crc := q.crc; crc != reply.Crc || n == int(ref.Len) && crc != ref.CRC {
+		if crc := q.crc; crc != reply.Crc || n == int(ref.Len) && ref.Summed() && crc != ref.CRC {
 			return damaged(op, ref.Blob)
 		}
 		return nil

@@ -74,7 +74,7 @@ func (s *Store) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Byte
 	if off < 0 || n < 0 || off > int(ref.Len) || n > int(ref.Len)-off {
 		return nil, store.Errorf(store.KindInvalid, op, "bytes [%d, %d+%d) are outside the blob's %d", off, off, n, ref.Len)
 	}
-	if uint32(len(b.data)) != ref.Len || crc32.Checksum(b.data, castagnoli) != ref.CRC {
+	if uint32(len(b.data)) != ref.Len || ref.Summed() && crc32.Checksum(b.data, castagnoli) != ref.CRC {
 		return nil, &store.Error{Op: op, Kind: store.KindCorrupt, Resource: ref.Blob.String()}
 	}
 	return store.NewBytes([][]byte{b.data[off : off+n]}, nil), nil
