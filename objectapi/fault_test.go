@@ -146,7 +146,7 @@ func TestFailedRead(t *testing.T) {
 	for i, p := range obj.Pieces {
 		e.faults.set(func(f *faults) {
 			f.get = func(r store.Ref) error {
-				if r == p.Ref {
+				if r.Blob == p.Ref.Blob {
 					return unavailable()
 				}
 				return nil

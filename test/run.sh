@@ -7,6 +7,8 @@ cd "$(dirname "$0")/.."
 # product is built without. Compiling is a third of the time: it makes nothing for a debugger,
 # and collects its garbage less often. The tests do that as the product does.
 export GOFLAGS="${GOFLAGS:-} -pgo=off -gcflags=all=-dwarf=false" CGO_ENABLED=0 GOGC=400
+# Inlining takes much of the time of these large clients, whose speed no test is about.
+for large in redis aws twmb parquet-go; do GOFLAGS+=" '-gcflags=github.com/$large/...=-dwarf=false -l'"; done
 gotest() { go test -vet=off -count=1 -timeout 30m -exec 'env -u GOGC' "$@"; }
 
 step() { printf '\n== %s (after %d s)\n' "$*" "$SECONDS"; }

@@ -34,13 +34,21 @@ func (a *awsCLI) s3(t *testing.T, args ...string) {
 	require.Empty(t, out, "aws s3 %s", strings.Join(args, " "))
 }
 
-func testAWS(t *testing.T, a *awsCLI, large int) {
+func testAWS(t *testing.T, a *awsCLI) {
 	url := "s3://" + a.bucket
 	a.run(t, "s3", "mb", url)
-	t.Run("large", func(t *testing.T) { a.copies(t, url, large) })
+	t.Run("large", func(t *testing.T) { a.copies(t, url, 100<<20) })
 	t.Run("sync", func(t *testing.T) { a.syncs(t, url) })
 	t.Run("presign", func(t *testing.T) { a.presigns(t, url) })
 	t.Run("remove", func(t *testing.T) { a.removes(t, url) })
+}
+
+// testAWSOverTLS has what differs there: bodies are not signed and may have trailers.
+func testAWSOverTLS(t *testing.T, a *awsCLI) {
+	url := "s3://" + a.bucket
+	a.run(t, "s3", "mb", url)
+	t.Run("large", func(t *testing.T) { a.copies(t, url, 20<<20) })
+	t.Run("presign", func(t *testing.T) { a.presigns(t, url) })
 }
 
 // copies sends one file in parts and gets it back.

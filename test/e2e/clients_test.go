@@ -11,8 +11,8 @@ import (
 // Every client against one cluster: a1 speaks http, b1 https.
 func TestClients(t *testing.T) {
 	c := startCluster(t, testproc.Options{HTTPS: []string{"b1"}})
-	t.Run("aws-http", func(t *testing.T) { testAWS(t, newAWS(t, c, "a1"), 100<<20) })
-	t.Run("aws-https", func(t *testing.T) { testAWS(t, newAWS(t, c, "b1"), 20<<20) })
+	t.Run("aws-http", func(t *testing.T) { testAWS(t, newAWS(t, c, "a1")) })
+	t.Run("aws-https", func(t *testing.T) { testAWSOverTLS(t, newAWS(t, c, "b1")) })
 	t.Run("aws-hostile-keys", func(t *testing.T) { testAWSHostileKeys(t, newAWS(t, c, "a2")) })
 	t.Run("s3cmd", func(t *testing.T) { testS3cmd(t, c, "a1") })
 	t.Run("rclone", func(t *testing.T) { testRclone(t, c, "c1") })
