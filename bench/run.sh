@@ -73,6 +73,6 @@ results=bench/RESULTS.md
 	printf '```\n\n## Other servers of block devices\n\nOne process each, one copy of the data, nothing replicated.\n\n```\n'
 	others
 	printf '```\n'
-} >"$results.new"
-mv "$results.new" "$results"
+} >"$work/results"
+mv "$work/results" "$results"
 cat "$results"
