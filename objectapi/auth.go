@@ -32,7 +32,7 @@ func (q *request) authenticate() (err error) {
 // sigRequest is the request as its signature covers it.
 func (q *request) sigRequest() *sigv4.Request {
 	return &sigv4.Request{
-		Method: q.r.Method, Path: q.path, Query: q.query, Host: q.r.Host, Header: q.r.Header,
+		Method: q.r.Method, Path: q.path, Query: q.query, Host: q.r.Host, Header: q.sent,
 		ContentLength: q.r.ContentLength, Transfer: q.r.TransferEncoding,
 	}
 }

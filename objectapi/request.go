@@ -27,6 +27,7 @@ type request struct {
 	conn  *http.ResponseController
 	id    string
 	began time.Time
+	sent  http.Header // the headers as received; those of r include the x-amz-* query parameters
 
 	target
 	op *operation
@@ -59,7 +60,7 @@ type request struct {
 }
 
 func (g *Gateway) newRequest(w http.ResponseWriter, r *http.Request) *request {
-	q := &request{g: g, r: r, w: &response{ResponseWriter: w}, conn: http.NewResponseController(w), began: time.Now()}
+	q := &request{g: g, r: r, w: &response{ResponseWriter: w}, conn: http.NewResponseController(w), began: time.Now(), sent: r.Header}
 	q.id = newID()
 	h := w.Header()
 	ids := [...]string{q.id, q.hostID()}

@@ -110,6 +110,9 @@ func (q *request) route() (err error) {
 	if q.target, err = parseTarget(q.r.Host, q.r.RequestURI, q.g.hosts); err != nil {
 		return err
 	}
+	if err := q.mergeQueryHeaders(); err != nil {
+		return err
+	}
 	if q.op, err = q.findOperation(); err != nil {
 		return err
 	}

@@ -92,10 +92,18 @@ func (r *Request) unsigned(signed []string) []string {
 		if len(name) < len(amz) || !strings.EqualFold(name[:len(amz)], amz) || strings.EqualFold(name, headerPayload) {
 			continue
 		}
-		if !slices.ContainsFunc(signed, func(s string) bool { return strings.EqualFold(s, name) }) {
+		if !slices.ContainsFunc(signed, func(s string) bool { return strings.EqualFold(s, name) }) && !r.repeatsQuery(name) {
 			out = append(out, strings.ToLower(name))
 		}
 	}
 	slices.Sort(out)
 	return out
+}
+
+// repeatsQuery reports whether a header only repeats a query parameter, which the signature covers.
+func (r *Request) repeatsQuery(header string) bool {
+	values := r.Header[header]
+	return len(values) == 1 && slices.ContainsFunc(r.Query, func(p uri.Param) bool {
+		return strings.EqualFold(p.Name, header) && p.Value == values[0]
+	})
 }
