@@ -45,6 +45,8 @@ type FS struct {
 	copySize  int64
 	mostMoved int
 
+	deniedReads sync.Map // the actions whose denial was logged; see unreadable
+
 	// moving is held by who writes or deletes objects, and by who renames a directory alone:
 	// no key may change under a request that has it.
 	moving sync.RWMutex

@@ -2,6 +2,7 @@ package bucketfs
 
 import (
 	"maps"
+	"net/http"
 	"strconv"
 	"strings"
 
@@ -28,6 +29,7 @@ type headers struct {
 	kind, cache, disposition, encoding, language *string
 	class                                        types.StorageClass
 	meta                                         map[string]string
+	extra                                        http.Header // see extraHeaders
 }
 
 // modeKept are the bits of a mode that count: a bucket makes nobody another user.
@@ -47,9 +49,7 @@ func (fs *FS) objectOf(h *s3.HeadObjectOutput, dir bool) *object {
 	o.tag, o.size = aws.ToString(h.ETag), aws.ToInt64(h.ContentLength)
 	o.headers = headers{
 		h.ContentType, h.CacheControl, h.ContentDisposition, h.ContentEncoding, h.ContentLanguage, h.StorageClass, h.Metadata,
-	}
-	if aws.ToString(o.kind) == "binary/octet-stream" { // S3 says so of what has none
-		o.kind = nil
+		extraHeaders(h),
 	}
 	if h.LastModified != nil {
 		o.mtime = h.LastModified.UnixNano()

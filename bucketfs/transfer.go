@@ -68,9 +68,13 @@ func (fs *FS) getOnce(ctx context.Context, key, tag string, p []byte, off int64)
 // put stores an object with the bytes of a body and returns its tag. It is there as a whole or
 // not at all.
 func (fs *FS) put(ctx context.Context, key string, body io.ReaderAt, o *object, c condition) (tag string, err error) {
+	keep, err := fs.preserve(ctx, key, o, true)
+	if err != nil {
+		return "", err
+	}
 	if o.size > putSize {
 		size := max(putSize, (o.size+maxParts-1)/maxParts)
-		return fs.inParts(ctx, key, o, c, size, func(ctx context.Context, id *string, no int32, off, n int64) (*string, error) {
+		return fs.inParts(ctx, key, o, c, keep, size, func(ctx context.Context, id *string, no int32, off, n int64) (*string, error) {
 			out, err := fs.cfg.Client.UploadPart(ctx, &s3.UploadPartInput{
 				Bucket: &fs.cfg.Bucket, Key: &key, UploadId: id, PartNumber: &no, Body: io.NewSectionReader(body, off, n),
 			})
@@ -84,7 +88,7 @@ func (fs *FS) put(ctx context.Context, key string, body io.ReaderAt, o *object, 
 		Bucket: &fs.cfg.Bucket, Key: &key, Body: io.NewSectionReader(body, 0, o.size), Metadata: o.metadata(isDirKey(key)),
 		ContentType: o.typeFor(key), CacheControl: o.cache, ContentDisposition: o.disposition, ContentEncoding: o.encoding,
 		ContentLanguage: o.language, StorageClass: o.class, IfMatch: c.match, IfNoneMatch: c.noneMatch,
-	})
+	}, keep)
 	if err != nil {
 		return fs.answered(ctx, key, o, fs.failed("write", key, err))
 	}
@@ -95,8 +99,13 @@ func (fs *FS) put(ctx context.Context, key string, body io.ReaderAt, o *object, 
 // tag of the copy.
 func (fs *FS) copy(ctx context.Context, from, to string, o *object, c condition) (tag string, err error) {
 	source := string(uri.AppendEncodedPath(nil, fs.cfg.Bucket+"/"+from))
+	keep, err := fs.preserve(ctx, from, o, o.size > fs.copySize) // CopyObject keeps the tags itself
+	if err != nil {
+		return "", err
+	}
+	o = o.renamed(from, to)
 	if o.size > fs.copySize {
-		return fs.inParts(ctx, to, o, c, fs.copySize, func(ctx context.Context, id *string, no int32, off, n int64) (*string, error) {
+		return fs.inParts(ctx, to, o, c, keep, fs.copySize, func(ctx context.Context, id *string, no int32, off, n int64) (*string, error) {
 			out, err := fs.cfg.Client.UploadPartCopy(ctx, &s3.UploadPartCopyInput{
 				Bucket: &fs.cfg.Bucket, Key: &to, UploadId: id, PartNumber: &no, CopySource: &source, CopySourceIfMatch: &o.tag,
 				CopySourceRange: aws.String(fmt.Sprintf("bytes=%d-%d", off, off+n-1)),
@@ -111,7 +120,7 @@ func (fs *FS) copy(ctx context.Context, from, to string, o *object, c condition)
 		Bucket: &fs.cfg.Bucket, Key: &to, CopySource: &source, CopySourceIfMatch: &o.tag, MetadataDirective: types.MetadataDirectiveReplace,
 		Metadata: o.metadata(isDirKey(to)), ContentType: o.typeFor(to), CacheControl: o.cache, ContentDisposition: o.disposition,
 		ContentEncoding: o.encoding, ContentLanguage: o.language, StorageClass: o.class, IfMatch: c.match, IfNoneMatch: c.noneMatch,
-	})
+	}, keep)
 	if err != nil {
 		return fs.answered(ctx, to, o, fs.failed("copy", from, err))
 	}
@@ -119,13 +128,13 @@ func (fs *FS) copy(ctx context.Context, from, to string, o *object, c condition)
 }
 
 // inParts stores an object of several parts. part brings one and returns its tag.
-func (fs *FS) inParts(ctx context.Context, key string, o *object, c condition, size int64,
+func (fs *FS) inParts(ctx context.Context, key string, o *object, c condition, keep func(*s3.Options), size int64,
 	part func(ctx context.Context, id *string, no int32, off, n int64) (*string, error),
 ) (tag string, err error) {
 	up, err := fs.cfg.Client.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{
 		Bucket: &fs.cfg.Bucket, Key: &key, Metadata: o.metadata(false), ContentType: o.typeFor(key), CacheControl: o.cache,
 		ContentDisposition: o.disposition, ContentEncoding: o.encoding, ContentLanguage: o.language, StorageClass: o.class,
-	})
+	}, keep)
 	if err != nil {
 		return "", fs.failed("write", key, err)
 	}
