@@ -63,6 +63,7 @@ form() {
 	bad=$(git ls-files -z '*.go' | xargs -0 gofmt -l)
 	[ -z "$bad" ] || { printf 'gofmt would change:\n%s\n' "$bad"; exit 1; }
 	go vet ./...
+	test/lint.sh
 }
 
 # fuzz tries every decoder with input made by chance from its examples. Without
