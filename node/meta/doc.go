@@ -31,8 +31,8 @@
 //
 // A gateway that dies before 3 leaves an orphan. The scan asks Resolve, an
 // entry of the same log, a day later: an earlier reference is seen, a later one
-// fails at the fence, because group time never runs backwards. A machine may keep blobs
-// that something outside its rows names ([store.Keeper]).
+// fails at the fence, which stays closed even if group time is rewound (rewind.go).
+// A machine may keep blobs that something outside its rows names ([store.Keeper]).
 //
 // # Queries that wait
 //

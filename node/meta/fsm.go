@@ -19,6 +19,7 @@ type fsm struct {
 	mirror   *mirror
 	bells    bells.Bells
 	rung     []bells.Bell // by commands whose effect is not visible yet; of the FSM goroutine
+	rewound  rewoundFence // of the FSM goroutine
 }
 
 var _ raftgroup.CommitObserver = (*fsm)(nil)
@@ -39,7 +40,10 @@ func (f *fsm) Apply(tx *raftgroup.Txn, at store.Time, cmd []byte) ([]byte, error
 	case *pb.MetaCommand_Adopt:
 		return nil, f.adopt(tx, c.Adopt)
 	case *pb.MetaCommand_Collected:
-		return nil, collected(tx, at, c.Collected)
+		if err := collected(tx, at, c.Collected); err != nil {
+			return nil, err
+		}
+		return nil, f.redateDeletions(tx, at)
 	case *pb.MetaCommand_Released:
 		return nil, released(tx, c.Released)
 	case *pb.MetaCommand_Repaired:
@@ -71,7 +75,7 @@ func (f *fsm) run(tx *raftgroup.Txn, at store.Time, r *pb.MetaRun) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	t := &txn{reader: reader{rows: tx, rng: rng, mirror: f.mirror, state: state}, tx: tx, at: at, placed: make([]receipt, 0, len(r.Placed))}
+	t := &txn{reader: reader{rows: tx, rng: rng, mirror: f.mirror, state: state}, tx: tx, at: at, rewound: f.rewound, placed: make([]receipt, 0, len(r.Placed))}
 	for _, p := range r.Placed {
 		if len(p.Blob) != len(store.BlobID{}) || p.Missing > 0xFFFF {
 			return nil, store.Errorf(store.KindInvalid, "metadata command", "receipt of a blob with an id of %d bytes", len(p.Blob))
@@ -187,5 +191,10 @@ func (f *fsm) resolve(tx *raftgroup.Txn, at store.Time, r *pb.MetaResolve) ([]by
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&pb.MetaResolveReply{Dead: dead, Used: used})
 }
 
-// Restored reads the mirror anew.
-func (f *fsm) Restored(rows raftgroup.Rows) error { return f.mirror.load(rows) }
+// Restored reads anew what is kept in memory.
+func (f *fsm) Restored(rows raftgroup.Rows) error {
+	if err := f.rewound.load(rows); err != nil {
+		return err
+	}
+	return f.mirror.load(rows)
+}

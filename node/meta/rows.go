@@ -104,12 +104,13 @@ func (i *iterator) Close() error {
 // txn is the view of one command.
 type txn struct {
 	reader
-	tx     *raftgroup.Txn
-	at     store.Time
-	placed []receipt
-	pins   []pin // changes of pinned rows
-	rung   []bells.Bell
-	err    error // a write outside the range: a bug, and the command has no effect
+	tx      *raftgroup.Txn
+	at      store.Time
+	rewound rewoundFence
+	placed  []receipt
+	pins    []pin // changes of pinned rows
+	rung    []bells.Bell
+	err     error // a write outside the range: a bug, and the command has no effect
 }
 
 var _ store.Txn = (*txn)(nil)
@@ -174,6 +175,9 @@ func (t *txn) Ref(blob store.BlobID) error {
 		}
 		if t.pastFence(blob) {
 			return tooOld(blob, "it was written 12 hours ago or more, or a clock is that wrong; upload it again")
+		}
+		if t.rewound.rejects(blob, t.at) {
+			return tooOld(blob, "it was written before the group's time was corrected; upload it again")
 		}
 		_, freed, err := t.tx.Get(freedKey(blob))
 		if err != nil {

@@ -10,9 +10,10 @@
 //     called, by whatever replica.
 //   - Replicas' rows are equal byte for byte at equal log indexes. The state of
 //     a group is its rows; mirrors in memory are rebuilt from them.
-//   - Group time, which [Applier.Apply] gets, never runs backwards. It is the
-//     leader's clock as stamped into the entry, or the time of the entry before
-//     if that is later.
+//   - Group time, which [Applier.Apply] gets, is the cluster time that the leader
+//     stamped into the entry, or the time of the entry before if that is later. It
+//     runs backwards only at a [Rewind], which a leader logs before any command when
+//     a majority of the clocks confirms that the group is over a minute ahead.
 //   - An error of [store.KindTimeout] or [store.KindCanceled] from Propose is
 //     the only one after which the command may have taken effect.
 //

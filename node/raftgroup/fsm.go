@@ -138,6 +138,9 @@ func (f *fsm) commit(b *pebble.Batch, pos position) error {
 // applyEntry runs the commands of one entry. Its time is the entry's, or the
 // last one's if that is later.
 func (f *fsm) applyEntry(b *pebble.Batch, tx *Txn, pos *position, data []byte) ([]result, error) {
+	if isRewind(data) {
+		return nil, f.applyRewind(b, tx, pos, data)
+	}
 	at, cmds, err := decodeEntry(data)
 	if err != nil {
 		return nil, err

@@ -35,6 +35,9 @@ type Group struct {
 
 	yielding atomic.Bool // it hands over because its disk is full
 
+	rewinding atomic.Bool // a rewind of group time runs in the background
+	opened    opened
+
 	ctx     context.Context // ends when the group stops
 	cancel  context.CancelFunc
 	tasks   tasks
@@ -106,6 +109,10 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 		return err
 	}
 	if err := g.judge(snaps); err != nil {
+		return err
+	}
+	g.opened.at = time.Now()
+	if g.opened.index, g.opened.term, err = g.lastEntry(snaps); err != nil {
 		return err
 	}
 	g.trans = newTransport(g.h, g)
@@ -273,13 +280,6 @@ func (g *Group) Leader() (node placement.NodeID, ok bool) {
 	node, _, err := parseServerID(string(id))
 	return node, err == nil
 }
-
-// Time returns the group time of the last entry applied here.
-func (g *Group) Time() store.Time { return g.fsm.pos.Load().time }
-
-// Now returns the group time that an entry would be stamped with if this replica
-// made it now. It goes on while no commands come.
-func (g *Group) Now() store.Time { return max(store.TimeOf(g.h.opts.Clock()), g.Time()) }
 
 // unavailable is the error of a call that had no effect and may be tried again.
 func (g *Group) unavailable(why string) *store.Error {

@@ -32,6 +32,10 @@ type Options struct {
 	// Clock is read by leaders to stamp entries with group time. Default: time.Now.
 	Clock func() time.Time
 
+	// Cluster, if set, stamps entries in place of Clock, which must show the same time.
+	// Only then is a group time that is ahead rewound.
+	Cluster ClusterClock
+
 	// FS is the file system under all of it. Default: the operating system's.
 	FS vfs.FS
 

@@ -174,7 +174,10 @@ func (g *Group) carry() {
 
 // replicate makes one entry of the batch and waits until it is applied.
 func (g *Group) replicate(batch []*proposal) ([]result, error) {
-	at := g.Now()
+	at, err := g.stamp()
+	if err != nil {
+		return nil, err
+	}
 	size := 16
 	for _, p := range batch {
 		size += 32 + len(p.cmd.Data)

@@ -70,10 +70,14 @@ func (g *Group) watch(notify <-chan bool) {
 			g.lead.set(0)
 		}
 	}()
+	ahead := time.NewTicker(aheadInterval)
+	defer ahead.Stop()
 	for {
 		select {
 		case <-g.ctx.Done():
 			return
+		case <-ahead.C:
+			g.rewindIfAhead()
 		case leads := <-notify:
 			if !leads {
 				if g.lead.ready.Load() != 0 {
@@ -86,6 +90,7 @@ func (g *Group) watch(notify <-chan bool) {
 			if term, ok := g.barrier(); ok {
 				g.h.opts.Killpoint.At("leader/caught-up")
 				g.lead.set(term)
+				g.rewindIfAhead()
 			}
 		}
 	}
