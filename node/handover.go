@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"cairn/node/raftgroup"
@@ -27,6 +28,37 @@ func (n *Node) handOver(ctx context.Context) {
 			n.log.Warn("the group was not handed over", "group", g.ID(), "err", err)
 		}
 		cancel()
+	}
+}
+
+// resignTime bounds [Node.Resign]. What is not handed over by then is left to an election.
+const resignTime = 3 * time.Second
+
+// Resign hands all of the node's Raft leaderships to other voters, so that a planned stop
+// costs no election timeout. The node goes on as a follower.
+func (n *Node) Resign() {
+	ctx, cancel := context.WithTimeout(context.Background(), resignTime)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, g := range n.Groups() {
+		if leader, _ := g.Leader(); leader != n.id.Node || countVoters(g.Members()) < 2 {
+			continue
+		}
+		wg.Go(func() {
+			if err := g.TransferLeadership(ctx, 0); err != nil {
+				n.log.Info("a group was not handed over; it elects a new leader", "group", g.ID(), "err", err)
+				return
+			}
+			awaitLeader(ctx, g)
+		})
+	}
+	wg.Wait()
+}
+
+// awaitLeader waits until a replica has heard from a leader: the successor may need its vote.
+func awaitLeader(ctx context.Context, g *raftgroup.Group) {
+	for _, known := g.Leader(); !known && ctx.Err() == nil; _, known = g.Leader() {
+		sleep(ctx, 5*time.Millisecond)
 	}
 }
 

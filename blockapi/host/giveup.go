@@ -46,7 +46,7 @@ func (p *place) guard(s *site) {
 // open have come to their end.
 func (p *place) giveUp(ctx context.Context, s *site, forGood bool) error {
 	result := make(chan error, 1)
-	if !p.beginGiveUp(s, forGood, result) {
+	if !p.beginGiveUp(s, forGood, closeTime, result) {
 		return errElsewhere
 	}
 	select {
@@ -57,14 +57,14 @@ func (p *place) giveUp(ctx context.Context, s *site, forGood bool) error {
 	}
 }
 
-func (p *place) beginGiveUp(s *site, forGood bool, result chan<- error) bool {
+func (p *place) beginGiveUp(s *site, forGood bool, limit time.Duration, result chan<- error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.mu.task != nil || p.site.Load() != s {
 		return false
 	}
 	began := p.beginLocked(func(t *task) {
-		err := s.own.close(closeTime)
+		err := s.own.close(limit)
 		p.end(t, nil, nil)
 		result <- err
 	})

@@ -26,8 +26,6 @@ func (s *session) check(h *header) error {
 	switch {
 	case !known:
 		return refuse(eInval, "%s is not known here", h.cmd)
-	case s.srv.draining.Load():
-		return refuse(eShutdown, "the server is shutting down; connect again")
 	case h.flags&^s.allowed(h.cmd, rule.flags) != 0:
 		return refuse(eInval, "%s with flags %#x", h.cmd, h.flags)
 	case rule.writes && s.info.ReadOnly:

@@ -151,6 +151,9 @@ func TestErrorsOfExports(t *testing.T) {
 	forStyles(t, func(t *testing.T, s style) {
 		c := dial(t, srv).attach(s, "v")
 		for kind := store.KindInternal; kind <= store.KindTooLarge; kind++ {
+			if kind == store.KindMoved || kind == store.KindCanceled {
+				continue // see TestMovedExportHangsUp
+			}
 			want := eIO
 			if e, ok := errnos[kind]; ok {
 				want = e

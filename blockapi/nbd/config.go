@@ -63,8 +63,8 @@ type Limits struct {
 	// for as long as Stall. Defaults 60 s.
 	Handshake time.Duration
 	Stall     time.Duration
-	// Linger is how long a connection that is being shut down goes on
-	// answering requests with ESHUTDOWN. Default 250 ms.
+	// Linger is how long a connection that is ending waits for its last bytes to be
+	// read or written. Default 250 ms.
 	Linger time.Duration
 }
 

@@ -15,15 +15,13 @@ var ErrSlowZero = errors.New("zeroing would be no faster than writing")
 // errnos is the one table from the kinds of errors to those of NBD. A kind that
 // is not in it is EIO: the client can do nothing about it but fail.
 //
-// ESHUTDOWN asks a client to leave and connect again, where it may find the
-// owner of the volume. ENOMEM is never sent: memory is waited for.
+// ENOMEM is never sent: memory is waited for. Nor is ESHUTDOWN, which QEMU and Linux
+// turn into an I/O error; see [session.hangsUpOn].
 var errnos = map[store.ErrKind]errno{
 	store.KindInvalid:  eInval,
 	store.KindDenied:   ePerm,
 	store.KindNoSpace:  eNoSpc,
 	store.KindTooLarge: eOverflow,
-	store.KindMoved:    eShutdown,
-	store.KindCanceled: eShutdown,
 }
 
 // errnoOf returns how an error of an export is answered.

@@ -13,9 +13,23 @@ const leastHole = 4 << 10
 
 // execute carries a request out and makes its reply ready to be sent.
 func (s *session) execute(r *request) {
-	if err := s.perform(r); err != nil {
+	err := s.perform(r)
+	switch {
+	case err == nil:
+	case s.hangsUpOn(err):
+		s.cut(err)
+	default:
 		s.replyError(r, err)
 	}
+}
+
+// hangsUpOn reports whether a failed request ends its connection instead of being
+// answered. A client sends unanswered requests again when it has reconnected, but passes
+// an error on to its application. So no failure is reported that another server, or this
+// one after its restart, might not have.
+func (s *session) hangsUpOn(err error) bool {
+	kind := store.KindOf(err)
+	return kind == store.KindMoved || kind == store.KindCanceled || s.srv.draining.Load() && errnoOf(err) == eIO
 }
 
 // perform calls the export. Without an error the reply has been made.

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/internal/arena"
+	"cairn/store"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -145,12 +146,13 @@ func TestServerDisconnects(t *testing.T) {
 	requireDetached(t, v)
 }
 
-// In a shutdown what is in flight is answered and what is new refused.
+// In a shutdown what is in flight is answered. What is new gets no error, and no
+// reply at all: the client sends it again when it has reconnected.
 func TestShutdownDrains(t *testing.T) {
 	forStyles(t, func(t *testing.T, s style) {
 		v := newMemVolume("v", 1<<20)
 		g := hold(v)
-		srv := newTestServer(t, Config{Exports: memExports{v}, Limits: Limits{Linger: time.Minute}})
+		srv := newTestServer(t, Config{Exports: memExports{v}})
 		c, haggling := dial(t, srv).attach(s, "v"), dial(t, srv).newstyle()
 		haggling.option(optList, nil)
 		old := c.send(cmdWrite, 0, 0, 4, []byte("word"))
@@ -158,15 +160,16 @@ func TestShutdownDrains(t *testing.T) {
 
 		ended := make(chan error)
 		go func() { ended <- srv.Shutdown(context.Background()) }()
-		require.Eventually(t, srv.draining.Load, eventually, tick)
-		require.Equal(t, eShutdown, c.errnoOfDo(cmdWrite, 0, 0, 4, []byte("late")))
-		require.Equal(t, repErrShutdown, haggling.final(optGo, infoData("v")))
-		require.Equal(t, repAck, haggling.final(optAbort, nil))
+		haggling.requireHangUp()
+		srv.mu.Lock() // Shutdown has reached every connection
+		require.True(t, srv.draining.Load())
+		srv.mu.Unlock()
+		c.send(cmdWrite, 0, 0, 4, []byte("late"))
 		g.release <- nil
 		r := c.recv()
 		require.Equal(t, old, r.cookie)
 		require.Zero(t, r.errno)
-		c.send(cmdDisc, 0, 0, 0, nil)
+		c.requireHangUp()
 		require.NoError(t, <-ended)
 		require.Empty(t, v.attachments())
 		require.Equal(t, "word", string(v.contents()[:4]))
@@ -178,7 +181,35 @@ func TestShutdownDrains(t *testing.T) {
 	})
 }
 
-// Clients that stay are left after the time for it.
+// A request that fails during a shutdown is dropped with its connection.
+func TestShutdownHidesFailures(t *testing.T) {
+	v := newMemVolume("v", 1<<20)
+	g := hold(v)
+	srv := newTestServer(t, Config{Exports: memExports{v}})
+	c := dial(t, srv).attach(styleSimple, "v")
+	c.send(cmdWrite, 0, 0, 4, []byte("word"))
+	g.waitFor(1)
+	ended := make(chan error)
+	go func() { ended <- srv.Shutdown(context.Background()) }()
+	require.Eventually(t, srv.draining.Load, eventually, tick)
+	g.release <- store.Errorf(store.KindUnavailable, "write", "the node stops")
+	c.requireHangUp()
+	require.NoError(t, <-ended)
+}
+
+// An export that is served elsewhere by now ends the connection without an error reply.
+func TestMovedExportHangsUp(t *testing.T) {
+	for _, kind := range []store.ErrKind{store.KindMoved, store.KindCanceled} {
+		v := newMemVolume("v", 1<<20)
+		v.before = func(context.Context, command, int64, int64) error { return store.Errorf(kind, "read", "not here") }
+		c := dial(t, newTestServer(t, Config{Exports: memExports{v}})).attach(styleSimple, "v")
+		c.send(cmdRead, 0, 0, 512, nil)
+		c.requireHangUp()
+		requireDetached(t, v)
+	}
+}
+
+// Idle clients do not hold up a shutdown.
 func TestShutdownLeavesIdleClients(t *testing.T) {
 	v := newMemVolume("v", 1<<20)
 	srv := newTestServer(t, Config{Exports: memExports{v}, Limits: Limits{Linger: 10 * time.Millisecond}})

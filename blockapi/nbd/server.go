@@ -149,9 +149,9 @@ func (s *Server) forget(c *connection) {
 	})
 }
 
-// Shutdown stops accepting, lets what is in flight finish and be answered,
-// answers what comes new with ESHUTDOWN for [Limits].Linger, and returns when
-// every connection is closed and every export detached. When ctx ends first,
+// Shutdown stops accepting and reading, lets what is in flight finish and be
+// answered, and returns when every connection is closed and every export detached.
+// Requests that were not read get no reply, as after a crash. When ctx ends first,
 // the rest is cut as by Close, and ctx's error returned.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
@@ -159,9 +159,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	for l := range s.mu.listeners {
 		l.Close()
 	}
-	end := time.Now().Add(s.cfg.Limits.Linger)
 	for _, c := range s.mu.conns {
-		c.deadline.drain(end)
+		c.deadline.drain(time.Now())
 	}
 	s.mu.Unlock()
 

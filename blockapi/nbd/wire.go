@@ -140,7 +140,6 @@ const (
 	eNoSpc    errno = 28
 	eOverflow errno = 75
 	eNotSup   errno = 95
-	eShutdown errno = 108
 )
 
 // Lengths of the fixed parts of messages, in bytes.

@@ -140,9 +140,12 @@ func (s *services) rootKeys(ctx context.Context) (c gateway.Credentials, fresh b
 	return gateway.RootKeys(ctx, s.iam, filepath.Join(s.dir, "credentials"))
 }
 
-// Close drains S3, filesystems and volumes, and stops all.
+// Close hands the volumes over, drains S3 and filesystems, and stops all.
 func (s *services) Close() error {
 	var errs []error
+	if s.volumes != nil {
+		s.volumes.HandOver() // first, as draining S3 can take long
+	}
 	if s.audit != nil {
 		s.audit.StopWork() // it uses S3, and records until all others have stopped
 		defer s.audit.Close()

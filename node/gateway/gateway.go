@@ -6,7 +6,7 @@
 // services that are about them.
 //
 // [Start] returns when the address is taken and requests are answered. [Server.Close]
-// drains: running requests get their time, new ones are sent elsewhere.
+// drains: running requests get their time, new connections are refused.
 package gateway
 
 import (
@@ -25,6 +25,7 @@ import (
 	"cairn/fileapi/quota"
 	"cairn/filebucket"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/internal/sockio"
 	"cairn/objectapi"
 	"cairn/objectapi/lifecycle"
@@ -75,7 +76,7 @@ func Start(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for S3: %w (is another cairn running? choose an address with --s3)", err)
 	}
-	files := quota.New(cfg.Store, cfg.IAM, time.Now, cfg.Logger).Rows(objectapi.Present(cfg.Store))
+	files := quota.New(cfg.Store, cfg.IAM, clustertime.Now, cfg.Logger).Rows(objectapi.Present(cfg.Store))
 	g, err := objectapi.New(objectapi.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
@@ -112,14 +113,14 @@ func (s *Server) URL() string { return s.scheme + "://" + s.listener.Addr().Stri
 // Lifecycle returns the worker of the buckets' lifecycle.
 func (s *Server) Lifecycle() *lifecycle.Worker { return s.gateway.Lifecycle() }
 
-// Close drains and stops.
+// Close drains and stops. No request is answered with an error because of it: one that has
+// been read is served, or loses its connection if it takes too long.
 func (s *Server) Close() error {
-	s.gateway.Drain()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	err := s.server.Shutdown(ctx)
-	if err != nil {
-		err = errors.Join(fmt.Errorf("drain S3: %w", err), s.server.Close())
+	if errors.Is(err, context.DeadlineExceeded) { // a slow client does not make the stop a failure
+		err = s.server.Close()
 	}
 	s.gateway.Close()
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {

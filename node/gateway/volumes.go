@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -143,15 +144,35 @@ func (v *Volumes) Addr() string {
 	return dialable(v.listener.Addr().String(), v.name)
 }
 
+// handOverTime bounds each step of [Volumes.HandOver]; disks wait meanwhile.
+const handOverTime = 5 * time.Second
+
+// HandOver ends the NBD service and gives up the volumes that this process owns. The APIs
+// work until Close.
+func (v *Volumes) HandOver() {
+	v.end()
+	v.stopNBD()
+	ctx, cancel := context.WithTimeout(context.Background(), handOverTime)
+	defer cancel()
+	v.host.HandOver(ctx)
+}
+
+// stopNBD answers the requests in flight and closes the connections.
+func (v *Volumes) stopNBD() {
+	if v.server == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), handOverTime)
+	defer cancel()
+	_ = v.server.Shutdown(ctx) // what takes longer is dropped, and its client sends it again
+}
+
 // Close lets running requests finish, flushes the volumes and gives them up.
 func (v *Volumes) Close() error {
 	v.end()
+	v.stopNBD()
 	var errs []error
-	if v.server != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), drainTime)
-		defer cancel()
-		_ = v.server.Shutdown(ctx) // clients that do not leave in time are cut off
-	} else if v.listener != nil {
+	if v.server == nil && v.listener != nil {
 		errs = append(errs, v.listener.Close())
 	}
 	if v.host != nil {
