@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/fileapi/machine"
+	"cairn/internal/clustertime"
 	objects "cairn/objectapi/machine"
 	"cairn/objectapi/s3err"
 	"cairn/store"
@@ -197,7 +198,7 @@ func (b *bucket) ListUploads(ctx context.Context, ns store.NS, l objects.ListUpl
 
 // uploads returns all of the bucket, by key and initiation.
 func (b *bucket) uploads(ctx context.Context, ns store.NS) (all []objects.UploadEntry, err error) {
-	from := &machine.StageID{End: store.TimeOf(time.Now())} // what is before that is on its way out
+	from := &machine.StageID{End: store.TimeOf(clustertime.Now())} // what is before that is on its way out
 	for from != nil {
 		page, err := b.rows.Stages(ctx, *from, objects.MaxPage)
 		if err != nil {

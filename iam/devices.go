@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -82,7 +83,7 @@ func (s *Service) CreateDevice(ctx context.Context, account string) (Device, err
 	if err != nil {
 		return Device{}, err
 	}
-	now := time.Now().UTC().Truncate(time.Second)
+	now := clustertime.Now().UTC().Truncate(time.Second)
 	d := &DeviceRow{Entity: Entity{ID: NewID("AMFA"), Name: account, Path: "/", Created: now}, Enabled: now}
 	seed := s.SeedDevice(a, d)
 	_, err = s.names.CreateName(ctx, store.Name{Kind: store.NameDevice, Name: account, Owner: a.Owner, Attrs: Encode(d)})

@@ -8,11 +8,11 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/policy"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -137,7 +137,7 @@ var shared = append([]string{"GetKeyRotationStatus", "ListGrants", "RevokeGrant"
 
 // Request returns the question that a use of an account's key is to IAM. from may be nil.
 func (k *Key) Request(u Use, who *iam.Identity, from *iam.Origin) (*iam.Request, error) {
-	origin := iam.Origin{Time: time.Now(), Secure: true}
+	origin := iam.Origin{Time: clustertime.Now(), Secure: true}
 	if from != nil {
 		origin = *from
 	}

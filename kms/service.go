@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/internal/xgcm"
 	"cairn/kms/rootkey"
 	"cairn/store"
@@ -40,7 +41,7 @@ func New(names store.Names, clusterKey [32]byte, root ...rootkey.Key) *Service {
 	}
 	return &Service{
 		names: names, root: append(slices.Clone(root), rootkey.OfCluster(clusterKey)),
-		cluster: xgcm.New([xgcm.KeySize]byte(own)), now: time.Now,
+		cluster: xgcm.New([xgcm.KeySize]byte(own)), now: clustertime.Now,
 	}
 }
 

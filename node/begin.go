@@ -62,6 +62,9 @@ func (n *Node) beginOnce(ctx context.Context) error {
 		}
 		sleep(ctx, time.Second)
 	}
+	if err := n.clock.Wait(ctx); err != nil {
+		return err
+	}
 	n.openClients(w.Writer)
 	close(n.ready)
 	return nil
@@ -75,6 +78,7 @@ func (n *Node) openClients(writer uint32) {
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.blobs = blob.New(blob.Config{
 		Shards: remote, View: view, Live: n.root.Live(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
+		Created: n.clock.Settled,
 	})
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())

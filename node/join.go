@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/clustertime"
 	"cairn/node/config"
 	"cairn/node/fabric"
 	"cairn/node/pki"
@@ -23,7 +24,7 @@ const caLabel = "cluster CA key"
 
 // Token returns an invitation for one or more nodes to join through this node.
 func (n *Node) Token(life time.Duration) (string, error) {
-	t, err := pki.NewToken(n.clusterKey(), []byte(n.id.CACert), []string{n.cfg.Advertise}, time.Now().Add(life))
+	t, err := pki.NewToken(n.clusterKey(), []byte(n.id.CACert), []string{n.cfg.Advertise}, clustertime.Now().Add(life))
 	if err != nil {
 		return "", err
 	}
@@ -129,7 +130,7 @@ func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, req *fabric.Message
 	}
 	t, err := pki.ParseToken(r.Token)
 	if err == nil {
-		err = t.Verify(n.clusterKey(), time.Now())
+		err = t.Verify(n.clusterKey(), clustertime.Now())
 	}
 	if err != nil {
 		return nil, &store.Error{Op: "join", Kind: store.KindDenied, Err: err}

@@ -41,7 +41,7 @@ func (n *Node) openHost() error {
 func (n *Node) tryHost() (err error) {
 	n.host, err = raftgroup.Open(raftgroup.Options{
 		Dir: metaDir(n.cfg), Fabric: n.fabric, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
-		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, FS: n.opts.MetaFS, Killpoint: n.opts.Killpoint,
+		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.opts.MetaFS, Killpoint: n.opts.Killpoint,
 	})
 	return err
 }

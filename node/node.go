@@ -15,6 +15,7 @@ import (
 	"cairn/internal/killpoint"
 	"cairn/node/backup"
 	"cairn/node/blob"
+	"cairn/node/clock"
 	"cairn/node/config"
 	"cairn/node/data"
 	"cairn/node/data/disk"
@@ -41,6 +42,7 @@ type Node struct {
 	fabric fabric.Fabric
 	opts   Options
 
+	clock      *clock.Clock
 	host       *raftgroup.Host
 	rootServer *root.Server
 	planner    *root.Planner
@@ -79,8 +81,8 @@ type Options struct {
 	// OnFatal is called when a disk failure left the node unable to keep its
 	// promises; it should be closed.
 	OnFatal func(error)
-	// Clock gives the time of blobs, of groups that this node leads, of its
-	// background work, and of the certificates it signs; nil means time.Now.
+	// Clock is the node's system clock, its vote on the cluster time (package clock);
+	// nil means time.Now.
 	Clock func() time.Time
 	// Credentials are what Fabric connects with; the node renews them. nil: the
 	// nodes are in one process and need none.
@@ -123,9 +125,11 @@ func (n *Node) open(ctx context.Context) error {
 	for peer, addr := range n.id.Seeds {
 		n.fabric.SetPeer(peer, addr)
 	}
+	n.openClock()
 	if err := n.openRaft(); err != nil {
 		return err
 	}
+	n.running.Go(func() { n.clock.Run(ctx) })
 	if err := n.openDisks(); err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 // serveReport answers those who ask how this node is.
 func (n *Node) serveReport() {
 	health.Serve(n.fabric, health.Source{
-		Node: n.id.Node, Build: Version, Started: n.started,
+		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
 		Host: n.host, Groups: n.Groups, Disks: n.data.Disks, Journal: n.holders.Stats, View: n.root.View(),
 		Owed: n.owed,
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {

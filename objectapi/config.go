@@ -11,6 +11,7 @@ import (
 
 	"cairn/audit"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/objectapi/notify"
 	"cairn/objectapi/sse"
 	"cairn/objectapi/targets"
@@ -53,7 +54,7 @@ type Config struct {
 	Day time.Duration
 	// RestoreTime is how long a Standard restore from GLACIER takes; as at AWS if zero.
 	RestoreTime time.Duration
-	// Now is the clock; time.Now if nil.
+	// Now is the clock; the cluster time if nil.
 	Now func() time.Time
 
 	Limits Limits
@@ -84,7 +85,7 @@ func (c *Config) setDefaults() {
 		c.Region = "us-east-1"
 	}
 	if c.Now == nil {
-		c.Now = time.Now
+		c.Now = clustertime.Now
 	}
 	if c.RestoreTime <= 0 {
 		c.RestoreTime = tiering.StandardTime

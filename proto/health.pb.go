@@ -76,6 +76,7 @@ type ReportReply struct {
 	UsedPgs       []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
 	Pace          *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
 	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                        // in placement groups; absent until the node is ready
+	ClusterMs     int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`  // its cluster time when it answered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -201,6 +202,13 @@ func (x *ReportReply) GetOrphans() *JobReport {
 	return nil
 }
 
+func (x *ReportReply) GetClusterMs() int64 {
+	if x != nil {
+		return x.ClusterMs
+	}
+	return 0
+}
+
 // ReplicaReport is one replica of a Raft group.
 type ReplicaReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -209,10 +217,11 @@ type ReplicaReport struct {
 	Term          uint64                 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
 	Commit        uint64                 `protobuf:"varint,4,opt,name=commit,proto3" json:"commit,omitempty"`
 	Applied       uint64                 `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
-	Halted        string                 `protobuf:"bytes,6,opt,name=halted,proto3" json:"halted,omitempty"`         // why it does not go on
-	Muted         bool                   `protobuf:"varint,7,opt,name=muted,proto3" json:"muted,omitempty"`          // it lost a part of its log and has no say
-	Owed          *OwedReport            `protobuf:"bytes,8,opt,name=owed,proto3" json:"owed,omitempty"`             // the leader's alone
-	Voters        []uint32               `protobuf:"varint,9,rep,packed,name=voters,proto3" json:"voters,omitempty"` // nodes, by the newest configuration it knows
+	Halted        string                 `protobuf:"bytes,6,opt,name=halted,proto3" json:"halted,omitempty"`                                  // why it does not go on
+	Muted         bool                   `protobuf:"varint,7,opt,name=muted,proto3" json:"muted,omitempty"`                                   // it lost a part of its log and has no say
+	Owed          *OwedReport            `protobuf:"bytes,8,opt,name=owed,proto3" json:"owed,omitempty"`                                      // the leader's alone
+	Voters        []uint32               `protobuf:"varint,9,rep,packed,name=voters,proto3" json:"voters,omitempty"`                          // nodes, by the newest configuration it knows
+	AheadTimeMs   int64                  `protobuf:"varint,20,opt,name=ahead_time_ms,json=aheadTimeMs,proto3" json:"ahead_time_ms,omitempty"` // its group time, if that is too far ahead of the cluster time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -308,6 +317,13 @@ func (x *ReplicaReport) GetVoters() []uint32 {
 		return x.Voters
 	}
 	return nil
+}
+
+func (x *ReplicaReport) GetAheadTimeMs() int64 {
+	if x != nil {
+		return x.AheadTimeMs
+	}
+	return 0
 }
 
 // OwedReport is what a group has still to do, as its leader's last pass found it.
@@ -755,6 +771,7 @@ type HostReport struct {
 	HugePages     string                 `protobuf:"bytes,4,opt,name=huge_pages,json=hugePages,proto3" json:"huge_pages,omitempty"`  // transparent huge pages: always, madvise, never
 	Cpus          uint32                 `protobuf:"varint,5,opt,name=cpus,proto3" json:"cpus,omitempty"`
 	Memory        uint64                 `protobuf:"varint,6,opt,name=memory,proto3" json:"memory,omitempty"`
+	BootError     string                 `protobuf:"bytes,7,opt,name=boot_error,json=bootError,proto3" json:"boot_error,omitempty"` // why boot is empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -829,6 +846,13 @@ func (x *HostReport) GetMemory() uint64 {
 		return x.Memory
 	}
 	return 0
+}
+
+func (x *HostReport) GetBootError() string {
+	if x != nil {
+		return x.BootError
+	}
+	return ""
 }
 
 // ProcessReport is what the process has used since it started; nodes of one
@@ -922,7 +946,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xd7\x03\n" +
+	"\rReportRequest\"\xf6\x03\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -938,7 +962,9 @@ const file_health_proto_rawDesc = "" +
 	" \x03(\v2\x11.cairn.FillReportR\x05fills\x12\x19\n" +
 	"\bused_pgs\x18\v \x03(\rR\ausedPgs\x12%\n" +
 	"\x04pace\x18\f \x01(\v2\x11.cairn.PaceReportR\x04pace\x12*\n" +
-	"\aorphans\x18\x0e \x01(\v2\x10.cairn.JobReportR\aorphans\"\xee\x01\n" +
+	"\aorphans\x18\x0e \x01(\v2\x10.cairn.JobReportR\aorphans\x12\x1d\n" +
+	"\n" +
+	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\"\x92\x02\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -948,7 +974,8 @@ const file_health_proto_rawDesc = "" +
 	"\x06halted\x18\x06 \x01(\tR\x06halted\x12\x14\n" +
 	"\x05muted\x18\a \x01(\bR\x05muted\x12%\n" +
 	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\x12\x16\n" +
-	"\x06voters\x18\t \x03(\rR\x06voters\"\xc7\x05\n" +
+	"\x06voters\x18\t \x03(\rR\x06voters\x12\"\n" +
+	"\rahead_time_ms\x18\x14 \x01(\x03R\vaheadTimeMs\"\xc7\x05\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -1008,7 +1035,7 @@ const file_health_proto_rawDesc = "" +
 	"dead_bytes\x18\f \x01(\x04R\tdeadBytes\x120\n" +
 	"\n" +
 	"compaction\x18\r \x01(\v2\x10.cairn.JobReportR\n" +
-	"compaction\"\x9e\x01\n" +
+	"compaction\"\xbd\x01\n" +
 	"\n" +
 	"HostReport\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -1018,7 +1045,9 @@ const file_health_proto_rawDesc = "" +
 	"\n" +
 	"huge_pages\x18\x04 \x01(\tR\thugePages\x12\x12\n" +
 	"\x04cpus\x18\x05 \x01(\rR\x04cpus\x12\x16\n" +
-	"\x06memory\x18\x06 \x01(\x04R\x06memory\"\xa0\x01\n" +
+	"\x06memory\x18\x06 \x01(\x04R\x06memory\x12\x1d\n" +
+	"\n" +
+	"boot_error\x18\a \x01(\tR\tbootError\"\xa0\x01\n" +
 	"\rProcessReport\x12\x10\n" +
 	"\x03pid\x18\x01 \x01(\rR\x03pid\x12\x15\n" +
 	"\x06cpu_us\x18\x02 \x01(\x04R\x05cpuUs\x12\x10\n" +

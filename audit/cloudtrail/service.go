@@ -14,6 +14,7 @@ import (
 	"cairn/audit/trail"
 	"cairn/iam"
 	"cairn/iam/access"
+	"cairn/internal/clustertime"
 	"cairn/internal/table"
 	"cairn/kms"
 	"cairn/store"
@@ -28,7 +29,7 @@ type Config struct {
 	IAM        *iam.Service
 	Keys       *kms.Service
 	Region     string
-	Now        func() time.Time // nil: the system's
+	Now        func() time.Time // nil: the cluster time
 	Logger     *slog.Logger
 	Requests   *slog.Logger          // for the line of each request
 	Registerer prometheus.Registerer // nil: no metrics
@@ -72,7 +73,7 @@ func Start(cfg Config) (*Service, error) {
 // open returns a service without its background work.
 func open(cfg Config) (s *Service, err error) {
 	if cfg.Now == nil {
-		cfg.Now = time.Now
+		cfg.Now = clustertime.Now
 	}
 	s = &Service{cfg: cfg, table: table.Open(cfg.Store, "audit"), trails: trail.NewRegistry(cfg.Store), stop: func() {}}
 	s.writer = history.NewWriter(s.table, cfg.Logger)

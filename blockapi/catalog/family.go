@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -71,7 +72,7 @@ const settle = time.Hour
 
 // retire removes a family if nothing is left in it.
 func (c *Catalog) retire(ctx context.Context, f Family) (gone bool, err error) {
-	if time.Since(f.entry.Created.Std()) < settle {
+	if clustertime.Since(f.entry.Created.Std()) < settle {
 		return false, nil
 	}
 	if empty, err := c.empty(ctx, f.NS); err != nil || !empty {

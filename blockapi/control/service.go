@@ -11,6 +11,7 @@ import (
 	"cairn/blockapi/host"
 	"cairn/blockapi/machine"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/kms"
 	"cairn/store"
 )
@@ -70,7 +71,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	return &Service{
 		store: cfg.Store, keys: cfg.Keys, families: machine.NewClient(cfg.Store), catalog: catalog.New(cfg.Store),
-		host: cfg.Host, quota: cfg.Quota, log: cfg.Logger, now: time.Now,
+		host: cfg.Host, quota: cfg.Quota, log: cfg.Logger, now: clustertime.Now,
 		copies:     copies{wake: make(chan struct{}, 1)},
 		registerer: cfg.Registerer,
 		copiedBytes: prometheus.NewCounter(prometheus.CounterOpts{

@@ -14,6 +14,7 @@ import (
 	"cairn/blockapi/permit"
 	"cairn/iam"
 	"cairn/iam/access"
+	"cairn/internal/clustertime"
 )
 
 // Service is the API's name in the credential's scope.
@@ -41,7 +42,7 @@ func New(cfg Config) (*Handler, error) {
 	gate, err := access.New(access.Config{
 		Service: Service, Unsigned: true, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
-	return &Handler{volumes: cfg.Volumes, gate: gate, region: cfg.Region, now: time.Now}, err
+	return &Handler{volumes: cfg.Volumes, gate: gate, region: cfg.Region, now: clustertime.Now}, err
 }
 
 // Close takes the metrics back.

@@ -12,6 +12,7 @@ import (
 	"cairn/blockapi/permit"
 	"cairn/iam"
 	"cairn/iam/access"
+	"cairn/internal/clustertime"
 )
 
 // Service is the API's name in the credential's scope.
@@ -45,7 +46,7 @@ func New(cfg Config) (*Handler, error) {
 	gate, err := access.New(access.Config{
 		Service: Service, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
-	return &Handler{volumes: cfg.Volumes, iam: cfg.IAM, gate: gate, region: cfg.Region, zones: cfg.Zones, nbd: cfg.NBD, now: time.Now}, err
+	return &Handler{volumes: cfg.Volumes, iam: cfg.IAM, gate: gate, region: cfg.Region, zones: cfg.Zones, nbd: cfg.NBD, now: clustertime.Now}, err
 }
 
 // Close takes the metrics back.

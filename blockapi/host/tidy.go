@@ -10,6 +10,7 @@ import (
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
 	"cairn/blockapi/volume"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -74,10 +75,10 @@ func (h *Host) turn(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if len(n.Value) == 9 && time.Since(time.UnixMilli(int64(binary.BigEndian.Uint64(n.Value[1:])))).Abs() < tidyEvery {
+	if len(n.Value) == 9 && clustertime.Since(time.UnixMilli(int64(binary.BigEndian.Uint64(n.Value[1:])))).Abs() < tidyEvery {
 		return false, nil
 	}
-	n.Value = binary.BigEndian.AppendUint64([]byte{tidyFormat}, uint64(time.Now().UnixMilli()))
+	n.Value = binary.BigEndian.AppendUint64([]byte{tidyFormat}, uint64(clustertime.Now().UnixMilli()))
 	err = h.cfg.Catalog.SetNote(ctx, "", n)
 	return err == nil, err
 }

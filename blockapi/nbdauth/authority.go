@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/internal/xgcm"
 )
 
@@ -59,7 +60,7 @@ func (a *Authority) Certificate() *x509.Certificate { return a.cert }
 
 // sign completes and signs the certificate of one end of a connection.
 func (a *Authority) sign(c *x509.Certificate, use x509.ExtKeyUsage, key crypto.PublicKey) (*x509.Certificate, error) {
-	c.NotBefore, c.BasicConstraintsValid = time.Now().Add(-skew), true
+	c.NotBefore, c.BasicConstraintsValid = clustertime.Now().Add(-skew), true
 	c.ExtKeyUsage = []x509.ExtKeyUsage{use}
 	c.KeyUsage = x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment // QEMU before 10.1 wants both
 	der, err := x509.CreateCertificate(rand.Reader, c, a.cert, key, a.key)
@@ -77,7 +78,7 @@ func (a *Authority) ServerCertificate(hello *tls.ClientHelloInfo) (*tls.Certific
 	if err != nil {
 		return nil, err
 	}
-	c := &x509.Certificate{Subject: pkix.Name{CommonName: "cairn volumes"}, NotAfter: time.Now().Add(skew)}
+	c := &x509.Certificate{Subject: pkix.Name{CommonName: "cairn volumes"}, NotAfter: clustertime.Now().Add(skew)}
 	if local, ok := hello.Conn.LocalAddr().(*net.TCPAddr); ok {
 		c.IPAddresses = append(c.IPAddresses, local.IP)
 	}

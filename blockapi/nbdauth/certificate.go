@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -56,7 +57,7 @@ func (a *Authority) Issue(who *iam.Identity, publicKey []byte, life time.Duratio
 	c := &x509.Certificate{
 		Subject:  pkix.Name{CommonName: name[max(len(name)-64, 0):]}, // for people; RFC 5280 allows no more
 		URIs:     []*url.URL{{Scheme: referenceScheme, Opaque: base64.RawURLEncoding.EncodeToString(sealed)}},
-		NotAfter: time.Now().Add(life),
+		NotAfter: clustertime.Now().Add(life),
 	}
 	if who.Session != nil && who.Session.Expires.Before(c.NotAfter) {
 		c.NotAfter = who.Session.Expires
@@ -113,7 +114,7 @@ func (a *Authority) issuedTo(ctx context.Context, c *x509.Certificate, text stri
 	if plain, ok := a.sealer.Open(sealed[1:], c.RawSubjectPublicKeyInfo); !ok || json.Unmarshal(plain, &r) != nil {
 		return nil, nobody(c, "this cluster did not issue it")
 	}
-	return a.users.Resolve(ctx, r, time.Now())
+	return a.users.Resolve(ctx, r, clustertime.Now())
 }
 
 func (a *Authority) account(ctx context.Context, c *x509.Certificate) (*iam.Identity, error) {
@@ -124,7 +125,7 @@ func (a *Authority) account(ctx context.Context, c *x509.Certificate) (*iam.Iden
 	if account.Name != c.Subject.CommonName {
 		return nil, nobody(c, "an account is called by its name")
 	}
-	return a.users.Resolve(ctx, iam.Reference{Account: account.Name, CanonicalID: account.CanonicalID}, time.Now())
+	return a.users.Resolve(ctx, iam.Reference{Account: account.Name, CanonicalID: account.CanonicalID}, clustertime.Now())
 }
 
 func nobody(c *x509.Certificate, why string) error {

@@ -7,6 +7,7 @@ import (
 
 	"cairn/blockapi/nbd"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -100,5 +101,5 @@ func (v *visitor) confirm(ctx context.Context, ref iam.Reference) error {
 func (v *visitor) resolve(ctx context.Context, ref iam.Reference) (*iam.Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	return v.Authority.users.Resolve(ctx, ref, time.Now())
+	return v.Authority.users.Resolve(ctx, ref, clustertime.Now())
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"time"
 
 	"cairn/audit"
 	"cairn/blockapi/catalog"
@@ -14,6 +13,7 @@ import (
 	"cairn/blockapi/nbd"
 	"cairn/blockapi/permit"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -64,7 +64,7 @@ func (v *visitor) account() string {
 
 func (v *visitor) origin() *iam.Origin {
 	address, _, _ := net.SplitHostPort(v.peer.Remote)
-	return &iam.Origin{Time: time.Now(), Address: address, Secure: true, Region: v.Region}
+	return &iam.Origin{Time: clustertime.Now(), Address: address, Secure: true, Region: v.Region}
 }
 
 // context says for whom a volume is opened, whose key must allow that.

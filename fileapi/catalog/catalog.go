@@ -12,6 +12,7 @@ import (
 
 	"cairn/fileapi/machine"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -30,7 +31,7 @@ type Catalog struct {
 
 // New returns the catalogue of a store. It starts nothing; see [Catalog.Run].
 func New(s store.Store, log *slog.Logger) *Catalog {
-	return &Catalog{Day: Day, store: s, log: log, now: time.Now, due: make(chan struct{}, 1)}
+	return &Catalog{Day: Day, store: s, log: log, now: clustertime.Now, due: make(chan struct{}, 1)}
 }
 
 // Filesystem is an entry of the catalogue.

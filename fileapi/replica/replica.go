@@ -7,6 +7,7 @@ import (
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
+	"cairn/internal/clustertime"
 	"cairn/kms"
 	"cairn/store"
 )
@@ -52,7 +53,7 @@ func (r *Replicator) Copy(ctx context.Context, name string) error {
 	if err != nil || to == nil {
 		return err
 	}
-	if now.Round == 0 && time.Since(now.Taken.Std()) < Every {
+	if now.Round == 0 && clustertime.Since(now.Taken.Std()) < Every {
 		return nil
 	}
 	rows := r.files.Rows(to)

@@ -12,6 +12,7 @@ import (
 
 	"cairn/iam"
 	"cairn/iam/sigv4"
+	"cairn/internal/clustertime"
 	"cairn/internal/uri"
 	"cairn/store"
 )
@@ -28,7 +29,7 @@ func (g *Gate) recognize(q *Request) (err error) {
 		return store.Errorf(store.KindInvalid, "read request", "%w", err)
 	}
 	hash := cmp.Or(q.Header.Get("x-amz-content-sha256"), string(sigv4.Unsigned))
-	return g.auth.Recognize(q.Context(), q.signed(hash), time.Now())
+	return g.auth.Recognize(q.Context(), q.signed(hash), clustertime.Now())
 }
 
 // signed returns what the signature covers, with a body of a hash. Clients of all services but
@@ -83,7 +84,7 @@ func readInto(buf []byte, r io.Reader) ([]byte, error) {
 func (g *Gate) identify(q *Request) error {
 	signed := q.signed(hex.EncodeToString(q.Sum[:]))
 	signed.OrUnsigned = g.cfg.Unsigned
-	who, err := g.auth.Authenticate(q.Context(), signed, time.Now())
+	who, err := g.auth.Authenticate(q.Context(), signed, clustertime.Now())
 	if err != nil {
 		return err
 	}

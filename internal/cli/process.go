@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"cairn/audit/cloudtrail"
+	"cairn/internal/bootid"
+	"cairn/internal/clustertime"
 	"cairn/internal/egress"
 	"cairn/internal/obs"
 	"cairn/node"
@@ -73,6 +75,7 @@ func (p *process) run(ctx context.Context) (err error) {
 		return fmt.Errorf("node %s cannot go on: %w", p.cfg.Name, err)
 	case <-ctx.Done():
 		p.log.Info("stopping")
+		p.node.Resign()
 		return nil
 	}
 }
@@ -118,6 +121,14 @@ func (p *process) startNode(ctx context.Context) error {
 	}
 	p.onStop(func() error { p.fabric.Close(); return nil })
 	p.onStop(p.node.Close)
+	p.onStop(func() error { p.node.Resign(); return nil }) // it may have been elected while it drained
+	if p.testClock == "" {                                 // a test clock is days ahead of the clients that sign requests
+		restore := clustertime.Use(p.node.Now)
+		p.onStop(func() error { restore(); return nil })
+	}
+	if _, err := bootid.Read(); err != nil {
+		p.log.Warn("the boot id cannot be read: each restart counts as a power loss, which can leave volumes impaired", "err", err, "next", bootid.Advice)
+	}
 	p.running.Go(func() {
 		if err := p.fabric.Serve(l); err != nil {
 			p.giveUp(fmt.Errorf("serve other nodes: %w", err))

@@ -38,8 +38,9 @@ directory that holds a node already, --found changes nothing; but leave it away
 then, because on one that was lost it would begin another, empty cluster. It
 refuses to where it can tell.
 
-SIGHUP reads the certificates of S3 and NBD again. SIGTERM drains S3, NBD
-and filesystems and stops.`,
+SIGHUP reads the certificates of S3 and NBD again. SIGTERM hands the node's
+Raft leaderships and volumes to other nodes, lets running requests finish, and
+stops.`,
 		Example: "  cairn server --config /etc/cairn/node.yaml --found\n  cairn server --config /etc/cairn/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// testClockFlag names a file with a duration by which the node's clock is ahead. Group time
-// never runs backwards, so that cannot be undone: it is for the clusters of `cairn chaos`,
-// hidden, and no setting, so that no configuration file or environment can bring it.
+// testClockFlag names a file with a duration by which the node's system clock is ahead. If
+// most nodes have one, data expires by it: it is for the clusters of `cairn chaos`, hidden,
+// and no setting, so that no configuration file or environment can bring it.
 const testClockFlag = "unsafe-test-clock"
 
 // clock returns the node's clock. It follows the file of testClockFlag until ctx ends.

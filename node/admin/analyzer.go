@@ -2,9 +2,9 @@ package admin
 
 import (
 	"net/http"
-	"time"
 
 	"cairn/iam/analyzer"
+	"cairn/internal/clustertime"
 	"cairn/store"
 )
 
@@ -30,5 +30,5 @@ func explain(r *http.Request, a *analyzer.Analyzer) (any, error) {
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
-	return a.Explain(r.Context(), q, time.Now())
+	return a.Explain(r.Context(), q, clustertime.Now())
 }

@@ -2,8 +2,8 @@ package admin
 
 import (
 	"net/http"
-	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/replication"
@@ -18,5 +18,5 @@ func (s *Server) bucketReplication(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return replication.StatusOf(r.Context(), machine.NewClient(n.Store()), b, time.Now())
+	return replication.StatusOf(r.Context(), machine.NewClient(n.Store()), b, clustertime.Now())
 }

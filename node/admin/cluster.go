@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/node"
 	"cairn/node/health"
 	"cairn/store"
@@ -149,5 +150,5 @@ func (s *Server) invite(r *http.Request) (any, error) {
 		return nil, err
 	}
 	token, err := n.Token(life)
-	return Token{Token: token, Expires: time.Now().Add(life).UTC()}, err
+	return Token{Token: token, Expires: clustertime.Now().Add(life).UTC()}, err
 }

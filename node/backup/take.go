@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/clustertime"
 	"cairn/internal/killpoint"
 	"cairn/node/fabric"
 	"cairn/node/pki"
@@ -40,7 +41,7 @@ type Object struct {
 // Take makes a backup of a formed cluster; every group needs a quorum. It hands put one
 // object after the other, which must become durable in that order.
 func (c Cluster) Take(ctx context.Context, put func(Object) error) (*Manifest, error) {
-	m := &Manifest{Taken: time.Now().UTC().Truncate(time.Second), Cluster: hex.EncodeToString(c.Root.View().Cluster().ClusterId)}
+	m := &Manifest{Taken: clustertime.Now().UTC().Truncate(time.Second), Cluster: hex.EncodeToString(c.Root.View().Cluster().ClusterId)}
 	m.ID = Prefix + m.Taken.Format("20060102-150405-") + rand.Text()[:8]
 	snaps, err := cut(ctx, c.Fabric, c.Root)
 	if err != nil {

@@ -48,12 +48,13 @@ const (
 
 // Client puts and gets blobs. It is safe for concurrent use.
 type Client struct {
-	shards Shards
-	view   *root.View
-	live   *root.Live
-	sync   func(context.Context) error
-	writer uint32
-	clock  func() time.Time
+	shards  Shards
+	view    *root.View
+	live    *root.Live
+	sync    func(context.Context) error
+	writer  uint32
+	clock   func() time.Time
+	created func() time.Time
 
 	killpoint killpoint.Hook
 
@@ -85,6 +86,8 @@ type Config struct {
 	// Writer is the number the root gave to this process; ids are made of it.
 	Writer uint32
 	Clock  func() time.Time
+	// Created dates new blobs, and may block; nil means Clock.
+	Created func() time.Time
 
 	Killpoint killpoint.Hook // nil but in tests
 }
@@ -92,9 +95,12 @@ type Config struct {
 // New returns a client. Close it.
 func New(cfg Config) *Client {
 	life, stop := context.WithCancel(context.Background())
+	if cfg.Created == nil {
+		cfg.Created = cfg.Clock
+	}
 	return &Client{
 		shards: cfg.Shards, view: cfg.View, live: cfg.Live, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
-		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
+		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life, created: cfg.Created,
 	}
 }
 
@@ -107,7 +113,7 @@ func (c *Client) Close() {
 // newID makes a blob id in a placement group. The id is unique as long as the
 // writer number is: the sequence restarts only with a new number.
 func (c *Client) newID(pg placement.PGID) store.BlobID {
-	created := store.TimeOf(c.clock()).CreatedSeconds()
+	created := store.TimeOf(c.created()).CreatedSeconds()
 	return store.MakeBlobID(uint32(pg), uint32(max(created, 0)), c.writer, c.seq.Add(1))
 }
 

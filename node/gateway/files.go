@@ -20,6 +20,7 @@ import (
 	"cairn/fileapi/lifecycle"
 	"cairn/fileapi/replica"
 	"cairn/iam"
+	"cairn/internal/clustertime"
 	"cairn/kms"
 	"cairn/node/pki"
 	"cairn/node/remote"
@@ -79,7 +80,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	if cfg.Addr != "" {
 		f.server, err = remote.Start(remote.Config{
 			Addr: cfg.Addr, TLS: cfg.Credentials.TLS(), Store: cfg.Store, Users: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region,
-			Key: cfg.Key, Audit: cfg.Audit, Standbys: f.targets.standbys, Clock: time.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
+			Key: cfg.Key, Audit: cfg.Audit, Standbys: f.targets.standbys, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
 		})
 		if err != nil {
 			f.API.Close()

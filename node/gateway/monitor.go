@@ -4,12 +4,12 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/iam"
 	"cairn/iam/access"
+	"cairn/internal/clustertime"
 	"cairn/monitor"
 	"cairn/monitor/alarm"
 	"cairn/monitor/cloudwatch"
@@ -48,7 +48,7 @@ type Monitor struct {
 // StartMonitor begins to report on volumes and filesystems.
 func StartMonitor(cfg MonitorConfig) (*Monitor, error) {
 	s, err := monitor.New(monitor.Config{
-		Store: cfg.Store, IAM: cfg.IAM, Targets: alarmTargets{cfg.Targets}, Region: cfg.Region, Now: time.Now,
+		Store: cfg.Store, IAM: cfg.IAM, Targets: alarmTargets{cfg.Targets}, Region: cfg.Region, Now: clustertime.Now,
 		Surveys: []monitor.Survey{sources.Buckets(cfg.Store), sources.Filesystems(cfg.Store, cfg.Files.Catalog)},
 		Logger:  cfg.Logger, Registerer: cfg.Registerer,
 	})

@@ -25,6 +25,8 @@ var checks = []check{
 	{"debts", okDebts, findDebts},
 	{"deletes", okDeletes, findDeletes},
 	{"clocks", okClocks, findClocks},
+	{"group-time", okGroupTime, findGroupTime},
+	{"boot-id", okBootID, findBootID},
 	{"versions", okVersions, findVersions},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},

@@ -144,8 +144,7 @@ func findDeletes(v *view) []Condition {
 	}}
 }
 
-// maxSkew is what clocks may differ by. Correctness does not rest on them, but
-// signatures, expiry dates and logs do.
+// maxSkew is what a clock may differ by from the cluster time.
 const maxSkew = 500 * time.Millisecond
 
 func okClocks(v *view) string {
@@ -166,11 +165,11 @@ func findClocks(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Name: "clock-skew", Severity: Warning, Affected: []string{n.Name},
-			What: fmt.Sprintf("the clock of %s is %s off that of %s", n.Name, r.Skew.Round(time.Millisecond), v.From),
-			Next: "run a time service on both (chrony, systemd-timesyncd)",
+			What: fmt.Sprintf("the clock of %s is %s off the cluster time", n.Name, r.Skew.Round(time.Millisecond)),
+			Next: "run a time service on it (chrony, systemd-timesyncd); meanwhile the node uses the time of the majority",
 		}
 		if r.Skew.Abs() > time.Minute {
-			c.Severity = Critical // signed requests are refused at 15 minutes
+			c.Severity = Critical // one more such clock may be a majority
 		}
 		out = append(out, c)
 	}

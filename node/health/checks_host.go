@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 
+	"cairn/internal/bootid"
 	pb "cairn/proto"
 )
 
@@ -54,5 +55,21 @@ func findHugePages(v *view) (out []Condition) {
 			Next: "echo madvise > /sys/kernel/mm/transparent_hugepage/enabled",
 		})
 	})
+	return out
+}
+
+func okBootID(*view) string { return "every node can read its host's boot id" }
+
+// findBootID reports nodes that cannot tell a restart of their process from a power loss.
+func findBootID(v *view) (out []Condition) {
+	for _, n := range v.allNodes() {
+		if h := v.ReportOf(uint32(n.ID)).GetHost(); h.GetBootError() != "" {
+			out = append(out, Condition{
+				Name: "boot-id-hidden", Severity: Warning, Later: true, Affected: []string{n.Name},
+				What: fmt.Sprintf("%s cannot read the boot id (%s): each restart counts as a power loss, which can leave volumes impaired", n.Name, h.GetBootError()),
+				Next: bootid.Advice,
+			})
+		}
+	}
 	return out
 }

@@ -19,13 +19,16 @@ func okRoot(v *view) string {
 // findRoot is about the root group's leader: without one, topology, names and
 // repairs stand still, while reads and writes of data go on.
 func findRoot(v *view) []Condition {
-	if v.LiveAge <= staleAfter {
+	if !v.liveStale() {
 		return nil
 	}
-	since := v.Now.Add(-v.LiveAge)
+	since, silence := v.Now.Add(-v.LiveAge), "for "+v.LiveAge.Round(time.Second).String()
+	if v.RootUnheard {
+		silence = fmt.Sprintf("since %s started %s ago", v.From, v.LiveAge.Round(time.Second))
+	}
 	return []Condition{{
 		Name: "root-silent", Severity: Critical, Since: timeOf(since), Affected: []string{"root"},
-		What: fmt.Sprintf("the root group has not answered for %s: buckets, accounts, topology and repairs stand still; data goes on", v.LiveAge.Round(time.Second)),
+		What: fmt.Sprintf("the root group has not answered %s: buckets, accounts, topology and repairs stand still; data goes on", silence),
 		Next: "bring back nodes of the root group until a majority runs; `cairn status` shows which they are",
 	}}
 }

@@ -2,12 +2,14 @@ package health
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/clustertime"
 	"cairn/node/fabric"
 	"cairn/node/root"
 	"cairn/placement"
@@ -34,6 +36,9 @@ type Facts struct {
 	Liveness map[placement.NodeID]NodeLive
 	Beats    map[placement.DiskID]*pb.DiskBeat
 	LiveAge  time.Duration // how old Liveness and Beats are
+	// RootUnheard is set if the root has not answered since the node started. LiveAge is
+	// then the time since the start.
+	RootUnheard bool
 
 	Reports map[placement.NodeID]*Report
 }
@@ -48,7 +53,7 @@ type NodeLive struct {
 type Report struct {
 	*pb.ReportReply
 	Err  error
-	Skew time.Duration // its clock minus ours, corrected by half the round trip
+	Skew time.Duration // its clock minus the cluster time, corrected by half the round trip
 	RTT  time.Duration
 }
 
@@ -57,7 +62,7 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	view, live := c.View(), c.Live()
 	epoch, _ := view.Epoch()
 	facts := &Facts{
-		Now: time.Now(), Asked: f.Self(), Epoch: epoch,
+		Now: clustertime.Now(), Asked: f.Self(), Epoch: epoch,
 		Cluster: view.Cluster(), Nodes: view.Nodes(), Disks: view.Disks(), Policies: view.Policies(), Groups: view.Groups(),
 		Names: countNames(view), Plan: view.Plan(),
 		Liveness: map[placement.NodeID]NodeLive{}, Beats: map[placement.DiskID]*pb.DiskBeat{},
@@ -65,7 +70,7 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	for _, pg := range view.PGs() {
 		facts.PGs = append(facts.PGs, *pg)
 	}
-	facts.LiveAge = live.Age(facts.Now)
+	facts.LiveAge = live.Age(time.Now())
 	for _, n := range facts.Nodes {
 		id := placement.NodeID(n.Id)
 		state, since := live.Node(id)
@@ -77,8 +82,47 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 		}
 	}
 	facts.Reports = ask(ctx, f, facts.Nodes)
+	own := facts.Reports[facts.Asked]
+	if own == nil { // the node does not have the map yet
+		own = askOne(ctx, f, facts.Asked)
+	}
+	facts.relateTo(own)
 	return facts
 }
+
+// neverHeard is an age that only the zero time has.
+const neverHeard = time.Duration(math.MaxInt64)
+
+// relateTo expresses skews in the cluster time of the asking node, whose report own is, and
+// counts the silence of a root that it has never heard from its start.
+func (f *Facts) relateTo(own *Report) {
+	if f.LiveAge == neverHeard {
+		f.RootUnheard, f.LiveAge = true, 0
+		if own.Err == nil {
+			f.LiveAge = max(time.Since(time.UnixMilli(own.StartedMs)), 0)
+		}
+	}
+	if own.Err != nil {
+		return
+	}
+	base, rtt := own.Skew, own.RTT
+	offset := time.UnixMilli(own.ClockMs).Sub(time.UnixMilli(own.ClusterMs))
+	for _, r := range f.Reports {
+		if r.Err == nil {
+			r.Skew = addDurations(addDurations(r.Skew, -base), offset)
+			r.RTT += rtt
+		}
+	}
+}
+
+// addDurations adds without overflowing, as a clock can be wrong by centuries.
+func addDurations(a, b time.Duration) time.Duration {
+	var zero time.Time
+	return zero.Add(a).Add(b).Sub(zero)
+}
+
+// liveStale reports whether Liveness and Beats are too old to say anything about now.
+func (f *Facts) liveStale() bool { return f.RootUnheard || f.LiveAge > staleAfter }
 
 // ask calls all nodes at once.
 func ask(ctx context.Context, f fabric.Fabric, nodes []*pb.NodeRow) map[placement.NodeID]*Report {

@@ -11,6 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/bootid"
+	"cairn/node/clock"
 	"cairn/node/data/disk"
 	"cairn/node/fabric"
 	"cairn/node/fill"
@@ -32,6 +34,7 @@ type Source struct {
 	Node    placement.NodeID
 	Build   string
 	Started time.Time
+	Clock   *clock.Clock
 	Host    *raftgroup.Host
 	Groups  func() []*raftgroup.Group // all replicas of the node
 	Disks   func() []*disk.Disk
@@ -82,7 +85,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 		})
 	}
 	r.UsedPgs = s.usedPGs(ctx)
-	r.ClockMs = time.Now().UnixMilli() // last, so that it is as new as the answer
+	r.ClockMs, r.ClusterMs = s.Clock.System().UnixMilli(), s.Clock.Now().UnixMilli() // last, so that they are as new as the answer
 	return r
 }
 
@@ -112,6 +115,9 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 		if m.Voter {
 			r.Voters = append(r.Voters, uint32(m.Node))
 		}
+	}
+	if g.Ahead() {
+		r.AheadTimeMs = int64(g.Time())
 	}
 	if st.Halted != nil {
 		r.Halted = st.Halted.Error()
@@ -153,6 +159,7 @@ func processReport() *pb.ProcessReport {
 // is not judged.
 func hostReport() *pb.HostReport {
 	h := &pb.HostReport{Cpus: hostFixed().cpus, Memory: hostFixed().memory, Host: hostFixed().name, Boot: hostFixed().boot}
+	h.BootError = hostFixed().bootError
 	var lim unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &lim) == nil {
 		h.OpenFiles = lim.Cur
@@ -165,6 +172,7 @@ func hostReport() *pb.HostReport {
 
 type hostConst struct {
 	name, boot string
+	bootError  string
 	cpus       uint32
 	memory     uint64
 }
@@ -172,7 +180,10 @@ type hostConst struct {
 // hostFixed is what does not change while the process runs.
 var hostFixed = sync.OnceValue(func() (h hostConst) {
 	h.name, _ = os.Hostname()
-	h.boot = strings.TrimSpace(readFile("/proc/sys/kernel/random/boot_id"))
+	var err error
+	if h.boot, err = bootid.Read(); err != nil {
+		h.bootError = err.Error()
+	}
 	h.cpus = uint32(cpus())
 	var si unix.Sysinfo_t
 	if unix.Sysinfo(&si) == nil {

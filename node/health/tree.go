@@ -85,7 +85,7 @@ func (f *Facts) node(row *pb.NodeRow) Node {
 // nodeState is the leader's opinion, or, if that is too old to say anything about
 // now, whether the node answers.
 func (f *Facts) nodeState(id placement.NodeID) (string, time.Time) {
-	if f.LiveAge <= staleAfter {
+	if !f.liveStale() {
 		l, ok := f.Liveness[id]
 		if !ok {
 			return root.Unknown.String(), time.Time{}
@@ -143,7 +143,7 @@ func (f *Facts) live(id placement.DiskID) bool {
 			continue
 		}
 		b := f.Beats[id]
-		return f.up(placement.NodeID(d.Node)) && (b == nil && f.LiveAge > staleAfter || b != nil && counts(b.Health))
+		return f.up(placement.NodeID(d.Node)) && (b == nil && f.liveStale() || b != nil && counts(b.Health))
 	}
 	return false
 }

@@ -23,9 +23,14 @@ func quorumWords(m placement.Margin) string {
 	return "works, and survives no further loss"
 }
 
+const tenYears Seconds = 3650 * 24 * 3600
+
 // Rough writes a duration in one unit: 40s, 3h, 12d.
 func (s Seconds) Rough() string {
-	d := time.Duration(s * Seconds(time.Second))
+	if !(s < tenYears) { // also an estimate without a rate, which no Duration can hold
+		return "over 10y"
+	}
+	d := time.Duration(max(s, 0) * Seconds(time.Second))
 	switch {
 	case d < time.Minute:
 		return fmt.Sprintf("%.0fs", max(d.Seconds(), 0))

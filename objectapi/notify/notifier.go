@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/objectapi/bucket"
 	"cairn/objectapi/jobs"
 	"cairn/objectapi/machine"
@@ -60,7 +61,7 @@ func Set(docs *bucket.Docs, c *Config) (err error) {
 func (n *Notifier) Settle(ctx context.Context, b *bucket.Bucket) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	recent := func(f *machine.Feed) bool { return time.Since(f.Oldest.Std()) < settleTime }
+	recent := func(f *machine.Feed) bool { return clustertime.Since(f.Oldest.Std()) < settleTime }
 	for b.Has(bucket.FieldNotification) {
 		// In this order, or an event could pass from one to the other unseen.
 		rows, _, err := n.Rows.Outbox(ctx, b.NS(), machine.Events, nil, 1)
