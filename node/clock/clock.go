@@ -70,13 +70,11 @@ const (
 	agreed               // a majority has agreed, in this round or before
 )
 
-// New returns a clock that answers other nodes. It has no cluster time until [Clock.Run]
-// has found one.
+// New returns a clock that has no cluster time until [Clock.Run] has found one.
 func New(cfg Config) *Clock {
 	c := &Clock{cfg: cfg, start: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
 	system := c.readSystem().origin
 	c.state.Store(&state{system: system, cluster: system})
-	cfg.Fabric.Handle(MethodRead, c.serve)
 	return c
 }
 
@@ -178,8 +176,9 @@ func (c *Clock) pollSoon() {
 	}
 }
 
-// Run keeps the cluster time up to date until ctx ends.
+// Run answers other nodes, and keeps the cluster time up to date until ctx ends. Call it once.
 func (c *Clock) Run(ctx context.Context) {
+	c.cfg.Fabric.Handle(MethodRead, c.serve)
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	wrong := false

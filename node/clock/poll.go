@@ -55,7 +55,7 @@ func (c *Clock) readSystem() reading {
 	before := time.Since(c.start)
 	system := c.System().Round(0) // origins compare by wall time
 	slack := (time.Since(c.start) - before) / 2
-	return reading{node: c.cfg.Fabric.Self(), origin: system.Add(-before - slack), slack: slack}
+	return reading{origin: system.Add(-before - slack), slack: slack}
 }
 
 // readPeer returns nil if the node does not answer in time.
@@ -91,6 +91,7 @@ func (c *Clock) poll(ctx context.Context, calls *sync.WaitGroup, starting bool) 
 		}
 	}
 	r := &round{own: c.readSystem(), voters: voters, panel: asked[:min(len(asked), max(minPanel, len(voters)))]}
+	r.own.node = c.cfg.Fabric.Self()
 	if starting {
 		r.floor = c.cfg.Floor().Add(-time.Since(c.start))
 	} else {
