@@ -123,15 +123,19 @@ const (
 
 var benchNS = store.MakeNS(store.KindObject, 9)
 
-func newBench(t *testing.T) *bench {
+func newBench(t *testing.T, changes ...func(*bench, *raftgroup.Options)) *bench {
 	b := &bench{t: t, view: root.NewView()}
 	b.now.Store(store.Epoch2020.AddDate(6, 0, 0).UnixMilli())
 	f := fabric.NewNetwork().Join(1)
 	inc := raftgroup.Incarnation{1}
-	host, err := raftgroup.Open(raftgroup.Options{
+	opts := raftgroup.Options{
 		Dir: "d", FS: vfs.NewMem(), Fabric: f, Incarnation: inc, HeartbeatTimeout: 50 * time.Millisecond,
 		Clock: func() time.Time { return time.UnixMilli(b.now.Load()) },
-	})
+	}
+	for _, change := range changes {
+		change(b, &opts)
+	}
+	host, err := raftgroup.Open(opts)
 	require.NoError(t, err)
 	t.Cleanup(func() { f.Close(); host.Close() })
 	b.srv = NewServer(host, b.view, f, slog.New(slog.DiscardHandler), oneRef{})
