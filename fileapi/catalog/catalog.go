@@ -141,6 +141,9 @@ func taken(name, hint string) error {
 // format makes the root directory, if there is none.
 func (c *Catalog) format(ctx context.Context, f *Filesystem) error {
 	_, err := c.Rows(f).Format(ctx, &machine.Format{Mode: 0o755})
+	if err == nil { // from the first write on, not from the first pass of compaction
+		_, err = c.Rows(f).IndexBlobs(ctx)
+	}
 	if store.ReasonOf(err) == machine.ReasonDeleted { // and its entry is not marked yet
 		return taken(f.Name, onItsWay)
 	}

@@ -103,17 +103,18 @@ func (m *mover) chunk(ctx context.Context, x *machine.Transition, k *machine.Chu
 	if err := m.Read(ctx, extents, data); err != nil {
 		return err
 	}
-	b, err := m.Data.Put(ctx, m.Rows.Owner(x.Ino), classes[x.To], data)
+	b, err := m.Data.Put(ctx, m.Rows.Owner(x.Ino), x.To.Class(), data)
 	if err != nil {
 		return err
 	}
-	return m.Rows.MoveChunk(ctx, &machine.MoveChunk{ChunkCopy: machine.ChunkCopy{
+	err = m.Rows.MoveChunk(ctx, &machine.MoveChunk{ChunkCopy: machine.ChunkCopy{
 		Ino: x.Ino, Chunk: k.Chunk, Version: k.Version, Slices: slices, Blobs: []store.Placed{b},
 	}})
+	if err != nil {
+		_ = m.Rows.Discard(ctx, x.Ino, b) // else the orphan scan finds it
+	}
+	return err
 }
-
-// classes are how the tiers are stored.
-var classes = [...]store.Class{machine.TierStandard: store.ClassStandard, machine.TierIA: store.ClassEconomy, machine.TierArchive: store.ClassArchive}
 
 // stretches returns the slices of a blob that has what the first n extents have in blobs. A command
 // has room for so many; the rest of a chunk in more pieces stays where it is.

@@ -18,6 +18,7 @@ func (e *env) audit() {
 		a.read()
 		a.names()
 		a.data()
+		a.blobIndex()
 		a.totals()
 		a.sessions()
 		return nil

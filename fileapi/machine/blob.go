@@ -29,10 +29,20 @@ type blobChange struct {
 	ref          store.Ref
 	home         Ino
 	names, bytes int64
+
+	// Of one version of one chunk, for the tracker:
+	place Place
+	sign  int64 // 1: the version is added; -1: removed
+	spans []Span
+	alone bool // the version refers to no other blob
+
+	// Of the sum, once commitBlob has changed the blob's row:
+	row   *blobRec
+	fresh bool // it had none
 }
 
 // count adds what a chunk row names, or takes it away.
-func (d *data) count(n Ino, r *chunkRec, sign int64) {
+func (d *data) count(p Place, r *chunkRec, sign int64) {
 	if r == nil || len(r.blobs) == 0 {
 		return
 	}
@@ -40,16 +50,17 @@ func (d *data) count(n Ino, r *chunkRec, sign int64) {
 	for i, s := range r.blobs {
 		home := s.home
 		if home == 0 {
-			home = n
+			home = p.Ino
 		}
 		s.place = uint32(i)
-		d.blobs = append(d.blobs, &blobChange{ref: s.ref, home: home})
+		d.blobs = append(d.blobs, &blobChange{ref: s.ref, home: home, place: p, sign: sign, alone: len(r.blobs) == 1})
 	}
 	for i := range r.extents {
 		if e := &r.extents[i]; !e.src.inline() {
 			b := d.blobs[first+int(e.src.place)]
 			b.names += sign
 			b.bytes += sign * int64(e.len)
+			b.spans = append(b.spans, Span{e.at, e.len})
 		}
 	}
 }
@@ -62,14 +73,37 @@ func (d *data) commit() error {
 			return err
 		}
 	}
+	if len(d.blobs) == 0 && len(d.laid) == 0 {
+		return nil
+	}
+	state, err := d.c.compaction()
+	if err != nil {
+		return err
+	}
+	if state.Round > 0 {
+		if err := d.discardOverwritten(); err != nil {
+			return err
+		}
+	}
+	t := &tracker{c: d.c, state: state}
+	return d.eachBlob(func(changes []*blobChange, sum *blobChange) error {
+		if err := d.commitBlob(sum); err != nil {
+			return err
+		}
+		return t.track(changes, sum)
+	})
+}
+
+// eachBlob calls f with the changes of each blob, and their sum.
+func (d *data) eachBlob(f func(changes []*blobChange, sum *blobChange) error) error {
 	slices.SortStableFunc(d.blobs, func(a, b *blobChange) int { return slices.Compare(a.ref.Blob[:], b.ref.Blob[:]) })
 	for i := 0; i < len(d.blobs); {
-		sum := *d.blobs[i]
+		first, sum := i, *d.blobs[i]
 		for i++; i < len(d.blobs) && d.blobs[i].ref.Blob == sum.ref.Blob; i++ {
 			sum.names += d.blobs[i].names
 			sum.bytes += d.blobs[i].bytes
 		}
-		if err := d.commitBlob(&sum); err != nil {
+		if err := f(d.blobs[first:i], &sum); err != nil {
 			return err
 		}
 	}
@@ -95,8 +129,9 @@ func (d *data) commitBlob(b *blobChange) error {
 		if err := d.c.tx.Ref(id); err != nil {
 			return err
 		}
-		r = &blobRec{len: b.ref.Len, crc: b.ref.CRC}
+		r, b.fresh = &blobRec{len: b.ref.Len, crc: b.ref.CRC}, true
 	}
+	b.row = r
 	r.names += uint64(b.names)
 	r.bytes += uint64(b.bytes)
 	if r.names > 0 {
@@ -126,7 +161,7 @@ func (d *data) commitChunk(k *chunk) error {
 			return err
 		}
 		if !kept { // else a snapshot goes on naming them
-			d.count(k.n, k.was, -1)
+			d.count(Place{k.n, k.no}, k.was, -1)
 		}
 		for _, s := range k.was.inline {
 			if !slices.ContainsFunc(k.inline, func(o *source) bool { return o.number == s.number }) {
@@ -134,7 +169,7 @@ func (d *data) commitChunk(k *chunk) error {
 			}
 		}
 	}
-	d.count(k.n, &k.chunkRec, 1)
+	d.count(Place{k.n, k.no}, &k.chunkRec, 1)
 	for _, s := range k.inline {
 		if s.fresh {
 			d.c.put(colInline, k.n, be32(k.no, s.number), &valueRec{s.data})

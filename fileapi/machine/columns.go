@@ -77,6 +77,16 @@ const (
 	// colLifecycle has one row, under the root, if the filesystem ever had rules for its tiers:
 	// no suffix, a [Lifecycle].
 	colLifecycle store.Col = 0x17
+
+	// colCompaction has one row, under the root, once the blob index is maintained: no suffix,
+	// a [Compaction].
+	colCompaction store.Col = 0x30
+	// colBlobIndex counts the versions of each chunk that refer to a blob, under the blob's home:
+	// suffix BlobID, ino u64, chunk u32; a countRec.
+	colBlobIndex store.Col = 0x31
+	// colCandidate has the blobs that may be worth rewriting, under the root: suffix home u64,
+	// BlobID; a candidateRec.
+	colCandidate store.Col = 0x32
 )
 
 // Ino numbers an inode: 40 bits of a block, 24 bits within it. A directory is

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"slices"
 
 	"cairn/store"
@@ -14,6 +15,7 @@ type data struct {
 	index  map[chunkAddress]*chunk
 	blobs  []*blobChange
 	placed []store.Placed // blobs that the command brings
+	laid   []piece        // of such a command, the pieces in blobs; see discardOverwritten
 }
 
 type chunkAddress struct {
@@ -113,6 +115,9 @@ type piece struct {
 func (d *data) lay(x *inode, p piece) error {
 	if p.home == x.Ino {
 		p.home = 0
+	}
+	if p.data == nil && len(d.placed) > 0 {
+		d.laid = append(d.laid, piece{ref: p.ref, home: cmp.Or(p.home, x.Ino)})
 	}
 	for p.len > 0 {
 		k, err := d.chunk(x, uint32(p.off/ChunkSize))

@@ -68,7 +68,7 @@ func deleted() error {
 // row of colFS stays, and says that the filesystem was ended.
 var erased = []store.Col{
 	colSession, colNewest, colTrashTime, colMeter, colLifecycle, colTrash, colSnapshot, colKept, colOld, colInode, colEntry, colOrder, colChunk, colInline, colBlob, colXattr, colParent,
-	colLock, colLease, colOpen, colHeld, colOrphan, colUser,
+	colLock, colLease, colOpen, colHeld, colOrphan, colUser, colCompaction, colBlobIndex, colCandidate,
 }
 
 // erase removes up to Max rows, from a place on. What is before that is gone for good.

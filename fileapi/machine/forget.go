@@ -17,7 +17,7 @@ func (c *change) forgetSnapshot() (more bool, err error) {
 	var gone *snapshotRec
 	first := uint32(0)
 	err = c.eachSnapshot(func(slot uint32, r *snapshotRec) (bool, error) {
-		if r.deleted && (s.base == 0 || r.id <= s.base) { // see follow.go
+		if s.forgettable(r) {
 			gone, first = r, slot
 		}
 		return gone != nil, nil
@@ -51,6 +51,11 @@ func (c *change) forgetSnapshot() (more bool, err error) {
 	return true, nil
 }
 
+// forgettable reports whether a snapshot is deleted and no replication needs it; see follow.go.
+func (r *newestRec) forgettable(s *snapshotRec) bool {
+	return s.deleted && (r.base == 0 || s.id <= r.base)
+}
+
 // pass takes a version from a snapshot and gives it to another, if that has it too. It
 // returns how much work that was.
 func (c *change) pass(from, to SnapshotID, n Ino, col store.Col, suffix []byte) (work int, err error) {
@@ -71,7 +76,7 @@ func (c *change) pass(from, to SnapshotID, n Ino, col store.Col, suffix []byte) 
 		if err := decodeRow(old, r, "chunk row"); err != nil {
 			return 0, err
 		}
-		c.data.count(n, r, -1)
+		c.data.count(Place{n, suffix32(suffix)}, r, -1)
 		work += len(r.extents) / FewExtents
 	}
 	c.delete(colOld, n, at)

@@ -65,10 +65,11 @@ func (f *dataFile) byteAt(p uint64, age int) byte {
 
 type dataModel struct {
 	*env
-	files []*dataFile
-	past  map[string][]frozen // by snapshot
-	stamp int
-	count int
+	files  []*dataFile
+	past   map[string][]frozen // by snapshot
+	stamp  int
+	count  int
+	copied *Relocate // not switched yet
 }
 
 // TestDataModel runs random changes of the bytes of files.
@@ -83,8 +84,11 @@ func TestDataModel(t *testing.T) {
 			"create": m.create, "write": m.write, "write more": m.write, "append": m.append, "truncate": m.truncate,
 			"punch": m.punch, "shift": m.shift, "copy": m.copy, "compact": m.compact, "remove": m.removeFile,
 			"snapshot": m.snapshot, "delete snapshot": m.forget, "restore": m.restore, "": m.check,
+			"index": m.index, "relocate": m.relocate, "relocate more": m.relocate,
 		})
 		m.audit()
+		m.compactAll()
+		m.check(t)
 		for _, f := range m.files {
 			require.NoError(t, m.env.remove(Root, f.name, false))
 		}

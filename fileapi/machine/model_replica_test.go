@@ -183,6 +183,7 @@ func TestReplicaDataModel(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"create": m.create, "write": m.write, "append": m.append, "truncate": m.truncate,
 			"punch": m.punch, "shift": m.shift, "copy range": m.copy, "compact": m.compact, "remove": m.removeFile,
+			"relocate": m.relocate, "index replica": func(*rapid.T) { c.to.compactAll() },
 			"snapshot": m.snapshot, "delete snapshot": m.forget, "restore": m.restore,
 			"copy": c.step, "copy much": func(t *rapid.T) { repeat(t, c.step) }, "lag": c.lag, "reap": func(*rapid.T) { c.to.reap() }, "": compare,
 		})

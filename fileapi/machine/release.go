@@ -66,7 +66,7 @@ func (c *change) takeBack(base SnapshotID, p rowPlace) (work int, err error) {
 	case colChunk:
 		var r *chunkRec
 		if r, err = load[chunkRec](c.view, colChunk, p.ino, p.suffix, "chunk row"); r != nil {
-			c.data.count(p.ino, r, -1)
+			c.data.count(Place{p.ino, suffix32(p.suffix)}, r, -1)
 			work += len(r.extents) / FewExtents
 		}
 	}

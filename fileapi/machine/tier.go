@@ -19,6 +19,11 @@ const (
 // String returns what the tier is called, as by Amazon EFS.
 func (t Tier) String() string { return [...]string{"standard", "ia", "archive"}[t] }
 
+// Class returns the storage class of the tier's blobs.
+func (t Tier) Class() store.Class {
+	return [...]store.Class{store.ClassStandard, store.ClassEconomy, store.ClassArchive}[t]
+}
+
 // TierLeast is how many bytes a file has at least that moves to another tier: a smaller one
 // would gain nothing.
 const TierLeast = 128 << 10

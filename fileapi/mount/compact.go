@@ -76,6 +76,9 @@ func (fs *FS) compact(ctx context.Context, p machine.Place) error {
 			Ino: p.Ino, Chunk: p.Chunk, Version: k.Version, Slices: slices, Blobs: []store.Placed{b},
 		}})
 	})
+	if err != nil { // under random writes most attempts lose the race, each with a whole chunk
+		_ = fs.rows.Discard(ctx, p.Ino, b) // else the orphan scan finds it
+	}
 	return err
 }
 
