@@ -72,6 +72,13 @@ const (
 	opStage   opcode = 66
 	opUnstage opcode = 67
 	opGather  opcode = 68
+
+	opClaimCompaction opcode = 80
+	opIndexBlobs      opcode = 81
+	opSweep           opcode = 82
+	opDropCandidates  opcode = 83
+	opRelocate        opcode = 84
+	opDiscard         opcode = 85
 )
 
 // The queries.
@@ -108,6 +115,10 @@ const (
 	queryLoad        opcode = 160
 	queryLifecycle   opcode = 161
 	queryTransitions opcode = 162
+
+	queryBacklog    opcode = 170
+	queryCandidates opcode = 171
+	queryBlobUse    opcode = 172
 )
 
 // commands are all commands by their number. Those that only let go of something
@@ -178,6 +189,13 @@ var commands = wire.Table[opcode, command]{
 		opStage:   {Name: "stage", Make: func() command { return &Stage{} }},
 		opUnstage: {Name: "end stage", Frees: true, Make: func() command { return &Unstage{} }},
 		opGather:  {Name: "gather", Make: func() command { return &Gather{} }},
+
+		opClaimCompaction: {Name: "claim compaction", Frees: true, Make: func() command { return &ClaimCompaction{} }},
+		opIndexBlobs:      {Name: "index blobs", Make: func() command { return &indexBlobs{} }},
+		opSweep:           {Name: "sweep", Frees: true, Make: func() command { return &sweep{} }},
+		opDropCandidates:  {Name: "drop candidates", Frees: true, Make: func() command { return &DropCandidates{} }},
+		opRelocate:        {Name: "relocate extents", Frees: true, Make: func() command { return &Relocate{} }},
+		opDiscard:         {Name: "discard blobs", Frees: true, Make: func() command { return &Discard{} }},
 	},
 }
 
@@ -216,6 +234,10 @@ var queries = wire.Table[opcode, query]{
 		queryLoad:        {Name: "read load", Make: func() query { return &askLoad{} }},
 		queryLifecycle:   {Name: "read lifecycle", Make: func() query { return &askLifecycle{} }},
 		queryTransitions: {Name: "list files to move", Make: func() query { return &askTransitions{} }},
+
+		queryBacklog:    {Name: "read compaction backlog", Make: func() query { return &askBacklog{} }},
+		queryCandidates: {Name: "list blobs to compact", Make: func() query { return &ListCandidates{} }},
+		queryBlobUse:    {Name: "examine blob", Make: func() query { return &askBlobUse{} }},
 	},
 }
 
@@ -227,6 +249,7 @@ var administrative = []opcode{
 	opPut, opDrop, opStage, opUnstage, opGather,
 	opFollow, opNext, opMakeReplica, opAttend, opReceive, opReveal, opRelease, opSpend,
 	opSetRules, opPass, opMoveChunk, opSettle,
+	opClaimCompaction, opIndexBlobs, opSweep, opDropCandidates, opRelocate,
 }
 
 // Administrative reports whether a command is for those who run the cluster. Whoever

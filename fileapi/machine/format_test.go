@@ -24,6 +24,7 @@ var (
 	testPlaced = []store.Placed{{Ref: testRef(9)}, {Ref: testRef(8)}}
 	testRules  = Rules{30, 90, true, 86_400_000}
 	testCopy   = ChunkCopy{Root + 1, 2, 3, testSlices, testPlaced, Root + 4}
+	testKey    = BlobKey{Root + 1, testRef(7).Blob}
 	testSlices = []Slice{{Off: 1, Data: []byte("data")}, {Off: 2, Data: []byte("sealed"), Len: 3}, {Off: 1 << 30, Len: 4000, Blob: 1, At: 5}}
 )
 
@@ -119,6 +120,7 @@ func rowFormats() []wiretest.Format {
 		rowFormat("replica", testReplica()), rowFormat("meter", &Meter{1, -2, -3, -4, 5}),
 		rowFormat("lifecycle", &Lifecycle{testRules, 1, 2, Tiers{3, 4, 5}, 6, Tiers{7, 8, 9}, 10, 11, "no space"}),
 		bornFormat("entry behind a snapshot", &entryRec{Root + 1, TypeFile, 3}, 300),
+		rowFormat("compaction", &Compaction{1, 300, 2, true, Place{Root + 1, 3}}), rowFormat("candidate", &candidateRec{300, 50}),
 	}
 }
 
@@ -169,6 +171,11 @@ var samples = map[opcode]wirer{
 	opGather:  &Gather{testStage, Root + 1, 300, []Ino{Root + 2, Root + 3}},
 	queryFile: &askFile{OpenPath{testBy, testPath, 1, 2, 3}}, queryPaths: &askPaths{ListPaths{testBy, Root, "from", "prefix", "/", 300}},
 	queryStages: &askStages{testStage, 300},
+
+	opClaimCompaction: &ClaimCompaction{1, 300, true}, opIndexBlobs: &indexBlobs{}, opSweep: &sweep{}, opDiscard: &Discard{Root + 1, testPlaced},
+	opDropCandidates: &DropCandidates{300, []BlobKey{testKey}}, queryBacklog: &askBacklog{},
+	opRelocate:      &Relocate{testPlaced[0], Root + 2, []Move{{testKey, Spans{{1, 2}, {300, 4}}}}, relocateCursor{1, Place{Root + 1, 2}}},
+	queryCandidates: &ListCandidates{testKey, 300, 50}, queryBlobUse: &askBlobUse{testKey, Place{Root + 1, 2}},
 }
 
 func messageFormats(t require.TestingT) []wiretest.Format {

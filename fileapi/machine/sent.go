@@ -172,6 +172,8 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return of(MayWrite, x.Ino), true, nil
 	case *Compact:
 		return of(MayWrite, x.Ino), true, nil
+	case *Discard:
+		return of(MayWrite, x.Home), true, nil
 	case *Copy:
 		of(MayRead, x.From)
 		return of(MayWrite, x.To), true, nil

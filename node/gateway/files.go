@@ -16,6 +16,7 @@ import (
 
 	"cairn/audit"
 	"cairn/fileapi/catalog"
+	"cairn/fileapi/compaction"
 	"cairn/fileapi/efs"
 	"cairn/fileapi/lifecycle"
 	"cairn/fileapi/replica"
@@ -95,6 +96,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	f.running.Go(func() { f.RunBackups(life) })
 	f.running.Go(func() { replica.New(f.Catalog, cfg.Store, cfg.Keys).Run(life) })
 	f.running.Go(func() { lifecycle.New(f.Catalog, cfg.Store, cfg.Keys).Run(life) })
+	f.running.Go(func() { compaction.New(f.Catalog, cfg.Store, cfg.Keys).Run(life) })
 	return f, nil
 }
 
