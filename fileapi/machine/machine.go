@@ -51,7 +51,7 @@ func open(b []byte) (c *wire.Coder, op opcode) {
 // Inspect implements [store.Machine].
 func (*Machine) Inspect(cmd []byte) (frees bool, err error) {
 	k, err := commands.Find(open(cmd))
-	return k.Frees, err
+	return k.Frees || err == nil && runsWhenFull(cmd), err
 }
 
 // Apply implements [store.Machine].

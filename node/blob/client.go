@@ -56,6 +56,9 @@ type Client struct {
 	clock   func() time.Time
 	created func() time.Time
 
+	meter   Meter
+	discard func(context.Context, placement.NodeID, placement.DiskID, []store.BlobID) error
+
 	killpoint killpoint.Hook
 
 	seq     atomic.Uint32
@@ -88,6 +91,10 @@ type Config struct {
 	Clock  func() time.Time
 	// Created dates new blobs, and may block; nil means Clock.
 	Created func() time.Time
+	// Meter measures free space. Without one, a put does not wait for space to be reclaimed.
+	Meter Meter
+	// Discard deletes blobs at a disk. Without it, what a full cluster rejected stays as orphans.
+	Discard func(context.Context, placement.NodeID, placement.DiskID, []store.BlobID) error
 
 	Killpoint killpoint.Hook // nil but in tests
 }
@@ -100,7 +107,8 @@ func New(cfg Config) *Client {
 	}
 	return &Client{
 		shards: cfg.Shards, view: cfg.View, live: cfg.Live, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
-		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life, created: cfg.Created,
+		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
+		meter: cfg.Meter, discard: cfg.Discard, created: cfg.Created,
 	}
 }
 

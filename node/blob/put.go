@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/internal/arena"
+	"cairn/internal/capacity"
 	"cairn/node/data/disk"
 	"cairn/placement"
 	"cairn/store"
@@ -14,47 +15,50 @@ import (
 // maxTries is how many groups a payload is offered to before the caller is told.
 const maxTries = 4
 
-// Put implements [store.Blobs].
-func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (store.Placed, error) {
+// put offers a payload to a few groups. full reports that it failed, and that disks had no room.
+func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (_ store.Placed, full bool, _ error) {
 	const op = "put blob"
 	if len(payload) == 0 || len(payload) > store.MaxBlob || len(owner.Key) > maxOwnerKey {
-		return store.Placed{}, store.Errorf(store.KindInvalid, op, "payload of %d bytes, owner key of %d", len(payload), len(owner.Key))
+		return store.Placed{}, false, store.Errorf(store.KindInvalid, op, "payload of %d bytes, owner key of %d", len(payload), len(owner.Key))
 	}
 	if err := c.room.Acquire(ctx, int64(len(payload))); err != nil {
-		return store.Placed{}, &store.Error{Op: op, Kind: store.KindOf(err), Err: err}
+		return store.Placed{}, false, &store.Error{Op: op, Kind: store.KindOf(err), Err: err}
 	}
 	defer c.room.Release(int64(len(payload)))
 	defer c.latencies.add(time.Now())
 	var tried []placement.PGID
 	var last error
 	var refused diskSet
+	reserve := capacity.UsesReserve(ctx)
 	for {
 		t, err := c.current()
 		if err != nil {
-			return store.Placed{}, err
+			return store.Placed{}, false, err
 		}
 		policy, ok := placement.Select(t.policies, class, len(payload))
 		if !ok {
-			return store.Placed{}, &store.Error{Op: op, Kind: store.KindUnavailable, Hint: "the cluster is still forming; see `cairn status`"}
+			return store.Placed{}, false, &store.Error{Op: op, Kind: store.KindUnavailable, Hint: "the cluster is still forming; see `cairn status`"}
 		}
-		pg, usable := t.pick(policy, tried)
+		pg, usable := t.pick(policy, tried, reserve)
 		if pg == nil || len(tried) == maxTries {
-			return store.Placed{}, t.refusal(policy, refused, last)
+			err := t.refusal(policy, refused, last)
+			return store.Placed{}, full || store.Is(err, store.KindNoSpace), err
 		}
 		tried = append(tried, pg.ID)
 		w := &putJob{
-			c: c, topo: t.topo, policy: policy, pg: pg,
+			c: c, topo: t.topo, policy: policy, pg: pg, reserve: reserve,
 			failed: policy.All() &^ usable, whole: usable == policy.All(),
 			ref: store.Ref{Blob: c.newID(pg.ID), Len: uint32(len(payload))},
 		}
 		placed, err := w.run(ctx, owner, payload)
 		if err == nil || ctx.Err() != nil {
-			return placed, err
+			return placed, false, err
 		}
 		if w.fenced {
 			c.catchUp(ctx) // after a change of policy, all groups of the old one are
 		}
-		last, refused = err, w.addFull(refused)
+		w.discard()
+		last, refused, full = err, w.addFull(refused), full || w.full != 0
 	}
 }
 

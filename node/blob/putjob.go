@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"cairn/internal/capacity"
 	"cairn/node/data/disk"
 	"cairn/placement"
 	"cairn/store"
@@ -29,6 +30,8 @@ type putJob struct {
 	pg     *placement.PG
 	whole  bool // all holders were usable when the group was picked
 	ref    store.Ref
+
+	reserve bool // its shards may use the disks' reserve
 
 	acked  uint16 // shards that are fsynced
 	failed uint16 // shards that will not be, at first those whose disks are away
@@ -85,6 +88,9 @@ func (j *putJob) write(shard int, owner store.Owner, data []byte, crc uint32, bl
 	}
 	ctx, cancel := context.WithTimeout(j.c.life, writeTimeout)
 	defer cancel()
+	if j.reserve {
+		ctx = capacity.WithReserve(ctx)
+	}
 	sh := disk.Shard{
 		ShardID: disk.ShardID{Blob: j.ref.Blob, Index: j.pg.Encoding.Index(shard)},
 		K:       j.policy.K, M: j.policy.M, BlobLen: uint32(blobLen), Owner: owner,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/internal/arena"
+	"cairn/node/data/disk"
 	"cairn/store"
 )
 
@@ -184,6 +185,7 @@ func (g *getJob) decode(have map[int]*store.Bytes, p piece) (*store.Bytes, error
 // failures counts why shards could not be read.
 type failures struct {
 	missing, damaged, other int
+	deleted                 bool // a disk has a tombstone of the blob
 	last                    error
 }
 
@@ -191,6 +193,7 @@ func (f *failures) add(err error) {
 	switch store.KindOf(err) {
 	case store.KindNotFound:
 		f.missing++
+		f.deleted = f.deleted || store.ReasonOf(err) == disk.ReasonDeleted
 	case store.KindCorrupt:
 		f.damaged++
 	default:
@@ -199,13 +202,15 @@ func (f *failures) add(err error) {
 	f.last = err
 }
 
-// verdict turns the failures into one error. A blob is gone only if nobody who
-// could have a shard failed to answer.
+// verdict turns the failures into one error. A blob is gone only if a disk has
+// its tombstone, or nobody who could have a shard failed to answer.
 func (f *failures) verdict(g *getJob) error {
 	e := &store.Error{Op: "get blob", Kind: store.KindUnavailable, Resource: g.ref.Blob.String(), Err: f.last}
 	switch {
 	case store.Is(f.last, store.KindCanceled):
 		e.Kind = store.KindCanceled
+	case f.deleted:
+		e.Kind, e.Reason = store.KindNotFound, disk.ReasonDeleted
 	case f.other > 0:
 		e.Hint = "too few of its shards can be read now; see `cairn status`"
 	case f.damaged > 0:

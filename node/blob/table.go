@@ -34,6 +34,7 @@ type choices struct {
 	usable           diskSet         // may take new shards
 	normal, fallback []*placement.PG // all holders usable
 	partial          []*placement.PG // some are not, the rest meets the rule at node level
+	reserve          *choices        // the same if full disks are usable; nil if none is full
 }
 
 type diskSet map[placement.DiskID]bool
@@ -75,9 +76,9 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		}
 		t.topo, t.policies = topo, c.view.Policies()
 	}
-	writable, prompt, slow := diskSet{}, diskSet{}, diskSet{}
+	writable, prompt, slow, working := diskSet{}, diskSet{}, diskSet{}, diskSet{}
 	for _, d := range t.topo.Disks() {
-		writable[d.ID] = c.writable(d, now)
+		writable[d.ID], working[d.ID] = c.writable(d, now, data.Healthy), c.writable(d, now, data.Full)
 		prompt[d.ID] = writable[d.ID] && !c.peers.slow(d.Node, now)
 		if c.live.Disk(d.ID).GetSlow() {
 			slow[d.ID] = true
@@ -96,6 +97,9 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 			ch = t.choose(p, rows[p.ID], writable) // better slow than not at all
 		}
 		ch.avoid(slow)
+		if len(t.full) > 0 {
+			ch.reserve = t.choose(p, rows[p.ID], working)
+		}
 		t.byPolicy[p.ID] = ch
 	}
 	return t, nil
@@ -103,7 +107,7 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 
 // writable reports whether new shards may go to a disk. One that drains takes those
 // of the groups it still has, or their blobs would be written a shard short.
-func (c *Client) writable(d placement.Disk, now time.Time) bool {
+func (c *Client) writable(d placement.Disk, now time.Time, worst data.Health) bool {
 	if !d.Admin.Counted() || c.peers.avoided(d.Node, now) {
 		return false
 	}
@@ -111,7 +115,7 @@ func (c *Client) writable(d placement.Disk, now time.Time) bool {
 		return false
 	}
 	beat := c.live.Disk(d.ID)
-	return beat != nil && data.Health(beat.Health) == data.Healthy
+	return beat != nil && data.Health(beat.Health) <= worst
 }
 
 // choose sorts the open groups of a policy by what the usable disks make of them.
@@ -160,10 +164,14 @@ func (s diskSet) of(pg *placement.PG) (mask uint16) {
 
 // pick returns a group for a new blob, none of tried, and the slots whose disks
 // may be written. A nil group means that there is none left.
-func (t *table) pick(p placement.Policy, tried []placement.PGID) (pg *placement.PG, usable uint16) {
+// With reserve, full disks count as usable once no normal group is left without them.
+func (t *table) pick(p placement.Policy, tried []placement.PGID, reserve bool) (pg *placement.PG, usable uint16) {
 	ch := t.byPolicy[p.ID]
 	if ch == nil {
 		return nil, 0
+	}
+	if reserve && ch.reserve != nil && len(ch.normal) == 0 && len(tried) < maxTries-1 {
+		ch = ch.reserve
 	}
 	for _, list := range [][]*placement.PG{ch.normal, ch.fallback, ch.partial} {
 		if pg := random(list, tried); pg != nil {

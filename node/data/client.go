@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/capacity"
 	"cairn/node/data/disk"
 	"cairn/node/fabric"
 	"cairn/placement"
@@ -55,7 +56,11 @@ func (c *Client) Write(ctx context.Context, to placement.NodeID, d placement.Dis
 	if err != nil {
 		return store.Errorf(store.KindInvalid, "write shard", "%w", err)
 	}
-	msg, err := c.fabric.Call(ctx, to, MethodWrite, &fabric.Message{Head: head, Body: [][]byte{body}})
+	method := MethodWrite
+	if capacity.UsesReserve(ctx) {
+		method = MethodWriteReserve
+	}
+	msg, err := c.fabric.Call(ctx, to, method, &fabric.Message{Head: head, Body: [][]byte{body}})
 	msg.Release()
 	return err
 }

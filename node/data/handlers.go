@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"cairn/internal/arena"
+	"cairn/internal/capacity"
 	"cairn/node/data/disk"
 	"cairn/node/fabric"
 	"cairn/placement"
@@ -73,6 +74,13 @@ func (s *Server) write(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 		return nil, err
 	}
 	return &fabric.Message{}, nil
+}
+
+// MethodWriteReserve is [MethodWrite] with [capacity.WithReserve].
+const MethodWriteReserve fabric.Method = 0x0410
+
+func (s *Server) writeReserve(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	return s.write(capacity.WithReserve(ctx), from, req)
 }
 
 // read answers with the bytes in a buffer of the arena, which the fabric frees

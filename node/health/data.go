@@ -97,7 +97,6 @@ func policyOf(topo *placement.Topology, p placement.Policy, h placement.Health) 
 // space adds up the disks that are in.
 func (f *Facts) space(policies []Policy) Space {
 	s := Space{Overhead: 1}
-	var ordinary uint64 // free, and not on archive disks
 	for _, row := range f.Disks {
 		if !placement.AdminState(row.Admin).Counted() {
 			continue
@@ -106,9 +105,6 @@ func (f *Facts) space(policies []Policy) Space {
 		if b := f.Beats[placement.DiskID(row.Id)]; b != nil {
 			s.Used += b.Used
 			s.Free += b.Free
-			if placement.DiskClass(row.Class) != placement.DiskArchive {
-				ordinary += b.Free
-			}
 			s.Fullest = max(s.Fullest, share(row, b))
 		}
 	}
@@ -117,7 +113,7 @@ func (f *Facts) space(policies []Policy) Space {
 			s.Overhead = p.Overhead
 		}
 	}
-	s.Usable = uint64(float64(ordinary) / s.Overhead)
+	s.Usable = f.writable()
 	return s
 }
 

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -14,6 +15,8 @@ type space struct {
 	fs      vfs.FS
 	dir     string
 	minFree uint64
+
+	checking sync.Mutex
 
 	full    atomic.Bool
 	written atomic.Int64  // bytes since the last check
@@ -45,6 +48,8 @@ func (s *space) wrote(n int) {
 
 // check looks at the disk. A file system that cannot tell counts as roomy.
 func (s *space) check() {
+	s.checking.Lock()
+	defer s.checking.Unlock()
 	s.written.Store(0)
 	use, err := s.fs.GetDiskUsage(s.dir)
 	if err != nil {
@@ -72,4 +77,13 @@ func (s *space) keepReserve(path string) {
 	}
 	_ = f.Preallocate(0, int64(s.minFree/4))
 	_ = f.Close()
+}
+
+// MinFree returns the free bytes below which the metadata disk counts as full.
+func (h *Host) MinFree() uint64 { return h.opts.MinFree }
+
+// CheckFull is [Host.Full] after a new look at the disk.
+func (h *Host) CheckFull() bool {
+	h.space.check()
+	return h.Full()
 }

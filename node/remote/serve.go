@@ -187,6 +187,9 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	if err == nil {
 		err = answered(reply)
 	}
+	if err == nil {
+		reply, err = s.limitSpace(ctx, v.FS, query, reply)
+	}
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,10 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	s.metrics.received.Add(float64(n))
-	placed, err := s.cfg.Store.Put(ctx, store.Owner{NS: v.FS, Key: q.Key}, store.Class(q.Class), b)
+	var placed store.Placed
+	c.whileWaiting(func() {
+		placed, err = s.cfg.Store.Put(ctx, store.Owner{NS: v.FS, Key: q.Key}, store.Class(q.Class), b)
+	})
 	if err != nil {
 		return err
 	}

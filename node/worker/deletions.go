@@ -9,6 +9,7 @@ import (
 
 	"cairn/node/meta"
 	"cairn/node/raftgroup"
+	"cairn/node/space"
 	"cairn/placement"
 	"cairn/store"
 )
@@ -25,8 +26,8 @@ const (
 )
 
 // deleteQueued takes one step through the group's delete queue, and counts the rest.
-func (w *Worker) deleteQueued(ctx context.Context, g *raftgroup.Group, s *GroupStats) error {
-	err := cmp.Or(w.deleteDue(ctx, g, s), w.deleteHeld(ctx, g, s), w.countQueue(g, s))
+func (w *Worker) deleteQueued(ctx context.Context, g *raftgroup.Group, s *GroupStats, reads func() (space.Reads, error)) error {
+	err := cmp.Or(w.deleteDue(ctx, g, s), w.reclaimEarly(ctx, g, s, reads), w.deleteHeld(ctx, g, s), w.countQueue(g, s))
 	s.Jobs.Deletes.SetError(err)
 	return err
 }
@@ -38,6 +39,11 @@ func (w *Worker) deleteDue(ctx context.Context, g *raftgroup.Group, s *GroupStat
 	if err != nil || len(rows) == 0 || w.onHold() {
 		return err
 	}
+	return w.deleteRows(ctx, g, s, rows)
+}
+
+// deleteRows deletes the blobs of some rows of the queue, and ends the rows.
+func (w *Worker) deleteRows(ctx context.Context, g *raftgroup.Group, s *GroupStats, rows []meta.Deletion) error {
 	gens := w.gens(rows)
 	w.cfg.Killpoint.At("delete/due")
 	failed, err := w.deleteAt(ctx, rows)

@@ -14,6 +14,7 @@ import (
 	"cairn/node/progress"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
+	"cairn/node/space"
 	"cairn/placement"
 	"cairn/store"
 )
@@ -27,6 +28,7 @@ type Config struct {
 	Data     *data.Client
 	Local    *data.Server
 	Blobs    *blob.Client
+	Space    *space.Meter // nil: dead blobs always wait until they are due
 	Sessions *raftgroup.Sessions
 	Clock    func() time.Time
 	Logger   *slog.Logger
@@ -58,6 +60,7 @@ type Worker struct {
 
 	retries map[heldKey]retry
 	counts  map[raftgroup.GroupID]queueCount
+	early   map[raftgroup.GroupID]reclaiming
 }
 
 // GroupStats is what the last pass over a group that this node leads has found.
@@ -83,6 +86,7 @@ func Start(cfg Config) *Worker {
 		cfg: cfg, cancel: cancel, stats: map[raftgroup.GroupID]*GroupStats{},
 		sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{},
 		retries: map[heldKey]retry{}, counts: map[raftgroup.GroupID]queueCount{},
+		early: map[raftgroup.GroupID]reclaiming{},
 	}
 	w.done.Go(func() { w.every(ctx, w.leaderPass) })
 	w.done.Go(func() { w.every(ctx, w.paced(w.diskPass)) })
@@ -138,6 +142,10 @@ func (w *Worker) paced(pass func(context.Context) (complete bool)) func(context.
 // once: one that waits must not hold up the others.
 func (w *Worker) leaderPass(ctx context.Context) {
 	var wg sync.WaitGroup
+	reads := w.readsOfPass(ctx)
+	deleteQueued := func(ctx context.Context, g *raftgroup.Group, s *GroupStats) error {
+		return w.deleteQueued(ctx, g, s, reads)
+	}
 	for _, g := range w.cfg.Meta.Groups() {
 		if !g.IsLeader() {
 			w.forget(g.ID())
@@ -146,7 +154,7 @@ func (w *Worker) leaderPass(ctx context.Context) {
 		wg.Go(func() {
 			s := &GroupStats{At: time.Now(), DebtsByLeft: map[int]int{}, DebtsByDisk: map[uint32]uint64{}, Jobs: w.jobsOf(g.ID())}
 			for _, pass := range []func(context.Context, *raftgroup.Group, *GroupStats) error{
-				w.payDebts, w.deleteQueued,
+				w.payDebts, deleteQueued,
 			} {
 				if err := pass(ctx, g, s); err != nil && ctx.Err() == nil {
 					s.Why = err.Error()
@@ -169,4 +177,5 @@ func (w *Worker) forget(id raftgroup.GroupID) {
 	defer w.mu.Unlock()
 	delete(w.stats, id)
 	delete(w.counts, id)
+	delete(w.early, id)
 }

@@ -26,7 +26,9 @@ func (d *Disk) Maintain(ctx context.Context) error {
 	if err := d.expire(ctx); err != nil {
 		return err
 	}
+	d.shortage.compacting.Lock()
 	first := d.compactAll(ctx)
+	d.shortage.compacting.Unlock()
 	if ctx.Err() != nil {
 		return canceled("maintain disk", ctx)
 	}
@@ -37,7 +39,7 @@ func (d *Disk) Maintain(ctx context.Context) error {
 }
 
 // compactAll compacts what is worth it, as long as it is, and returns the first
-// error.
+// error. REQUIRES shortage.compacting.
 func (d *Disk) compactAll(ctx context.Context) (first error) {
 	due, bytes := d.dueSegments()
 	d.compaction.SetLeft(bytes)
@@ -59,6 +61,7 @@ func (d *Disk) compactAll(ctx context.Context) (first error) {
 		}
 		d.compaction.Did(uint64(seg.size))
 	}
+	d.shortage.stuck.Store(first != nil)
 	d.compaction.SetError(cmp.Or(first, d.Failed(), cramped))
 	return first
 }
@@ -109,13 +112,17 @@ const (
 // A segment whose live bytes do not fit is not begun: that would free nothing and eat
 // up what the index needs, which fails the disk when it cannot write.
 func (d *Disk) worthCompacting(seg *segment) (worth, fits bool) {
-	r := d.measure()
+	return d.worthCompactingIn(d.measure(), seg)
+}
+
+func (d *Disk) worthCompactingIn(r room, seg *segment) (worth, fits bool) {
 	d.segs.mu.Lock()
 	defer d.segs.mu.Unlock()
 	if r.err != nil {
 		return false, false
 	}
-	short := min(max(roomyPercent-100*r.free/max(r.capacity, 1), 0), roomyPercent-reservePercent)
+	free := min(r.free, r.fsFree-r.clientFloor())
+	short := min(max(roomyPercent-100*free/max(r.capacity, 1), 0), roomyPercent-reservePercent)
 	below := compactBelow + (compactBelowFull-compactBelow)*short/(roomyPercent-reservePercent)
 	worth = seg.badHeader.Load() || 100*seg.live < compactBelow*seg.size || 100*seg.live < below*(seg.size-seg.punched)
 	return worth, seg.live <= max(r.free-r.capacity/100, 0)
@@ -178,7 +185,7 @@ func (d *Disk) loadMove(seg *segment, rec *scanned) (*write, error) {
 	w := newWrite()
 	w.shard = rec.Shard
 	w.shard.Owner.Key = slices.Clone(rec.Owner.Key)
-	w.from = row.place
+	w.from, w.priority = row.place, freeing
 	w.setBody([][]byte{data})
 	if w.crc != crc {
 		arena.Put(data)

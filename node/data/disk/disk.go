@@ -62,6 +62,7 @@ type Disk struct {
 	bad   badShards
 
 	compaction progress.Job
+	shortage   shortage
 
 	super struct {
 		sync.Mutex // held while the superblock is written

@@ -39,7 +39,12 @@ func (d *Disk) BeginJournal() error {
 
 // Room refuses n more bytes of the journal with [store.KindNoSpace] if they would
 // eat into the reserve, which only what frees more than it takes may do.
-func (d *Disk) Room(n int64, frees bool) error { return d.measure().check(n, frees) }
+func (d *Disk) Room(n int64, frees bool) error {
+	if frees {
+		return d.measure().check(n, freeing)
+	}
+	return d.measure().check(n, ordinary)
+}
 
 // Took notes that the journal occupies n more bytes, or fewer if n is negative.
 func (d *Disk) Took(n int64) { d.count.journal.Add(n) }

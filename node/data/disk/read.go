@@ -53,6 +53,9 @@ func (d *Disk) Read(ctx context.Context, id ShardID, off, n int) (data []byte, c
 	}
 }
 
+// ReasonDeleted marks the [store.KindNotFound] of a shard whose blob has a tombstone.
+const ReasonDeleted = "deleted"
+
 // readable returns the row of a shard that is there and not known to be bad.
 func (d *Disk) readable(id ShardID) (shardRow, error) {
 	row, exists, err := d.index.shard(id)
@@ -60,7 +63,11 @@ func (d *Disk) readable(id ShardID) (shardRow, error) {
 	case err != nil:
 		return row, err
 	case !exists:
-		return row, &store.Error{Op: "read shard", Kind: store.KindNotFound, Reason: "shard", Resource: id.String()}
+		e := &store.Error{Op: "read shard", Kind: store.KindNotFound, Reason: "shard", Resource: id.String()}
+		if deleted, err := d.index.deleted(id.Blob); err == nil && deleted {
+			e.Reason = ReasonDeleted
+		}
+		return row, e
 	case row.bad():
 		return row, corrupt(id, errors.New("it is marked bad"))
 	}

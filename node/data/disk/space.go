@@ -25,11 +25,13 @@ type counters struct {
 // of the configured capacity if that is less.
 type room struct {
 	capacity, free int64
+	fsFree, floor  int64 // free in the filesystem, and how much of that is the metadata's
 	err            error
 }
 
 func (d *Disk) measure() (r room) {
 	r.capacity, r.free, r.err = d.vol.fs.Space()
+	r.fsFree, r.floor = r.free, d.shortage.floor.Load()
 	if limit := d.opts.Capacity; limit > 0 {
 		used, _, _ := d.segs.usage()
 		r.capacity, r.free = limit, min(r.free, limit-used-d.count.journal.Load())
@@ -37,18 +39,38 @@ func (d *Disk) measure() (r room) {
 	return r
 }
 
-// check refuses writes that would eat into the reserve. Compaction, which frees
-// more than it writes, may use it.
-func (r room) check(need int64, compaction bool) error {
-	reserve := r.capacity * reservePercent / 100
-	if compaction {
-		reserve = 0
+// priority says how far a write may go into the reserve.
+type priority uint8
+
+const (
+	ordinary   priority = iota // not at all
+	privileged                 // down to privilegedPercent; see [capacity.WithReserve]
+	freeing                    // all the way: it frees more than it writes
+)
+
+// privilegedPercent of the capacity is room enough to compact any segment.
+const privilegedPercent = 3
+
+// check refuses writes that would eat into the reserve further than they may.
+func (r room) check(need int64, p priority) error {
+	var reserve, floor int64
+	switch p {
+	case ordinary:
+		reserve, floor = r.capacity*reservePercent/100, r.clientFloor()
+	case privileged:
+		reserve, floor = r.capacity*privilegedPercent/100, r.floor/2
 	}
-	if r.err == nil && r.free-need < reserve {
+	if r.err == nil && (r.free-need < reserve || r.fsFree-need < floor) {
 		return noSpace(nil)
 	}
 	return r.err
 }
+
+// clientFloor is what ordinary writes leave free in the filesystem.
+func (r room) clientFloor() int64 { return r.floor + r.floor/2 }
+
+// nextShard is the room that a disk needs beyond its reserve to be offered shards.
+func nextShard(capacity int64) int64 { return min(MaxShard, capacity/100) }
 
 func noSpace(cause error) *store.Error {
 	return &store.Error{Op: "write to disk", Kind: store.KindNoSpace, Err: cause,
@@ -61,6 +83,7 @@ type Stats struct {
 	Used, Live     int64 // bytes of the segments, and those that hold shards
 	Shards, Bad    int64
 	Segments       int
+	AtFloor        bool // the rest of the filesystem is left to the metadata
 
 	// Since the disk was opened:
 	Fsyncs       int64         // of segments
@@ -77,8 +100,7 @@ func (s Stats) Dead() int64 { return max(s.Used-s.Live-int64(s.Segments)*segment
 // Full reports whether the disk is so near its reserve that the next shard may
 // be refused.
 func (s Stats) Full() bool {
-	next := min(MaxShard, s.Capacity/100)
-	return s.Free-next < s.Capacity*reservePercent/100
+	return s.AtFloor || s.Free-nextShard(s.Capacity) < s.Capacity*reservePercent/100
 }
 
 // Stats returns the current figures.
@@ -91,7 +113,8 @@ func (d *Disk) Stats() (Stats, error) {
 	used, live, segments := d.segs.usage()
 	return Stats{
 		Capacity: r.capacity, Free: r.free, Used: used, Live: live, Segments: segments,
-		Shards: d.count.shards.Load(), Bad: d.bad.len(),
+		AtFloor: r.floor > 0 && r.fsFree-nextShard(r.capacity) < r.clientFloor(),
+		Shards:  d.count.shards.Load(), Bad: d.bad.len(),
 		Fsyncs: d.count.fsyncs.Load(), BytesWritten: d.count.written.Load(), BytesRead: d.count.read.Load(),
 		Recovered: d.recovered, Rebuilt: d.rebuilt, Busy: time.Duration(d.count.busy.Load()),
 	}, r.err

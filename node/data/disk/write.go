@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -20,6 +21,8 @@ type write struct {
 	crc     uint32
 	from    place // a copy made by compaction: where the original is
 	barrier bool  // no write at all: answered when all earlier ones are
+
+	priority priority
 
 	at   place
 	hdr  []byte
@@ -104,6 +107,9 @@ func (d *Disk) Write(ctx context.Context, sh Shard, gen uint32, body [][]byte, c
 	}
 	w := newWrite()
 	w.shard, w.gen = sh, gen
+	if capacity.UsesReserve(ctx) {
+		w.priority = privileged
+	}
 	w.setBody(body)
 	if w.crc != crc {
 		err := store.Errorf(store.KindInvalid, op, "crc32c of the body is %08x, not %08x", w.crc, crc)

@@ -20,6 +20,9 @@ const (
 	// allocateBytes is how far ahead blocks are reserved, so that a segment lies
 	// in few pieces.
 	allocateBytes = 64 << 20
+	// Nothing is reserved ahead that is more than one allocateShare of what the
+	// filesystem has left: other disks on it would be full the sooner.
+	allocateShare = 32
 	// cacheWindow is how much of what was written last stays in the page cache,
 	// and cacheStep how much leaves it at a time; see osFS.
 	cacheWindow = 64 << 20
@@ -124,7 +127,7 @@ func (w *writer) accept(r *write) {
 			return
 		}
 	}
-	if err := w.makeRoom(r, moved); err != nil {
+	if err := w.makeRoom(r); err != nil {
 		r.finish(err)
 		return
 	}
@@ -182,9 +185,9 @@ func (w *writer) admit(r *write) (have bool, err error) {
 }
 
 // makeRoom sees to it that r fits the active segment and the disk.
-func (w *writer) makeRoom(r *write, moved bool) error {
+func (w *writer) makeRoom(r *write) error {
 	w.placed += r.size()
-	if err := w.room.check(w.placed, moved); err != nil {
+	if err := w.room.check(w.placed, r.priority); err != nil {
 		w.placed -= r.size()
 		return err
 	}
@@ -304,6 +307,9 @@ func (w *writer) reserve() {
 		return
 	}
 	n := min(allocateBytes, max(w.d.opts.SegmentBytes-w.seg.size, w.off-w.seg.size))
+	if w.room.space().FilesystemRoom < uint64(allocateShare*n) {
+		return
+	}
 	_ = w.seg.file.Allocate(w.seg.size, n)
 	w.allocated = w.seg.size + n
 }

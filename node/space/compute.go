@@ -1,0 +1,228 @@
+package space
+
+import (
+	"math"
+	"math/bits"
+
+	"cairn/internal/capacity"
+	"cairn/node/data"
+	"cairn/node/data/disk"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// Cluster is the input of [Compute].
+type Cluster struct {
+	Topology *placement.Topology
+	Policies []placement.Policy
+	PGs      []*placement.PG
+	Groups   []*pb.GroupRow
+	Reports  map[placement.NodeID]*Report
+	// Beat returns the last heartbeat of a disk, or nil. It stands in for a missing report.
+	Beat func(placement.DiskID) *pb.DiskBeat
+}
+
+// Figure is the space of a cluster at one moment.
+type Figure struct {
+	capacity.Space
+	// fullGroups are the metadata groups that reject writes for lack of space.
+	fullGroups map[uint32]bool
+}
+
+// Compute returns how much can be written in the standard class.
+func Compute(c Cluster) Figure {
+	var f Figure
+	policy, ok := placement.Select(c.Policies, store.ClassStandard, store.MaxBlob)
+	if !ok {
+		return f
+	}
+	disks := c.disks()
+	var compactable float64
+	for _, d := range disks {
+		f.Short = f.Short || d.Short
+		compactable += float64(d.Compactable)
+	}
+	f.Reclaimable = uint64(math.Ceil(compactable / policy.Overhead()))
+	for _, r := range c.Reports {
+		f.Reclaimable += r.Queued
+	}
+	var payload float64
+	s := newFilling(disks, policy.K)
+	for _, takes := range writeOrder(policy, c.Topology) {
+		var pgs []*placement.PG
+		for _, pg := range c.PGs {
+			if pg.Policy == policy.ID && pg.State == placement.StateOpen && pg.Target == nil && takes(pg, s.slots(pg, false)) {
+				pgs = append(pgs, pg)
+			}
+		}
+		f.Known = f.Known || len(pgs) > 0
+		payload += s.fill(pgs, takes)
+	}
+	f.Writable = uint64(payload)
+	var all bool
+	if f.fullGroups, all = c.fullGroups(); all {
+		f.Writable, f.Reclaimable = 0, 0
+	}
+	return f
+}
+
+// disks returns the space of the disks that take writes, or would if they had room.
+func (c Cluster) disks() map[placement.DiskID]disk.Space {
+	reported := map[placement.DiskID]disk.Space{}
+	for _, r := range c.Reports {
+		for _, d := range r.Disks {
+			reported[d.ID] = d.Space
+		}
+	}
+	out := map[placement.DiskID]disk.Space{}
+	for _, d := range c.Topology.Disks() {
+		s, ok := reported[d.ID]
+		switch beat := c.Beat(d.ID); {
+		case !d.Admin.Counted():
+		case ok:
+			out[d.ID] = s
+		case c.Reports[d.Node] != nil: // its node answers without it: it has failed, or is missing
+		case beat == nil:
+			out[d.ID] = disk.EstimateSpace(int64(d.Capacity), int64(d.Capacity))
+		case data.Health(beat.Health) < data.Failed:
+			s = disk.EstimateSpace(int64(d.Capacity), int64(beat.Free))
+			s.Short = false // nothing that is deleted now reaches it
+			out[d.ID] = s
+		}
+	}
+	return out
+}
+
+// fullGroups returns the metadata groups without a majority that has room, and
+// whether those are all of them.
+func (c Cluster) fullGroups() (full map[uint32]bool, all bool) {
+	full = map[uint32]bool{}
+	groups := 0
+	for _, g := range c.Groups {
+		if g.Id == uint32(root.Group) {
+			continue
+		}
+		groups++
+		n := 0
+		for _, m := range g.Members {
+			if r := c.Reports[placement.NodeID(m.Node)]; r != nil && r.MetaFull {
+				n++
+			}
+		}
+		if n > 0 && 2*n >= len(g.Members) {
+			full[g.Id] = true
+		}
+	}
+	return full, groups > 0 && len(full) == groups
+}
+
+// A rule reports whether a placement group takes blobs while only some of its slots do.
+type rule func(pg *placement.PG, slots uint16) bool
+
+// writeOrder returns the rules by which package blob picks a group, best first.
+func writeOrder(p placement.Policy, t *placement.Topology) []rule {
+	return []rule{
+		func(pg *placement.PG, slots uint16) bool { return slots == p.All() && pg.Class != placement.PGFallback },
+		func(_ *placement.PG, slots uint16) bool { return slots == p.All() },
+		func(pg *placement.PG, slots uint16) bool {
+			return slots == p.All() || p.AckedAt(placement.LevelNode, pg, t, slots)
+		},
+	}
+}
+
+// bucket is space that fills up: a disk, or a filesystem with several disks on it.
+type bucket struct {
+	room  float64 // bytes
+	slots int     // that are being written to
+	pgs   []int   // that have a slot in it
+}
+
+func (b *bucket) full() bool { return b.room < 1 }
+
+// filling simulates writers.
+type filling struct {
+	k       float64
+	buckets []*bucket
+	ofDisk  map[placement.DiskID][]*bucket
+}
+
+func newFilling(disks map[placement.DiskID]disk.Space, k uint8) *filling {
+	s := &filling{k: float64(k), ofDisk: map[placement.DiskID][]*bucket{}}
+	shared := map[uint64]*bucket{}
+	for id, d := range disks {
+		own := &bucket{room: float64(d.Room)}
+		s.buckets, s.ofDisk[id] = append(s.buckets, own), []*bucket{own}
+		if d.Filesystem == 0 {
+			continue
+		}
+		fs := shared[d.Filesystem]
+		if fs == nil {
+			fs = &bucket{room: math.Inf(1)}
+			s.buckets, shared[d.Filesystem] = append(s.buckets, fs), fs
+		}
+		fs.room = min(fs.room, float64(d.FilesystemRoom))
+		s.ofDisk[id] = append(s.ofDisk[id], fs)
+	}
+	return s
+}
+
+// slots has a bit for each slot of a group whose disk works and, if withRoom is set, has room.
+func (s *filling) slots(pg *placement.PG, withRoom bool) (mask uint16) {
+	for i, d := range pg.Holders {
+		buckets := s.ofDisk[d]
+		if len(buckets) > 0 && (!withRoom || !buckets[0].full() && !buckets[len(buckets)-1].full()) {
+			mask |= 1 << i
+		}
+	}
+	return mask
+}
+
+// fill writes evenly to the groups for as long as they take blobs, and returns the payload.
+func (s *filling) fill(pgs []*placement.PG, takes rule) (payload float64) {
+	writing := make([]uint16, len(pgs)) // the slots being written to
+	open := 0
+	update := func(i int) {
+		now := s.slots(pgs[i], true)
+		if !takes(pgs[i], now) {
+			now = 0
+		}
+		open += min(int(now), 1) - min(int(writing[i]), 1)
+		for changed := now ^ writing[i]; changed != 0; changed &= changed - 1 {
+			slot := bits.TrailingZeros16(changed)
+			for _, b := range s.ofDisk[pgs[i].Holders[slot]] {
+				b.slots += int(now>>slot&1) - int(writing[i]>>slot&1)
+			}
+		}
+		writing[i] = now
+	}
+	for _, b := range s.buckets {
+		b.pgs = b.pgs[:0]
+	}
+	for i, pg := range pgs {
+		for _, d := range pg.Holders {
+			for _, b := range s.ofDisk[d] {
+				b.pgs = append(b.pgs, i)
+			}
+		}
+		update(i)
+	}
+	for open > 0 {
+		step, first := math.Inf(1), (*bucket)(nil) // bytes per slot until the first bucket is full
+		for _, b := range s.buckets {
+			if b.slots > 0 && b.room/float64(b.slots) < step {
+				step, first = b.room/float64(b.slots), b
+			}
+		}
+		payload += step * s.k * float64(open)
+		for _, b := range s.buckets {
+			b.room = max(b.room-step*float64(b.slots), 0)
+		}
+		first.room = 0
+		for _, i := range first.pgs {
+			update(i)
+		}
+	}
+	return payload
+}
