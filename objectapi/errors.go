@@ -2,6 +2,7 @@ package objectapi
 
 import (
 	"errors"
+	"net/http"
 
 	"cairn/iam"
 	"cairn/iam/sigv4"
@@ -95,6 +96,7 @@ func toS3(err error) *s3err.Error {
 		}
 	case kind == store.KindNoSpace:
 		e.Message = "The cluster is out of space. Delete data or add disks."
+		e.HTTPStatus = http.StatusInsufficientStorage // SDKs retry a 503 before they report it
 	}
 	return e
 }

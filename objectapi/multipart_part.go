@@ -3,6 +3,7 @@ package objectapi
 import (
 	"net/http"
 
+	"cairn/internal/capacity"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/s3xml"
@@ -76,7 +77,8 @@ func (q *request) uploadPartCopy() error {
 		return err
 	}
 	open := func() (*source, error) { return q.openPartSource(from) }
-	defer q.g.store.Reading()()
+	read := capacity.BeginRead(q.g.store)
+	defer read.Done()
 	src, err := open()
 	if err != nil {
 		return err
@@ -84,7 +86,7 @@ func (q *request) uploadPartCopy() error {
 	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
 	q.setEncryption(&q.sealing.Info)
 	return q.slowly(func() (*s3xml.Writer, error) {
-		return rereading(src, open, func(src *source) (*s3xml.Writer, error) { return q.copyPart(t, src) })
+		return rereading(read, src, open, func(src *source) (*s3xml.Writer, error) { return q.copyPart(t, src) })
 	})
 }
 

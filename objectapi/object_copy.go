@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"cairn/internal/capacity"
 	"cairn/internal/uri"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
@@ -72,14 +73,15 @@ func (q *request) copyObject() error {
 	if err := c.readDirectives(); err != nil {
 		return err
 	}
-	defer q.g.store.Reading()()
+	read := capacity.BeginRead(q.g.store)
+	defer read.Done()
 	src, err := c.open(machine.Whole)
 	if err != nil {
 		return err
 	}
 	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
 	q.setEncryption(&q.sealing.Info)
-	return q.slowly(func() (*s3xml.Writer, error) { return c.run(src) })
+	return q.slowly(func() (*s3xml.Writer, error) { return c.run(read, src) })
 }
 
 // copying is one CopyObject.
@@ -160,18 +162,20 @@ func (q *request) openCopySource(from copySource, w machine.Window) (*source, er
 }
 
 // run copies and returns the answer.
-func (c *copying) run(src *source) (*s3xml.Writer, error) {
-	return rereading(src, func() (*source, error) { return c.open(machine.Whole) }, c.once)
+func (c *copying) run(read capacity.Read, src *source) (*s3xml.Writer, error) {
+	return rereading(read, src, func() (*source, error) { return c.open(machine.Whole) }, c.once)
 }
 
 // rereading runs f, again with the source opened anew if its data was collected
 // meanwhile because it was replaced.
-func rereading(src *source, open func() (*source, error), f func(*source) (*s3xml.Writer, error)) (*s3xml.Writer, error) {
+func rereading(read capacity.Read, src *source, open func() (*source, error), f func(*source) (*s3xml.Writer, error)) (*s3xml.Writer, error) {
 	for try := 0; ; try++ {
+		src.narrow(read)
 		doc, err := f(src)
 		if !errors.Is(err, errCollected) || try == rereads {
 			return doc, err
 		}
+		read.Widen()
 		if src, err = open(); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"cairn/internal/capacity"
 	"cairn/objectapi/authz"
 	"cairn/objectapi/checksum"
 	"cairn/objectapi/machine"
@@ -59,7 +60,8 @@ func (q *request) getObject() error {
 }
 
 func (q *request) sendObject(sel selection) error {
-	defer q.g.store.Reading()()
+	read := capacity.BeginRead(q.g.store)
+	defer read.Done()
 	src, err := q.g.openSource(q.ctx(), q.contents, q.key, sel.window())
 	if err == nil && sel.rng.given && !q.rangeHolds(&src.obj.Record) {
 		sel = selection{of: sel.of}
@@ -75,6 +77,7 @@ func (q *request) sendObject(sel selection) error {
 	if err != nil {
 		return err
 	}
+	src.narrow(read)
 	d := src.fetch(q.ctx())
 	defer d.close()
 	parts, err := d.next()

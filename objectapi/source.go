@@ -3,9 +3,11 @@ package objectapi
 import (
 	"context"
 
+	"cairn/internal/capacity"
 	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
 	"cairn/objectapi/sse"
+	"cairn/store"
 )
 
 // source walks the pieces of an object's bytes, asking the machine for further
@@ -17,6 +19,8 @@ type source struct {
 	obj  *machine.Object
 	left []machine.Piece
 	at   int // bytes of left[0] that were given out
+
+	read capacity.Read // keeps the blobs of obj and left; nil: the caller keeps all blobs
 
 	unlocked bool
 	opener   *frame.Key // nil: the object is plain
@@ -67,6 +71,10 @@ func (s *source) more(ctx context.Context) (ok bool, err error) {
 	if s.obj.Next >= end {
 		return false, nil
 	}
+	if s.read != nil {
+		s.read.Widen()
+		defer s.narrow(s.read)
+	}
 	o, err := s.objects.Get(ctx, s.ns, s.key, machine.Window{
 		Off: s.obj.Next, Len: end - s.obj.Next, Version: s.obj.Version,
 	})
@@ -75,6 +83,19 @@ func (s *source) more(ctx context.Context) (ok bool, err error) {
 	}
 	s.obj.Next, s.left = o.Next, o.Pieces
 	return len(s.left) > 0, nil
+}
+
+// narrow has a read, begun before the source was opened, keep only the blobs that the
+// source needs: a slow client must not stop a full cluster from reclaiming the others.
+func (s *source) narrow(read capacity.Read) {
+	var blobs []store.BlobID
+	for i := range s.left {
+		if p := &s.left[i]; p.Data == nil {
+			blobs = append(blobs, p.Ref.Blob)
+		}
+	}
+	s.read = read
+	read.Narrow(blobs)
 }
 
 // single reports whether all bytes are in one piece that is left.

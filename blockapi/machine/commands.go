@@ -63,27 +63,29 @@ const (
 	queryToken      opcode = 139
 )
 
-// commands are all commands by their number.
+// commands are all commands by their number. Frees marks those that run while the metadata
+// disks are full: what deletes, and what it takes to open, read and trim a volume. Flush is
+// among them because its writes were acknowledged; the owner admits no new ones meanwhile.
 var commands = wire.Table[opcode, command]{
 	Formats: &formats, Name: "command", Fields: command.wire,
 	Kinds: map[opcode]wire.Kind[command]{
 		opCreateVolume:        {Name: "create volume", Make: func() command { return &CreateVolume{} }},
 		opDeleteVolume:        {Name: "delete volume", Frees: true, Make: func() command { return &DeleteVolume{} }},
 		opModify:              {Name: "modify volume", Make: func() command { return &Modify{} }},
-		opAdvanceModification: {Name: "advance modification", Make: func() command { return &AdvanceModification{} }},
-		opSetVolume:           {Name: "set volume", Make: func() command { return &SetVolume{} }},
-		opAttach:              {Name: "attach volume", Make: func() command { return &Attach{} }},
-		opDetach:              {Name: "detach volume", Make: func() command { return &Detach{} }},
-		opReserve:             {Name: "reserve volume", Make: func() command { return &Reserve{} }},
+		opAdvanceModification: {Name: "advance modification", Frees: true, Make: func() command { return &AdvanceModification{} }},
+		opSetVolume:           {Name: "set volume", Frees: true, Make: func() command { return &SetVolume{} }},
+		opAttach:              {Name: "attach volume", Frees: true, Make: func() command { return &Attach{} }},
+		opDetach:              {Name: "detach volume", Frees: true, Make: func() command { return &Detach{} }},
+		opReserve:             {Name: "reserve volume", Frees: true, Make: func() command { return &Reserve{} }},
 
-		opClaim:     {Name: "claim volume", Make: func() command { return &Claim{} }},
-		opRenew:     {Name: "renew claim", Make: func() command { return &Renew{} }},
-		opRecovered: {Name: "end recovery", Make: func() command { return &Recovered{} }},
-		opRegister:  {Name: "register segments", Make: func() command { return &Register{} }},
-		opSeal:      {Name: "seal segment", Make: func() command { return &Seal{} }},
+		opClaim:     {Name: "claim volume", Frees: true, Make: func() command { return &Claim{} }},
+		opRenew:     {Name: "renew claim", Frees: true, Make: func() command { return &Renew{} }},
+		opRecovered: {Name: "end recovery", Frees: true, Make: func() command { return &Recovered{} }},
+		opRegister:  {Name: "register segments", Frees: true, Make: func() command { return &Register{} }},
+		opSeal:      {Name: "seal segment", Frees: true, Make: func() command { return &Seal{} }},
 		opTrim:      {Name: "trim journal", Frees: true, Make: func() command { return &Trim{} }},
-		opFlush:     {Name: "flush journal", Make: func() command { return &Flush{} }},
-		opDirect:    {Name: "announce direct writes", Make: func() command { return &Direct{} }},
+		opFlush:     {Name: "flush journal", Frees: true, Make: func() command { return &Flush{} }},
+		opDirect:    {Name: "announce direct writes", Frees: true, Make: func() command { return &Direct{} }},
 
 		opCreateSnapshot:   {Name: "create snapshot", Make: func() command { return &CreateSnapshot{} }},
 		opStartSnapshot:    {Name: "start snapshot", Make: func() command { return &StartSnapshot{} }},
@@ -92,7 +94,7 @@ var commands = wire.Table[opcode, command]{
 		opDeleteSnapshot:   {Name: "delete snapshot", Frees: true, Make: func() command { return &DeleteSnapshot{} }},
 		opShareSnapshot:    {Name: "share snapshot", Make: func() command { return &ShareSnapshot{} }},
 		opLockSnapshot:     {Name: "lock snapshot", Make: func() command { return &LockSnapshot{} }},
-		opUnlockSnapshot:   {Name: "unlock snapshot", Make: func() command { return &UnlockSnapshot{} }},
+		opUnlockSnapshot:   {Name: "unlock snapshot", Frees: true, Make: func() command { return &UnlockSnapshot{} }},
 		opSetTier:          {Name: "set snapshot tier", Make: func() command { return &SetTier{} }},
 		opStartCopy:        {Name: "start copy", Make: func() command { return &StartCopy{} }},
 		opFailCopy:         {Name: "end copy", Frees: true, Make: func() command { return &FailCopy{} }},
@@ -105,7 +107,7 @@ var commands = wire.Table[opcode, command]{
 
 		opSweep:   {Name: "sweep", Frees: true, Make: func() command { return &sweep{} }},
 		opFlatten: {Name: "flatten volume", Make: func() command { return &Flatten{} }},
-		opCompact: {Name: "compact", Make: func() command { return &Compact{} }},
+		opCompact: {Name: "compact", Frees: true, Make: func() command { return &Compact{} }},
 	},
 }
 

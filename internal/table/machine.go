@@ -27,8 +27,14 @@ func (Machine) Kind() store.Kind { return store.KindTable }
 // Inspect implements [store.Machine].
 func (Machine) Inspect(cmd []byte) (frees bool, err error) {
 	_, b, err := decodeBatch(cmd)
-	return len(b.Put)+len(b.Add) == 0, err
+	// Small conditional writes are leases and single-use tokens, which signing in and
+	// background deletions need.
+	token := len(b.If) > 0 && len(b.Add) == 0 && len(cmd) <= maxToken
+	return token || len(b.Put)+len(b.Add) == 0, err
 }
+
+// maxToken is the largest conditional write that runs while the disks are full, in bytes.
+const maxToken = 512
 
 // References implements [store.Machine]: no row refers to a blob.
 func (Machine) References(_ store.Reader, _ []byte, blobs []store.BlobID) ([]bool, error) {

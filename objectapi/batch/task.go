@@ -48,7 +48,8 @@ func (t *turn) runTasks(ctx context.Context, op *Operation, tasks []task) []resu
 func (t *turn) runTask(ctx context.Context, a action, k task) result {
 	for try := 1; t.wanted.Err() == nil; try++ {
 		_, err := t.client.Do(ctx, a.request(k), nil)
-		if !s3client.Temporary(err) || try >= tries && s3client.Status(err) != http.StatusServiceUnavailable {
+		status := s3client.Status(err)
+		if !s3client.Temporary(err) || try >= tries && status != http.StatusServiceUnavailable && status != http.StatusInsufficientStorage {
 			return result{k, true, err}
 		}
 		select {

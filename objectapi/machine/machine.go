@@ -99,14 +99,14 @@ func plain(f func(*txn, *decoder) ([]byte, error)) func(*Machine, *txn, *decoder
 var commands = map[opcode]command{
 	opPut:     {apply: plain(applyPut)},
 	opDelete:  {apply: plain(applyDelete), frees: true},
-	opUpdate:  {apply: plain(applyUpdate)},
+	opUpdate:  {apply: plain(applyUpdate), frees: true},
 	opRename:  {apply: plain(applyRename)},
 	opAppend:  {apply: plain(applyAppend)},
-	opMove:    {apply: plain(applyMove)},
+	opMove:    {apply: plain(applyMove), frees: true},
 	opDiscard: {apply: (*Machine).applyDiscard, frees: true},
 
 	opExpire: {apply: plain(applyExpire), frees: true},
-	opRemind: {apply: plain(applyRemind)},
+	opRemind: {apply: plain(applyRemind), frees: true},
 
 	opCreate:   {apply: plain(applyCreate)},
 	opPutPart:  {apply: plain(applyPutPart)},
@@ -115,7 +115,7 @@ var commands = map[opcode]command{
 
 	opDrain:  {apply: plain(applyDrain), frees: true, sealed: true},
 	opSeal:   {apply: plain(applySeal), frees: true, sealed: true},
-	opUnseal: {apply: plain(applyUnseal), sealed: true},
+	opUnseal: {apply: plain(applyUnseal), frees: true, sealed: true},
 	opAdopt:  {apply: plain(applyAdopt), frees: true},
 	opDone:   {apply: plain(applyDone), frees: true},
 	opTurn:   {apply: plain(applyTurn), frees: true},
@@ -123,11 +123,11 @@ var commands = map[opcode]command{
 	opEnqueue:  {apply: plain(applyEnqueue)},
 	opClear:    {apply: plain(applyClear), frees: true, sealed: true},
 	opDequeue:  {apply: plain(applyDequeue), frees: true},
-	opDispatch: {apply: plain(applyDispatch)},
+	opDispatch: {apply: plain(applyDispatch), frees: true},
 	opSettle:   {apply: plain(applySettle), frees: true},
 
 	opDeleteCurrent: {apply: plain(applyDeleteCurrent), frees: true},
-	opSetTags:       {apply: plain(applySetTags)},
+	opSetTags:       {apply: plain(applySetTags), frees: true},
 }
 
 // findCommand reads up to a command's own fields.

@@ -16,6 +16,8 @@ type Error struct {
 	Fields  []Field           // further elements of the body, in order
 	Header  map[string]string // further headers of the answer
 	Cause   error             // for the log; never sent
+
+	HTTPStatus int // 0: that of the code
 }
 
 // Field is one more element of an error's body.
@@ -71,6 +73,9 @@ func (e *Error) Is(target error) bool {
 
 // Status returns the HTTP status of the code.
 func (e *Error) Status() int {
+	if e.HTTPStatus != 0 {
+		return e.HTTPStatus
+	}
 	if r, ok := table[e.Code]; ok {
 		return r.status
 	}
