@@ -79,6 +79,7 @@ func (n *Node) openClients(writer uint32) {
 	n.blobs = blob.New(blob.Config{
 		Shards: remote, View: view, Live: n.root.Live(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
 		Created: n.clock.Settled,
+		Meter:   n.space, Discard: remote.Delete,
 	})
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
@@ -97,6 +98,7 @@ func (n *Node) openClients(writer uint32) {
 	n.worker = worker.Start(worker.Config{
 		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.data,
 		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log, Killpoint: n.opts.Killpoint,
+		Space: n.space,
 	})
 	n.onClose(func() error { n.worker.Close(); return nil })
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"cairn/internal/capacity"
 	"cairn/internal/killpoint"
 	"cairn/node/backup"
 	"cairn/node/blob"
@@ -28,6 +29,7 @@ import (
 	"cairn/node/raftgroup"
 	"cairn/node/root"
 	"cairn/node/scrub"
+	"cairn/node/space"
 	"cairn/node/worker"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -50,6 +52,7 @@ type Node struct {
 	data       *data.Server
 	holders    *journal.Server
 	root       *root.Client
+	space      *space.Meter
 
 	// The parts below need the root and exist once ready is closed.
 	rows     *meta.Client
@@ -134,6 +137,7 @@ func (n *Node) open(ctx context.Context) error {
 		return err
 	}
 	n.onClose(backup.NewServer(n.fabric, n.Groups, n.opts.Killpoint).Close)
+	n.openSpace(ctx)
 	n.serveReport()
 	n.serveJoins()
 	n.fabric.Handle(MethodRenew, n.serveRenewal)
@@ -272,7 +276,8 @@ func (n *Node) Store() store.Relay {
 		store.NamedRows
 		store.OwnedBlobs
 		store.Classifier
-	}{n.root, n.rows, n.blobs, n.blobs}
+		capacity.Engine
+	}{n.root, n.rows, n.blobs, n.blobs, n.blobs}
 }
 
 // Peers connects this process to the others of a service. It may be used once the

@@ -74,6 +74,7 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 	life, cancel := context.WithCancel(context.Background())
 	s := &Server{log: log, life: life, cancel: cancel}
 	f.Handle(MethodWrite, s.write)
+	f.Handle(MethodWriteReserve, s.writeReserve)
 	f.Handle(MethodRead, s.read)
 	f.Handle(MethodDescribe, s.describe)
 	f.Handle(MethodDelete, s.remove)

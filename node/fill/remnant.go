@@ -49,5 +49,5 @@ func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobI
 // mayHave is false if a disk says that it has neither a shard nor a mark of it.
 func (f *Filler) mayHave(ctx context.Context, d placement.DiskID, s disk.ShardID) bool {
 	_, err := f.cfg.Remote.Describe(ctx, placement.NodeID(f.cfg.Root.View().Disk(d).GetNode()), d, s)
-	return !store.Is(err, store.KindNotFound) || store.ReasonOf(err) != "shard"
+	return !store.Is(err, store.KindNotFound) || store.ReasonOf(err) != "shard" && store.ReasonOf(err) != disk.ReasonDeleted
 }

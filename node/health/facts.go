@@ -12,6 +12,7 @@ import (
 	"cairn/internal/clustertime"
 	"cairn/node/fabric"
 	"cairn/node/root"
+	"cairn/node/space"
 	"cairn/placement"
 	pb "cairn/proto"
 )
@@ -41,6 +42,7 @@ type Facts struct {
 	RootUnheard bool
 
 	Reports map[placement.NodeID]*Report
+	Rooms   map[placement.NodeID]*space.Report // of the nodes that answered
 }
 
 // NodeLive is the root leader's opinion of a node.
@@ -82,6 +84,7 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 		}
 	}
 	facts.Reports = ask(ctx, f, facts.Nodes)
+	facts.Rooms = space.Ask(ctx, f, facts.answering())
 	own := facts.Reports[facts.Asked]
 	if own == nil { // the node does not have the map yet
 		own = askOne(ctx, f, facts.Asked)
