@@ -2,6 +2,8 @@ package health
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"cairn/internal/bootid"
 	pb "cairn/proto"
@@ -62,11 +64,12 @@ func okBootID(*view) string { return "every node can read its host's boot id" }
 
 // findBootID reports nodes that cannot tell a restart of their process from a power loss.
 func findBootID(v *view) (out []Condition) {
-	for _, n := range v.allNodes() {
-		if h := v.ReportOf(uint32(n.ID)).GetHost(); h.GetBootError() != "" {
+	for _, id := range slices.Sorted(maps.Keys(v.Reports)) {
+		if h := v.ReportOf(uint32(id)).GetHost(); h.GetBootError() != "" {
+			name := v.nodeName(uint32(id))
 			out = append(out, Condition{
-				Name: "boot-id-hidden", Severity: Warning, Later: true, Affected: []string{n.Name},
-				What: fmt.Sprintf("%s cannot read the boot id (%s): each restart counts as a power loss, which can leave volumes impaired", n.Name, h.GetBootError()),
+				Name: "boot-id-hidden", Severity: Warning, Later: true, Affected: []string{name},
+				What: fmt.Sprintf("%s cannot read the boot id (%s): each restart counts as a power loss, which can leave volumes impaired", name, h.GetBootError()),
 				Next: bootid.Advice,
 			})
 		}

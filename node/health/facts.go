@@ -88,6 +88,7 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	own := facts.Reports[facts.Asked]
 	if own == nil { // the node does not have the map yet
 		own = askOne(ctx, f, facts.Asked)
+		facts.Reports[facts.Asked] = own
 	}
 	facts.relateTo(own)
 	return facts
