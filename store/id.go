@@ -79,7 +79,7 @@ func ParseBlobID(s string) (BlobID, error) {
 }
 
 // Time is group time: milliseconds since the Unix epoch as stamped into a
-// group's log. It never runs backwards within a group and is the only clock a
+// group's log. Only a logged correction sets it back. It is the only clock a
 // [Machine] may look at.
 type Time int64
 

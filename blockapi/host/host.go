@@ -13,6 +13,7 @@ import (
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/machine"
 	"cairn/blockapi/volume"
+	"cairn/internal/clustertime"
 	"cairn/kms"
 	"cairn/store"
 )
@@ -96,6 +97,7 @@ func New(cfg Config) (*Host, error) {
 	h := &Host{cfg: cfg, log: cfg.Logger, rows: machine.NewClient(cfg.Store), peers: cfg.Peers, self: cfg.Peers.Self()}
 	h.volumes = volume.Config{
 		Store: cfg.Store, Journals: cfg.Journals, Keys: cfg.Keys, Owner: h.self, Logger: cfg.Logger, Cache: volume.NewCache(cfg.CacheBytes),
+		BlobClock: clustertime.Now,
 	}
 	h.open = h.openVolume
 	h.life, h.end = context.WithCancel(context.Background())

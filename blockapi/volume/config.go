@@ -17,6 +17,8 @@ type Config struct {
 	Cache    *Cache
 	Logger   *slog.Logger     // nil: the default
 	Clock    func() time.Time // nil: the wall clock
+	// BlobClock is the clock that blobs are dated by; nil: Clock.
+	BlobClock func() time.Time
 	// Lease is how long a claim keeps others from the volume unless they use force;
 	// it is renewed all the while. 0 is 15 seconds.
 	Lease time.Duration
@@ -28,6 +30,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Clock == nil {
 		c.Clock = time.Now
+	}
+	if c.BlobClock == nil {
+		c.BlobClock = c.Clock
 	}
 	if c.Lease == 0 {
 		c.Lease = 15 * time.Second

@@ -139,7 +139,7 @@ func (v *Volume) mayNameLocked(r *wal.Record) bool {
 // before the rows hear of it, so it does not matter when a command takes effect.
 func (v *Volume) announce(ctx context.Context) error {
 	v.mu.Lock()
-	since := uint32(max(store.TimeOf(v.cfg.Clock()).CreatedSeconds()-sinceSlack, 0))
+	since := uint32(max(store.TimeOf(v.cfg.BlobClock()).CreatedSeconds()-sinceSlack, 0))
 	for _, l := range v.mu.layers {
 		for i := range l.placed {
 			since = min(since, l.placed[i].Blob.Created())

@@ -143,6 +143,7 @@ func (x *Renew) apply(c *change) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.rewind(c.at)
 	r.renewed, r.wanted = c.at, 0
 	r.announced = max(r.announced, min(x.Announced, c.at))
 	c.putSession(x.Session, r)
@@ -207,6 +208,9 @@ func (c *change) press(id SessionID) (over bool, err error) {
 // pressed ends a session whose lease has run out, after a third of the lease in
 // which it could have renewed it: all leases run out when the group was away.
 func (c *change) pressed(id SessionID, r *sessionRec) (over bool, err error) {
+	if !r.over && r.rewind(c.at) {
+		c.putSession(id, r)
+	}
 	switch {
 	case r.over:
 		return true, nil
@@ -220,6 +224,16 @@ func (c *change) pressed(id SessionID, r *sessionRec) (over bool, err error) {
 		return false, nil
 	}
 	return true, c.end(id, r)
+}
+
+// rewind starts the lease anew if group time was rewound after its last renewal, and
+// reports whether it did. What the session announced before says nothing about now.
+func (r *sessionRec) rewind(at store.Time) bool {
+	if r.renewed <= at {
+		return false
+	}
+	r.renewed, r.wanted, r.announced = at, 0, 0
+	return true
 }
 
 // isOver reports whether a session is over.

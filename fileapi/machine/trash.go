@@ -59,6 +59,10 @@ func (c *change) discard(x *inode, p *place) (kept bool, err error) {
 	if err != nil || t.keep == 0 {
 		return false, err
 	}
+	if t.emptied > c.at+1 { // group time was rewound; that emptying must not take this inode
+		t.emptied = c.at
+		c.put(colTrashTime, Root, nil, t)
+	}
 	c.recharge(x, Root)
 	c.put(colTrash, Root, be64(uint64(c.at), uint64(x.Ino)), &trashRec{p.dir.Ino, p.name})
 	return true, nil

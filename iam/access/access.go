@@ -20,6 +20,7 @@ import (
 	"cairn/audit"
 	"cairn/iam"
 	"cairn/iam/sigv4"
+	"cairn/internal/clustertime"
 	"cairn/internal/uri"
 )
 
@@ -118,7 +119,7 @@ type Reply struct {
 // [*store.Error].
 func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byte, answer func(*Request, error) *Reply) {
 	began := time.Now()
-	q := &Request{Request: r, ID: newID(), Origin: iam.OriginOf(r, g.cfg.Region, began)}
+	q := &Request{Request: r, ID: newID(), Origin: iam.OriginOf(r, g.cfg.Region, clustertime.Now())}
 	conn := http.NewResponseController(w)
 	err, slots, leave := g.recognize(q), g.slots, func() {}
 	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned

@@ -100,7 +100,7 @@ func (t *task) attempt(ctx context.Context, b *bucket.Bucket, force bool) (pause
 	}
 	now := store.TimeOf(t.r.Now())
 	switch {
-	case row.Holder != 0 && row.Holder != t.r.id && row.Until > now:
+	case row.Holder != 0 && row.Holder != t.r.id && row.HeldAt(now):
 		return row.Until.Std().Sub(now.Std()), true, nil
 	case row.Holder == 0 && row.Due > now && row.Gen >= b.Gen && !force:
 		return row.Due.Std().Sub(now.Std()), false, nil

@@ -67,7 +67,7 @@ type Move struct {
 	Step   Step
 	Holder uint64
 	Gen    uint64        // of the bucket, for Take
-	For    time.Duration // how long the turn lasts; for Release, until the job is due again
+	For    time.Duration // how long the turn lasts, a minute at most; for Release, until the job is due again
 	State  []byte        // if not nil, replaces the job's in Keep and Release; at most 64 KiB
 }
 
@@ -116,11 +116,18 @@ func applyTurn(t *txn, d *decoder) ([]byte, error) {
 	return e.b, nil
 }
 
+// maxTurn is longer than any turn is taken for.
+const maxTurn = store.Time(time.Minute / time.Millisecond)
+
+// HeldAt reports whether the holder's time is still running. A turn that ends too far in
+// the future is from before a rewind of group time, and its holder has not renewed it since.
+func (r *Turn) HeldAt(now store.Time) bool { return now < r.Until && r.Until <= now+maxTurn }
+
 // move reports whether it changed the turn.
 func (r *Turn) move(step Step, holder, gen uint64, now, until store.Time, state []byte) bool {
 	take := step == Take || step == TakeEarly
 	free := r.Holder == 0 && (r.Due <= now || gen > r.Gen || step == TakeEarly)
-	abandoned := r.Holder != 0 && (r.Until <= now || r.Holder == holder)
+	abandoned := r.Holder != 0 && (!r.HeldAt(now) || r.Holder == holder)
 	switch {
 	case step == Wake:
 		r.Due = now
