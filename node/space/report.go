@@ -14,8 +14,8 @@ import (
 
 // Methods that every node serves.
 const (
-	MethodSpace fabric.Method = 0x0610
-	MethodReads fabric.Method = 0x0611
+	MethodSpace fabric.Method = 0x0640
+	MethodReads fabric.Method = 0x0641
 )
 
 const (
