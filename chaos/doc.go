@@ -3,10 +3,11 @@
 // told (package history). It touches no cluster but its own, and sees of that what an
 // operator sees.
 //
-// Faults come one at a time. After each, all nodes must run, health must become clean by
-// itself, and every workload must have a write acknowledged. At the end every key is read
-// back. These reads are part of the history, so a lost write is an illegal history. Then
-// the cluster's clocks go on by days, it must collect all orphans, and all is read again.
+// Nemeses come one at a time; one of them overlaps two faults. After each, all nodes and
+// mounts must run, health must become clean by itself, every workload must have a write
+// acknowledged, and the small files must be as their writers were told. At the end every key
+// is read back. These reads are part of the history, so a lost write is an illegal history.
+// Then the cluster's clocks go on by days, it must collect all orphans, and all is read again.
 //
 // The seed fixes the order of the faults, their victims and their lengths. It does not fix
 // how processes interleave; the history is kept for that.

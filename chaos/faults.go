@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"cairn/chaos/history"
 	"cairn/chaos/nemesis"
+	"cairn/chaos/workload"
 )
 
 // injectAll goes through the nemeses in shuffled rounds, so that none is rare, until the
@@ -21,30 +23,54 @@ func (r *run) injectAll(ctx context.Context) error {
 	}
 	rng, victims, end := rand.New(rand.NewPCG(r.Seed, 0)), r.cluster.Nodes(), r.log.Now()+r.Duration
 	for {
-		for _, i := range rng.Perm(len(r.Nemeses)) {
-			n := r.Nemeses[i]
+		injected := false
+		for _, i := range r.round(rng) {
+			n, row := r.Nemeses[i], &r.report.Faults[i]
 			f := &nemesis.Fault{
-				Cluster: r.cluster, Victim: victims[rng.IntN(len(victims))],
+				Cluster: r.cluster, Victim: victims[rng.IntN(len(victims))], Clients: &r.clients, Has: r.host.has,
 				Hold: (r.Hold/2 + time.Duration(rng.Int64N(int64(r.Hold)))).Round(time.Millisecond),
 				Rand: rand.New(rand.NewPCG(rng.Uint64(), 0)), // what it draws does not move later faults
 				Say:  func(format string, args ...any) { r.say(n.Name+": "+format, args...) },
 			}
-			if err := r.inject(ctx, n, f, &r.report.Faults[i]); err != nil {
+			if r.Duration > 0 && row.Longest > (end+overtime-r.log.Now()).Seconds() {
+				continue
+			}
+			if err := r.inject(ctx, n, f, row); err != nil {
 				return fmt.Errorf("%s at %s: %w", n.Name, f.Victim.Name, err)
 			}
-			if r.Duration > 0 && r.log.Now() >= end {
+			if injected = true; r.Duration > 0 && r.log.Now() >= end {
 				return nil
 			}
 		}
-		if r.Duration == 0 {
+		if r.Duration == 0 || !injected {
 			return nil
 		}
 	}
 }
 
-// inject lets one fault happen and heal, and measures it.
+// overtime is how far past the duration a fault may be expected to last, judging by the
+// longest of its kind so far. One that would last longer is skipped.
+const overtime = time.Minute
+
+// round returns the indexes of the nemeses in a random order, followed by their extra turns.
+func (r *run) round(rng *rand.Rand) []int {
+	order := rng.Perm(len(r.Nemeses))
+	for i, n := range r.Nemeses {
+		if r.Duration > 0 {
+			order = append(order, slices.Repeat([]int{i}, n.Extra)...)
+		}
+	}
+	return order
+}
+
+// inject lets one fault happen and heal, measures it, and checks the small files.
 func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, row *FaultRow) error {
 	began, before := r.log.Now(), len(r.log.Ops())
+	small, smallBefore := r.clients.SmallFiles, workload.Totals{}
+	if small != nil {
+		smallBefore = small.Totals()
+		small.TakeStall()
+	}
 	limited, cancel := context.WithTimeout(ctx, 2*f.Hold+r.Patience)
 	defer cancel()
 	err := n.Inject(f, limited)
@@ -62,7 +88,35 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	for _, w := range r.workloads {
 		row.Stalls[w.Name] = max(row.Stalls[w.Name], history.Stall(ops, w.Name, began, ended).Seconds())
 	}
-	return err
+	if err == nil && n.Seamless {
+		err = firstIOError(ops, began)
+	}
+	if small == nil {
+		return err
+	}
+	t := small.Totals()
+	row.Operations, row.Failed = row.Operations+t.Calls-smallBefore.Calls, row.Failed+t.Failed-smallBefore.Failed
+	row.Stalls[workload.SmallFilesName] = max(row.Stalls[workload.SmallFilesName], small.TakeStall().Seconds())
+	if err == nil && n.Seamless && t.Failed > smallBefore.Failed {
+		err = fmt.Errorf("a client of %s saw an error: %w", workload.SmallFilesName, t.LastError)
+	}
+	if err != nil {
+		return err
+	}
+	ctx, cancel = context.WithTimeout(ctx, r.Patience)
+	defer cancel()
+	return small.Check(ctx)
+}
+
+// firstIOError finds an NBD or FUSE operation that began after a time and failed. S3 clients
+// may fail: those of a chaos run do not retry.
+func firstIOError(ops []history.Op, since time.Duration) error {
+	for _, op := range ops {
+		if op.Workload != "s3" && op.Error != "" && op.Call >= since {
+			return fmt.Errorf("a client of %s saw an error: %v", op.Workload, op)
+		}
+	}
+	return nil
 }
 
 // heal waits until all nodes serve, all workloads get on, and health is clean.
@@ -74,17 +128,34 @@ func (r *run) heal(ctx context.Context) error {
 			return fmt.Errorf("node %s has ended by itself: see %s", n.Name, n.Log)
 		}
 	}
+	for _, m := range r.mounts() {
+		if !m.Running() {
+			return fmt.Errorf("mount %s has ended by itself: see %s", m.Dir, m.Log)
+		}
+	}
 	if err := r.cluster.WaitReady(ctx); err != nil {
 		return err
 	}
 	for _, w := range r.workloads {
-		for before := w.Acknowledged(); w.Acknowledged() == before; time.Sleep(20 * time.Millisecond) {
-			if ctx.Err() != nil {
-				return fmt.Errorf("no write by %s was acknowledged within %v", w.Name, r.Patience)
-			}
+		if err := r.awaitWrite(ctx, w.Name, w.Acknowledged); err != nil {
+			return err
+		}
+	}
+	if small := r.clients.SmallFiles; small != nil {
+		if err := r.awaitWrite(ctx, workload.SmallFilesName, small.Acknowledged); err != nil {
+			return err
 		}
 	}
 	return r.awaitClean(ctx)
+}
+
+func (r *run) awaitWrite(ctx context.Context, name string, acknowledged func() int64) error {
+	for before := acknowledged(); acknowledged() == before; time.Sleep(20 * time.Millisecond) {
+		if ctx.Err() != nil {
+			return fmt.Errorf("no write by %s was acknowledged within %v", name, r.Patience)
+		}
+	}
+	return nil
 }
 
 func (r *run) awaitClean(ctx context.Context) error {

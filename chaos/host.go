@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -9,6 +10,7 @@ import (
 
 	"cairn/chaos/nemesis"
 	"cairn/chaos/sandbox"
+	"cairn/chaos/workload"
 )
 
 // lacks says why the host cannot do something; a reason is empty if it can.
@@ -21,7 +23,9 @@ type lacks struct {
 func probe(ctx context.Context, o Options) (l lacks, err error) {
 	if !sandbox.Inside() {
 		const why = "needs root, namespaces and iproute2"
-		return lacks{map[nemesis.Need]string{nemesis.Disks: why, nemesis.Network: why, nemesis.Throttle: why}, why}, nil
+		return lacks{map[nemesis.Need]string{
+			nemesis.Disks: why, nemesis.Network: why, nemesis.Throttle: why, nemesis.Mounts: why, nemesis.MountNetwork: why,
+		}, why}, nil
 	}
 	if err := sandbox.Furnish(o.Dir, o.Binary); err != nil {
 		return l, err
@@ -42,11 +46,14 @@ func probe(ctx context.Context, o Options) (l lacks, err error) {
 		nemesis.Network: try("veth and policy routing",
 			"nsenter ip link add type veth; ip rule add dport 1 blackhole; echo 1 >/proc/sys/net/ipv4/ip_forward"),
 	}
+	l.needs[nemesis.Mounts], l.needs[nemesis.MountNetwork] = l.fuse, cmp.Or(l.fuse, l.needs[nemesis.Network])
 	if !nemesis.CanThrottle() {
 		l.needs[nemesis.Throttle] = "needs the blkio controller of cgroup v1"
 	}
 	return l, ctx.Err()
 }
+
+func (l lacks) has(n nemesis.Need) bool { return l.needs[n] == "" }
 
 // sift returns the nemeses that are possible, and all that is left out.
 func (l lacks) sift(wanted []nemesis.Nemesis) (possible []nemesis.Nemesis, left []LeftOut) {
@@ -58,7 +65,7 @@ func (l lacks) sift(wanted []nemesis.Nemesis) (possible []nemesis.Nemesis, left 
 		}
 	}
 	if l.fuse != "" {
-		left = append(left, LeftOut{"fuse", l.fuse})
+		left = append(left, LeftOut{"fuse", l.fuse}, LeftOut{workload.SmallFilesName, l.fuse})
 	}
 	return possible, left
 }

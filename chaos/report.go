@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -76,7 +77,8 @@ type LeftOut struct {
 func (l LeftOut) String() string { return "left out: " + l.Name + " " + l.Why }
 
 func (r *Report) fail(err error) {
-	if err != nil {
+	// The final read-back repeats what a check after a fault has found.
+	if err != nil && !slices.ContainsFunc(r.Failures, func(f string) bool { return strings.HasSuffix(f, err.Error()) }) {
 		r.Failures = append(r.Failures, err.Error())
 	}
 }

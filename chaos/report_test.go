@@ -31,8 +31,8 @@ func TestWhatNeedsASandboxIsNamedOutsideOfOne(t *testing.T) {
 	all, err := nemesis.Choose(nemesis.Names())
 	require.NoError(t, err)
 	possible, left := host.sift(all)
-	require.Len(t, possible, len(all)-5)
-	for _, name := range []string{"power-loss", "disk-full", "slow-disk", "cut", "one-way-cut", "fuse"} {
+	require.Len(t, possible, len(all)-8)
+	for _, name := range []string{"power-loss", "disk-full", "slow-disk", "cut", "one-way-cut", "cluster-full", "mount-kill", "mount-cut", "fuse", "small-files"} {
 		require.Contains(t, (&Report{LeftOut: left}).String(), "left out: "+name+" needs root")
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -19,7 +18,7 @@ import (
 
 // Options describe a run.
 type Options struct {
-	// Binary is cairn, and Dir an empty directory for everything; both are absolute paths.
+	// Binary is the cairn that nodes and mounts run, and Dir an empty directory for everything; both are absolute paths.
 	Binary, Dir string
 	Seed        uint64
 	Nemeses     []nemesis.Nemesis
@@ -38,7 +37,8 @@ type run struct {
 	report    Report
 	log       *history.Log
 	cluster   *testproc.Cluster
-	mounts    []*testproc.Mount
+	host      lacks
+	clients   nemesis.Clients
 	workloads []*workload.Workload
 }
 
@@ -50,7 +50,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Options: o, log: history.NewLog(), report: Report{Seed: o.Seed, Dir: o.Dir}}
+	r := &run{Options: o, host: host, log: history.NewLog(), report: Report{Seed: o.Seed, Dir: o.Dir}}
 	r.Nemeses, r.report.LeftOut = host.sift(o.Nemeses)
 	for _, l := range r.report.LeftOut {
 		r.say("%v", l)
@@ -62,12 +62,12 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r.cluster, err = testproc.Start(ctx, testproc.Options{
 		Binary: o.Binary, Dir: o.Dir, Power: host.needs[nemesis.Disks] == "", Network: host.needs[nemesis.Network] == "",
 		Clock:    true,
-		Settings: []string{"down_out: 20s"}, // a wiped disk is waited for that long
+		Settings: []string{"down_out: " + nemesis.DownOut.String()},
 	})
 	if err != nil {
 		return nil, err
 	}
-	if err := r.exercise(ctx, host); err != nil {
+	if err := r.exercise(ctx); err != nil {
 		return nil, errors.Join(err, r.removeData())
 	}
 	r.say("checking %d operations", len(r.log.Ops()))
@@ -83,14 +83,14 @@ func (r *run) say(format string, args ...any) {
 }
 
 // exercise does all that needs the cluster, and ends it.
-func (r *run) exercise(outer context.Context, host lacks) error {
+func (r *run) exercise(outer context.Context) error {
 	ctx, cancel := context.WithCancel(outer)
 	var clients sync.WaitGroup
 	defer func() {
 		cancel()
 		r.shutDown(&clients)
 	}()
-	if err := r.connect(ctx, host); err != nil {
+	if err := r.connect(ctx); err != nil {
 		return cmp.Or(outer.Err(), err)
 	}
 	load, stop := context.WithCancel(ctx)
@@ -98,6 +98,10 @@ func (r *run) exercise(outer context.Context, host lacks) error {
 	for _, w := range r.workloads {
 		r.report.Workloads = append(r.report.Workloads, WorkloadRow{Name: w.Name})
 		clients.Go(func() { w.Run(load, r.Seed) })
+	}
+	if small := r.clients.SmallFiles; small != nil {
+		r.report.Workloads = append(r.report.Workloads, WorkloadRow{Name: workload.SmallFilesName})
+		clients.Go(func() { small.Run(load, r.Seed) })
 	}
 	r.report.fail(r.injectAll(ctx))
 	stop()
@@ -113,22 +117,19 @@ func (r *run) exercise(outer context.Context, host lacks) error {
 // collectAndReread shows that the collector takes all orphans and nothing else. Nodes and
 // mounts start anew in between, so that no cache answers for a blob that is gone.
 func (r *run) collectAndReread(ctx context.Context, clients *sync.WaitGroup) error {
-	var dirs []string
-	for _, m := range r.mounts {
-		m.Unmount()
-		dirs = append(dirs, m.Dir)
+	for _, m := range r.clients.Mounts {
+		m.Stop()
 	}
-	r.mounts = nil
 	if err := r.collect(ctx); err != nil {
 		return err
 	}
-	if err := r.restart(ctx, dirs); err != nil {
+	if err := r.restart(ctx); err != nil {
 		return fmt.Errorf("after the collection: %w", err)
 	}
 	return r.readBack(ctx, clients)
 }
 
-func (r *run) restart(ctx context.Context, mounts []string) error {
+func (r *run) restart(ctx context.Context) error {
 	r.say("restarting all nodes")
 	ctx, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()
@@ -141,46 +142,59 @@ func (r *run) restart(ctx context.Context, mounts []string) error {
 	if err := r.awaitClean(ctx); err != nil {
 		return err
 	}
-	return r.mount(ctx, mounts)
+	return r.mount(ctx)
 }
 
-const filesystem = "chaos"
-
 // connect makes the workloads.
-func (r *run) connect(ctx context.Context, host lacks) error {
+func (r *run) connect(ctx context.Context) error {
 	objects, err := workload.Objects(ctx, r.cluster, r.log)
 	if err != nil {
 		return err
 	}
+	if r.clients.Probe, err = workload.NewProbe(ctx, r.cluster, r.host.has(nemesis.Mounts)); err != nil {
+		return err
+	}
 	blocks, err := workload.Blocks(ctx, r.cluster, r.log)
 	r.workloads = append(r.workloads, objects, blocks)
-	if err != nil || host.fuse != "" {
+	if err != nil || !r.host.has(nemesis.Mounts) {
 		return err
 	}
-	if _, err := r.cluster.Nodes()[0].Cairn(ctx, "fs", "create", filesystem); err != nil {
+	if _, err := r.cluster.Nodes()[0].Cairn(ctx, "fs", "create", nemesis.Resource); err != nil {
 		return err
 	}
-	dirs := []string{filepath.Join(r.Dir, "mount1"), filepath.Join(r.Dir, "mount2")}
-	files, err := workload.Files(ctx, dirs, r.log)
+	var points []*workload.MountPoint
+	for _, name := range []string{"mount1", "mount2"} {
+		m := &nemesis.Mount{MountPoint: workload.MountPoint{Dir: filepath.Join(r.Dir, name)}}
+		r.clients.Mounts, points = append(r.clients.Mounts, m), append(points, &m.MountPoint)
+	}
+	files, err := workload.Files(ctx, points, r.log)
 	if err != nil {
 		return err
 	}
 	r.workloads = append(r.workloads, files)
-	return r.mount(ctx, dirs)
+	if r.clients.SmallFiles, err = workload.NewSmallFiles(ctx, points); err != nil {
+		return err
+	}
+	return r.mount(ctx)
 }
 
-func (r *run) mount(ctx context.Context, dirs []string) error {
-	for _, dir := range dirs {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+func (r *run) mount(ctx context.Context) error {
+	for _, m := range r.clients.Mounts {
+		if err := m.Start(ctx, r.cluster); err != nil {
 			return err
 		}
-		m, err := r.cluster.Mount(ctx, filesystem, dir)
-		if err != nil {
-			return err
-		}
-		r.mounts = append(r.mounts, m)
 	}
 	return nil
+}
+
+// mounts returns the processes of the mounts that were started and not stopped.
+func (r *run) mounts() (all []*testproc.Mount) {
+	for _, m := range r.clients.Mounts {
+		if m.Process != nil {
+			all = append(all, m.Process)
+		}
+	}
+	return all
 }
 
 // readBack waits for the clients to end, and has all keys read.
@@ -195,6 +209,14 @@ func (r *run) readBack(ctx context.Context, clients *sync.WaitGroup) error {
 	}
 	if err := r.watch(ctx, clients.Wait); err != nil {
 		return err
+	}
+	if small := r.clients.SmallFiles; small != nil {
+		ctx, cancel := context.WithTimeout(ctx, r.Patience)
+		defer cancel()
+		checked, err := small.ReadBack(ctx)
+		t := small.Totals()
+		r.report.Workloads[len(r.workloads)] = WorkloadRow{workload.SmallFilesName, Counts{t.Calls, t.Failed}, checked}
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
@@ -214,7 +236,7 @@ func (r *run) watch(ctx context.Context, wait func()) error {
 		case <-time.After(r.Patience):
 		}
 	}
-	for _, m := range r.mounts {
+	for _, m := range r.mounts() {
 		m.Quit()
 	}
 	return fmt.Errorf("a client hangs: no answer for %v; the logs of the mounts have their stacks", r.Patience)
@@ -223,12 +245,12 @@ func (r *run) watch(ctx context.Context, wait func()) error {
 // shutDown kills first, which frees clients that hang, and unmounts last, so that none of
 // them takes the bare directory for the filesystem.
 func (r *run) shutDown(clients *sync.WaitGroup) {
-	for _, m := range r.mounts {
+	for _, m := range r.mounts() {
 		m.Kill()
 	}
 	r.cluster.Close()
 	clients.Wait()
-	for _, m := range r.mounts {
+	for _, m := range r.mounts() {
 		m.Unmount()
 	}
 }

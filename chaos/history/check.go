@@ -72,7 +72,25 @@ func (o Op) latest() time.Duration {
 	return o.Return
 }
 
+// withoutUnseen drops the failed writes that no other operation can have observed. Such a
+// write may never have happened, and each one doubles the search.
+func withoutUnseen(h []Op) []Op {
+	seen := map[Value]bool{Absent: true}
+	for _, op := range h {
+		switch {
+		case op.Refused: // any value may have been in its way
+			return h
+		case op.Kind == Read:
+			seen[op.Value] = true
+		case op.Kind == Swap:
+			seen[op.Expect] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(h), func(op Op) bool { return op.Kind == Write && op.Error != "" && !seen[op.Value] })
+}
+
 func linearize(h []Op) porcupine.CheckResult {
+	h = withoutUnseen(h)
 	ops := make([]porcupine.Operation, len(h))
 	for i, op := range h {
 		ops[i] = porcupine.Operation{Input: op, Call: int64(op.Call), Return: int64(op.latest())}

@@ -45,16 +45,30 @@ func TestIllegalHistories(t *testing.T) {
 
 func TestLegalHistories(t *testing.T) {
 	for name, h := range map[string][]Op{
-		"swaps":                {swap(Absent, 1), refused(swap(Absent, 2)), swap(1, 3), read(3)},
-		"slow write":           {{Kind: Write, Value: 1, Return: 99}, read(Absent), read(1)},
-		"failed, never done":   {write(1), failed(write(2)), failed(swap(7, 3)), read(1)},
-		"failed and done late": {failed(write(1)), write(2), read(2), read(1)},
-		"failed read":          {write(1), failed(read(Garbled))},
-		"another workload":     {{Workload: "nbd", Kind: Write, Value: 1}, read(Absent)},
+		"swaps":                 {swap(Absent, 1), refused(swap(Absent, 2)), swap(1, 3), read(3)},
+		"slow write":            {{Kind: Write, Value: 1, Return: 99}, read(Absent), read(1)},
+		"failed, never done":    {write(1), failed(write(2)), failed(swap(7, 3)), read(1)},
+		"failed and done late":  {failed(write(1)), write(2), read(2), read(1)},
+		"failed and in the way": {failed(write(1)), refused(swap(Absent, 2))},
+		"failed and swapped":    {failed(write(1)), swap(1, 2), read(2)},
+		"failed read":           {write(1), failed(read(Garbled))},
+		"another workload":      {{Workload: "nbd", Kind: Write, Value: 1}, read(Absent)},
 	} {
 		_, err := Check(inTurn(h...))
 		require.NoError(t, err, name)
 	}
+}
+
+// A full cluster rejects many writes of one block in a row.
+func TestManyFailedWritesAreDecided(t *testing.T) {
+	h := []Op{write(1)}
+	for v := range Value(100) {
+		h = append(h, failed(write(2+v)))
+	}
+	_, err := Check(inTurn(append(h, read(1))...))
+	require.NoError(t, err)
+	_, err = Check(inTurn(append(h, read(Absent))...))
+	require.ErrorContains(t, err, "not linearizable")
 }
 
 func TestShortestHistoryKeepsItsCause(t *testing.T) {

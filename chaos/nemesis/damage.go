@@ -83,12 +83,16 @@ func (f *Fault) truncate(ctx context.Context) error {
 
 func (f *Fault) wipe(ctx context.Context) error {
 	f.Say("%s keeps its identity, and loses data and metadata", f.Victim.Name)
-	return f.offline(ctx, func() error {
+	err := f.offline(ctx, func() error {
 		return errors.Join(os.RemoveAll(f.dataDir()), os.RemoveAll(f.metaDir()))
 	})
+	if err != nil {
+		return err
+	}
+	return f.replaceDisk(ctx)
 }
 
-// staleImage puts back data or metadata. Not the whole node: nothing would be left to tell.
+// staleImage puts back data or metadata; staleNode puts back both.
 func (f *Fault) staleImage(ctx context.Context) error {
 	dir := oneOf(f, f.dataDir(), f.metaDir())
 	f.Say("%s/%s goes back by %v", f.Victim.Name, filepath.Base(dir), f.Hold)
@@ -106,9 +110,10 @@ func (f *Fault) staleImage(ctx context.Context) error {
 	return f.scrub(ctx)
 }
 
-// replaceDir copies with holes, and durably: a later loss of power is another fault.
+// replaceDir copies with holes, and durably: a later loss of power is another fault. dir may
+// be a mount point.
 func replaceDir(ctx context.Context, dir, with string) error {
-	const script = `rm -rf "$0"; cp -a --sparse=always "$1" "$0"; find "$0" -exec sync "$0/.." {} +`
+	const script = `mkdir -p "$0"; find "$0" -mindepth 1 -delete; cp -a --sparse=always "$1/." "$0"; find "$0" -exec sync "$0/.." {} +`
 	if out, err := exec.CommandContext(ctx, "sh", "-ec", script, dir, with).CombinedOutput(); err != nil {
 		return fmt.Errorf("copy %s: %w: %s", with, err, out)
 	}

@@ -1,7 +1,8 @@
 // Package nemesis has the faults of a chaos run. Each happens to a clean cluster, stays
 // within what Cairn promises to survive, and takes its cause away before it returns; to
-// repair the damage is left to the cluster. One that returns an error may leave nodes dead
-// or cut off, but nothing that outlives the cluster.
+// repair the damage is left to the cluster. Some also check what the cluster does and reports
+// during the fault, and return an error if that is wrong. One that returns an error may leave
+// nodes dead or cut off, but nothing that outlives the cluster.
 package nemesis
 
 import (
@@ -20,9 +21,11 @@ type Need int
 
 // What nemeses need.
 const (
-	Disks    Need = iota + 1 // testproc.Options.Power
-	Network                  // testproc.Options.Network
-	Throttle                 // Disks, and see CanThrottle
+	Disks        Need = iota + 1 // testproc.Options.Power
+	Network                      // testproc.Options.Network
+	Throttle                     // Disks, and see CanThrottle
+	Mounts                       // FUSE
+	MountNetwork                 // Mounts and Network
 )
 
 // Nemesis is a kind of fault.
@@ -30,24 +33,39 @@ type Nemesis struct {
 	Name   string
 	Needs  Need // 0: nothing
 	Inject func(*Fault, context.Context) error
+	// Seamless is set if no NBD or FUSE client may see an error.
+	Seamless bool
+	// Extra is how many more times it comes in each round of a run that has a duration.
+	Extra int
 }
 
 var all = []Nemesis{
-	{"kill", 0, (*Fault).kill},
-	{"pause", 0, (*Fault).pause},
-	{"power-loss", Disks, (*Fault).powerLoss},
-	{"bit-flip", 0, (*Fault).bitFlip},
-	{"truncate", 0, (*Fault).truncate},
-	{"disk-full", Disks, (*Fault).diskFull},
-	{"slow-disk", Throttle, (*Fault).slowDisk},
-	{"cut", Network, (*Fault).cut},
-	{"one-way-cut", Network, (*Fault).oneWayCut},
-	{"zone-loss", 0, (*Fault).zoneLoss},
-	{"zone-plus-one", 0, (*Fault).zonePlusOne},
-	{"wipe", 0, (*Fault).wipe},
-	{"stale-image", 0, (*Fault).staleImage},
-	{"rolling-restart", 0, (*Fault).rollingRestart},
-	{"membership", 0, (*Fault).membership},
+	{Name: "kill", Inject: (*Fault).kill},
+	{Name: "pause", Inject: (*Fault).pause},
+	{Name: "power-loss", Needs: Disks, Inject: (*Fault).powerLoss},
+	{Name: "bit-flip", Inject: (*Fault).bitFlip},
+	{Name: "truncate", Inject: (*Fault).truncate},
+	{Name: "disk-full", Needs: Disks, Inject: (*Fault).diskFull},
+	{Name: "slow-disk", Needs: Throttle, Inject: (*Fault).slowDisk},
+	{Name: "cut", Needs: Network, Inject: (*Fault).cut},
+	{Name: "one-way-cut", Needs: Network, Inject: (*Fault).oneWayCut},
+	{Name: "zone-loss", Inject: (*Fault).zoneLoss},
+	{Name: "zone-plus-one", Inject: (*Fault).zonePlusOne},
+	{Name: "wipe", Inject: (*Fault).wipe},
+	{Name: "stale-image", Inject: (*Fault).staleImage},
+	{Name: "rolling-restart", Inject: (*Fault).rollingRestart, Seamless: true},
+	{Name: "membership", Inject: (*Fault).membership},
+	{Name: "mount-kill", Needs: Mounts, Inject: (*Fault).mountKill},
+	{Name: "mount-cut", Needs: MountNetwork, Inject: (*Fault).mountCut},
+	{Name: "quota", Inject: (*Fault).quota},
+	{Name: "cluster-full", Needs: Disks, Inject: (*Fault).clusterFull},
+	{Name: "missing-disk", Inject: (*Fault).missingDisk},
+	{Name: "clone", Inject: (*Fault).clone, Seamless: true},
+	{Name: "duplicate-name", Inject: (*Fault).duplicateName, Seamless: true},
+	{Name: "stale-node", Inject: (*Fault).staleNode},
+	{Name: "clock-step", Inject: (*Fault).clockStep},
+	{Name: "sigterm", Inject: (*Fault).sigterm, Seamless: true},
+	{Name: "two-faults", Inject: (*Fault).twoFaults, Extra: 3},
 }
 
 // Names returns the names of all nemeses.
@@ -78,6 +96,13 @@ type Fault struct {
 	Rand *rand.Rand
 	// Say tells what is being done.
 	Say func(format string, args ...any)
+	// Clients are those of the run.
+	Clients *Clients
+	// Has tells whether the host meets a need.
+	Has func(Need) bool
+
+	// meanwhile is a second fault, which the first call of hold runs; see twoFaults.
+	meanwhile func(context.Context) error
 }
 
 type nodes []*testproc.Node
@@ -90,9 +115,18 @@ func (ns nodes) String() string {
 	return strings.Join(names, " ")
 }
 
+// hold lets the fault last.
 func (f *Fault) hold(ctx context.Context) error {
+	if second := f.meanwhile; second != nil {
+		f.meanwhile = nil
+		return second(ctx)
+	}
+	return sleep(ctx, f.Hold)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
-	case <-time.After(f.Hold):
+	case <-time.After(d):
 	case <-ctx.Done():
 	}
 	return ctx.Err()
@@ -104,6 +138,11 @@ func (f *Fault) zone() nodes {
 
 func (f *Fault) allBut(some nodes) nodes {
 	return slices.DeleteFunc(slices.Clone(f.Cluster.Nodes()), func(n *testproc.Node) bool { return slices.Contains(some, n) })
+}
+
+// another returns a node other than the victim, and no spare.
+func (f *Fault) another() *testproc.Node {
+	return oneOf(f, slices.DeleteFunc(f.allBut(nodes{f.Victim}), isSpare)...)
 }
 
 func oneOf[T any](f *Fault, choices ...T) T { return choices[f.Rand.IntN(len(choices))] }

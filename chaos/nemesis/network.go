@@ -9,6 +9,10 @@ import (
 
 func (f *Fault) cut(ctx context.Context) error {
 	a, b := f.sides()
+	return f.partition(ctx, a, b)
+}
+
+func (f *Fault) partition(ctx context.Context, a, b nodes) error {
 	f.Say("between %v and %v for %v", a, b, f.Hold)
 	return severed(a, b, func() error {
 		return severed(b, a, func() error { return f.hold(ctx) })

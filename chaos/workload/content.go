@@ -11,8 +11,11 @@ import (
 // stampSize is the length of the value at the beginning of its bytes.
 const stampSize = 8
 
+// sizer gives the length in bytes of a value that was written.
+type sizer interface{ size(history.Value) int }
+
 // content returns the bytes that a value stands for.
-func content(d driver, v history.Value) []byte {
+func content(d sizer, v history.Value) []byte {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], uint64(v))
 	b := make([]byte, d.size(v))
@@ -22,7 +25,7 @@ func content(d driver, v history.Value) []byte {
 }
 
 // identify returns the value whose bytes these are, all of them, or else Garbled.
-func identify(d driver, b []byte) history.Value {
+func identify(d sizer, b []byte) history.Value {
 	if len(b) >= stampSize {
 		if v := history.Value(binary.BigEndian.Uint64(b)); v > history.Absent && bytes.Equal(b, content(d, v)) {
 			return v

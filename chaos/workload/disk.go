@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
 	"cairn/blockapi/nbd"
@@ -12,7 +11,8 @@ import (
 
 // Disk is a volume as an operating system uses it: requests that were not
 // answered are sent again over a new connection, to the next node that takes it,
-// until they are answered. What was answered is never sent again.
+// until they are answered. What was answered is never sent again: an error
+// in a reply, ESHUTDOWN too, is an I/O error, as it is for Linux and QEMU.
 type Disk struct {
 	ctx       context.Context
 	name      string
@@ -43,10 +43,10 @@ func (d *Disk) do(what string, op func(*nbd.Client) error) error {
 			if err = op(d.conn); err == nil {
 				return nil
 			}
-			if !errors.Is(err, nbd.ErrConnection) && !errors.Is(err, syscall.ESHUTDOWN) {
+			if !errors.Is(err, nbd.ErrConnection) {
 				return fmt.Errorf("%s: %w", what, err)
 			}
-			_ = d.conn.Close() // it is lost, or to be left
+			_ = d.conn.Close() // it is lost
 			d.conn = nil
 		}
 		if d.ctx.Err() != nil || time.Now().After(deadline) {

@@ -18,13 +18,13 @@ import (
 // name must be free, then fsync of the directory.
 type files struct {
 	mixedSizes
-	mounts  []string
+	mounts  []*MountPoint
 	threads [clients]thread
 }
 
 // Files returns clients that read, replace, create and remove the same files on several
 // mounts of one filesystem. They end with ctx. No command may be started during the call.
-func Files(ctx context.Context, mounts []string, log *history.Log) (w *Workload, err error) {
+func Files(ctx context.Context, mounts []*MountPoint, log *history.Log) (w *Workload, err error) {
 	d := files{mounts: mounts}
 	for i := range d.threads {
 		if d.threads[i], err = startThread(ctx); err != nil {
@@ -37,11 +37,10 @@ func Files(ctx context.Context, mounts []string, log *history.Log) (w *Workload,
 func (files) adapt(op *history.Op, _ *rand.Rand) { op.Expect = history.Absent }
 
 func (d files) do(_ context.Context, op *history.Op) error {
-	return d.threads[op.Client].do(func() error { return d.call(op) })
+	return d.mounts[op.Client%len(d.mounts)].use(d.threads[op.Client], func(dir string) error { return d.call(dir, op) })
 }
 
-func (d files) call(op *history.Op) (err error) {
-	dir := d.mounts[op.Client%len(d.mounts)]
+func (d files) call(dir string, op *history.Op) (err error) {
 	name := filepath.Join(dir, strconv.Itoa(op.Key))
 	switch {
 	case op.Kind == history.Read:

@@ -37,23 +37,32 @@ type objects struct {
 
 // Objects makes a bucket, and clients that get, put, delete and put conditionally.
 func Objects(ctx context.Context, c *testproc.Cluster, log *history.Log) (*Workload, error) {
-	keys, err := c.Keys()
+	gateways, err := s3Clients(c)
 	if err != nil {
 		return nil, err
 	}
-	d := &objects{}
-	for _, n := range c.Nodes() {
-		d.gateways = append(d.gateways, s3.New(s3.Options{
-			BaseEndpoint: &n.S3, Region: "us-east-1", UsePathStyle: true, Retryer: aws.NopRetryer{},
-			Credentials: credentials.NewStaticCredentialsProvider(keys.AccessKey, keys.Secret, ""),
-			HTTPClient:  &http.Client{Transport: &http.Transport{}},
-		}))
-	}
+	d := &objects{gateways: gateways}
 	for i := range d.at {
 		d.at[i] = i * len(d.gateways) / clients
 	}
 	_, err = d.gateways[0].CreateBucket(ctx, &s3.CreateBucketInput{Bucket: aws.String(resource)})
 	return &Workload{Name: "s3", driver: d, log: log}, err
+}
+
+// s3Clients returns a client for the gateway of each node.
+func s3Clients(c *testproc.Cluster) (gateways []*s3.Client, err error) {
+	keys, err := c.Keys()
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range c.Nodes() {
+		gateways = append(gateways, s3.New(s3.Options{
+			BaseEndpoint: &n.S3, Region: "us-east-1", UsePathStyle: true, Retryer: aws.NopRetryer{},
+			Credentials: credentials.NewStaticCredentialsProvider(keys.AccessKey, keys.Secret, ""),
+			HTTPClient:  &http.Client{Transport: &http.Transport{}},
+		}))
+	}
+	return gateways, nil
 }
 
 func (*objects) adapt(*history.Op, *rand.Rand) {}

@@ -1,6 +1,8 @@
 // Package workload has the clients of a chaos run: the AWS SDK on a bucket, NBD
-// connections to a volume, and system calls on FUSE mounts. They judge nothing: each
-// operation goes into a [history.Log], with the value that its bytes stand for.
+// connections to a volume, and system calls on FUSE mounts. A [Workload] judges nothing:
+// each operation goes into a [history.Log], with the value that its bytes stand for.
+// [SmallFiles] has one writer per directory, and compares directories with its own record
+// of them. A [Probe] makes single requests for the checks of a nemesis.
 package workload
 
 import (
@@ -33,8 +35,7 @@ type driver interface {
 	adapt(op *history.Op, rng *rand.Rand)
 	// do carries it out and fills in the answer. A change is durable on return.
 	do(ctx context.Context, op *history.Op) error
-	// size is the length in bytes of a value that was written.
-	size(history.Value) int
+	sizer
 }
 
 // Workload is some clients of one protocol.

@@ -29,7 +29,11 @@ func TestDamagedBytesAreGarbled(t *testing.T) {
 
 // work runs the clients of files on local directories.
 func work(t *testing.T, dirs ...string) *Workload {
-	w, err := Files(t.Context(), dirs, history.NewLog())
+	var mounts []*MountPoint
+	for _, dir := range dirs {
+		mounts = append(mounts, &MountPoint{Dir: dir})
+	}
+	w, err := Files(t.Context(), mounts, history.NewLog())
 	requireThread(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()

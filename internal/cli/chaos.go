@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -23,13 +24,14 @@ func newChaosCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "chaos DIR",
 		Short: "Make a test cluster, break it under load, and check that nothing is lost",
-		Long: `Start six nodes in DIR, which must be new or empty, and let faults happen to them
-while S3, NBD and FUSE clients work. Then read everything back and check the
-histories. No other cluster is touched, nor the host's network or mounts. What
-the host cannot do (some of it needs root) is named as left out.
+		Long: `Start six nodes in DIR, which must be new or empty, and let faults happen to them,
+their disks, clocks and mounts while S3, NBD and FUSE clients work. Then read
+everything back and check the histories. No other cluster is touched, nor the
+host's network or mounts. What the host cannot do (some of it needs root) is
+named as left out.
 
-The exit code is 1 if something was lost or wrong, the cluster did not heal, or
-orphans were not collected.`,
+The exit code is 1 if something was lost or wrong, status hid a fault, the cluster
+did not heal, or orphans were not collected.`,
 		Example: "  cairn chaos /var/tmp/chaos\n  cairn chaos /var/tmp/long --duration 1h --seed 7 --nemeses power-loss,cut",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
@@ -38,6 +40,9 @@ orphans were not collected.`,
 			}
 			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
 				return usagef("--nemeses must name one, --duration must not be below 0, --hold and --patience must be above 0")
+			}
+			if o.Binary, err = chaosBinary(o.Binary); err != nil {
+				return err
 			}
 			if o.Dir, err = emptyChaosDir(args[0]); err != nil {
 				return err
@@ -51,7 +56,23 @@ orphans were not collected.`,
 	f.StringSliceVar(&names, "nemeses", nemesis.Names(), "kinds of faults")
 	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean length of a fault")
 	f.DurationVar(&o.Patience, "patience", 10*time.Minute, "how long the cluster may take to heal")
+	f.StringVar(&o.Binary, "binary", "", "run the nodes and mounts from this build of cairn (default: this one)")
 	return c
+}
+
+// chaosBinary returns the absolute path of the build to test.
+func chaosBinary(path string) (string, error) {
+	if path == "" {
+		return os.Executable()
+	}
+	path, err := filepath.Abs(path)
+	if err == nil {
+		_, err = exec.LookPath(path)
+	}
+	if err != nil {
+		return "", usagef("--binary must name a cairn executable: %v", err)
+	}
+	return path, nil
 }
 
 // emptyChaosDir makes sure of an empty directory, and returns its absolute path.
@@ -72,12 +93,13 @@ func emptyChaosDir(dir string) (string, error) {
 	return filepath.EvalSymlinks(dir)
 }
 
-func runChaos(ctx context.Context, g *global, o chaos.Options) (err error) {
-	if o.Binary, err = os.Executable(); err != nil {
+func runChaos(ctx context.Context, g *global, o chaos.Options) error {
+	self, err := os.Executable()
+	if err != nil {
 		return err
 	}
 	if sandbox.Possible(ctx) {
-		return sandbox.Run(ctx, o.Binary, g.args, g.out, g.err)
+		return sandbox.Run(ctx, self, g.args, g.out, g.err)
 	}
 	if o.Seed == 0 {
 		o.Seed = 1 + uint64(rand.Uint32())

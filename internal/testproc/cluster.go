@@ -25,10 +25,10 @@ type Options struct {
 	Settings []string
 	// Power makes a machine of every node, for [Cluster.LosePower]. It needs root.
 	Power bool
-	// Network gives every node a network namespace in place of loopback, for [Node.Cut].
+	// Network gives every node and mount a network namespace in place of loopback, for [Node.Cut].
 	// The caller's own becomes their router, so it must not be the host's.
 	Network bool
-	// Clock lets [Cluster.SetClockAhead] move the clocks of the nodes.
+	// Clock lets [Cluster.SetClockAhead] and [Node.SetClockAhead] move the clocks of the nodes.
 	Clock bool
 }
 
@@ -37,6 +37,9 @@ type Options struct {
 type Cluster struct {
 	opts  Options
 	nodes []*Node
+
+	mu    sync.Mutex
+	links map[string]link // by the directory of a node or mount
 }
 
 // startTime is what a cluster gets to form on a machine that is busy.
@@ -53,7 +56,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if o.Zones == 0 {
 		o.Zones, o.Nodes = 3, 2
 	}
-	c := &Cluster{opts: o}
+	c := &Cluster{opts: o, links: map[string]link{}}
 	ctx, cancel := context.WithTimeout(ctx, startTime)
 	defer cancel()
 	err := c.prepare()
@@ -90,17 +93,24 @@ func (c *Cluster) prepare() error {
 }
 
 // configure gives a node its paths and its file.
-func (c *Cluster) configure(n *Node, ports []int) error {
+func (c *Cluster) configure(n *Node, ports []int) (err error) {
 	n.Dir = filepath.Join(c.opts.Dir, n.Name)
-	n.Log, n.config = n.Dir+".log", n.Dir+".yaml"
-	n.host = "127.0.0.1"
-	if c.opts.Clock {
-		n.flags = []string{"--unsafe-test-clock", c.clockFile()}
-	}
-	if c.opts.Network {
-		if err := n.plugIn(len(c.nodes)); err != nil {
+	if c.opts.Power {
+		if n.machine, err = newMachine(n.Dir); err != nil {
 			return err
 		}
+	}
+	return c.writeConfig(n, ports)
+}
+
+// writeConfig gives a node that has a directory its addresses and its configuration file.
+func (c *Cluster) writeConfig(n *Node, ports []int) (err error) {
+	n.Log, n.config = n.Dir+".log", n.Dir+".yaml"
+	if c.opts.Clock {
+		n.flags = []string{"--unsafe-test-clock", n.clockFile()}
+	}
+	if n.link, err = c.plugIn(n.Dir); err != nil {
+		return err
 	}
 	n.listen, n.S3, n.NBD = n.address(ports[0]), "http://"+n.address(ports[1]), n.address(ports[3])
 	lines := []string{
@@ -113,13 +123,6 @@ func (c *Cluster) configure(n *Node, ports []int) error {
 		lines = append(lines, "s3_tls:", "  cert: "+filepath.Join(c.opts.Dir, certFile), "  key: "+filepath.Join(c.opts.Dir, keyFile))
 	}
 	lines = append(lines, c.opts.Settings...)
-	if c.opts.Power {
-		m, err := newMachine(n.Dir)
-		if err != nil {
-			return err
-		}
-		n.machine = m
-	}
 	return os.WriteFile(n.config, []byte(strings.Join(lines, "\n")+"\n"), 0o600)
 }
 
@@ -144,12 +147,8 @@ func (c *Cluster) form(ctx context.Context) error {
 // Add lets one more node join, and waits until it serves. Nobody else may use the
 // cluster meanwhile.
 func (c *Cluster) Add(ctx context.Context, name, zone string) (*Node, error) {
-	out, err := c.nodes[0].Cairn(ctx, "node", "token", "--json")
+	token, err := c.joinToken(ctx)
 	if err != nil {
-		return nil, err
-	}
-	var invitation event
-	if err := json.Unmarshal(out, &invitation); err != nil {
 		return nil, err
 	}
 	ports, err := freePorts(portsPerNode)
@@ -161,10 +160,20 @@ func (c *Cluster) Add(ctx context.Context, name, zone string) (*Node, error) {
 		return nil, err
 	}
 	c.nodes = append(c.nodes, n)
-	if err := n.run("join", invitation.Token); err != nil {
+	if err := n.run("join", token); err != nil {
 		return nil, err
 	}
 	return n, n.WaitReady(ctx)
+}
+
+func (c *Cluster) joinToken(ctx context.Context) (string, error) {
+	out, err := c.nodes[0].Cairn(ctx, "node", "token", "--json")
+	if err != nil {
+		return "", err
+	}
+	var invitation event
+	err = json.Unmarshal(out, &invitation)
+	return invitation.Token, err
 }
 
 // WaitReady waits until every node that runs serves S3.
@@ -195,12 +204,17 @@ func (c *Cluster) Node(name string) *Node {
 // CertFile is the certificate of the gateways that speak https.
 func (c *Cluster) CertFile() string { return filepath.Join(c.opts.Dir, certFile) }
 
-func (c *Cluster) clockFile() string { return filepath.Join(c.opts.Dir, "clock") }
+func (n *Node) clockFile() string { return n.Dir + ".clock" }
+
+// SetClockAhead is [Cluster.SetClockAhead] for one node. A negative d puts its clock behind.
+func (n *Node) SetClockAhead(d time.Duration) error {
+	return os.WriteFile(n.clockFile(), []byte(d.String()), 0o600)
+}
 
 // SetClockAhead puts the clock by which blobs age ahead of the host's. Each node follows a
 // moment later, and keeps it over restarts. The cluster needs Options.Clock.
 func (c *Cluster) SetClockAhead(d time.Duration) error {
-	return os.WriteFile(c.clockFile(), []byte(d.String()), 0o600)
+	return c.each(func(n *Node) error { return n.SetClockAhead(d) })
 }
 
 // Close kills what still runs and switches off the machines.
@@ -210,9 +224,11 @@ func (c *Cluster) Close() {
 		if n.machine != nil {
 			_ = n.machine.off() // it may be off already
 		}
-		if n.netns != "" {
-			_ = command("umount", n.netns) // it may be gone already
-		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, l := range c.links {
+		_ = command("umount", l.netns) // it may be gone already
 	}
 }
 

@@ -12,7 +12,9 @@ import (
 // Mount is a shared filesystem on a directory, with the process that answers for it.
 type Mount struct {
 	Dir, Log string
-	proc     *process
+
+	link
+	proc *process
 }
 
 // Mount mounts a filesystem with root's access key. A node that runs tells where the others
@@ -34,9 +36,14 @@ func (c *Cluster) Mount(ctx context.Context, filesystem, dir string, flags ...st
 // MountAs mounts a filesystem by a process that knows nothing but env and flags.
 func (c *Cluster) MountAs(ctx context.Context, env []string, filesystem, dir string, flags ...string) (_ *Mount, err error) {
 	m := &Mount{Dir: dir, Log: dir + ".log"}
-	m.proc, err = run(c.opts.Binary, m.Log, append([]string{"mount", "--foreground", "--json", filesystem, dir}, flags...), env)
-	if err == nil {
-		_, err = m.proc.wait(ctx, "mounted", m.Log)
+	if m.link, err = c.plugIn(dir); err != nil {
+		return nil, err
+	}
+	bin, args := m.enter(c.opts.Binary, append([]string{"mount", "--foreground", "--json", filesystem, dir}, flags...))
+	if m.proc, err = run(bin, m.Log, args, env); err == nil {
+		if _, err = m.proc.wait(ctx, "mounted", m.Log); err != nil {
+			m.Kill()
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("mount %s (log: %s): %w", dir, m.Log, err)
@@ -66,6 +73,9 @@ func (m *Mount) Kill() {
 		<-m.proc.exited
 	}
 }
+
+// Running tells whether the process is there.
+func (m *Mount) Running() bool { return !m.proc.ended() }
 
 // Quit is Kill that leaves the stacks of all goroutines in the log.
 func (m *Mount) Quit() {

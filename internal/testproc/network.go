@@ -4,24 +4,63 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strconv"
 )
 
 func (n *Node) address(port int) string { return fmt.Sprintf("%s:%d", n.host, port) }
 
-// plugIn gives the node a network namespace with a subnet, whose router is our namespace.
-func (n *Node) plugIn(number int) error {
+// link is the place of a process in the network.
+type link struct {
+	host  string
+	netns string // the file of its network namespace; empty: it has ours
+}
+
+// enter returns the command line that runs a program in the link's namespace.
+func (l link) enter(bin string, args []string) (string, []string) {
+	if l.netns == "" {
+		return bin, args
+	}
+	return "nsenter", append([]string{"--net=" + l.netns, bin}, args...)
+}
+
+// plugIn returns the link of the node or mount at dir. With Options.Network that is a network
+// namespace with a subnet, whose router is our namespace; it is made at the first call.
+func (c *Cluster) plugIn(dir string) (link, error) {
 	const script = `echo 1 >/proc/sys/net/ipv4/ip_forward
 unshare --net="$0" ip link set lo up
-ip link add "to-$1" type veth peer name eth0 netns "$0"
-ip address add "$2.1/24" dev "to-$1"
-ip link set "to-$1" up
-nsenter --net="$0" sh -ec "ip address add $2.2/24 dev eth0; ip link set eth0 up; ip route add default via $2.1"`
-	subnet := fmt.Sprintf("10.0.%d", number)
-	n.host, n.netns = subnet+".2", n.Dir+".net"
-	if err := os.WriteFile(n.netns, nil, 0o600); err != nil {
-		return err
+ip link add "to-$2" type veth peer name eth0 netns "$0"
+ip address add "$1.1/24" dev "to-$2"
+ip link set "to-$2" up
+nsenter --net="$0" sh -ec "ip address add $1.2/24 dev eth0; ip link set eth0 up; ip route add default via $1.1"`
+	if !c.opts.Network {
+		return link{host: "127.0.0.1"}, nil
 	}
-	return command("sh", "-ec", script, n.netns, n.Name, subnet)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if l, ok := c.links[dir]; ok {
+		return l, nil
+	}
+	number := strconv.Itoa(len(c.links))
+	subnet := "10.0." + number
+	l := link{host: subnet + ".2", netns: dir + ".net"}
+	if err := os.WriteFile(l.netns, nil, 0o600); err != nil {
+		return l, err
+	}
+	c.links[dir] = l
+	return l, command("sh", "-ec", script, l.netns, subnet, number)
+}
+
+// Cut silently drops all packets from and to the mount. The cluster needs Options.Network.
+func (m *Mount) Cut() error { return m.blackhole("add") }
+
+// Mend ends a cut.
+func (m *Mount) Mend() error { return m.blackhole("del") }
+
+func (m *Mount) blackhole(verb string) error {
+	if m.netns == "" {
+		return fmt.Errorf("mount %s has no network of its own to cut", m.Dir)
+	}
+	return command("sh", "-ec", `ip rule "$0" from "$1" blackhole; ip rule "$0" to "$1" blackhole`, verb, m.host)
 }
 
 // Cut silently drops what the node sends on its connections to another, old and new.

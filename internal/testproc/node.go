@@ -17,12 +17,12 @@ type Node struct {
 	// S3 is the address of its gateway, a URL; NBD that of its volumes, host:port.
 	S3, NBD string
 
-	bin, config  string
-	host, listen string
-	flags        []string
-	netns        string // the file of its network namespace; empty: it has ours
-	proc         *process
-	machine      *machine // nil: it cannot lose its power
+	link
+	bin, config string
+	listen      string
+	flags       []string
+	proc        *process
+	machine     *machine // nil: it cannot lose its power
 }
 
 // stopTime is what a node gets to end by itself before that is a failure.
@@ -52,11 +52,11 @@ func (n *Node) commandLine(command ...string) (bin string, args []string) {
 	if n.machine != nil {
 		bin, args = n.machine.start(bin, args)
 	}
-	if n.netns != "" {
-		bin, args = "nsenter", append([]string{"--net=" + n.netns, bin}, args...)
-	}
-	return bin, args
+	return n.enter(bin, args)
 }
+
+// Addr is the address at which other nodes reach it.
+func (n *Node) Addr() string { return n.listen }
 
 // Running tells whether the process is there, paused or not.
 func (n *Node) Running() bool { return n.proc != nil && !n.proc.ended() }

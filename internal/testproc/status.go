@@ -18,7 +18,14 @@ type Status struct {
 	Summary    string `json:"summary"`
 	Conditions []struct {
 		Name, Severity, What string
+		Affected             []string
 	} `json:"conditions"`
+	Zones []struct {
+		Nodes []struct{ Name, State, Addr string }
+	} `json:"zones"`
+	Space struct {
+		Usable uint64 `json:"usable"`
+	} `json:"space"`
 	Metadata struct {
 		Groups []Group `json:"groups"`
 	} `json:"metadata"`

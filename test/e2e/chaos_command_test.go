@@ -40,7 +40,7 @@ func TestChaosCommand(t *testing.T) {
 	for _, l := range r.LeftOut {
 		named = append(named, l.Name)
 	}
-	require.ElementsMatch(t, []string{"kill", "power-loss", "one-way-cut", "s3", "nbd", "fuse"}, named)
+	require.ElementsMatch(t, []string{"kill", "power-loss", "one-way-cut", "s3", "nbd", "fuse", "small-files"}, named)
 	requireReleased(t, dir)
 }
 
