@@ -86,6 +86,9 @@ func (g *Guard) decide(ctx context.Context, m *Mount, f *catalog.Filesystem, who
 	}
 	m.ReadOnly, m.Squash = !may(ActionWrite), !may(ActionRoot)
 	m.Owner, m.Limit = f.Owner, g.quota.Limit(ctx, f.Owner)
+	if m.Limit == 0 {
+		g.unlimited.put(f.Owner, quotaGrace)
+	}
 	if m.AccessPoint == "" {
 		return nil, nil
 	}

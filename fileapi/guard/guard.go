@@ -17,6 +17,10 @@ import (
 // memory is how long something that was allowed is not looked at again.
 const memory = 5 * time.Second
 
+// quotaGrace is how long after an account got a quota a node still accepts what a write-behind mount
+// has acknowledged. The reply to the first such command ends the mount's write-behind.
+const quotaGrace = 15 * time.Second
+
 // Guard decides for the mounts that a node serves. Its methods may be called concurrently.
 type Guard struct {
 	files     *catalog.Catalog
@@ -27,6 +31,7 @@ type Guard struct {
 	resources sync.Map // store.NS to *Resource, of the filesystems that are mounted here
 	used      remembered[use]
 	blobs     remembered[blob]
+	unlimited remembered[string] // accounts that had no quota within quotaGrace
 }
 
 // New returns a guard of the filesystems in a store, which are in a region to AWS's clients.
@@ -88,6 +93,8 @@ func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, erro
 	}
 	if o := s.Open(); o != nil { // also of a free mount, which may be confined later
 		o.Peer = m.peer()
+	} else if m.Free() && s.Commit() != nil { // see room
+		return s.Bytes(), nil
 	} else if m.Free() {
 		return cmd, nil
 	}
@@ -96,6 +103,11 @@ func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, erro
 
 // room holds a command to the quota of the filesystem's account.
 func (g *Guard) room(ctx context.Context, m *Mount, s *machine.Sent) error {
+	if c := s.Commit(); c != nil {
+		if c.Quota = true; c.Acknowledged && g.unlimited.has(m.Owner) {
+			return nil
+		}
+	}
 	switch {
 	case s.Borrows(): // programs would be told that something is written which is then refused
 		return denied("borrow directory", "the account has a quota")

@@ -16,6 +16,8 @@ import (
 // and with [ReasonRecall] if one needs leases of others, which are not recalled. Each part can be
 // done as a batch of its own then. Leases to read what is removed or renamed are recalled and not
 // waited for: see recallMoved.
+//
+// Older mounts send it by itself; current ones send a [Commit].
 type Batch struct {
 	Session SessionID
 	Parts   []Part // at most MaxBatch
@@ -82,6 +84,11 @@ func (b *Batched) wire(c *wire.Coder) {
 }
 
 func (x *Batch) apply(c *change) (wirer, error) {
+	return x.each(c, func(p *Part) (uint64, error) { return p.apply(c, x.Session, true) })
+}
+
+// each applies the parts in their order.
+func (x *Batch) each(c *change, apply func(*Part) (version uint64, err error)) (*Batched, error) {
 	if _, err := c.live(x.Session); err != nil {
 		return nil, err
 	}
@@ -101,7 +108,7 @@ func (x *Batch) apply(c *change) (wirer, error) {
 		if c.now = p.At; max(p.At-now, now-p.At) > MaxLease*int64(time.Millisecond) {
 			c.now = now
 		}
-		version, err := p.apply(c, x.Session)
+		version, err := apply(p)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +120,7 @@ func (x *Batch) apply(c *change) (wirer, error) {
 	return out, nil
 }
 
-func (p *Part) apply(c *change, s SessionID) (version uint64, err error) {
+func (p *Part) apply(c *change, s SessionID, acknowledged bool) (version uint64, err error) {
 	c.who = p.Command.caller()
 	c.who.Session = s
 	switch x := p.Command.(type) {
@@ -132,9 +139,13 @@ func (p *Part) apply(c *change, s SessionID) (version uint64, err error) {
 	case *Write:
 		version = r.(*Written).Version
 	case *Remove:
-		err = c.recallMoved(x.Dir)
+		if acknowledged {
+			err = c.recallMoved(x.Dir)
+		}
 	case *Rename:
-		err = c.recallMoved(x.Dir, x.ToDir)
+		if acknowledged {
+			err = c.recallMoved(x.Dir, x.ToDir)
+		}
 	}
 	return version, err
 }

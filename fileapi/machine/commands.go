@@ -66,6 +66,9 @@ const (
 	opSettle       opcode = 58
 	opReclaim      opcode = 59
 	opReserve      opcode = 60
+	opDelegate     opcode = 61
+	opReserveFiles opcode = 62
+	opCommit       opcode = 63
 
 	opPut     opcode = 64
 	opDrop    opcode = 65
@@ -154,6 +157,10 @@ var commands = wire.Table[opcode, command]{
 		opCreate:   {Name: "make and lease inode", Make: func() command { return &Create{} }},
 
 		opBatch: {Name: "catch up", Make: func() command { return &Batch{} }},
+
+		opDelegate:     {Name: "delegate directory", Make: func() command { return &Delegate{} }},
+		opReserveFiles: {Name: "reserve file numbers", Make: func() command { return &ReserveFiles{} }},
+		opCommit:       {Name: "commit", Make: func() command { return &Commit{} }},
 
 		opFollow:      {Name: "follow filesystem", Frees: true, Make: func() command { return &Follow{} }},
 		opNext:        {Name: "take what is copied next", Make: func() command { return &Next{} }},

@@ -151,6 +151,8 @@ var samples = map[opcode]wirer{
 	opAnnounce: &Announce{1, []Ino{Root}, []Ino{Root + 1, Root + 2}}, opReap: &reap{},
 	opSetLock: &SetLock{Root + 1, testLock, true, true}, opLease: &Lease{testWho, []Ino{Root, Root + 1}, true}, opYield: &Yield{1, []Ino{Root}},
 	opReport: &Report{1, testHealth}, opReclaim: &reclaim{Root}, opReserve: &Reserve{1},
+	opDelegate: &Delegate{testWho, Root}, opReserveFiles: &ReserveFiles{testWho, Root, 300},
+	opCommit: &Commit{Batch{1, []Part{{-1, Root + 1, &Make{testWho, Root, "name", TypeFile, 0o644, 0o022, 1, "target", true, 0}}}}, true, true},
 	opBatch: &Batch{1, []Part{
 		{-1, Root + 1, &Make{testWho, Root, "name", TypeFile, 0o644, 0o022, 1, "target", true, 0}}, {2, 0, &Write{Caller: testWho, Ino: Root + 1, Slices: testSlices, Blobs: testPlaced}},
 		{3, 0, &SetAttr{Caller: testWho, Ino: Root, Set: SetMode, Mode: 0o644}}, {4, 0, &Remove{testWho, Root, "name", true, true}}, {5, 0, &Rename{testWho, Root, "name", Root + 1, "new", true, true, true}},

@@ -42,6 +42,8 @@ func (s *Sent) Callers() []*Caller {
 			who[i] = x.Parts[i].Command.caller()
 		}
 		return who
+	case *Commit:
+		return (&Sent{opBatch, &x.Batch}).Callers()
 	case called:
 		return []*Caller{x.caller()}
 	}
@@ -73,6 +75,8 @@ func (s *Sent) Session() SessionID {
 		return x.Session
 	case *Batch:
 		return x.Session
+	case *Commit:
+		return x.Session
 	case *Reserve:
 		return x.Session
 	case *askEntries:
@@ -98,6 +102,8 @@ func grows(command any) bool {
 		return len(x.Slices) > 0
 	case *Batch:
 		return slices.ContainsFunc(x.Parts, func(p Part) bool { return grows(p.Command) })
+	case *Commit:
+		return grows(&x.Batch)
 	case *Copy:
 		return true
 	}

@@ -19,6 +19,7 @@ func TestCommandsOfMounts(t *testing.T) {
 		require.Equal(t, b, s.Bytes())
 		_, _, err = s.Uses()
 		whole := op == opBatch || op == opReserve || op == opLease // to write
+		whole = whole || op == opDelegate || op == opReserveFiles || op == opCommit
 		require.Equal(t, Administrative(b) || whole, err != nil, "%q: say in sent.go what it is about, or in commands.go that it is administrative", k.Name)
 		require.Len(t, s.Callers(), callersIn(reflect.ValueOf(samples[op])), k.Name)
 		if len(s.Callers()) > 0 {
