@@ -107,8 +107,10 @@ func TestSyncFailsIfTheFileWasNeverMade(t *testing.T) {
 		defer f.Close()
 		_, err := b.Lookup(ctx, &machine.Caller{}, dir, "file") // it ends the silent session
 		require.Error(t, err)
+		_, other := e.createIn(b, dir, "file")
+		e.done(other)
 		w.cut(false, false)
-		file, directory := f.Sync(ctx), a.Sync(ctx)
+		file, directory := f.Sync(ctx), a.SyncDir(ctx, dir)
 		require.Error(t, file)
 		require.Error(t, directory)
 	})
@@ -118,6 +120,7 @@ func TestSyncFailsIfTheFileWasNeverMade(t *testing.T) {
 // the directory: the living mount would lose its session, too.
 func TestPromisesDoNotWaitForOtherMounts(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		a := e.mount()
 		dir := e.busyDir(a)
 		file, err := a.Lookup(ctx, &machine.Caller{}, dir, "first0")
@@ -145,6 +148,7 @@ func TestPromisesDoNotWaitForOtherMounts(t *testing.T) {
 // more are removed all the time.
 func TestSessionIsRenewedWhileFilesAreRemoved(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		a := e.mount(func(f *memstore.Faulty) {
 			f.BeforeDo = func(context.Context, []byte, []byte) error {
 				time.Sleep(50 * time.Millisecond)
@@ -165,8 +169,9 @@ func TestSessionIsRenewedWhileFilesAreRemoved(t *testing.T) {
 
 func TestPromisesAreBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		var w wire
-		a := e.mount(w.faults)
+		a := e.mount(w.stalls)
 		dir := e.busyDir(a)
 		w.cut(true, false)
 		defer w.cut(false, false)
@@ -204,6 +209,7 @@ func TestStrictMountKeepsNothingBack(t *testing.T) {
 
 func TestACLThatIsAModeCostsNoCommand(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		var w wire
 		a, b := e.mount(w.faults), e.mount()
 		dir := e.busyDir(a)
@@ -224,6 +230,7 @@ func TestACLThatIsAModeCostsNoCommand(t *testing.T) {
 
 func TestRemovalsAreWrittenBehindAfterACommand(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		var w wire
 		a := e.mount(w.faults)
 		dir := e.busyDir(a)
@@ -239,6 +246,7 @@ func TestRemovalsAreWrittenBehindAfterACommand(t *testing.T) {
 // The machine is asked for the name, as the directory above has no lease, and knows less than the mount.
 func TestLookupShowsWhatWasPromised(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		a := e.mount()
 		dir := e.busyDir(a)
 		e.mkdirIn(a, dir, "sub")
@@ -252,6 +260,7 @@ func TestLookupShowsWhatWasPromised(t *testing.T) {
 func TestLeasesDoNotUndoPromises(t *testing.T) {
 	for seed := range uint64(100) {
 		bubble(t, func(t *testing.T, e *env) {
+			e.behind = true
 			pause := randomPauses(seed)
 			a := e.mount(func(f *memstore.Faulty) { f.BeforeDo = pause })
 			dir := e.mkdirIn(a, machine.Root, "dir")

@@ -1,23 +1,13 @@
 package mount
 
-import "cairn/fileapi/machine"
+import (
+	"context"
+
+	"cairn/fileapi/machine"
+)
 
 // borrowAfter is after how many changes of its names a directory is lent.
 const borrowAfter = 2
-
-// made notes what was made, and what number the next file in the directory has.
-func (c *change) made(who uint32, r *machine.Created) {
-	if r.Existed {
-		return
-	}
-	c.l.Lock()
-	if k := c.l.known[c.names[0].dir]; k != nil && r.Type != machine.TypeDir {
-		k.number = max(k.number, r.Ino.Next()) // also by a command that began before it was lent
-		k.numbered = (k.numbered || c.alone && k == c.dirs[0]) && r.Ino.Next() != 0
-	}
-	c.l.Unlock()
-	c.count(who)
-}
 
 // count notes a change of a directory's names that the machine was asked for. Who makes several is
 // lent the directory: then they cost next to nothing.
@@ -54,16 +44,41 @@ func (l *leases) toBorrow(s machine.SessionID) (all []borrowing) {
 }
 
 // borrowed notes that a directory is lent, unless it was recalled since.
-func (l *leases) borrowed(t ticket, a *machine.Attr) {
+func (l *leases) borrowed(t ticket, r *machine.Delegated) {
 	l.Lock()
 	defer l.Unlock()
 	if l.known[t.n] != t.k {
 		return
 	}
+	t.k.files, t.k.drew = r.Files, machine.FirstFiles
 	if t.k.lent = true; t.validLocked() {
-		t.k.is(a)
+		t.k.is(&r.Dir)
 	}
 	l.draw = len(l.drawn) < machine.ReservedDirs/2
+}
+
+// reserveFiles draws more numbers for files if a delegated directory has used up its own, twice as
+// many each time. If that fails, the next file is made by a command, which meets the same error.
+func (fs *FS) reserveFiles(ctx context.Context, dir machine.Ino) {
+	l := &fs.leases
+	l.Lock()
+	k, x := l.lentLocked(dir), &machine.ReserveFiles{Dir: dir}
+	if k != nil && k.files.Count == 0 {
+		x.Count = min(2*k.drew, machine.MaxFiles)
+	}
+	l.Unlock()
+	if x.Count == 0 {
+		return
+	}
+	r, err := do(ctx, fs, false, func(ctx context.Context, s machine.SessionID) (*machine.Numbers, error) {
+		x.Session = s
+		return fs.rows.ReserveFiles(ctx, x)
+	})
+	if err == nil {
+		l.Lock()
+		defer l.Unlock()
+		k.files, k.drew = *r, x.Count
+	}
 }
 
 // unlendable notes that nothing is ever lent to this mount.

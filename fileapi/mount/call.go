@@ -66,10 +66,19 @@ func look[T any](ctx context.Context, fs *FS, promises uint64, f func(context.Co
 // A command whose outcome stays unknown, because no quorum answered until the store gave up, is
 // repeated if again says that this does no harm. Else that is its error.
 func do[T any](ctx context.Context, fs *FS, again bool, f func(context.Context, machine.SessionID) (T, error)) (T, error) {
-	if err := fs.behind.settle(ctx); err != nil {
+	err := fs.behind.settle(ctx)
+	if err == nil {
+		err = fs.behind.lost()
+	}
+	if err != nil {
 		var none T
 		return none, err
 	}
+	return give(ctx, fs, again, f)
+}
+
+// give is do for a command that changes no file, once the commit queue has been waited for.
+func give[T any](ctx context.Context, fs *FS, again bool, f func(context.Context, machine.SessionID) (T, error)) (T, error) {
 	for p := pause(0); ; {
 		s := fs.session.id()
 		v, err := f(fs.ctx, s)

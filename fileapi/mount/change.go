@@ -10,7 +10,6 @@ type change struct {
 	inos  []machine.Ino
 	names []place
 	dirs  []*known     // of names, when the command began
-	alone bool         // the directory of the first name was lent then
 	wrote *machine.Map // of the file as the command has left it; nil: not known
 }
 
@@ -31,9 +30,8 @@ func (l *leases) change(n machine.Ino, p parts, names ...place) *change {
 			l.exposeLocked(n)
 		}
 	}
-	for i, p := range names {
+	for _, p := range names {
 		k := l.atLocked(p.dir)
-		c.alone = c.alone || i == 0 && k != nil && k.alone()
 		if c.dirs = append(c.dirs, k); k != nil {
 			if n, ok := k.lookup(p.name); ok && n != 0 {
 				c.addLocked(n, 0)

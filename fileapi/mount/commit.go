@@ -2,6 +2,7 @@ package mount
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"cairn/fileapi/machine"
@@ -53,6 +54,9 @@ func (n *inode) urge(age time.Duration) {
 // wantLocked has the first so many pieces committed.
 func (n *inode) wantLocked(upto uint64) {
 	n.mu.wanted = max(n.mu.wanted, upto)
+	if n.mu.told > 0 {
+		n.fs.behind.want(n.mu.last.seq)
+	}
 	if n.mu.committing || n.mu.wanted <= n.mu.done {
 		return
 	}
@@ -98,42 +102,6 @@ func (n *inode) batch() ([]*piece, *along) {
 	return append([]*piece(nil), n.mu.pieces[:most]...), a
 }
 
-// writeBehind promises to commit what was written, if that is little, and nobody else can see the
-// file. It returns false if it is to be committed now.
-func (n *inode) writeBehind() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.mu.pieces) == n.mu.told {
-		return true
-	}
-	if n.mu.committing || len(n.mu.pieces) > machine.MaxSlices {
-		return false
-	}
-	size := 0
-	for _, p := range n.mu.pieces {
-		if size += n.fs.blobs.SmallSize(p.size); size > machine.MaxInline || p.atEnd || p.era != n.mu.era {
-			return false
-		}
-	}
-	n.sealLocked(n.mu.pieces[len(n.mu.pieces)-1], true)
-	batch := append([]*piece(nil), n.mu.pieces...)
-	x := &machine.Write{Caller: n.mu.who, Ino: n.no, Mtime: n.mu.mtime}
-	for _, p := range batch {
-		x.Slices = append(x.Slices, n.small(p))
-	}
-	told := n.fs.leases.write(x, size, func(version uint64, err error) {
-		n.finish(batch, &machine.Written{Attr: machine.Attr{Data: version}}, err)
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.mu.committing = false
-		n.wantLocked(n.mu.wanted)
-	})
-	if told {
-		n.mu.told, n.mu.committing = len(batch), true
-	}
-	return told
-}
-
 // finish forgets pieces that were committed, or could not be.
 func (n *inode) finish(batch []*piece, w *machine.Written, err error) {
 	n.mu.Lock()
@@ -166,9 +134,11 @@ func (n *inode) commit(batch []*piece, a *along) (*machine.Written, error) {
 	for {
 		x := &machine.Write{Ino: n.no, Append: batch[0].atEnd}
 		if err := n.store(x, batch); err != nil {
+			n.discard(x.Blobs, err)
 			return nil, err
 		}
 		w, err := n.send(x, batch[0].era, a)
+		n.discard(x.Blobs, err)
 		switch {
 		case err == nil:
 			if a != nil {
@@ -191,6 +161,18 @@ func (n *inode) commit(batch []*piece, a *along) (*machine.Written, error) {
 		for _, p := range batch {
 			p.up = nil
 		}
+	}
+}
+
+// discard frees the blobs of a command that was rejected with err, which no other command will name.
+// If that fails they are orphans, and collected after a day.
+func (n *inode) discard(blobs []store.Placed, err error) {
+	if err == nil || unknown(err) || store.Is(err, store.KindTooOld) {
+		return
+	}
+	blobs = slices.DeleteFunc(slices.Clone(blobs), func(b store.Placed) bool { return b.Len == 0 })
+	if len(blobs) > 0 {
+		n.fs.tasks.Go(func() { _ = n.fs.rows.Discard(n.fs.ctx, n.no, blobs...) })
 	}
 }
 

@@ -30,6 +30,9 @@ type Config struct {
 	// Strict makes every write and every change durable before its call returns, and gives a kernel
 	// no time for attributes. Nothing is lent to such a mount.
 	Strict bool
+	// WriteBehind lets close(2) and changes of names and attributes in delegated directories return
+	// before they are committed: see "Write-behind" in the package comment.
+	WriteBehind bool
 }
 
 func (c Config) withDefaults() Config {

@@ -5,22 +5,22 @@
 // # Contract
 //
 //   - Every mount sees what every other has done, as soon as that is done. What changes
-//     names and attributes is one command of the machine, or a part of one: see "Writing
-//     behind". Questions are answered from memory only under a lease, which others recall
+//     names and attributes is one command of the machine, or a part of one: see
+//     "Delegations". Questions are answered from memory only under a lease, which others recall
 //     before they change anything.
 //   - Written bytes are in memory until close(2), fsync(2), truncation, unlocking, 16 MiB, or
 //     3 to 4 seconds. Then they are committed in the order of writing, in as few commands as
 //     that takes, and every reader sees them. This mount sees them at once. Attributes that
 //     are set behind them go with the last.
-//   - What was closed, and every change of names and attributes, is durable after fsync(2) of
-//     that file or directory, and otherwise some milliseconds later, in the order in which it
-//     was done.
+//   - Flush, Sync and every change of names and attributes return when they are committed, or with
+//     the error of that operation. Only the creation of a file, and attributes that are set before
+//     it is committed, wait for its Flush or Sync. [Config.WriteBehind] relaxes this.
 //   - Appends get their place when they are committed. What was written by one call stays
 //     together, and nothing is lost between mounts.
 //   - An operation waits while no quorum answers; only its context ends it. A command that
 //     was sent is waited for all the same.
 //   - Bytes that cannot be kept, because there is no space or the file is gone, are dropped,
-//     and the next Sync or Flush of each open file says so once.
+//     and Sync or Flush of each open file says so; if none is left to, [FS.Lost] does.
 //
 // # How a read finds its bytes
 //
@@ -66,29 +66,31 @@
 // read under one lease. It is given no time for names: to make it forget one takes the lock
 // of the directory, which a request may hold that waits for another mount, which waits for us.
 //
-// # Writing behind
+// # Delegations
 //
-// Who unpacks an archive or builds a program makes thousands of files where nobody else looks. So a
-// directory in which a mount makes several is lent to it: others can neither see it nor change it
-// before they have it back. What is made there, and below that, nobody else can know of. The mount
-// then does by itself what the machine would do, with the same code (see lent.go), answers at once,
-// and tells the machine some milliseconds later: a few hundred changes go with one command. That is
-// what CephFS does with its asynchronous directory operations.
+// A directory in which a mount makes several files is delegated (lent) to it: others can neither see
+// nor change it, or what is made below it, before they have recalled the lease. The mount then
+// predicts what the state machine will do, with the same code (lent.go), and puts the operation into
+// the commit queue (behind.go). The caller waits for the commit, which concurrent callers share. A new
+// file is committed by its close, with its first bytes and attributes, as one command (creation.go).
 //
-// Only what is sure to come out as promised is done so: the names and the permissions are known,
-// and the numbers of new inodes, which a directory gives out in order. Files of up to 16 KiB are
-// written with it. All else is a command of its own, and waits until the machine has heard of all
-// that was done before; so does every question whose answer could lack it, and what gives the
-// directory back.
+// Only operations with a known result are queued: names and permissions are cached, and inode numbers
+// are reserved. Every other command waits until the queue is empty; so does every query whose answer
+// could be affected, and the return of the delegation.
 //
-//	what dies or stops                  what was promised and not told
-//	the mount                           is lost, as on a local disk: the last milliseconds, and
-//	                                    nothing that was synced
-//	the metadata's leader, or a quorum  is told when there is one again, once
-//	the way to the metadata, for longer is lost if others want the directory; the log, and the next
-//	than the lease                      fsync(2), say so
-//	space in the cluster                the same; from then on each change is a command, and fails
-//	                                    by itself. Where there are limits, nothing is lent
+// # Write-behind
+//
+// With [Config.WriteBehind] a queued operation is acknowledged at once, as long as commits in its
+// scope have just succeeded and no limit or full disk threatens (writebehind.go).
+//
+//	what dies or stops                  a caller that waits           an acknowledged operation
+//	the mount                           gets no answer                is lost, with all after it
+//	the metadata's leader, or a quorum  waits; it is committed once   is committed once
+//	the network, beyond the lease       waits; it is sent again       is replayed if it only creates
+//	space, or the name was taken        gets the error                is lost
+//
+// After a loss the mount applies nothing more: every change and every Sync fails, also in a
+// successor process. docs/internals/delegations.md has the reasons.
 //
 // # Sessions and locks
 //

@@ -33,6 +33,7 @@ type env struct {
 	ns     store.NS
 	key    *xgcm.Key // nil: the filesystem is not encrypted
 	strict bool      // of the next mounts
+	behind bool      // they write behind
 	mounts []*FS
 }
 
@@ -66,7 +67,7 @@ func (e *env) mount(faults ...func(*memstore.Faulty)) *FS {
 	for _, f := range faults {
 		f(&s.Faulty)
 	}
-	fs, err := Open(ctx, Config{Store: s, FS: e.ns, Key: e.key, Strict: e.strict, Host: "host", Version: "1.0", Logger: slog.New(slog.DiscardHandler), Memory: 24 << 20, Ahead: 8 << 20})
+	fs, err := Open(ctx, Config{Store: s, FS: e.ns, Key: e.key, Strict: e.strict, WriteBehind: e.behind, Host: "host", Version: "1.0", Logger: slog.New(slog.DiscardHandler), Memory: 24 << 20, Ahead: 8 << 20})
 	require.NoError(e.t, err)
 	e.mounts = append(e.mounts, fs)
 	return fs

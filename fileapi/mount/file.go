@@ -26,10 +26,10 @@ type File interface {
 
 	// Flush is close(2) of one descriptor: what was written is durable and seen by
 	// others, and the record locks of the owner are released. It returns the error of
-	// an earlier write that could not be kept, once.
+	// an earlier write that could not be kept, once to each owner, until Sync has returned it.
 	Flush(ctx context.Context, owner uint64) error
 
-	// Sync makes durable what was written, and returns errors like Flush.
+	// Sync makes durable what was written, and returns the error of an earlier write, once.
 	Sync(ctx context.Context) error
 
 	// Allocate is fallocate(2) with its mode. Space is not set aside.
@@ -59,7 +59,7 @@ type Change struct {
 // These reasons go beside those of package machine.
 const (
 	ReasonLocked = "locked"  // [Conflict] another owner has the lock - EAGAIN
-	ReasonLost   = "lost"    // [Precondition] the file's locks went with the mount's session - EIO
+	ReasonLost   = "lost"    // [Precondition] locks or changes went with the mount's session - EIO
 	ReasonDevice = "device"  // [Invalid] it cannot be moved there: copy and remove it - EXDEV
 	ReasonGoesOn = "goes-on" // [Canceled] it is being done, and who asks again waits for its end - EINTR
 )

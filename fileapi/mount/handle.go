@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"syscall"
@@ -19,9 +20,10 @@ type handle struct {
 	lease *known // when it was opened; nil: there was none
 	kept  bool
 
-	mu     sync.Mutex
-	errs   int   // how many errors of the inode were told
-	untold error // from before another process went on
+	mu        sync.Mutex
+	errs      int            // how many errors of the inode were told by Sync, or came before the open
+	told      map[uint64]int // and how many by Flush, for each lock owner
+	uncreated error          // see inode.uncreated; from before another process went on
 }
 
 // lostEra is that of a file which had lost its locks before another process went on.
@@ -46,9 +48,12 @@ func (fs *FS) Open(ctx context.Context, who *machine.Caller, n machine.Ino, flag
 
 // Create makes a file and opens it, which its mode need not allow. If the name was taken
 // and x is not exclusive, it opens what has the name. A kernel that asked needs both
-// results.
+// results. In a delegated directory the file is committed by its first Flush or Sync.
 func (fs *FS) Create(ctx context.Context, x *machine.Make, flags uint32) (*machine.Made, File, error) {
-	m, err := fs.Make(ctx, x)
+	m, p, err := fs.makeBehind(ctx, x)
+	if p == nil && err == nil {
+		m, err = fs.makeNow(ctx, x)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -68,6 +73,9 @@ func (fs *FS) Create(ctx context.Context, x *machine.Make, flags uint32) (*machi
 	h, err := fs.handle(ctx, &x.Caller, m.Ino, flags)
 	if err != nil {
 		return nil, nil, err
+	}
+	if p != nil {
+		fs.inodes.created(h.n, x.Dir, p)
 	}
 	return m, h, nil
 }
@@ -144,6 +152,9 @@ func (h *handle) Write(ctx context.Context, p []byte, off int64) (int, error) {
 	if err := h.usable(ctx); err != nil || len(p) == 0 {
 		return 0, err
 	}
+	if err := cmp.Or(h.uncreated, h.n.uncreated(), h.fs.behind.lost()); err != nil {
+		return 0, err
+	}
 	if err := h.n.write(ctx, &h.who, h.era, p, uint64(max(off, 0)), atEnd); err != nil {
 		return 0, err
 	}
@@ -157,7 +168,10 @@ func (h *handle) Write(ctx context.Context, p []byte, off int64) (int, error) {
 }
 
 func (h *handle) Flush(ctx context.Context, owner uint64) error {
-	err := h.flush(ctx)
+	err := goesOn(h.n.flush(ctx, true))
+	if err == nil {
+		err = h.failed(&owner)
+	}
 	// Whoever gives up on a close has closed the file all the same.
 	unlock := h.fs.unlock(h.fs.ctx, &machine.SetLock{Ino: h.n.no, Unlock: true, Lock: machine.Lock{
 		Owner: owner, Kind: machine.LockPOSIX, End: machine.LockEnd,
@@ -169,45 +183,50 @@ func (h *handle) Flush(ctx context.Context, owner uint64) error {
 }
 
 func (h *handle) Sync(ctx context.Context) error {
-	if err := h.fs.behind.settle(ctx); err != nil {
-		return err
+	if err := h.n.flush(ctx, false); err != nil {
+		return goesOn(err)
 	}
-	if err := h.n.sync(ctx); err != nil {
-		return err
-	}
-	return h.failed()
-}
-
-// flush has everything seen by others that was written.
-func (h *handle) flush(ctx context.Context) error {
-	if !h.n.writeBehind() {
-		if err := h.n.sync(ctx); err != nil {
-			return err
+	if h.fs.cfg.WriteBehind { // its name may be in the queue
+		if err := h.fs.behind.settle(ctx); err != nil {
+			return goesOn(err)
 		}
 	}
-	return h.failed()
+	return cmp.Or(h.fs.behind.lost(), h.failed(nil))
 }
 
-// failed returns the error of the inode if the file has not told it yet.
-func (h *handle) failed() error {
+// failed returns the error of the inode, unless a Sync has returned it, or a Flush for the same lock
+// owner. So a child process that closes an inherited descriptor does not take it from its parent.
+func (h *handle) failed(owner *uint64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err := h.untold; err != nil {
-		h.untold = nil
+	errs, err := h.n.report()
+	if err := cmp.Or(h.uncreated, h.n.uncreated()); err != nil {
 		return err
 	}
-	errs, err := h.n.failed()
 	if errs == h.errs {
 		return nil
 	}
-	h.errs = errs
+	if owner == nil {
+		h.errs = errs
+		return err
+	}
+	if told, ok := h.told[*owner]; ok && told == errs {
+		return nil
+	}
+	if h.told == nil {
+		h.told = make(map[uint64]int)
+	}
+	h.told[*owner] = errs
 	return err
 }
 
 func (h *handle) Kept() bool { return h.kept }
 
 func (h *handle) Close() error {
-	err := h.flush(h.fs.ctx)
+	err := h.n.flush(h.fs.ctx, true)
+	if err == nil {
+		err = h.n.unreported()
+	}
 	h.fs.leases.closed(h.n.no, h.lease)
 	h.fs.inodes.close(h.n)
 	return err

@@ -20,8 +20,9 @@ type inode struct {
 
 	// inodes.mu guards these.
 	opens     int
-	announced bool // the session has said that it is open
-	retired   bool // it was closed before the last look
+	announced bool        // the session has said that it is open
+	retired   bool        // it was closed before the last look
+	dir       machine.Ino // in which it was created, if that went through the commit queue
 
 	mu struct {
 		sync.Mutex
@@ -37,7 +38,7 @@ type inode struct {
 		along       *along        // goes with them; nil: nothing
 		moved       chan struct{} // closed when done grows
 
-		told   int    // so many of pieces are in the attributes already: see writeBehind
+		told   int    // so many of pieces are in the attributes already: see stage
 		commit uint64 // what fs.commits was after the last one
 		data   uint64 // the version of the file's data that is known
 		size   uint64 // what the kernel was told last, with time
@@ -45,6 +46,11 @@ type inode struct {
 		err    error  // why written bytes were dropped
 		errs   int    // how often
 		era    int    // counts the sessions that ended and had locks here
+
+		reported int      // of errs, those that some program was told
+		creation *promise // nil: the file was not created in the commit queue
+		creating bool     // it was, and has been neither closed nor synced since
+		last     *promise // the last that a Flush has to wait for; nil: none
 	}
 }
 
@@ -207,6 +213,14 @@ func (n *inode) era() int {
 func (n *inode) failed() (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	return n.mu.errs, n.mu.err
+}
+
+// report is failed for a caller that tells a program.
+func (n *inode) report() (int, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.mu.reported = n.mu.errs
 	return n.mu.errs, n.mu.err
 }
 

@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -23,6 +24,8 @@ type inodes struct {
 	left    chan struct{}
 	// ragged are chunks that are being compacted; true: they must be again.
 	ragged map[machine.Place]bool
+	// dropped is an error of a forgotten inode that no program was told.
+	dropped error
 }
 
 func (t *inodes) init(fs *FS) {
@@ -98,22 +101,6 @@ func (t *inodes) unnamed(r *machine.Removed) {
 		n.announced = true
 	} else {
 		t.closed[r.Ino] = struct{}{}
-	}
-}
-
-// failIfLost returns what ends a promise about an inode: if it was not kept, whoever has the file
-// open hears of it with the next Sync or Flush.
-func (t *inodes) failIfLost(no machine.Ino) func(uint64, error) {
-	return func(_ uint64, err error) {
-		if err == nil {
-			return
-		}
-		if n := t.get(no); n != nil {
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			n.mu.err = err
-			n.mu.errs++
-		}
 	}
 }
 
@@ -204,6 +191,7 @@ func (t *inodes) retire() {
 			continue
 		}
 		if n.retired {
+			t.dropped = cmp.Or(t.dropped, n.unreported())
 			delete(t.all, no)
 		}
 		n.retired = true

@@ -23,12 +23,14 @@ type known struct {
 	list   *machine.Entries // the entries from the first on, without attributes
 
 	// See lent.go.
-	lent     bool        // nobody else sees the directory, or changes it
-	home     *known      // the directory in which it was made since that was lent; nil: the lease is its own
-	gone     bool        // it is not known any more
-	number   machine.Ino // of the next file that is made in the directory, if
-	numbered bool        // one was made since it is lent, so that nobody else made the last
-	made     int         // changes of its names that the machine was asked for
+	lent     bool            // nobody else sees the directory, or changes it
+	home     *known          // the directory in which it was made since that was lent; nil: the lease is its own
+	gone     bool            // it is not known any more
+	files    machine.Numbers // reserved for the next files that are made in the directory
+	drew     uint32          // how many were reserved last
+	creation *promise        // by which it was made; nil: it has a lease of its own
+	stale    bool            // nothing is known, and the lease is to be given back: see discard
+	made     int             // changes of its names that the machine was asked for
 
 	next  *machine.Attr // the newest that commands under way have returned
 	blind bool          // one of them did not, or began without the lease

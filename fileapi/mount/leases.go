@@ -54,6 +54,7 @@ type leases struct {
 	draw     bool                   // more of these are wanted
 	forgot   uint64                 // so many promises may be missing in what is known
 	removed  uint64                 // and so many in the attributes of what has no name any more
+	stale    bool                   // some of known are: see discard
 }
 
 // page are inodes that were listed together: who looks at one will look at the others.
@@ -110,6 +111,12 @@ func (l *leases) doubt(s machine.SessionID) {
 func (l *leases) trustedLocked() bool {
 	s, until := l.fs.session.lease()
 	return s != l.doubted && toCome(until) && toCome(l.heardUntil())
+}
+
+func (l *leases) trusted() bool {
+	l.Lock()
+	defer l.Unlock()
+	return l.trustedLocked()
 }
 
 func (l *leases) heardUntil() time.Time { return l.heard.Add(l.fs.cfg.Lease * 2 / 3) }

@@ -8,7 +8,8 @@ import (
 
 // The methods in this file answer for the machine, in directories that are lent to this mount. Each
 // returns nothing if it cannot tell what the machine would say, or if that would be an error: then
-// the machine is asked. What is known has the change in it from then on.
+// the machine is asked. What is known has the change in it from then on, and the commit queue has
+// the promise that they return.
 
 // lentLocked returns what is known of an inode if nobody else can see it or change it.
 func (l *leases) lentLocked(n machine.Ino) *known {
@@ -79,10 +80,17 @@ func (l *leases) removeLocked(n machine.Ino) {
 	l.forgot = l.fs.behind.count()
 }
 
-// promiseLocked has the machine told of a change.
-func (l *leases) promiseLocked(at int64, n machine.Ino, x machine.Late, bytes int, ended func(uint64, error)) {
-	s, _ := l.fs.session.lease()
-	l.fs.behind.add(promise{machine.Part{At: at, Ino: n, Command: x}, s, bytes, ended})
+// promiseLocked puts an operation on k, or on a name in k, into the commit queue. It is charged to
+// the user uid.
+func (l *leases) promiseLocked(k *known, uid uint32, p *promise) *promise {
+	p.session, _ = l.fs.session.lease()
+	p.creation = k.creation
+	for k.home != nil {
+		k = k.home
+	}
+	p.scope = scope{k, uid}
+	l.fs.behind.add(p)
+	return p
 }
 
 // kept returns who asks, to be remembered longer than the request.
@@ -94,47 +102,47 @@ func kept(who machine.Caller) machine.Caller {
 // now returns a time for a change that is behind that of the last one.
 func (l *leases) now(a *machine.Attr) int64 { return max(l.fs.session.groupTime(), a.Ctime) }
 
-func (l *leases) make(x *machine.Make) *machine.Made {
+func (l *leases) make(x *machine.Make) (*machine.Made, *promise) {
 	l.Lock()
 	defer l.Unlock()
 	d := l.lentLocked(x.Dir)
 	if d == nil {
-		return nil
+		return nil, nil
 	}
 	if n, ok := d.lookup(x.Name); !ok || n != 0 {
-		return nil
+		return nil, nil
 	}
-	no := d.number
+	var no machine.Ino
 	if x.Type == machine.TypeDir {
 		no = l.drawnLocked()
-	} else if !d.numbered {
-		return nil
+	} else if d.files.Count > 0 {
+		no = d.files.First
 	}
 	dir := *d.attr
 	at := l.now(&dir)
 	if no == 0 {
-		return nil
+		return nil, nil
 	}
 	a := x.Expect(&dir, no, at)
 	if a == nil {
-		return nil
+		return nil, nil
 	}
 	k := &known{granted: true, used: l.useLocked(), home: d}
 	if x.Type == machine.TypeDir {
 		l.drawn = l.drawn[1:]
-		k.whole, k.number, k.numbered = true, no.Next(), true
+		k.whole, k.files, k.drew = true, machine.Numbers{First: no + 1, Count: machine.FirstFiles}, machine.FirstFiles
 	} else {
-		d.number = no.Next()
+		d.files.First, d.files.Count = no+1, d.files.Count-1
 	}
 	c := *x
 	c.Caller = kept(x.Caller)
-	l.promiseLocked(at, no, &c, len(x.Name), l.fs.inodes.failIfLost(no))
+	k.creation = l.promiseLocked(d, a.UID, &promise{Part: machine.Part{At: at, Ino: no, Command: &c}, bytes: len(x.Name)})
 	d.changedLocked(&dir)
 	d.name(x.Name, named{no: no})
 	k.is(a)
 	l.known[no] = k
 	l.learnedLocked(2 * entryBytes)
-	return &machine.Made{Attr: *a}
+	return &machine.Made{Attr: *a}, k.creation
 }
 
 // changedLocked notes attributes as a promise leaves them. What the machine was asked before is no
@@ -157,23 +165,22 @@ func (l *leases) drawnLocked() machine.Ino {
 }
 
 // set answers for the command that f returns for the inode as it is, which may be nil.
-func (l *leases) set(n machine.Ino, f func(*machine.Attr) *machine.SetAttr) *machine.Attr {
+func (l *leases) set(n machine.Ino, f func(*machine.Attr) *machine.SetAttr) (*machine.Attr, *promise) {
 	l.Lock()
 	defer l.Unlock()
 	k := l.lentLocked(n)
 	if k == nil {
-		return nil
+		return nil, nil
 	}
 	a := *k.attr
 	at, x := l.now(&a), f(&a)
 	if x == nil || !x.Expect(&a, at) {
-		return nil
+		return nil, nil
 	}
 	k.changedLocked(&a)
 	c := *x
 	c.Caller = kept(x.Caller)
-	l.promiseLocked(at, 0, &c, 0, l.fs.inodes.failIfLost(x.Ino))
-	return &a
+	return &a, l.promiseLocked(k, a.UID, &promise{Part: machine.Part{At: at, Command: &c}})
 }
 
 // named returns what has a name in a lent directory, 0 if that is not known.
@@ -186,13 +193,27 @@ func (l *leases) named(dir machine.Ino, name string) (n machine.Ino) {
 	return n
 }
 
-// write puts the first bytes into a file. The slices stay as they are until ended is called.
-func (l *leases) write(x *machine.Write, bytes int, ended func(uint64, error)) bool {
+// blank reports whether an inode is an empty file that no other mount can see.
+func (l *leases) blank(n machine.Ino) bool {
 	l.Lock()
 	defer l.Unlock()
-	k := l.lentLocked(x.Ino)
-	if k == nil || k.attr.Type != machine.TypeFile || k.attr.Size > 0 {
-		return false
+	return l.blankLocked(n) != nil
+}
+
+func (l *leases) blankLocked(n machine.Ino) *known {
+	if k := l.lentLocked(n); k != nil && k.attr.Type == machine.TypeFile && k.attr.Size == 0 {
+		return k
+	}
+	return nil
+}
+
+// write puts the first bytes into a file. The slices stay as they are until ended is called.
+func (l *leases) write(x *machine.Write, bytes int, ended func(uint64, error)) *promise {
+	l.Lock()
+	defer l.Unlock()
+	k := l.blankLocked(x.Ino)
+	if k == nil {
+		return nil
 	}
 	a := *k.attr
 	for i := range x.Slices {
@@ -201,29 +222,29 @@ func (l *leases) write(x *machine.Write, bytes int, ended func(uint64, error)) b
 	}
 	m := written(x, &machine.Written{Attr: a})
 	if m == nil {
-		return false
+		return nil
 	}
 	at := max(x.Mtime, a.Ctime)
 	if a.Mtime, a.Ctime = max(x.Mtime, a.Btime), at; x.UID != 0 {
 		a.DropSetID(&x.Caller)
 	}
 	x.Caller = kept(x.Caller)
-	l.promiseLocked(at, 0, x, bytes, ended)
+	p := l.promiseLocked(k, a.UID, &promise{Part: machine.Part{At: at, Command: x}, bytes: bytes, ended: ended})
 	k.changedLocked(&a)
 	k.maps = nil
 	k.remap(stretch{0, m})
 	l.learnedLocked(sizeOf(m))
-	return true
+	return p
 }
 
 // remove answers for files that others may know as well: they hear of it when they want to change
 // the file. used says that what has the name may be open here.
-func (l *leases) remove(x *machine.Remove, used bool) *machine.Removed {
+func (l *leases) remove(x *machine.Remove, used bool) (*machine.Removed, *promise) {
 	l.Lock()
 	defer l.Unlock()
 	d := l.lentLocked(x.Dir)
 	if d == nil {
-		return nil
+		return nil, nil
 	}
 	no, sure := d.lookup(x.Name)
 	a := l.shownLocked(no)
@@ -231,20 +252,20 @@ func (l *leases) remove(x *machine.Remove, used bool) *machine.Removed {
 		a = &machine.Attr{Ino: no, Type: machine.TypeFile, Links: 1}
 	}
 	if !sure || a == nil || a.Type == machine.TypeDir && l.lentLocked(no) == nil {
-		return nil
+		return nil, nil
 	}
 	dir := *d.attr
 	at := l.now(&dir)
 	if !x.Expect(&dir, a, at) {
-		return nil
+		return nil, nil
 	}
 	c := *x
 	c.Caller = kept(x.Caller)
-	l.promiseLocked(at, 0, &c, len(x.Name), nil)
+	p := l.promiseLocked(d, x.UID, &promise{Part: machine.Part{At: at, Command: &c}, bytes: len(x.Name)})
 	d.changedLocked(&dir)
 	d.name(x.Name, named{})
 	l.dropOneLocked(no)
-	return &machine.Removed{Ino: no}
+	return &machine.Removed{Ino: no}, p
 }
 
 // shownLocked returns a copy of the attributes of an inode that others may know too, nil if they
@@ -269,18 +290,18 @@ func (l *leases) dropOneLocked(n machine.Ino) {
 	}
 }
 
-func (l *leases) rename(x *machine.Rename) *machine.Renamed {
+func (l *leases) rename(x *machine.Rename) (*machine.Renamed, *promise) {
 	l.Lock()
 	defer l.Unlock()
 	from, to := l.lentLocked(x.Dir), l.lentLocked(x.ToDir)
 	if from == nil || to == nil {
-		return nil
+		return nil, nil
 	}
 	no, sure := from.lookup(x.Name)
 	replaced, certain := to.lookup(x.ToName)
 	a, other := l.shownLocked(no), l.shownLocked(replaced)
 	if !sure || !certain || a == nil || replaced == no || replaced != 0 && other == nil {
-		return nil
+		return nil, nil
 	}
 	dir := *from.attr
 	target := &dir
@@ -290,11 +311,11 @@ func (l *leases) rename(x *machine.Rename) *machine.Renamed {
 	}
 	at := max(l.now(&dir), target.Ctime, a.Ctime)
 	if !x.Expect(&dir, target, a, other, at) {
-		return nil
+		return nil, nil
 	}
 	c := *x
 	c.Caller = kept(x.Caller)
-	l.promiseLocked(at, 0, &c, len(x.Name)+len(x.ToName), nil)
+	p := l.promiseLocked(to, x.UID, &promise{Part: machine.Part{At: at, Command: &c}, bytes: len(x.Name) + len(x.ToName)})
 	from.changedLocked(&dir)
 	to.changedLocked(target)
 	k := l.known[no]
@@ -307,5 +328,5 @@ func (l *leases) rename(x *machine.Rename) *machine.Renamed {
 	if other != nil {
 		l.dropOneLocked(replaced)
 	}
-	return &machine.Renamed{Moved: no, Other: machine.Removed{Ino: replaced}}
+	return &machine.Renamed{Moved: no, Other: machine.Removed{Ino: replaced}}, p
 }

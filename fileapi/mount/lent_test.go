@@ -43,6 +43,7 @@ func TestLentModel(t *testing.T) {
 					fs.tasks.Wait()
 				}
 			}()
+			m.behind = rapid.Bool().Draw(t, "write-behind")
 			m.mount(func(f *memstore.Faulty) {
 				if rapid.Bool().Draw(t, "slow") {
 					pause := randomPauses(rapid.Uint64().Draw(t, "pauses"))
@@ -273,6 +274,7 @@ func (m *alone) content(t *rapid.T, fs *FS, n machine.Ino, want []byte) {
 // In a directory that nobody else uses, many changes go with one command. Others see all of them.
 func TestLentIsCheap(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
+		e.behind = true
 		var w wire
 		a, b := e.mount(w.faults), e.mount()
 		e.tree(a, 3)

@@ -127,6 +127,11 @@ func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
 			return err
 		}
 	}
+	if d := l.fs.leases.discarded(); len(d.all)+len(d.shown) > 0 {
+		if err := l.yield(ctx, s, d); err != nil {
+			return err
+		}
+	}
 	if d := l.fs.leases.evict(); len(d.all)+len(d.shown) > 0 {
 		if err := l.yield(ctx, s, d); err != nil {
 			return err
@@ -167,18 +172,22 @@ func (l *listener) lease(ctx context.Context, x *machine.Lease) (*machine.Leased
 // borrow asks for directories to be lent, and for numbers of what is made in them.
 func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
 	for _, t := range l.fs.leases.toBorrow(s) {
-		r, err := l.lease(ctx, &machine.Lease{Caller: machine.Caller{Session: s, UID: t.who}, Inos: []machine.Ino{t.n}, Write: true})
+		if err := l.fs.behind.settle(ctx); err != nil { // see lease
+			return err
+		}
+		r, err := l.fs.rows.Delegate(ctx, &machine.Delegate{Caller: machine.Caller{Session: s, UID: t.who}, Dir: t.n})
 		switch {
-		case store.ReasonOf(err) == machine.ReasonStale:
+		case store.ReasonOf(err) == machine.ReasonStale, store.Is(err, store.KindNoSpace):
 			continue
-		case store.Is(err, store.KindDenied): // it is confined to a directory, or to a user
+		case store.Is(err, store.KindDenied), // it is confined to a directory, or to a user
+			store.Is(err, store.KindUnknownFormat): // the cluster is of an older release
 			l.fs.leases.unlendable()
 			return nil
 		case err != nil:
 			return err
 		}
-		if len(r.Granted) > 0 {
-			l.fs.leases.borrowed(t.ticket, &r.Granted[0])
+		if r.Granted {
+			l.fs.leases.borrowed(t.ticket, r)
 		}
 	}
 	if !l.fs.leases.wantsDrawn() {
@@ -187,6 +196,10 @@ func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
 	r, err := l.fs.rows.Reserve(ctx, &machine.Reserve{Session: s})
 	if err == nil {
 		l.fs.leases.draws(r.All())
+	}
+	if store.Is(err, store.KindNoSpace) { // leases to read are still to be had
+		l.fs.leases.draws(nil)
+		return nil
 	}
 	return err
 }

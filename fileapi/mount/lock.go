@@ -113,7 +113,10 @@ func (fs *FS) SetLock(ctx context.Context, x *machine.SetLock) error {
 // setLock gives a command, and returns for which session.
 func (fs *FS) setLock(ctx context.Context, x *machine.SetLock) (of machine.SessionID, r *machine.Locked, err error) {
 	o, noted := ownerOf(&x.Lock), uint64(0)
-	r, err = do(ctx, fs, true, func(ctx context.Context, s machine.SessionID) (*machine.Locked, error) {
+	if err := fs.behind.settle(ctx); err != nil {
+		return 0, nil, err
+	}
+	r, err = give(ctx, fs, true, func(ctx context.Context, s machine.SessionID) (*machine.Locked, error) {
 		noted = fs.locks.add(x.Ino, o)
 		c := *x
 		c.Lock.Session, of = s, s

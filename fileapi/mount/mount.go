@@ -98,11 +98,12 @@ func (fs *FS) run() {
 func (fs *FS) Close(ctx context.Context) error {
 	err := fs.inodes.sync(ctx)
 	if err == nil {
-		err = fs.Sync(ctx)
+		err = fs.behind.settle(ctx)
 	}
 	if err != nil {
 		err = &store.Error{Op: "close mount", Kind: store.KindTimeout, Err: err, Hint: "what was written last is lost"}
 	}
+	err = errors.Join(err, fs.behind.lost())
 	fs.uses.tell(ctx)
 	s := fs.session.id()
 	_, over := ask(ctx, func(ctx context.Context) (struct{}, error) {

@@ -69,27 +69,63 @@ func (fs *FS) SetAttr(ctx context.Context, x *machine.SetAttr) (*machine.Attr, e
 	return a, err
 }
 
-// setBehind promises to set attributes, behind what was written. It returns nil if the machine is
-// to be asked.
+// setBehind sets attributes through the commit queue, after what was written. It returns nil if
+// that takes a command of its own.
 func (fs *FS) setBehind(ctx context.Context, no machine.Ino, f func(*machine.Attr) *machine.SetAttr) (*machine.Attr, error) {
 	if err := fs.behind.room(ctx); err != nil {
 		return nil, err
 	}
-	if n := fs.inodes.get(no); n != nil && !n.writeBehind() {
+	n := fs.inodes.get(no)
+	if n != nil {
+		if staged, err := n.stage(ctx); !staged {
+			return nil, err
+		}
+	}
+	a, p := fs.leases.set(no, f)
+	if p == nil {
 		return nil, nil
 	}
-	return fs.leases.set(no, f), nil
+	if n != nil && n.defers(p) {
+		return a, nil
+	}
+	if done, err := fs.behind.confirm(p); !done || err != nil {
+		return nil, err
+	}
+	return a, nil
 }
 
 // Make makes an inode with a name. For a file that is to be opened there is
 // [FS.Create].
 func (fs *FS) Make(ctx context.Context, x *machine.Make) (*machine.Made, error) {
-	if err := fs.behind.room(ctx); err != nil {
+	m, p, err := fs.makeBehind(ctx, x)
+	if err != nil {
 		return nil, err
 	}
-	if m := fs.leases.make(x); m != nil {
-		return m, nil
+	if p != nil {
+		if done, err := fs.behind.confirm(p); err != nil {
+			return nil, err
+		} else if done {
+			return m, nil
+		}
 	}
+	return fs.makeNow(ctx, x)
+}
+
+// makeBehind puts a Make into the commit queue. It returns no promise if it takes a command of
+// its own.
+func (fs *FS) makeBehind(ctx context.Context, x *machine.Make) (*machine.Made, *promise, error) {
+	if err := fs.prepare(ctx, x.Dir); err != nil {
+		return nil, nil, err
+	}
+	if x.Type != machine.TypeDir {
+		fs.reserveFiles(ctx, x.Dir)
+	}
+	m, p := fs.leases.make(x)
+	return m, p, nil
+}
+
+// makeNow sends a Make as a command of its own.
+func (fs *FS) makeNow(ctx context.Context, x *machine.Make) (*machine.Made, error) {
 	c := fs.leases.change(0, 0, place{x.Dir, x.Name})
 	era := uint64(0)
 	r, err := do(ctx, fs, !x.Exclusive && x.Type == machine.TypeFile, func(ctx context.Context, s machine.SessionID) (*machine.Created, error) {
@@ -107,7 +143,9 @@ func (fs *FS) Make(ctx context.Context, x *machine.Make) (*machine.Made, error) 
 	if era > 0 && !r.Existed {
 		fs.leases.adopt(era, r)
 	}
-	c.made(x.UID, r)
+	if !r.Existed {
+		c.count(x.UID)
+	}
 	c.end(&r.Dir, r.Ino)
 	return &r.Made, nil
 }
@@ -146,11 +184,15 @@ func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, 
 	}
 	x.Open = !x.Directory
 	used := fs.inodes.get(fs.leases.named(x.Dir, x.Name)) != nil
-	if r := fs.leases.remove(x, used); r != nil {
-		if x.Open {
-			fs.inodes.unnamed(r)
+	if r, p := fs.leases.remove(x, used); p != nil {
+		if done, err := fs.behind.confirm(p); err != nil {
+			return nil, err
+		} else if done {
+			if x.Open {
+				fs.inodes.unnamed(r)
+			}
+			return r, nil
 		}
-		return r, nil
 	}
 	c := fs.leases.change(0, 0, place{x.Dir, x.Name})
 	r, err := do(ctx, fs, false, func(ctx context.Context, s machine.SessionID) (*machine.Removed, error) {
@@ -176,9 +218,13 @@ func (fs *FS) Rename(ctx context.Context, x *machine.Rename) (*machine.Renamed, 
 		return nil, err
 	}
 	x.Open = true
-	if r := fs.leases.rename(x); r != nil {
-		fs.inodes.unnamed(&r.Other)
-		return r, nil
+	if r, p := fs.leases.rename(x); p != nil {
+		if done, err := fs.behind.confirm(p); err != nil {
+			return nil, err
+		} else if done {
+			fs.inodes.unnamed(&r.Other)
+			return r, nil
+		}
 	}
 	c := fs.leases.change(0, 0, place{x.ToDir, x.ToName}, place{x.Dir, x.Name})
 	r, err := do(ctx, fs, false, func(ctx context.Context, s machine.SessionID) (*machine.Renamed, error) {

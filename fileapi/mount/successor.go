@@ -19,6 +19,8 @@ type State struct {
 	Said    store.Time    // see session
 	Skew    time.Duration // see session
 	Doubted bool          // see leases.doubt
+	Lost    []byte        // see writeBehind.lost, as [store.AppendError] has it
+	Dropped []byte        // see inodes.unreported, likewise
 
 	Files  []OpenFile
 	Locks  []HeldLock
@@ -35,6 +37,7 @@ type OpenFile struct {
 	Flags     uint32
 	Lost      bool   // see lostLocks
 	Failed    []byte // an error that Flush or Sync is to tell, as [store.AppendError] has it
+	Uncreated []byte // see inode.uncreated, likewise
 	Announced bool   // see inode
 	// Data, Size and Time are what the kernel knows of the file: see inode.
 	Data, Size uint64
@@ -75,6 +78,7 @@ func (fs *FS) Pause(ctx context.Context, files []File) (*State, error) {
 	for _, f := range files {
 		st.Files = append(st.Files, f.(*handle).pass())
 	}
+	st.Lost, st.Dropped = encodeError(fs.behind.lost()), encodeError(fs.inodes.unreported())
 	fs.locks.pass(st)
 	fs.inodes.pass(st)
 	fs.changes.pass(st)
@@ -110,6 +114,8 @@ func Continue(cfg Config, st *State) (*FS, []File) {
 	for _, n := range st.Pages {
 		fs.changes.queue[Change{Ino: n, Pages: true}] = struct{}{}
 	}
+	fs.behind.early.lost, fs.inodes.dropped = decodeError(st.Lost), decodeError(st.Dropped)
+	fs.leases.confined = fs.leases.confined || len(st.Lost) > 0
 	fs.leases.inherit(st)
 	files := make([]File, len(st.Files))
 	for i := range st.Files {
@@ -124,11 +130,25 @@ func (fs *FS) Leave() { fs.end() }
 func (h *handle) pass() OpenFile {
 	f := OpenFile{Ino: h.n.no, Who: h.who, Flags: h.flags, Lost: h.era != h.n.era(), Announced: h.n.announced}
 	f.Data, f.Size, f.Time = h.n.mu.data, h.n.mu.size, h.n.mu.time
-	errs, err := h.n.failed()
-	if err = cmp.Or(h.untold, err); h.untold != nil || errs != h.errs {
-		f.Failed = store.AppendError(nil, err)
+	if errs, err := h.n.failed(); errs != h.errs {
+		f.Failed = encodeError(err)
 	}
+	f.Uncreated = encodeError(cmp.Or(h.uncreated, h.n.uncreated()))
 	return f
+}
+
+func encodeError(err error) []byte {
+	if err == nil {
+		return nil
+	}
+	return store.AppendError(nil, err)
+}
+
+func decodeError(b []byte) error {
+	if len(b) == 0 {
+		return nil
+	}
+	return store.DecodeError(b)
 }
 
 // reopen returns a file that another process had open.
@@ -140,12 +160,12 @@ func (fs *FS) reopen(f *OpenFile) *handle {
 		n.mu.data, n.mu.size, n.mu.time = f.Data, f.Size, f.Time
 	}
 	n.opens++
-	h := &handle{fs: fs, n: n, who: f.Who, flags: f.Flags}
+	h := &handle{fs: fs, n: n, who: f.Who, flags: f.Flags, uncreated: decodeError(f.Uncreated)}
 	if f.Lost {
 		h.era = lostEra
 	}
 	if len(f.Failed) > 0 {
-		h.untold = store.DecodeError(f.Failed)
+		n.mu.err, h.errs = decodeError(f.Failed), -1 // not told yet
 	}
 	return h
 }

@@ -72,6 +72,38 @@ func (l *leases) recall(wanted []machine.Ino) (d dropped) {
 	return d
 }
 
+// discard empties the inode cache, which has an operation in it that failed. The session keeps its
+// leases, so they stay listed until the listener has given them back. With forGood, no directory is
+// delegated again.
+func (l *leases) discard(forGood bool) {
+	l.Lock()
+	defer l.Unlock()
+	for n, k := range l.known {
+		k.gone = true
+		if k.shown {
+			l.fs.changes.add(Change{Ino: n})
+		}
+		if k.home == nil {
+			l.known[n] = &known{stale: true, shown: k.shown}
+		} else {
+			delete(l.known, n)
+		}
+	}
+	l.stale, l.confined, l.forgot = true, l.confined || forGood, l.fs.behind.count()
+	l.fs.listener.wake()
+}
+
+// discarded returns the leases that discard has left to be given back.
+func (l *leases) discarded() (d dropped) {
+	l.Lock()
+	defer l.Unlock()
+	if l.stale {
+		l.stale = false
+		l.dropLocked(&d, func(_ machine.Ino, k *known) bool { return k.stale })
+	}
+	return d
+}
+
 // sweep forgets inodes that were not used since the last one.
 func (l *leases) sweep() (d dropped) {
 	l.Lock()
