@@ -27,6 +27,9 @@ func (b *bridge) OpenDir(<-chan struct{}, *fuse.OpenIn, *fuse.OpenOut) fuse.Stat
 
 // FsyncDir makes the entries of a directory durable.
 func (b *bridge) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+	if fs, ok := b.fs.(Buffering); ok {
+		return b.do(&in.InHeader, cancel, func(ctx context.Context) error { return fs.SyncDir(ctx, b.inode(in.NodeId)) })
+	}
 	return b.do(&in.InHeader, cancel, b.fs.Sync)
 }
 

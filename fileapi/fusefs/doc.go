@@ -46,13 +46,14 @@
 //
 // # Limits
 //
+// The kernel does not pass syncfs(2) on; [Mounted.Drain] stands in for it before an unmount.
 // FUSE has no FICLONE; copy_file_range shares data all the same. O_TMPFILE is refused.
 // The groups of callers, and whether a signal is killing them, are read from /proc: a
 // mount in a container needs the process ids of its host.
 //
 // # When the process dies
 //
-// All that has been flushed is safe. The directory then answers ENOTCONN until [Mount] is
+// All that has been flushed is safe, unless the filesystem writes behind. The directory then answers ENOTCONN until [Mount] is
 // called for it again, which takes away what is left, or until it is unmounted.
 //
 // # When another process goes on

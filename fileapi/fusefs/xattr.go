@@ -17,6 +17,9 @@ func (b *bridge) GetXAttr(cancel <-chan struct{}, in *fuse.InHeader, name string
 	if name == processXattr && in.NodeId == fuse.FUSE_ROOT_ID {
 		return answer(p, strconv.AppendInt(nil, int64(os.Getpid()), 10), fuse.OK)
 	}
+	if (name == lostXattr || name == drainXattr) && in.NodeId == fuse.FUSE_ROOT_ID {
+		return b.drain(cancel, in, name, p)
+	}
 	var v []byte
 	status := b.do(in, cancel, func(ctx context.Context) (err error) {
 		v, err = b.fs.Xattr(ctx, b.vetted(in), b.inode(in.NodeId), name)

@@ -15,10 +15,11 @@ import (
 
 // filesOptions are the flags of `cairn bench files`.
 type filesOptions struct {
-	dir    string
-	rounds int
-	small  int // files a round and kind
-	large  int // MiB of the file that is written and read a round
+	dir         string
+	rounds      int
+	writeBehind bool
+	small       int // files a round and kind
+	large       int // MiB of the file that is written and read a round
 }
 
 func newBenchFilesCommand(g *global) *cobra.Command {
@@ -43,6 +44,7 @@ is created; Cairn has it on disks in two zones. Needs root and /dev/fuse.`,
 	f.IntVar(&o.rounds, "rounds", 5, "rounds; medians are taken over them")
 	f.IntVar(&o.small, "small", 480, "files a round and kind")
 	f.IntVar(&o.large, "large", 96, "MiB written and read a round")
+	f.BoolVar(&o.writeBehind, "write-behind", false, "mount the filesystem with --write-behind")
 	return c
 }
 
@@ -57,12 +59,12 @@ func runBenchFiles(ctx context.Context, g *global, o filesOptions) error {
 	if o.rounds < 1 || o.small < fileThreads || o.large < 1 {
 		return usagef("rounds and MiB must be at least 1, files at least %d", fileThreads)
 	}
-	return inPlaces(ctx, g, o.dir, o.rounds, func(places ...place) error { return fileRounds(ctx, o, places...) })
+	return inPlaces(ctx, g, o.dir, o.rounds, o.writeBehind, func(places ...place) error { return fileRounds(ctx, o, places...) })
 }
 
 // inPlaces measures the same in a filesystem of the cluster, in a loopback and on the disk of dir,
 // and reports it side by side.
-func inPlaces(ctx context.Context, g *global, dir string, rounds int, f func(...place) error) (err error) {
+func inPlaces(ctx context.Context, g *global, dir string, rounds int, writeBehind bool, f func(...place) error) (err error) {
 	work, err := os.MkdirTemp(dir, "files-")
 	if err != nil {
 		return err
@@ -78,7 +80,7 @@ func inPlaces(ctx context.Context, g *global, dir string, rounds int, f func(...
 		}
 	}
 	disk.usage = func(context.Context) (u admin.Usage, err error) { return u, nil } // the kernel serves it
-	endCairn, err := cairn.mountCluster(ctx)
+	endCairn, err := cairn.mountCluster(ctx, writeBehind)
 	if err != nil {
 		return err
 	}
@@ -96,7 +98,7 @@ func inPlaces(ctx context.Context, g *global, dir string, rounds int, f func(...
 }
 
 // mountCluster makes a filesystem and mounts it.
-func (p *place) mountCluster(ctx context.Context) (end func() error, err error) {
+func (p *place) mountCluster(ctx context.Context, writeBehind bool) (end func() error, err error) {
 	api, err := p.g.client()
 	if err != nil {
 		return nil, err
@@ -107,7 +109,7 @@ func (p *place) mountCluster(ctx context.Context) (end func() error, err error) 
 		return nil, err
 	}
 	remove := func() error { return api.delete(context.WithoutCancel(ctx), fsPath(name)+"?force=true", nil) }
-	pid, unmount, err := p.g.startMount("mount", "--foreground", "--admin", p.g.admin, name, p.dir)
+	pid, unmount, err := p.g.startMount("mount", "--foreground", fmt.Sprint("--write-behind=", writeBehind), "--admin", p.g.admin, name, p.dir)
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}

@@ -17,8 +17,9 @@ const treeDir = 1000
 
 // treeOptions are the flags of `cairn bench tree`.
 type treeOptions struct {
-	dir   string
-	files int
+	writeBehind bool
+	dir         string
+	files       int
 }
 
 func newBenchTreeCommand(g *global) *cobra.Command {
@@ -40,6 +41,7 @@ root and /dev/fuse.`,
 	}
 	c.Flags().StringVar(&o.dir, "dir", ".", "directory for the mounts, on the disk to compare with")
 	c.Flags().IntVar(&o.files, "files", 100_000, "files in the tree")
+	c.Flags().BoolVar(&o.writeBehind, "write-behind", false, "mount the filesystem with --write-behind")
 	return c
 }
 
@@ -47,7 +49,7 @@ func runBenchTree(ctx context.Context, g *global, o treeOptions) error {
 	if o.files < 10*fileThreads {
 		return usagef("there must be at least %d files", 10*fileThreads)
 	}
-	return inPlaces(ctx, g, o.dir, 1, func(places ...place) error {
+	return inPlaces(ctx, g, o.dir, 1, o.writeBehind, func(places ...place) error {
 		for _, phase := range []struct {
 			name string
 			do   func(ctx context.Context, p *place) error

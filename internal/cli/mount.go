@@ -16,6 +16,7 @@ type mountFlags struct {
 	cacheDir    string
 	cacheSize   string
 	strict      bool
+	writeBehind bool
 	readOnly    bool
 	nonempty    bool
 	foreground  bool
@@ -43,6 +44,9 @@ the default profile. Temporary credentials do, too. Those of a role are renewed 
 as the mount lasts: with AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, or role_arn or
 credential_process in the profile. Roles are assumed at AWS_ENDPOINT_URL.
 
+close, fsync and every change of a name return when the cluster has committed them, as on
+NFS. With --write-behind only fsync does: see docs/files.md.
+
 A bucket needs only S3 and an access key. Its address is that of --server, as in
 https://s3.example.com, of AWS_ENDPOINT_URL, of the profile, or else of the cluster. What is
 written is in the bucket when the file is closed; what a bucket is not able to do as a
@@ -61,6 +65,9 @@ flag can be an option there:
 			if err := f.takeOptions(c); err != nil {
 				return err
 			}
+			if f.strict && f.writeBehind {
+				return usagef("--strict and --write-behind exclude each other: give one of them, or neither")
+			}
 			if f.remount {
 				return fusefs.Remount(args[1], fusefs.Options{ReadOnly: f.readOnly, Flags: f.kernel})
 			}
@@ -77,7 +84,8 @@ flag can be an option there:
 	c.Flags().StringVar(&f.region, "region", "", "the cluster's region, with --server (default $AWS_REGION, then "+devRegion+")")
 	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "keep what is read in this directory of a local disk, also for later mounts")
 	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "how much --cache-dir may take (default "+defaultCacheSize+")")
-	c.Flags().BoolVar(&f.strict, "strict", false, "make every write and change durable before its call returns; slower")
+	c.Flags().BoolVar(&f.strict, "strict", false, "make every write durable before it returns, not only at close; slower")
+	c.Flags().BoolVar(&f.writeBehind, "write-behind", false, "let close, rename and the like return before they are committed; faster, but a crash or a partition can lose them")
 	c.Flags().BoolVar(&f.readOnly, "read-only", false, "allow no changes")
 	c.Flags().BoolVar(&f.nonempty, "nonempty", false, "mount also on a directory that has something in it, which cannot be seen then")
 	c.Flags().BoolVar(&f.reconnect, "reconnect", false, "if the filesystem is mounted there, take the place of its process: programs notice nothing")

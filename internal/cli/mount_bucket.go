@@ -26,8 +26,8 @@ const bucketScheme = "s3://"
 // mountBucket mounts a bucket, or a directory in it, and answers until it is unmounted or ctx
 // ends. What has no owner in the bucket belongs to whom the directory belongs.
 func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir string, log *slog.Logger) error {
-	if f.fingerprint != "" || f.accessPoint != "" || f.reconnect || f.strict || f.cacheDir != "" || f.cacheSize != "" || len(f.servers) > 1 {
-		return usagef("--fingerprint, --accesspoint, --reconnect, --strict, a cache and several --server are for filesystems, and %s is a bucket", source)
+	if f.fingerprint != "" || f.accessPoint != "" || f.reconnect || f.strict || f.writeBehind || f.cacheDir != "" || f.cacheSize != "" || len(f.servers) > 1 {
+		return usagef("--fingerprint, --accesspoint, --reconnect, --strict, --write-behind, a cache and several --server are for filesystems, and %s is a bucket", source)
 	}
 	client, err := g.bucketClient(ctx, f)
 	if err != nil {

@@ -47,7 +47,7 @@ type mounted struct {
 }
 
 // mount mounts a filesystem or a bucket and answers until it is unmounted or ctx ends.
-func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) error {
+func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) (err error) {
 	log := slog.New(slog.NewTextHandler(g.err, nil))
 	if strings.HasPrefix(source, bucketScheme) {
 		return g.mountBucket(ctx, f, source, dir, log)
@@ -70,7 +70,7 @@ func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) e
 	if err != nil {
 		return err
 	}
-	defer m.close()
+	defer func() { err = errors.Join(err, m.close()) }()
 	m.fs.ReportStalled(m.server.Stalled)
 	_ = os.Chdir("/") // so that whatever we were started on can be unmounted
 	defer m.awaitSuccessor()()
@@ -98,8 +98,7 @@ func mountAnew(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, sour
 	o := m.terms.options(log)
 	o.Source, o.NotEmpty = source, f.nonempty
 	if m.server, err = fusefs.Mount(dir, m.fs, o); err != nil {
-		m.close()
-		return nil, err
+		return nil, errors.Join(err, m.close())
 	}
 	return m, nil
 }
@@ -125,18 +124,26 @@ func (m *mounted) disconnect() {
 	m.cluster.Close()
 }
 
-// close ends the session with the filesystem, unless another process goes on in it.
-func (m *mounted) close() {
+// close ends the session with the filesystem, unless another process goes on in it. The error says
+// what is lost.
+func (m *mounted) close() error {
 	defer m.disconnect()
 	if m.given {
 		m.fs.Leave()
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), farewellTime)
 	defer cancel()
-	if err := m.fs.Close(ctx); err != nil {
+	lost := m.fs.Drain(ctx)
+	if lost != nil {
+		lost = &store.Error{Op: "end mount", Kind: store.KindUnavailable, Err: lost, Hint: "buffered changes were not committed and may be lost; see `cairn status`"}
+	} else {
+		lost = m.fs.Lost()
+	}
+	if err := m.fs.Close(ctx); err != nil && lost == nil {
 		m.log.Warn("the cluster was not told that the mount is over, and learns it when the lease runs out", "err", err)
 	}
+	return lost
 }
 
 // findDir returns the directory at a path below another. Symbolic links are not followed.

@@ -7,6 +7,7 @@ import (
 
 	"cairn/fileapi/fusefs"
 	"cairn/node/admin"
+	"cairn/store"
 )
 
 func newUmountCommand(g *global) *cobra.Command {
@@ -16,7 +17,11 @@ func newUmountCommand(g *global) *cobra.Command {
 		Long: `Unmount a shared filesystem. The command returns when all that was written is kept by
 the cluster and the mount's process has ended. While files are in use it is refused,
 and says by whom; with --force the directory is free at once, and who uses files may
-go on: the process ends behind the last of them.`,
+go on: the process ends behind the last of them.
+
+If the mount has lost changes without failing the calls that made them, as one with
+--write-behind can, the command unmounts, says so and exits with 1. If buffered changes
+cannot be committed within 30 seconds, it fails and leaves the filesystem mounted.`,
 		Example: "  cairn umount /srv/projects", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			m, err := fusefs.Find(args[0])
@@ -24,6 +29,12 @@ go on: the process ends behind the last of them.`,
 				return err
 			}
 			defer m.Close()
+			var lost error
+			if force {
+				lost = m.Lost(c.Context())
+			} else if lost, err = m.Drain(c.Context()); err != nil {
+				return err
+			}
 			if err := m.Unmount(force); err != nil {
 				return err
 			}
@@ -31,6 +42,9 @@ go on: the process ends behind the last of them.`,
 				if err := m.Wait(c.Context()); err != nil {
 					return err
 				}
+			}
+			if lost != nil {
+				return &store.Error{Op: "unmounted", Kind: store.KindInternal, Resource: m.Dir, Err: lost}
 			}
 			if g.json {
 				return writeJSON(g.out, admin.OK{OK: true})
