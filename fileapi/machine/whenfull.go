@@ -13,7 +13,7 @@ func runsWhenFull(cmd []byte) bool {
 	switch _, op := open(cmd); op {
 	case opOpenSession, opLease, opReserve, opSetAttr, opRename, opSetLimit, opSetUserLimit, opCompact, opMoveChunk:
 		return true
-	case opBatch, opShift, opSetXattr:
+	case opBatch, opCommit, opShift, opSetXattr:
 		s, err := ReadCommand(cmd)
 		return err == nil && addsNothing(s.body)
 	}
@@ -28,6 +28,8 @@ func addsNothing(command any) bool {
 		return !x.Insert
 	case *SetXattr:
 		return x.Remove
+	case *Commit:
+		return addsNothing(&x.Batch)
 	case *Batch:
 		return !slices.ContainsFunc(x.Parts, func(p Part) bool { return !addsNothing(p.Command) })
 	}
