@@ -19,10 +19,13 @@ import (
 // it: the pages go round, and what was just written can still be read from
 // memory. O_DIRECT was left out because it halves the throughput, nothing
 // overlapping the device, and needs a copy to align the record.
-type osFS struct{ dir string }
+type osFS struct {
+	dir string
+	pin *pin
+}
 
 // OS returns the directory dir, which must exist when it is used.
-func OS(dir string) FS { return osFS{dir} }
+func OS(dir string) FS { return osFS{dir, &pin{}} }
 
 // Full reports whether err says that the filesystem has no room.
 func Full(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
@@ -30,21 +33,35 @@ func Full(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err,
 func (fs osFS) path(name string) string { return filepath.Join(fs.dir, name) }
 
 func (fs osFS) Create(name string) (File, error) {
-	return openOS(fs.path(name), os.O_RDWR|os.O_CREATE|os.O_EXCL)
+	return fs.open(name, os.O_RDWR|os.O_CREATE|os.O_EXCL)
 }
 
-func (fs osFS) Open(name string) (File, error) { return openOS(fs.path(name), os.O_RDWR) }
+func (fs osFS) Open(name string) (File, error) { return fs.open(name, os.O_RDWR) }
 
-func openOS(path string, flag int) (File, error) {
-	f, err := os.OpenFile(path, flag, 0o600)
+func (fs osFS) open(name string, flag int) (File, error) {
+	if err := fs.pin.check(); err != nil {
+		return nil, err
+	}
+	f, err := os.OpenFile(fs.path(name), flag, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	return &osFile{File: f, fd: int(f.Fd())}, nil
 }
 
-func (fs osFS) Remove(name string) error     { return os.Remove(fs.path(name)) }
-func (fs osFS) Rename(from, to string) error { return os.Rename(fs.path(from), fs.path(to)) }
+func (fs osFS) Remove(name string) error {
+	if err := fs.pin.check(); err != nil {
+		return err
+	}
+	return os.Remove(fs.path(name))
+}
+
+func (fs osFS) Rename(from, to string) error {
+	if err := fs.pin.check(); err != nil {
+		return err
+	}
+	return os.Rename(fs.path(from), fs.path(to))
+}
 
 func (fs osFS) List() ([]string, error) {
 	entries, err := os.ReadDir(fs.dir)
@@ -56,6 +73,9 @@ func (fs osFS) List() ([]string, error) {
 }
 
 func (fs osFS) SyncDir() error {
+	if err := fs.pin.check(); err != nil {
+		return err
+	}
 	d, err := os.Open(fs.dir)
 	if err != nil {
 		return err
@@ -73,7 +93,7 @@ func (fs osFS) Lock(name string) (io.Closer, error) {
 		f.Close()
 		return nil, fmt.Errorf("%s is held by another process: %w", f.Name(), err)
 	}
-	return f, nil
+	return fs.pin.hold(f)
 }
 
 func (fs osFS) Space() (total, free int64, err error) {
@@ -81,7 +101,8 @@ func (fs osFS) Space() (total, free int64, err error) {
 	if err := unix.Statfs(fs.dir, &st); err != nil {
 		return 0, 0, err
 	}
-	return int64(st.Blocks) * st.Bsize, int64(st.Bavail) * st.Bsize, nil
+	total, free = Size(&st)
+	return total, free, nil
 }
 
 // osFile is a file of an osFS. fd stays valid until Close.

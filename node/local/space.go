@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"cairn/internal/diskfs"
 )
 
 // share returns the bytes that each of n disks below dir may use: an equal part
@@ -21,7 +23,8 @@ func share(dir string, n int) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return (int64(st.Bavail)*st.Bsize + taken) / int64(n), nil
+	_, free := diskfs.Size(&st)
+	return (free + taken) / int64(n), nil
 }
 
 // taken adds up what the files below dir occupy, in bytes.
