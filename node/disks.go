@@ -1,9 +1,13 @@
 package node
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
+	"path/filepath"
+	"time"
 
+	"cairn/node/config"
 	"cairn/node/data"
 	"cairn/node/data/disk"
 	"cairn/node/journal"
@@ -12,38 +16,39 @@ import (
 	"cairn/store"
 )
 
-// openDisks opens the node's disks, formatting those that are empty. A disk
-// that does not open, because it failed or is not mounted, is left out and
-// reported: the others serve.
+// openDisks opens the disks that are at the configured paths. A disk that does not open,
+// because it failed or is not mounted, is left out and reported: the others serve. See
+// "Disks" in the package's comment.
 func (n *Node) openDisks() error {
 	n.data = data.NewServer(n.fabric, n.log)
+	n.data.Simulated = n.opts.Credentials == nil
 	n.onClose(func() error { return n.data.Close(!n.killed.Load()) })
 	n.holders = journal.NewServer(n.fabric, n.log)
 	n.onClose(func() error { return n.holders.Close(!n.killed.Load()) })
-	for _, c := range n.cfg.Disks {
-		d, err := n.openDisk(c.Path, c.Bytes)
-		if err != nil {
-			if store.Is(err, store.KindUnknownFormat) || store.Is(err, store.KindConflict) {
-				return err
-			}
-			n.log.Error("a disk is left out", "disk", c.Path, "err", err)
-			continue
+	n.paths = newDiskPaths(n.cfg.Disks)
+	for _, p := range n.paths.all {
+		err := n.identify(p)
+		if p.empty && (n.cfg.FormatEmptyDisks || n.id.NewDir && within(n.cfg.Dir, p.Path)) {
+			err = n.format(p)
 		}
-		if st, err := d.Stats(); err == nil && st.Rebuilt {
-			n.log.Warn("the index of a disk was damaged and made anew from its segments", "disk", c.Path, "shards", st.Shards)
+		if err == nil && !n.copiedElsewhere(p) {
+			err = n.attach(p)
 		}
-		n.data.Add(d, c.Path, diskClass(c.Class))
-		if diskClass(c.Class) == placement.DiskArchive {
-			continue // it takes no journal
+		if store.Is(err, store.KindUnknownFormat) || store.Is(err, store.KindConflict) {
+			return err
 		}
-		if err := n.holders.Add(d); err != nil {
-			if store.Is(err, store.KindUnknownFormat) {
-				return err
-			}
-			n.log.Error("the journal of a disk is left out", "disk", c.Path, "err", err)
+		if err != nil && !p.empty { // only the root group knows whether an empty one is new
+			n.leaveOut(p, err)
 		}
 	}
+	n.fabric.Handle(methodReplaceDisk, n.serveReplaceDisk)
 	return nil
+}
+
+// within reports whether path lies below dir.
+func within(dir, path string) bool {
+	rel, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(rel)
 }
 
 // verifyOneIn is how many shards are written for one that is read back from the
@@ -52,21 +57,49 @@ func (n *Node) openDisks() error {
 // notice; a device that always lies is found out after 3,000 writes.
 const verifyOneIn = 1000
 
-func (n *Node) openDisk(path string, bytes int64) (*disk.Disk, error) {
-	opts := disk.Options{Capacity: bytes, VerifyOneIn: verifyOneIn, Killpoint: n.opts.Killpoint}
-	v := n.opts.Volume(path)
-	d, err := v.Open(opts)
-	if !store.Is(err, store.KindNotFound) {
-		return d, err
-	}
+// format makes a new disk at an empty path.
+func (n *Node) format(p *diskPath) error {
 	var id disk.Identity
 	if _, err := rand.Read(id.UUID[:]); err != nil {
-		return nil, err
+		return err
 	}
-	if err := v.Format(id); err != nil {
-		return nil, err
+	if err := n.opts.Volume(p.Path).Format(id); err != nil {
+		return err
 	}
-	return v.Open(opts)
+	n.log.Info("a new disk is formatted", "disk", p.Path)
+	return n.identify(p)
+}
+
+// attach opens the disk at a path and serves it.
+func (n *Node) attach(p *diskPath) error {
+	d, err := n.opts.Volume(p.Path).Open(disk.Options{Capacity: p.Bytes, VerifyOneIn: verifyOneIn, Killpoint: n.opts.Killpoint})
+	if err != nil {
+		p.openErr, p.retryAt = err, time.Now().Add(reopenAfter)
+		return err
+	}
+	if st, err := d.Stats(); err == nil && st.Rebuilt {
+		n.log.Warn("the index of a disk was damaged and made anew from its segments", "disk", p.Path, "shards", st.Shards)
+	}
+	p.open, p.problem, p.openErr = d, "", nil
+	n.data.Add(d, p.Path, diskClass(p.Class))
+	if diskClass(p.Class) == placement.DiskArchive {
+		return nil // it takes no journal
+	}
+	if err := n.holders.Add(d); err != nil {
+		if store.Is(err, store.KindUnknownFormat) {
+			return err
+		}
+		n.log.Error("the journal of a disk is left out", "disk", p.Path, "err", err)
+	}
+	return nil
+}
+
+// detach stops serving a disk, and writes nothing more to it.
+func (n *Node) detach(p *diskPath) {
+	if err := errors.Join(n.holders.Remove(p.open), n.data.Remove(p.open)); err != nil {
+		n.log.Warn("close a disk", "disk", p.Path, "err", err)
+	}
+	p.open = nil
 }
 
 func diskClass(s string) placement.DiskClass {
@@ -79,6 +112,20 @@ func diskClass(s string) placement.DiskClass {
 	return placement.DiskSSD
 }
 
+// registerDisks tells the root group of the node, its paths and its disks, and the disks
+// of their numbers. The caller holds the turn.
+func (n *Node) registerDisks(ctx context.Context) error {
+	reply, err := n.register(ctx)
+	if err == nil {
+		err = n.adoptDisks(reply)
+	}
+	n.paths.unregistered = err != nil
+	if n.isReady() {
+		n.scrubber.Refresh()
+	}
+	return err
+}
+
 // adoptDisks tells the disks the numbers that the root gave them. A disk of
 // another cluster is refused.
 func (n *Node) adoptDisks(r *pb.RegisterReply) error {
@@ -89,6 +136,16 @@ func (n *Node) adoptDisks(r *pb.RegisterReply) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// disksAt describes the disks that a node which wants to join has at its paths.
+func disksAt(paths []config.Disk) (rows []*pb.DiskRow) {
+	for _, p := range paths {
+		if id, err := disk.Identify(p.Path); err == nil { // the node reports the others when it runs
+			rows = append(rows, &pb.DiskRow{Id: uint32(id.Disk), Uuid: id.UUID[:]})
+		}
+	}
+	return rows
 }
 
 // heartbeat describes the node, once it is registered.

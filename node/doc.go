@@ -37,6 +37,38 @@
 // [Node.Close] stops in the opposite order and flushes. [Node.Kill] stops like
 // kill -9: what was not synced may be lost, and the next Open recovers.
 //
+// A log that is gone may only be unmounted. If DIR/meta was a mount point, the node does not
+// start. Otherwise it remembers its former incarnation until the new one is registered, and
+// goes back to it if that log turns up.
+//
+// # Disks
+//
+// The node's row in the root group says which disk belongs at each configured path. An empty
+// path is formatted in three cases only: it never had a disk and the node lacks none; by
+// [Node.ReplaceDisk]; at a start with format_empty_disks. Otherwise it is a missing disk, and
+// nothing is written there. Paths are watched: a disk that is unmounted is closed, and one that
+// appears is opened. A disk is known by its UUID, so the disks of a node may swap paths. A disk
+// of another cluster is never opened. One of another node is taken over only at a new path, and
+// only if that node does not use it.
+//
+// # Clones and old images
+//
+// Each process has a random run number. Two processes exchange Raft calls only after a
+// handshake, and a node registers only after one with a replica of the root group.
+//
+// The peer first asks who answers at the node's registered address. If that is another run, the
+// caller is a clone: it is rejected and stops. If nothing answers but the root's leader has heard
+// the node lately, the caller waits.
+//
+// Then both compare counters. A node keeps one for each fellow member of its groups in
+// DIR/peers.json. It advances them after a handshake, while its log grows, and when it stops:
+// first durably, then it announces them, and the peer keeps the highest. So a node that is
+// behind a peer's memory of it was rolled back. It leaves Raft at once, and when each of its
+// groups has a leader without it, it discards its log and restarts as a new incarnation. The
+// same happens if the root group names a later incarnation. A peer can only witness what it was
+// told: an image that was taken after the peer went down, or within the last half second before
+// a crash, looks current to it.
+//
 // # Restoring
 //
 // [Restore] runs on each node by itself. What all must agree on, incarnations and a new

@@ -24,7 +24,7 @@ func Found(cfg *config.Config) error {
 			return err
 		}
 	}
-	id := &Identity{Cluster: make([]byte, 16), Node: 1, Name: cfg.Name, Zone: cfg.Zone, Fresh: true, Founder: true}
+	id := &Identity{Cluster: make([]byte, 16), Node: 1, Name: cfg.Name, Zone: cfg.Zone, Fresh: true, NewDir: true, Founder: true}
 	if _, err := rand.Read(id.Cluster); err != nil {
 		return err
 	}

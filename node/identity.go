@@ -34,6 +34,15 @@ type Identity struct {
 	// Fresh is set until the incarnation has a log. Without it, a log that is not
 	// there is lost.
 	Fresh bool `json:"fresh,omitempty"`
+	// Former is the incarnation before this one, until this one is registered.
+	Former hexBytes `json:"former_incarnation,omitempty"`
+	// Discard says that the log on disk is an old image, and is to be deleted.
+	Discard bool `json:"discard,omitempty"`
+	// MetaMounted says that DIR/meta was a mount point at the last start.
+	MetaMounted bool `json:"meta_mounted,omitempty"`
+	// NewDir is set until the node has registered from this directory. Disk paths inside of it
+	// are as new as it is.
+	NewDir bool `json:"new_dir,omitempty"`
 	// Founder is set on the node that the cluster began with, in the incarnation
 	// that began it: it alone may start the root group from nothing.
 	Founder bool `json:"founder,omitempty"`

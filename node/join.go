@@ -93,8 +93,8 @@ func newJoin(cfg *config.Config, token string) (*pb.JoinRequest, *Identity, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	id := &Identity{Name: cfg.Name, Zone: cfg.Zone, Incarnation: inc, Fresh: true, Key: string(keyPEM)}
-	return &pb.JoinRequest{Token: token, PublicKey: public, Node: nodeRow(cfg, inc)}, id, nil
+	id := &Identity{Name: cfg.Name, Zone: cfg.Zone, Incarnation: inc, Fresh: true, NewDir: true, Key: string(keyPEM)}
+	return &pb.JoinRequest{Token: token, PublicKey: public, Node: nodeRow(cfg, inc), Disks: disksAt(cfg.Disks)}, id, nil
 }
 
 // accept completes and saves the identity with what the member answered.
@@ -150,6 +150,10 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) (*pb.JoinReply, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+	if err := n.checkJoin(ctx, r); err != nil {
+		return nil, err
+	}
+	r.Node.Paths = n.root.View().NodeNamed(r.Node.Name).GetPaths() // a node that joins again remembers its disks
 	reply := &pb.JoinReply{Registered: &pb.RegisterReply{}, CaCert: []byte(n.id.CACert), ClusterKey: n.id.ClusterKey}
 	err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{
 		Register: &pb.RegisterNode{Node: r.Node},
@@ -167,6 +171,52 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) (*pb.JoinReply, err
 	}
 	return reply, nil
 }
+
+// checkJoin rejects a newcomer with the name or a disk of a node that is up.
+func (n *Node) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
+	if r.Node == nil {
+		return store.Errorf(store.KindInvalid, "join", "no node given")
+	}
+	if err := n.root.Sync(ctx); err != nil {
+		return err
+	}
+	old := n.root.View().NodeNamed(r.Node.Name)
+	err := n.checkNameFree(ctx, old)
+	for _, d := range r.Disks {
+		row := n.diskByUUID(d.Uuid)
+		if err != nil || row == nil || row.Node == old.GetId() {
+			continue
+		}
+		if taken := n.checkDiskFree(ctx, row); taken != nil {
+			err = conflict("join", taken, "take that disk out of this node's configuration; if it is a copy, empty it")
+		}
+	}
+	if store.Is(err, store.KindConflict) {
+		n.reject(ctx, Rejection{Action: "JoinNode", Node: r.Node.Name, Addr: r.Node.Addr, Err: err})
+	}
+	return err
+}
+
+// checkNameFree rejects the name of a node that is up. One that has only just fallen silent is
+// waited for until it counts as down.
+func (n *Node) checkNameFree(ctx context.Context, old *pb.NodeRow) error {
+	for deadline := time.Now().Add(silenceTimeout); old != nil; sleep(ctx, 200*time.Millisecond) {
+		answer, maybeUp := n.presence(ctx, nodeID(old))
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !maybeUp:
+			return nil
+		case answer != nil || time.Now().After(deadline):
+			return conflict("join", fmt.Errorf("the name %s is taken by a node that is up, at %s", old.Name, old.Addr),
+				"give this node a name of its own; to put it in that node's place, stop that node first")
+		}
+	}
+	return nil
+}
+
+// silenceTimeout is longer than it takes for a silent node to count as down.
+const silenceTimeout = 15 * time.Second
 
 func nodeRow(cfg *config.Config, inc [16]byte) *pb.NodeRow {
 	return &pb.NodeRow{

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"encoding/hex"
 	"errors"
 	"maps"
 	"path/filepath"
@@ -21,7 +22,20 @@ func (n *Node) openHost() error {
 			Err: errors.New("its restore broke off"), Hint: "run `cairn restore` again",
 		}
 	}
-	err := n.tryHost()
+	err := n.checkMetaMounted()
+	if err == nil && n.id.Discard {
+		err = n.discardMeta()
+	}
+	if err == nil {
+		n.witness, err = openWitness(n.metaFS(), n.cfg.Dir)
+	}
+	if err != nil {
+		return err
+	}
+	err = n.tryHost()
+	if store.ReasonOf(err) == "life" && len(n.id.Former) == len(n.id.Incarnation) {
+		err = n.resumeFormer()
+	}
 	if store.Is(err, store.KindNotFound) {
 		if err = n.reincarnate(); err == nil {
 			err = n.tryHost()
@@ -31,16 +45,18 @@ func (n *Node) openHost() error {
 		return err
 	}
 	n.onClose(n.stopHost)
-	if !n.id.Fresh {
+	mounted := n.metaMounted()
+	if !n.id.Fresh && mounted == n.id.MetaMounted {
 		return nil
 	}
 	n.id.Fresh = false
-	return n.amend(func(id *Identity) { id.Fresh = false })
+	return n.amend(func(id *Identity) { id.Fresh, id.Discard, id.MetaMounted = false, false, mounted })
 }
 
 func (n *Node) tryHost() (err error) {
+	n.incarnation = hex.EncodeToString(n.id.Incarnation[:])
 	n.host, err = raftgroup.Open(raftgroup.Options{
-		Dir: metaDir(n.cfg), Fabric: n.fabric, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
+		Dir: metaDir(n.cfg), Fabric: raftGate{n.fabric, n}, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
 		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.opts.MetaFS, Killpoint: n.opts.Killpoint,
 	})
 	return err
@@ -62,8 +78,8 @@ func (n *Node) reincarnate() error {
 		return err
 	}
 	n.log.Error("the node's metadata is gone; it is filled again from the others and has no vote until then", "dir", metaDir(n.cfg))
-	n.id.Incarnation, n.id.Fresh, n.id.Founder = inc, true, false
-	return n.amend(func(id *Identity) { id.Incarnation, id.Fresh, id.Founder = inc, true, false })
+	n.id.succeed(inc)
+	return n.amend(func(id *Identity) { id.succeed(inc) })
 }
 
 // rememberSeeds keeps the addresses of the other root replicas in the identity: a node

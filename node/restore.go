@@ -143,7 +143,7 @@ func (r *restorer) identity() (*Identity, error) {
 	}
 	id := &Identity{
 		Cluster: r.view.Cluster().ClusterId, Node: nodeID(row), Name: row.Name, Zone: row.Zone,
-		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true,
+		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true, NewDir: true,
 		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], CACert: string(ca.CertPEM),
 	}
 	return id, id.certify(ca)

@@ -230,6 +230,7 @@ type NodeRow struct {
 	Build         string                 `protobuf:"bytes,7,opt,name=build,proto3" json:"build,omitempty"`
 	AdminAddr     string                 `protobuf:"bytes,8,opt,name=admin_addr,json=adminAddr,proto3" json:"admin_addr,omitempty"`
 	S3Addr        string                 `protobuf:"bytes,9,opt,name=s3_addr,json=s3Addr,proto3" json:"s3_addr,omitempty"`
+	Paths         []*DiskPath            `protobuf:"bytes,10,rep,name=paths,proto3" json:"paths,omitempty"` // in the order of its configuration
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -327,6 +328,82 @@ func (x *NodeRow) GetS3Addr() string {
 	return ""
 }
 
+func (x *NodeRow) GetPaths() []*DiskPath {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
+}
+
+// DiskPath is a configured path of a node, and the disk that belongs there.
+type DiskPath struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Expected      bool                   `protobuf:"varint,2,opt,name=expected,proto3" json:"expected,omitempty"` // it has had a disk, or may have: empty means missing
+	Uuid          []byte                 `protobuf:"bytes,3,opt,name=uuid,proto3" json:"uuid,omitempty"`          // of that disk; empty: not known
+	Problem       string                 `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`    // why no disk is open there
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiskPath) Reset() {
+	*x = DiskPath{}
+	mi := &file_root_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiskPath) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiskPath) ProtoMessage() {}
+
+func (x *DiskPath) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiskPath.ProtoReflect.Descriptor instead.
+func (*DiskPath) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *DiskPath) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *DiskPath) GetExpected() bool {
+	if x != nil {
+		return x.Expected
+	}
+	return false
+}
+
+func (x *DiskPath) GetUuid() []byte {
+	if x != nil {
+		return x.Uuid
+	}
+	return nil
+}
+
+func (x *DiskPath) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
 type DiskRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -343,7 +420,7 @@ type DiskRow struct {
 
 func (x *DiskRow) Reset() {
 	*x = DiskRow{}
-	mi := &file_root_proto_msgTypes[3]
+	mi := &file_root_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +432,7 @@ func (x *DiskRow) String() string {
 func (*DiskRow) ProtoMessage() {}
 
 func (x *DiskRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[3]
+	mi := &file_root_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +445,7 @@ func (x *DiskRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskRow.ProtoReflect.Descriptor instead.
 func (*DiskRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{3}
+	return file_root_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DiskRow) GetId() uint32 {
@@ -437,7 +514,7 @@ type GroupRow struct {
 
 func (x *GroupRow) Reset() {
 	*x = GroupRow{}
-	mi := &file_root_proto_msgTypes[4]
+	mi := &file_root_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +526,7 @@ func (x *GroupRow) String() string {
 func (*GroupRow) ProtoMessage() {}
 
 func (x *GroupRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[4]
+	mi := &file_root_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +539,7 @@ func (x *GroupRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRow.ProtoReflect.Descriptor instead.
 func (*GroupRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{4}
+	return file_root_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GroupRow) GetId() uint32 {
@@ -489,7 +566,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_root_proto_msgTypes[5]
+	mi := &file_root_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -501,7 +578,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[5]
+	mi := &file_root_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -514,7 +591,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{5}
+	return file_root_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GroupMember) GetNode() uint32 {
@@ -545,7 +622,7 @@ type RangeRow struct {
 
 func (x *RangeRow) Reset() {
 	*x = RangeRow{}
-	mi := &file_root_proto_msgTypes[6]
+	mi := &file_root_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +634,7 @@ func (x *RangeRow) String() string {
 func (*RangeRow) ProtoMessage() {}
 
 func (x *RangeRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[6]
+	mi := &file_root_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +647,7 @@ func (x *RangeRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeRow.ProtoReflect.Descriptor instead.
 func (*RangeRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{6}
+	return file_root_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RangeRow) GetId() uint64 {
@@ -631,7 +708,7 @@ type NameRow struct {
 
 func (x *NameRow) Reset() {
 	*x = NameRow{}
-	mi := &file_root_proto_msgTypes[7]
+	mi := &file_root_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +720,7 @@ func (x *NameRow) String() string {
 func (*NameRow) ProtoMessage() {}
 
 func (x *NameRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[7]
+	mi := &file_root_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +733,7 @@ func (x *NameRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameRow.ProtoReflect.Descriptor instead.
 func (*NameRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{7}
+	return file_root_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *NameRow) GetKind() uint32 {
@@ -731,7 +808,7 @@ type PlanRow struct {
 
 func (x *PlanRow) Reset() {
 	*x = PlanRow{}
-	mi := &file_root_proto_msgTypes[8]
+	mi := &file_root_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +820,7 @@ func (x *PlanRow) String() string {
 func (*PlanRow) ProtoMessage() {}
 
 func (x *PlanRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[8]
+	mi := &file_root_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +833,7 @@ func (x *PlanRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRow.ProtoReflect.Descriptor instead.
 func (*PlanRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{8}
+	return file_root_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PlanRow) GetNumber() uint64 {
@@ -820,7 +897,7 @@ type Reencoding struct {
 
 func (x *Reencoding) Reset() {
 	*x = Reencoding{}
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +909,7 @@ func (x *Reencoding) String() string {
 func (*Reencoding) ProtoMessage() {}
 
 func (x *Reencoding) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +922,7 @@ func (x *Reencoding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reencoding.ProtoReflect.Descriptor instead.
 func (*Reencoding) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{9}
+	return file_root_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Reencoding) GetSuccessors() map[uint32]uint32 {
@@ -895,7 +972,7 @@ type RootCommand struct {
 
 func (x *RootCommand) Reset() {
 	*x = RootCommand{}
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +984,7 @@ func (x *RootCommand) String() string {
 func (*RootCommand) ProtoMessage() {}
 
 func (x *RootCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +997,7 @@ func (x *RootCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootCommand.ProtoReflect.Descriptor instead.
 func (*RootCommand) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{10}
+	return file_root_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RootCommand) GetCmd() isRootCommand_Cmd {
@@ -1154,7 +1231,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1166,7 +1243,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1179,7 +1256,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{11}
+	return file_root_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RegisterNode) GetNode() *NodeRow {
@@ -1207,7 +1284,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1296,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1309,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{12}
+	return file_root_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RegisterReply) GetNode() uint32 {
@@ -1264,7 +1341,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1353,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1366,7 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{13}
+	return file_root_proto_rawDescGZIP(), []int{14}
 }
 
 type NextWriter struct {
@@ -1300,7 +1377,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1312,7 +1389,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1402,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{14}
+	return file_root_proto_rawDescGZIP(), []int{15}
 }
 
 type WriterReply struct {
@@ -1337,7 +1414,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1426,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1439,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1384,7 +1461,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1473,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1486,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1443,7 +1520,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1532,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1545,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1495,7 +1572,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1584,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1597,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1547,7 +1624,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1636,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1649,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -1593,7 +1670,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1682,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1695,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -1651,7 +1728,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1740,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1753,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -1699,7 +1776,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1788,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1801,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -1767,7 +1844,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1856,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1869,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -1825,7 +1902,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1914,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1927,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -1871,7 +1948,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1883,7 +1960,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1896,7 +1973,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -1930,7 +2007,7 @@ type CommitNames struct {
 
 func (x *CommitNames) Reset() {
 	*x = CommitNames{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2019,7 @@ func (x *CommitNames) String() string {
 func (*CommitNames) ProtoMessage() {}
 
 func (x *CommitNames) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2032,7 @@ func (x *CommitNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
 func (*CommitNames) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CommitNames) GetChanges() []*NameChange {
@@ -1975,7 +2052,7 @@ type NameChange struct {
 
 func (x *NameChange) Reset() {
 	*x = NameChange{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2064,7 @@ func (x *NameChange) String() string {
 func (*NameChange) ProtoMessage() {}
 
 func (x *NameChange) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2077,7 @@ func (x *NameChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
 func (*NameChange) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NameChange) GetOp() uint32 {
@@ -2030,7 +2107,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2042,7 +2119,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2055,7 +2132,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -2096,7 +2173,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2185,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2198,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -2149,7 +2226,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2238,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2251,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2203,7 +2280,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2292,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2305,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2270,7 +2347,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2359,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2372,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2334,7 +2411,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2423,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2436,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2415,7 +2492,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2504,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2517,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2481,7 +2558,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2570,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2583,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2565,19 +2642,22 @@ type DiskBeat struct {
 	Free          uint64                 `protobuf:"varint,3,opt,name=free,proto3" json:"free,omitempty"`
 	Health        uint32                 `protobuf:"varint,4,opt,name=health,proto3" json:"health,omitempty"` // data.Health
 	Why           string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`
-	Journal       *JournalBeat           `protobuf:"bytes,6,opt,name=journal,proto3" json:"journal,omitempty"`              // missing: it is not open
-	Syncs         uint64                 `protobuf:"varint,7,opt,name=syncs,proto3" json:"syncs,omitempty"`                 // of segments since it was opened
-	Written       uint64                 `protobuf:"varint,8,opt,name=written,proto3" json:"written,omitempty"`             // bytes of those
-	BusyUs        uint64                 `protobuf:"varint,9,opt,name=busy_us,json=busyUs,proto3" json:"busy_us,omitempty"` // what writing and syncing them took
-	Device        uint64                 `protobuf:"fixed64,10,opt,name=device,proto3" json:"device,omitempty"`             // equal for disks that share one, 0: not known
-	Slow          bool                   `protobuf:"varint,11,opt,name=slow,proto3" json:"slow,omitempty"`                  // set by the root's leader
+	Journal       *JournalBeat           `protobuf:"bytes,6,opt,name=journal,proto3" json:"journal,omitempty"`                  // missing: it is not open
+	Syncs         uint64                 `protobuf:"varint,7,opt,name=syncs,proto3" json:"syncs,omitempty"`                     // of segments since it was opened
+	Written       uint64                 `protobuf:"varint,8,opt,name=written,proto3" json:"written,omitempty"`                 // bytes of those
+	BusyUs        uint64                 `protobuf:"varint,9,opt,name=busy_us,json=busyUs,proto3" json:"busy_us,omitempty"`     // what writing and syncing them took
+	Device        uint64                 `protobuf:"fixed64,10,opt,name=device,proto3" json:"device,omitempty"`                 // equal for disks that share one, 0: not known
+	Slow          bool                   `protobuf:"varint,11,opt,name=slow,proto3" json:"slow,omitempty"`                      // set by the root's leader
+	FsBytes       uint64                 `protobuf:"varint,12,opt,name=fs_bytes,json=fsBytes,proto3" json:"fs_bytes,omitempty"` // size of its filesystem, which other disks may share
+	FsFree        uint64                 `protobuf:"varint,13,opt,name=fs_free,json=fsFree,proto3" json:"fs_free,omitempty"`
+	Drive         uint64                 `protobuf:"fixed64,14,opt,name=drive,proto3" json:"drive,omitempty"` // equal for disks on one physical device, 0: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2669,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2682,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -2682,6 +2762,27 @@ func (x *DiskBeat) GetSlow() bool {
 	return false
 }
 
+func (x *DiskBeat) GetFsBytes() uint64 {
+	if x != nil {
+		return x.FsBytes
+	}
+	return 0
+}
+
+func (x *DiskBeat) GetFsFree() uint64 {
+	if x != nil {
+		return x.FsFree
+	}
+	return 0
+}
+
+func (x *DiskBeat) GetDrive() uint64 {
+	if x != nil {
+		return x.Drive
+	}
+	return 0
+}
+
 type JournalBeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Full          bool                   `protobuf:"varint,1,opt,name=full,proto3" json:"full,omitempty"`
@@ -2693,7 +2794,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2806,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2819,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -2757,7 +2858,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2870,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +2883,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -2845,7 +2946,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2857,7 +2958,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +2971,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -2907,7 +3008,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +3020,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +3033,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -2973,7 +3074,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3086,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3099,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -3017,7 +3118,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3130,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3143,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{42}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -3065,7 +3166,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3077,7 +3178,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3090,7 +3191,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{43}
+	return file_root_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -3153,7 +3254,7 @@ const file_root_proto_rawDesc = "" +
 	"\x06writer\x18\x03 \x01(\rR\x06writer\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x05 \x01(\x04R\x05range\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\x04R\x04name\"\xdb\x01\n" +
+	"\x04name\x18\x06 \x01(\x04R\x04name\"\x82\x02\n" +
 	"\aNodeRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3164,7 +3265,14 @@ const file_root_proto_rawDesc = "" +
 	"\x05build\x18\a \x01(\tR\x05build\x12\x1d\n" +
 	"\n" +
 	"admin_addr\x18\b \x01(\tR\tadminAddr\x12\x17\n" +
-	"\as3_addr\x18\t \x01(\tR\x06s3Addr\"\xba\x01\n" +
+	"\as3_addr\x18\t \x01(\tR\x06s3Addr\x12%\n" +
+	"\x05paths\x18\n" +
+	" \x03(\v2\x0f.cairn.DiskPathR\x05paths\"h\n" +
+	"\bDiskPath\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1a\n" +
+	"\bexpected\x18\x02 \x01(\bR\bexpected\x12\x12\n" +
+	"\x04uuid\x18\x03 \x01(\fR\x04uuid\x12\x18\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\"\xba\x01\n" +
 	"\aDiskRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\rR\x04node\x12\x12\n" +
@@ -3334,7 +3442,7 @@ const file_root_proto_rawDesc = "" +
 	"\x0eoldest_read_ms\x18\x04 \x01(\x03R\foldestReadMs\x12 \n" +
 	"\vunreachable\x18\x05 \x03(\rR\vunreachable\x12%\n" +
 	"\x0eused_fallbacks\x18\x06 \x03(\rR\rusedFallbacks\x12\x1a\n" +
-	"\bslowdown\x18\a \x01(\rR\bslowdown\"\x93\x02\n" +
+	"\bslowdown\x18\a \x01(\rR\bslowdown\"\xdd\x02\n" +
 	"\bDiskBeat\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x12\n" +
@@ -3347,7 +3455,10 @@ const file_root_proto_rawDesc = "" +
 	"\abusy_us\x18\t \x01(\x04R\x06busyUs\x12\x16\n" +
 	"\x06device\x18\n" +
 	" \x01(\x06R\x06device\x12\x12\n" +
-	"\x04slow\x18\v \x01(\bR\x04slow\"I\n" +
+	"\x04slow\x18\v \x01(\bR\x04slow\x12\x19\n" +
+	"\bfs_bytes\x18\f \x01(\x04R\afsBytes\x12\x17\n" +
+	"\afs_free\x18\r \x01(\x04R\x06fsFree\x12\x14\n" +
+	"\x05drive\x18\x0e \x01(\x06R\x05drive\"I\n" +
 	"\vJournalBeat\x12\x12\n" +
 	"\x04full\x18\x01 \x01(\bR\x04full\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x12\n" +
@@ -3398,102 +3509,104 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*CountersRow)(nil),      // 1: cairn.CountersRow
 	(*NodeRow)(nil),          // 2: cairn.NodeRow
-	(*DiskRow)(nil),          // 3: cairn.DiskRow
-	(*GroupRow)(nil),         // 4: cairn.GroupRow
-	(*GroupMember)(nil),      // 5: cairn.GroupMember
-	(*RangeRow)(nil),         // 6: cairn.RangeRow
-	(*NameRow)(nil),          // 7: cairn.NameRow
-	(*PlanRow)(nil),          // 8: cairn.PlanRow
-	(*Reencoding)(nil),       // 9: cairn.Reencoding
-	(*RootCommand)(nil),      // 10: cairn.RootCommand
-	(*RegisterNode)(nil),     // 11: cairn.RegisterNode
-	(*RegisterReply)(nil),    // 12: cairn.RegisterReply
-	(*AcceptRestore)(nil),    // 13: cairn.AcceptRestore
-	(*NextWriter)(nil),       // 14: cairn.NextWriter
-	(*WriterReply)(nil),      // 15: cairn.WriterReply
-	(*Form)(nil),             // 16: cairn.Form
-	(*PolicyRow)(nil),        // 17: cairn.PolicyRow
-	(*PGRow)(nil),            // 18: cairn.PGRow
-	(*SetPGs)(nil),           // 19: cairn.SetPGs
-	(*SetDisk)(nil),          // 20: cairn.SetDisk
-	(*SetGroup)(nil),         // 21: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 22: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 23: cairn.StepPlan
-	(*CreateName)(nil),       // 24: cairn.CreateName
-	(*DeleteName)(nil),       // 25: cairn.DeleteName
-	(*CommitNames)(nil),      // 26: cairn.CommitNames
-	(*NameChange)(nil),       // 27: cairn.NameChange
-	(*ProposeRequest)(nil),   // 28: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 29: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 30: cairn.WatchRequest
-	(*WatchReply)(nil),       // 31: cairn.WatchReply
-	(*Row)(nil),              // 32: cairn.Row
-	(*ReadNamesRequest)(nil), // 33: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 34: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 35: cairn.HeartbeatRequest
-	(*DiskBeat)(nil),         // 36: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 37: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 38: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 39: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 40: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 41: cairn.RenewRequest
-	(*RenewReply)(nil),       // 42: cairn.RenewReply
-	(*JoinReply)(nil),        // 43: cairn.JoinReply
-	nil,                      // 44: cairn.Reencoding.SuccessorsEntry
+	(*DiskPath)(nil),         // 3: cairn.DiskPath
+	(*DiskRow)(nil),          // 4: cairn.DiskRow
+	(*GroupRow)(nil),         // 5: cairn.GroupRow
+	(*GroupMember)(nil),      // 6: cairn.GroupMember
+	(*RangeRow)(nil),         // 7: cairn.RangeRow
+	(*NameRow)(nil),          // 8: cairn.NameRow
+	(*PlanRow)(nil),          // 9: cairn.PlanRow
+	(*Reencoding)(nil),       // 10: cairn.Reencoding
+	(*RootCommand)(nil),      // 11: cairn.RootCommand
+	(*RegisterNode)(nil),     // 12: cairn.RegisterNode
+	(*RegisterReply)(nil),    // 13: cairn.RegisterReply
+	(*AcceptRestore)(nil),    // 14: cairn.AcceptRestore
+	(*NextWriter)(nil),       // 15: cairn.NextWriter
+	(*WriterReply)(nil),      // 16: cairn.WriterReply
+	(*Form)(nil),             // 17: cairn.Form
+	(*PolicyRow)(nil),        // 18: cairn.PolicyRow
+	(*PGRow)(nil),            // 19: cairn.PGRow
+	(*SetPGs)(nil),           // 20: cairn.SetPGs
+	(*SetDisk)(nil),          // 21: cairn.SetDisk
+	(*SetGroup)(nil),         // 22: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 23: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 24: cairn.StepPlan
+	(*CreateName)(nil),       // 25: cairn.CreateName
+	(*DeleteName)(nil),       // 26: cairn.DeleteName
+	(*CommitNames)(nil),      // 27: cairn.CommitNames
+	(*NameChange)(nil),       // 28: cairn.NameChange
+	(*ProposeRequest)(nil),   // 29: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 30: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 31: cairn.WatchRequest
+	(*WatchReply)(nil),       // 32: cairn.WatchReply
+	(*Row)(nil),              // 33: cairn.Row
+	(*ReadNamesRequest)(nil), // 34: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 35: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 36: cairn.HeartbeatRequest
+	(*DiskBeat)(nil),         // 37: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 38: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 39: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 40: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 41: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 42: cairn.RenewRequest
+	(*RenewReply)(nil),       // 43: cairn.RenewReply
+	(*JoinReply)(nil),        // 44: cairn.JoinReply
+	nil,                      // 45: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
-	5,  // 0: cairn.GroupRow.members:type_name -> cairn.GroupMember
-	9,  // 1: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	44, // 2: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
-	0,  // 3: cairn.RootCommand.init:type_name -> cairn.ClusterRow
-	11, // 4: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	14, // 5: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	16, // 6: cairn.RootCommand.form:type_name -> cairn.Form
-	19, // 7: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	20, // 8: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	24, // 9: cairn.RootCommand.create_name:type_name -> cairn.CreateName
-	7,  // 10: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	25, // 11: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	21, // 12: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	22, // 13: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	23, // 14: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	13, // 15: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	26, // 16: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
-	2,  // 17: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	3,  // 18: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	17, // 19: cairn.Form.policies:type_name -> cairn.PolicyRow
-	18, // 20: cairn.Form.pgs:type_name -> cairn.PGRow
-	4,  // 21: cairn.Form.groups:type_name -> cairn.GroupRow
-	18, // 22: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	4,  // 23: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	8,  // 24: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	4,  // 25: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	17, // 26: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	18, // 27: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	18, // 28: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	7,  // 29: cairn.CreateName.name:type_name -> cairn.NameRow
-	27, // 30: cairn.CommitNames.changes:type_name -> cairn.NameChange
-	7,  // 31: cairn.NameChange.name:type_name -> cairn.NameRow
-	32, // 32: cairn.WatchReply.rows:type_name -> cairn.Row
-	7,  // 33: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	36, // 34: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	37, // 35: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	39, // 36: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	36, // 37: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	2,  // 38: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	3,  // 39: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	12, // 40: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	2,  // 41: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	3,  // 0: cairn.NodeRow.paths:type_name -> cairn.DiskPath
+	6,  // 1: cairn.GroupRow.members:type_name -> cairn.GroupMember
+	10, // 2: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
+	45, // 3: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	0,  // 4: cairn.RootCommand.init:type_name -> cairn.ClusterRow
+	12, // 5: cairn.RootCommand.register:type_name -> cairn.RegisterNode
+	15, // 6: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	17, // 7: cairn.RootCommand.form:type_name -> cairn.Form
+	20, // 8: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	21, // 9: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	25, // 10: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	8,  // 11: cairn.RootCommand.update_name:type_name -> cairn.NameRow
+	26, // 12: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	22, // 13: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	23, // 14: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	24, // 15: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	14, // 16: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	27, // 17: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	2,  // 18: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	4,  // 19: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	18, // 20: cairn.Form.policies:type_name -> cairn.PolicyRow
+	19, // 21: cairn.Form.pgs:type_name -> cairn.PGRow
+	5,  // 22: cairn.Form.groups:type_name -> cairn.GroupRow
+	19, // 23: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	5,  // 24: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	9,  // 25: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	5,  // 26: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	18, // 27: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	19, // 28: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	19, // 29: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	8,  // 30: cairn.CreateName.name:type_name -> cairn.NameRow
+	28, // 31: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	8,  // 32: cairn.NameChange.name:type_name -> cairn.NameRow
+	33, // 33: cairn.WatchReply.rows:type_name -> cairn.Row
+	8,  // 34: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	37, // 35: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	38, // 36: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	40, // 37: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	37, // 38: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	2,  // 39: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	4,  // 40: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	13, // 41: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	2,  // 42: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -3501,7 +3614,7 @@ func file_root_proto_init() {
 	if File_root_proto != nil {
 		return
 	}
-	file_root_proto_msgTypes[10].OneofWrappers = []any{
+	file_root_proto_msgTypes[11].OneofWrappers = []any{
 		(*RootCommand_Init)(nil),
 		(*RootCommand_Register)(nil),
 		(*RootCommand_NextWriter)(nil),
@@ -3523,7 +3636,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -67,7 +67,7 @@ Begin with "cairn dev": six nodes in three zones in one process.`,
 	root.AddCommand(
 		newDevCommand(g), newServerCommand(g), newJoinCommand(g),
 		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
-		newNodeCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
+		newNodeCommand(g), newDiskCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newBucketCommand(g),
 		newKeyCommand(g), newTargetCommand(g), newAuditCommand(g), newAccountCommand(g), newIAMCommand(g), newBenchCommand(g), newChaosCommand(g),
 		newBackupCommand(g), newRestoreCommand(g),

@@ -97,6 +97,7 @@ func (c *Cluster) add(o Options, zone string, i int) {
 	cfg.Expect, cfg.DownOut = o.Zones*o.Nodes, o.DownOut
 	cfg.Listen, cfg.S3, cfg.Admin = cfg.Name+":0", "", ""
 	cfg.ScrubInterval = cmp.Or(o.ScrubInterval, cfg.ScrubInterval)
+	cfg.FormatEmptyDisks = true // WipeDisk and Restart replace a disk
 	cfg.Complete()
 	if o.Configure != nil {
 		o.Configure(&cfg)

@@ -14,6 +14,7 @@
 //	POST   /v1/apply/reencode        the same, and have it carried out
 //	GET    /v1/durability            modelled durability of each policy (Durability)
 //	GET    /v1/usage                 CPU, memory, fsyncs and calls so far (Usage)
+//	POST   /v1/disks/replace         format an empty directory in place of a disk (ReplaceDisk → ReplacedDisk)
 //	POST   /v1/nodes/{name}/kill     stop a node like kill -9 (dev only)
 //	POST   /v1/nodes/{name}/start    start it again (dev only)
 //	POST   /v1/zones/{zone}/kill     the same for all nodes of a zone (dev only)

@@ -25,6 +25,11 @@ type Config struct {
 	Dir   string `koanf:"dir"`
 	Disks []Disk `koanf:"disks"`
 
+	// FormatEmptyDisks formats, at every start, each disk path that is empty. It is for hosts
+	// whose disks are disposable. Without it, an empty path that has had a disk is a missing
+	// disk until `cairn disk replace`.
+	FormatEmptyDisks bool `koanf:"format_empty_disks"`
+
 	// Listen is the address for the other nodes, Advertise what they dial (the
 	// same if empty). S3, NBD (for volumes), Files (for mounts of filesystems) and Admin
 	// are the addresses for people and clients; an empty one is not served.

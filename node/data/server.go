@@ -50,7 +50,12 @@ const maintainEvery = 30 * time.Second
 
 // Server serves the disks of a node.
 type Server struct {
-	log *slog.Logger
+	// Simulated says that the node shares its process with others, and stands for a host with
+	// drives of its own. It is set before the first Add.
+	Simulated bool
+
+	log  *slog.Logger
+	self placement.NodeID
 
 	mu    sync.RWMutex
 	disks []*member
@@ -65,6 +70,8 @@ type member struct {
 	*disk.Disk
 	path   string
 	device uint64
+	drive  uint64
+	stop   func() // ends its maintenance, and waits for that
 	class  placement.DiskClass
 	id     placement.DiskID // 0 until the root has given it a number
 }
@@ -72,7 +79,7 @@ type member struct {
 // NewServer registers the calls. Disks are added one by one.
 func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 	life, cancel := context.WithCancel(context.Background())
-	s := &Server{log: log, life: life, cancel: cancel}
+	s := &Server{log: log, self: f.Self(), life: life, cancel: cancel}
 	f.Handle(MethodWrite, s.write)
 	f.Handle(MethodWriteReserve, s.writeReserve)
 	f.Handle(MethodRead, s.read)
@@ -87,13 +94,35 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 // Add takes over an open disk and begins to maintain it. A disk that has its
 // number from an earlier start is served at once.
 func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
+	ctx, cancel := context.WithCancel(s.life)
+	stopped := make(chan struct{})
+	m := &member{Disk: d, path: path, class: class, id: d.Identity().Disk, stop: func() { cancel(); <-stopped }}
+	scope := ""
+	if s.Simulated {
+		scope = fmt.Sprint(s.self)
+	}
+	m.device, m.drive = deviceOf(path, scope)
 	s.mu.Lock()
-	s.disks = append(s.disks, &member{Disk: d, path: path, device: deviceOf(path), class: class, id: d.Identity().Disk})
+	s.disks = append(s.disks, m)
 	s.mu.Unlock()
-	s.done.Go(func() { s.maintain(d, path) })
+	s.done.Go(func() {
+		defer close(stopped)
+		s.maintain(ctx, d, path)
+	})
 }
 
-func (s *Server) maintain(d *disk.Disk, path string) {
+// Remove stops serving a disk and closes it without a flush: its next Open recovers.
+func (s *Server) Remove(d *disk.Disk) error {
+	s.mu.Lock()
+	i := slices.IndexFunc(s.disks, func(m *member) bool { return m.Disk == d })
+	m := s.disks[i]
+	s.disks = slices.Delete(s.disks, i, i+1)
+	s.mu.Unlock()
+	m.stop()
+	return d.Abandon()
+}
+
+func (s *Server) maintain(ctx context.Context, d *disk.Disk, path string) {
 	tick := time.NewTicker(maintainEvery)
 	defer tick.Stop()
 	logged := d.Found()
@@ -101,10 +130,10 @@ func (s *Server) maintain(d *disk.Disk, path string) {
 		select {
 		case <-tick.C:
 			logged = s.logFindings(d, path, logged)
-			if err := d.Maintain(s.life); err != nil && s.life.Err() == nil {
+			if err := d.Maintain(ctx); err != nil && ctx.Err() == nil {
 				s.log.Warn("disk maintenance", "disk", path, "err", err)
 			}
-		case <-s.life.Done():
+		case <-ctx.Done():
 			return
 		}
 	}
@@ -199,7 +228,10 @@ func (s *Server) Beats() []*pb.DiskBeat {
 }
 
 func beat(d member) *pb.DiskBeat {
-	b := &pb.DiskBeat{Disk: uint32(d.id), Device: d.device}
+	b := &pb.DiskBeat{Disk: uint32(d.id), Device: d.device, Drive: d.drive}
+	if total, free, err := d.FS().Space(); err == nil {
+		b.FsBytes, b.FsFree = uint64(total), uint64(max(free, 0))
+	}
 	st, err := d.Stats()
 	if err == nil {
 		b.Used, b.Free = uint64(st.Used), uint64(max(st.Free, 0))

@@ -27,6 +27,11 @@
 //     is tried again a little later.
 //     So do disks that do not answer, may come back, and could have a blob that
 //     no other disk has: what is listed is brought in without waiting for them.
+//     If so many disks are marked out that a blob can be on none of the others, the
+//     lists prove nothing. The slot is then checked against all references in the
+//     metadata, and stays incomplete until each referenced blob is back or deleted. So the
+//     row keeps naming the lost disk, status keeps reporting it, and if it returns,
+//     readers find its shards at once.
 //  4. clears prev[i] by compare-and-swap. Only now may a drop its copies.
 //
 // Crashes: b dies: it goes on behind its cursor, or the planner gives the slot to c and a

@@ -25,6 +25,7 @@ type Config struct {
 	// and does so later by a receipt older than gen, it owes the slot then.
 	PassOver func(ctx context.Context, owner store.Owner, blob store.BlobID, gen uint32, slot int) (used bool, err error)
 	Used     UsedFunc
+	Refs     RefsFunc
 	Logger   *slog.Logger
 
 	Killpoint killpoint.Hook // nil but in tests
@@ -38,7 +39,7 @@ const retryAfter = 5 * time.Second
 // count the others, which may be held back for long.
 const perDisk = 2
 
-// Filler fills this node's disks. It owns two goroutines, and one for
+// Filler fills this node's disks. It owns three goroutines, and one for
 // each slot being filled.
 type Filler struct {
 	cfg   Config
@@ -51,6 +52,8 @@ type Filler struct {
 	mu       sync.Mutex
 	jobs     map[slotKey]*Progress
 	unmended map[placement.DiskID]*pb.MendReport
+
+	verifications map[slotKey]*verification // under mu
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -77,6 +80,8 @@ type Progress struct {
 	retryAt  time.Time
 	running  bool
 	urgent   bool
+
+	unverified bool // it waits for a scan of the metadata
 }
 
 // Start begins to follow the map.
@@ -85,9 +90,11 @@ func Start(cfg Config) *Filler {
 	f := &Filler{
 		cfg: cfg, pacer: newPacer(), jobs: map[slotKey]*Progress{}, cancel: cancel,
 		ended: make(chan struct{}, 1), marked: make(chan struct{}, 1), unmended: map[placement.DiskID]*pb.MendReport{},
+		verifications: map[slotKey]*verification{},
 	}
 	f.done.Go(func() { f.run(ctx) })
 	f.done.Go(func() { f.watchDamage(ctx) })
+	f.done.Go(func() { f.verify(ctx) })
 	return f
 }
 
@@ -145,6 +152,7 @@ func (f *Filler) look(ctx context.Context) {
 	for key, p := range f.jobs {
 		if !wanted[key] && !p.running {
 			delete(f.jobs, key)
+			delete(f.verifications, key)
 		}
 	}
 }
@@ -161,7 +169,11 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 	if running >= perDisk || running > 0 && key.slot == wholeGroup { // a fill always finds room
 		return
 	}
+	last := p
 	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), encoding: pg.Encoding, running: true, urgent: urgent}
+	if last != nil && last.unverified {
+		p.Waits, p.unverified = last.Waits, true // it holds until a scan says otherwise
+	}
 	f.jobs[key] = p
 	f.done.Go(func() { f.job(ctx, p, pg) })
 }

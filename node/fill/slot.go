@@ -32,7 +32,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 		return err
 	}
 	f.cfg.Killpoint.At("fill/begun")
-	m := f.openMerge(ctx, topo, pg, int(policy.K), cursor)
+	m := f.openMerge(ctx, topo, pg, policy, cursor)
 	f.cfg.Killpoint.At("fill/fenced")
 	stuck := 0
 	for m.next(ctx) {
@@ -50,7 +50,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 			stuck++
 			f.cfg.Logger.Debug("shard not rebuilt", "blob", id.Blob, "shard", id.Index, "err", err)
 		}
-		if stuck == 0 && m.unsure == nil {
+		if stuck == 0 && m.unsure == nil && !m.partial {
 			if err := local.SetFillCursor(p.Gen, m.blob); err != nil {
 				return err
 			}
@@ -64,6 +64,12 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 	}
 	if m.unsure != nil {
 		return m.unsure
+	}
+	// Without redundancy, a blob may also have been lost with an earlier target of this move.
+	if m.partial || policy.M == 0 {
+		if err := f.verified(p); err != nil {
+			return err
+		}
 	}
 	return f.finish(ctx, p)
 }
@@ -154,6 +160,7 @@ type merge struct {
 	blob    store.BlobID
 	err     error
 	unsure  error // there may be blobs that no source lists
+	partial bool  // the same, on disks that are marked out
 }
 
 // source is one disk's list, a page at a time.
@@ -179,8 +186,9 @@ const fenceTimeout = 5 * time.Second
 // An acknowledged blob has shards in k+1 slots at least, so with k or fewer blind
 // and lost ones each is in some list. With more, one may be on blind disks only:
 // then what is listed is brought in, but the slot is not complete until they
-// answer or are given up. A blob that is on lost disks only is lost.
-func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *placement.PG, k int, cursor store.BlobID) *merge {
+// answer or are given up. A blob may also be on lost disks only: then the slot is
+// not complete while the metadata refers to it (verify.go).
+func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *placement.PG, policy *placement.Policy, cursor store.BlobID) *merge {
 	m := &merge{f: f, pg: pg}
 	silent := map[placement.DiskID]bool{}
 	var last error
@@ -205,6 +213,8 @@ func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *pl
 			lost++
 		}
 	}
+	k := min(int(policy.K), policy.N()-1) // a code without parity has no k+1 slots
+	m.partial = lost > k
 	if blind > 0 && blind+lost > k {
 		m.unsure = store.Errorf(store.KindUnavailable, "fill slot", "%d slots of group %d cannot be listed: %w", blind, pg.ID, last)
 	}

@@ -19,7 +19,7 @@ func findRedundancy(v *view) (out []Condition) {
 			out = append(out, Condition{
 				Name: "data-unreadable", Severity: Critical, Affected: []string{p.Code}, Stops: true,
 				What: fmt.Sprintf("%s of %s cannot be read: too few of their disks answer", counted(p.Unreadable, "placement group"), p.Code),
-				Next: "bring back the nodes that are down; nothing is lost while their disks are whole",
+				Next: "bring back the nodes and disks that are missing; nothing is lost while the disks are whole. `cairn restore check` lists the data",
 			})
 		case p.margin.Below(p.promise):
 			out = append(out, Condition{

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
 	"cairn/node/data"
 	"cairn/node/root"
@@ -32,6 +33,7 @@ func diskName(n Node, d Disk) string { return fmt.Sprintf("disk %d of %s", d.ID,
 func okDisks(v *view) string { return counted(len(v.Facts.Disks), "disk") + ", none failed" }
 
 func findDisks(v *view) (out []Condition) {
+	out = findMissingPaths(v)
 	v.eachDisk(func(n Node, d Disk) {
 		c := Condition{Severity: Warning, Affected: []string{diskName(n, d)}}
 		switch {
@@ -44,7 +46,7 @@ func findDisks(v *view) (out []Condition) {
 		case d.Health == data.Failed.String():
 			c.Name, c.Severity = "disk-failed", Critical
 			c.What = fmt.Sprintf("%s has failed: %s", diskName(n, d), d.Why)
-			c.Next = "replace the disk and start the node with an empty directory in its place; its shards are rebuilt elsewhere"
+			c.Next = "mount an empty disk in its place and run `cairn disk replace`; its shards are rebuilt elsewhere"
 		case d.State == placement.DiskOut.String():
 			c.Name, c.Since = "disk-out", d.Since
 			c.What = fmt.Sprintf("%s is out: %s; its shards are rebuilt elsewhere", diskName(n, d), d.Why)
@@ -53,9 +55,12 @@ func findDisks(v *view) (out []Condition) {
 			c.Name, c.Severity, c.Since = "disk-draining", Info, d.Since
 			c.What, c.Next = diskName(n, d)+" is draining", "`cairn plan status` says when it is safe to remove"
 		case d.State == placement.DiskIn.String() && n.State == "up" && d.Health == "unknown":
+			if slices.ContainsFunc(out, func(told Condition) bool { return slices.Equal(told.Affected, c.Affected) }) {
+				return // with its path
+			}
 			c.Name = "disk-missing"
 			c.What = fmt.Sprintf("%s is not open, though the node is up", diskName(n, d))
-			c.Next = "check that it is mounted, then restart the node; its log says why it was left out"
+			c.Next = "check that it is mounted and in the node's configuration; the node's log says why it was left out"
 		case n.State == "up" && v.Beats[d.ID].GetSlow():
 			c.Name, c.Later = "disk-slow", true
 			c.What = diskName(n, d) + " is ten times slower than its peers, and is avoided"
@@ -65,7 +70,7 @@ func findDisks(v *view) (out []Condition) {
 		}
 		out = append(out, c)
 	})
-	return out
+	return append(out, findSharedDevices(v)...)
 }
 
 func okSpace(v *view) string {

@@ -47,7 +47,7 @@ func findJournals(v *view) (out []Condition) {
 		case d.Journal == journalMissing && d.Class != placement.DiskArchive.String():
 			c.Name = "journal-missing"
 			c.What = fmt.Sprintf("the journal of %s is not open: volumes have their newest writes on other disks only", diskName(n, d))
-			c.Next = "the node's log says why; if the journal is damaged, replace the disk, or empty it and start the node"
+			c.Next = "the node's log says why; if the journal is damaged, replace the disk, or empty it and run `cairn disk replace`"
 		case d.Journal == journalFull && d.Health != data.Full.String():
 			c.Name = "journal-full"
 			c.What = fmt.Sprintf("the journal of %s is full: it takes no more writes of volumes", diskName(n, d))

@@ -79,6 +79,7 @@ type Node struct {
 // Disk is a place for shards.
 type Disk struct {
 	ID     placement.DiskID `json:"id"`
+	Path   string           `json:"path,omitempty"`
 	State  string           `json:"state"`  // in, draining, out, retired
 	Health string           `json:"health"` // ok, slow, full, failed, unknown
 	Why    string           `json:"why,omitempty"`

@@ -117,6 +117,9 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 	if placement.AdminState(row.Admin) != placement.DiskIn {
 		d.Why = row.Reason
 	}
+	if p := f.pathOf(row); p != nil {
+		d.Path, d.Why = p.Path, cmp.Or(d.Why, p.Problem)
+	}
 	node := placement.NodeID(row.Node)
 	if b := f.Beats[d.ID]; b != nil && f.up(node) {
 		d.Health, d.Used, d.Free = healthWord(b.Health), b.Used, b.Free

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,6 +54,7 @@ type Server struct {
 type member struct {
 	*holder.Holder
 	disk *disk.Disk
+	stop func() // ends its maintenance, and waits for that
 }
 
 // NewServer registers the calls. Holders are added one by one.
@@ -82,23 +84,43 @@ func (s *Server) Add(d *disk.Disk) error {
 	if err := h.Damage(); err != nil {
 		s.log.Warn("a journal is damaged; volumes go on with their other holders", "disk", d.Identity().Disk, "err", err)
 	}
+	ctx, cancel := context.WithCancel(s.life)
+	stopped := make(chan struct{})
 	s.mu.Lock()
-	s.members = append(s.members, &member{h, d})
+	s.members = append(s.members, &member{h, d, func() { cancel(); <-stopped }})
 	s.mu.Unlock()
-	s.done.Go(func() { s.maintain(h) })
+	s.done.Go(func() {
+		defer close(stopped)
+		s.maintain(ctx, h)
+	})
 	return nil
 }
 
-func (s *Server) maintain(h *holder.Holder) {
+// Remove closes the journal of a disk, if it is open, without a flush.
+func (s *Server) Remove(d *disk.Disk) error {
+	s.mu.Lock()
+	i := slices.IndexFunc(s.members, func(m *member) bool { return m.disk == d })
+	if i < 0 {
+		s.mu.Unlock()
+		return nil
+	}
+	m := s.members[i]
+	s.members = slices.Delete(s.members, i, i+1)
+	s.mu.Unlock()
+	m.stop()
+	return m.Abandon()
+}
+
+func (s *Server) maintain(ctx context.Context, h *holder.Holder) {
 	tick := time.NewTicker(maintainEvery)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-			if err := h.Maintain(s.life); err != nil && s.life.Err() == nil {
+			if err := h.Maintain(ctx); err != nil && ctx.Err() == nil {
 				s.log.Warn("journal maintenance", "err", err)
 			}
-		case <-s.life.Done():
+		case <-ctx.Done():
 			return
 		}
 	}

@@ -126,6 +126,9 @@ func (p *Planner) repair(ctx context.Context) error {
 		rows = append(rows, *pg)
 	}
 	moves, err := placement.Replace(topo.Avoiding(p.noTarget), view.Policies(), rows)
+	if err == nil {
+		err = p.reverseMoves(ctx, topo, moves)
+	}
 	if err != nil || len(moves) == 0 {
 		return err
 	}
@@ -142,7 +145,7 @@ func (p *Planner) repair(ctx context.Context) error {
 func (p *Planner) room(topo *placement.Topology) int {
 	moving := 0
 	for _, pg := range p.client.view.PGs() {
-		if p.fills(topo, pg) {
+		if p.fills(topo, pg) && !p.withoutSources(topo, pg) {
 			moving++
 		}
 	}

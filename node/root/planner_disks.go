@@ -20,9 +20,10 @@ const (
 // The reasons for which the planner gives a disk up, and by which it knows that it may
 // take it in again. One that was draining goes on with that.
 const (
-	silentReason  = "it was silent too long"
-	failedReason  = "it failed"
-	whileDraining = " while it was draining"
+	silentReason   = "it was silent too long"
+	failedReason   = "it failed"
+	replacedReason = "it was replaced"
+	whileDraining  = " while it was draining"
 )
 
 // failedOut is how long a disk may report that it has failed before its shards are
@@ -49,7 +50,7 @@ func (p *Planner) setDisks(ctx context.Context) error {
 // nextState decides on one disk. What an operator took out is the operator's.
 func (p *Planner) nextState(d *pb.DiskRow, named map[placement.DiskID]bool, out *given) (next placement.AdminState, why string) {
 	id, admin := placement.DiskID(d.Id), placement.AdminState(d.Admin)
-	ours := strings.HasPrefix(d.Reason, silentReason) || strings.HasPrefix(d.Reason, failedReason)
+	ours := strings.HasPrefix(d.Reason, silentReason) || strings.HasPrefix(d.Reason, failedReason) || d.Reason == replacedReason
 	if !p.silent(id) && !p.failed(id) {
 		delete(p.lostSince, id)
 		if ours && !admin.Counted() {

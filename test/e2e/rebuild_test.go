@@ -24,7 +24,7 @@ func TestRebuild(t *testing.T) {
 	if *rebuildMiB <= 0 {
 		t.Skip("a measurement: give -rebuild MiB")
 	}
-	c := startCluster(t, testproc.Options{Settings: []string{"down_out: 10s"}})
+	c := startCluster(t, testproc.Options{Settings: []string{"down_out: 10s", "format_empty_disks: true"}})
 	a1, victim := c.Node("a1"), c.Node("b1")
 	speed := diskSpeed(t, victim.Dir)
 	l := newSteadyLoad(t, c, *rebuildMiB, rebuildObject)

@@ -7,6 +7,8 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"cairn/internal/diskfs"
 	"cairn/placement"
@@ -96,12 +98,27 @@ func writeSuperblock(fs diskfs.FS, s *superblock) error {
 
 // Identify returns who the disk in dir is, without opening it; an error of
 // [store.KindNotFound], if there is none.
-func Identify(dir string) (Identity, error) {
-	super, err := readSuperblock(OSVolume(dir).fs)
+func Identify(dir string) (Identity, error) { return OSVolume(dir).Identify() }
+
+// Identify is [Identify] for any volume.
+func (v Volume) Identify() (Identity, error) {
+	super, err := readSuperblock(v.fs)
 	if err != nil {
 		return Identity{}, err
 	}
 	return super.Identity, nil
+}
+
+// Contents lists the volume's directory, except for what an empty filesystem has and what an
+// interrupted format leaves. A directory that does not exist is empty.
+func (v Volume) Contents() ([]string, error) {
+	names, err := v.fs.List()
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		return name == "lost+found" || name == superblockTmp || name == filepath.Base(v.indexDir)
+	}), err
 }
 
 func readSuperblock(fs diskfs.FS) (*superblock, error) {

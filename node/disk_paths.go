@@ -1,0 +1,319 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"cairn/internal/diskfs"
+	"cairn/node/config"
+	"cairn/node/data/disk"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+const (
+	// pathInterval is how often the paths are checked for disks that came or went.
+	pathInterval = 500 * time.Millisecond
+	// reopenAfter is how long a disk that failed to open is left alone.
+	reopenAfter = 30 * time.Second
+	// registerTimeout bounds one attempt to register a change.
+	registerTimeout = 5 * time.Second
+)
+
+// diskPaths are the configured paths of a node's disks.
+type diskPaths struct {
+	// turn is a lock that can be held across calls to other nodes. It guards the rest.
+	turn         chan struct{}
+	all          []*diskPath
+	unregistered bool // the last registration failed
+}
+
+// diskPath is a configured path, the disk that belongs there, and the disk that is there.
+type diskPath struct {
+	config.Disk
+
+	expected bool   // the path has had a disk, or may have
+	uuid     []byte // of that disk; nil if it is not known which
+
+	empty   bool          // there is no superblock
+	found   disk.Identity // of the superblock
+	open    *disk.Disk
+	problem string // why no disk is open
+
+	openErr error // of the last attempt to open found
+	retryAt time.Time
+}
+
+func newDiskPaths(configured []config.Disk) *diskPaths {
+	paths := &diskPaths{turn: make(chan struct{}, 1)}
+	for _, c := range configured {
+		paths.all = append(paths.all, &diskPath{Disk: c})
+	}
+	return paths
+}
+
+func (ps *diskPaths) lock(ctx context.Context) error {
+	select {
+	case ps.turn <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (ps *diskPaths) unlock() { <-ps.turn }
+
+// openAt returns the path at which a disk is open, or nil.
+func (ps *diskPaths) openAt(uuid []byte) *diskPath {
+	for _, p := range ps.all {
+		if p.open != nil && bytes.Equal(p.found.UUID[:], uuid) {
+			return p
+		}
+	}
+	return nil
+}
+
+// rows describes the paths for the node's row in the root group.
+func (ps *diskPaths) rows() (rows []*pb.DiskPath) {
+	for _, p := range ps.all {
+		rows = append(rows, &pb.DiskPath{Path: p.Path, Expected: p.expected, Uuid: p.uuid, Problem: p.problem})
+	}
+	return rows
+}
+
+// remember makes the disks that are open the ones that belong at their paths. A path whose
+// disk is open elsewhere stays expected: it may be the place of a disk that was swapped.
+func (ps *diskPaths) remember() {
+	for _, p := range ps.all {
+		switch {
+		case p.open != nil:
+			p.expected, p.uuid = true, slices.Clone(p.found.UUID[:])
+		case ps.openAt(p.uuid) != nil:
+			p.uuid = nil
+		}
+	}
+}
+
+// row returns the node's row as it should be. The caller holds the turn.
+func (n *Node) row() *pb.NodeRow {
+	row := nodeRow(n.cfg, n.id.Incarnation)
+	row.Paths = n.paths.rows()
+	return row
+}
+
+var errEmpty = errors.New("the directory is empty or does not exist")
+
+// identify reads which disk is at a path. It writes nothing. A disk of another cluster is an
+// error.
+func (n *Node) identify(p *diskPath) error {
+	id, err := n.opts.Volume(p.Path).Identify()
+	if id != p.found {
+		p.openErr = nil
+	}
+	p.found, p.empty = id, store.Is(err, store.KindNotFound)
+	switch {
+	case p.empty:
+		return errEmpty
+	case err == nil && id.Cluster != [16]byte{} && !bytes.Equal(id.Cluster[:], n.id.Cluster):
+		return fmt.Errorf("it holds a disk of another cluster, %x", id.Cluster)
+	}
+	return err
+}
+
+// copiedElsewhere reports whether another path has a disk with the same identity. Then the
+// root group's row has to say which of them is the original.
+func (n *Node) copiedElsewhere(p *diskPath) bool {
+	return slices.ContainsFunc(n.paths.all, func(other *diskPath) bool {
+		if other == p {
+			return false
+		}
+		id, err := n.opts.Volume(other.Path).Identify()
+		return err == nil && id.UUID == p.found.UUID
+	})
+}
+
+// leaveOut records why a path has no open disk, and reports whether that is news.
+func (n *Node) leaveOut(p *diskPath, why error) bool {
+	if p.problem == why.Error() {
+		return false
+	}
+	p.problem = why.Error()
+	n.log.Error("a disk is left out", "disk", p.Path, "err", why)
+	return true
+}
+
+// settleDisks compares the paths with the node's row, formats those that never had a disk, and
+// registers the node. The view must be current.
+func (n *Node) settleDisks(ctx context.Context) error {
+	if err := n.paths.lock(ctx); err != nil {
+		return err
+	}
+	defer n.paths.unlock()
+	for _, known := range n.root.View().Node(n.id.Node).GetPaths() {
+		for _, p := range n.paths.all {
+			if p.Path == known.Path {
+				p.expected, p.uuid = known.Expected, known.Uuid
+			}
+		}
+	}
+	for _, p := range n.paths.all {
+		if p.open == nil {
+			continue
+		}
+		if err := n.checkOwner(ctx, p); err != nil {
+			n.detach(p)
+			n.rejectDisk(ctx, p, err)
+		}
+	}
+	n.attachFound(ctx)
+	n.formatNew()
+	n.paths.remember()
+	return n.registerDisks(ctx)
+}
+
+// formatNew formats the empty paths that never had a disk. While the node lacks a disk whose
+// path is not known, as after an upgrade or a change of paths, each of them may be its place.
+func (n *Node) formatNew() {
+	lacking := n.unplacedDisks()
+	unknown := slices.DeleteFunc(slices.Clone(n.paths.all), func(p *diskPath) bool { return p.open != nil || p.expected })
+	for _, p := range unknown {
+		if len(lacking) == 1 && len(unknown) == 1 {
+			p.uuid = lacking[0].Uuid
+		}
+		p.expected = len(lacking) > 0
+		if !p.empty {
+			continue
+		}
+		err := errEmpty
+		if !p.expected {
+			if err = n.format(p); err == nil {
+				err = n.attach(p)
+			}
+		}
+		if err != nil {
+			n.leaveOut(p, err)
+		}
+	}
+}
+
+// unplacedDisks returns the node's disks that may hold data, are not open, and belong at none
+// of the paths.
+func (n *Node) unplacedDisks() (rows []*pb.DiskRow) {
+	view := n.root.View()
+	for _, d := range view.Disks() {
+		id := placement.DiskID(d.Id)
+		if d.Node != uint32(n.id.Node) || n.paths.openAt(d.Uuid) != nil ||
+			slices.ContainsFunc(n.paths.all, func(p *diskPath) bool { return p.open == nil && bytes.Equal(p.uuid, d.Uuid) }) {
+			continue
+		}
+		finished := placement.AdminState(d.Admin) == placement.DiskRetired || root.Leaves(view.Plan(), n.id.Node, id)
+		if !finished || slices.ContainsFunc(view.PGs(), func(pg *placement.PG) bool { return pg.Has(id) }) {
+			rows = append(rows, d)
+		}
+	}
+	return rows
+}
+
+// attachFound opens the disks that have appeared at paths, and reports whether there were any.
+func (n *Node) attachFound(ctx context.Context) (attached bool) {
+	var found []*diskPath
+	for _, p := range n.paths.all {
+		if p.open != nil {
+			continue
+		}
+		switch err := n.identify(p); {
+		case p.empty && !p.expected && p.problem == "": // left to formatNew
+		case err != nil:
+			n.leaveOut(p, err)
+		case bytes.Equal(p.uuid, p.found.UUID[:]):
+			found = slices.Insert(found, 0, p) // before a copy of it
+		default:
+			found = append(found, p)
+		}
+	}
+	for _, p := range found {
+		if other := n.paths.openAt(p.found.UUID[:]); other != nil {
+			n.leaveOut(p, fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path))
+		} else if err := n.checkOwner(ctx, p); err != nil {
+			n.rejectDisk(ctx, p, err)
+		} else if p.openErr != nil && time.Now().Before(p.retryAt) {
+			continue
+		} else if err := n.attach(p); err != nil {
+			n.leaveOut(p, err)
+		} else {
+			n.log.Info("a disk is open", "disk", p.Path)
+			attached = true
+		}
+	}
+	return attached
+}
+
+// checkOwner rejects a disk of another node, unless it was moved here on purpose: to a path
+// where no other disk belongs, from a node that does not use it.
+func (n *Node) checkOwner(ctx context.Context, p *diskPath) error {
+	row := n.diskByUUID(p.found.UUID[:])
+	if row == nil || row.Node == uint32(n.id.Node) {
+		return nil
+	}
+	if p.expected && !bytes.Equal(p.uuid, row.Uuid) {
+		return fmt.Errorf("it holds disk %d of node %s in place of its own", row.Id, n.root.View().Node(placement.NodeID(row.Node)).GetName())
+	}
+	return n.checkDiskFree(ctx, row)
+}
+
+func (n *Node) diskByUUID(uuid []byte) *pb.DiskRow {
+	for _, d := range n.root.View().Disks() {
+		if bytes.Equal(d.Uuid, uuid) {
+			return d
+		}
+	}
+	return nil
+}
+
+func (n *Node) rejectDisk(ctx context.Context, p *diskPath, why error) {
+	if n.leaveOut(p, why) {
+		n.reject(ctx, Rejection{Action: "AttachDisk", Node: n.id.Name, Addr: n.cfg.Advertise, Path: p.Path, Err: conflict("attach disk", why, "")})
+	}
+}
+
+// watchPaths closes disks that are no longer at their paths, and opens those that appear.
+func (n *Node) watchPaths(ctx context.Context) {
+	for sleep(ctx, pathInterval); n.paths.lock(ctx) == nil; sleep(ctx, pathInterval) {
+		err := n.checkPaths(ctx)
+		n.paths.unlock()
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			n.log.Warn("a change of disks is not registered yet", "err", err)
+		}
+	}
+}
+
+func (n *Node) checkPaths(ctx context.Context) error {
+	changed := n.paths.unregistered
+	for _, p := range n.paths.all {
+		if p.open != nil && diskfs.Displaced(p.open.FS()) {
+			n.log.Error("a disk was unmounted or removed", "disk", p.Path)
+			n.detach(p)
+			changed = true
+		}
+	}
+	before := n.paths.rows()
+	changed = n.attachFound(ctx) || changed
+	n.paths.remember()
+	if !changed && slices.EqualFunc(before, n.paths.rows(), func(a, b *pb.DiskPath) bool { return proto.Equal(a, b) }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
+	defer cancel()
+	return n.registerDisks(ctx)
+}

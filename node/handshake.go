@@ -1,0 +1,183 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"cairn/node/fabric"
+	"cairn/node/raftgroup"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+const (
+	methodHandshake fabric.Method = 0x0222
+
+	// handshakeTimeout leaves the peer time to ask who else runs as this node, and to sync.
+	handshakeTimeout = 2*presenceTimeout + time.Second
+
+	reasonHandshake = "handshake" // the callee has had none with the calling process
+	reasonDuplicate = "duplicate" // another process runs as the caller's node
+	reasonUndecided = "undecided" // another process may
+)
+
+var errExcluded = store.Errorf(store.KindUnavailable, "raft call", "this node is an old image or a clone, and takes no part in Raft")
+
+// raftGate is the fabric as the node's Raft replicas see it: their calls pass only between two
+// processes that have had a handshake. Each call begins with the caller's run.
+type raftGate struct {
+	fabric.Fabric
+	node *Node
+}
+
+const runSize = 8
+
+// Call implements [fabric.Fabric].
+func (g raftGate) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
+	if !raftgroup.Replicates(m) {
+		return g.Fabric.Call(ctx, to, m, req)
+	}
+	n := g.node
+	if n.excluded() {
+		return nil, errExcluded
+	}
+	head := binary.BigEndian.AppendUint64(make([]byte, 0, runSize+len(req.Head)), n.witness.run)
+	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body}
+	if n.witness.trustedRun(to) != 0 {
+		if reply, err := g.Fabric.Call(ctx, to, m, req); err == nil || store.ReasonOf(err) != reasonHandshake {
+			return reply, err
+		}
+	}
+	if err := n.handshake(ctx, to, false); err != nil {
+		return nil, err
+	}
+	return g.Fabric.Call(ctx, to, m, req)
+}
+
+// Handle implements [fabric.Fabric].
+func (g raftGate) Handle(m fabric.Method, h fabric.Handler) {
+	if !raftgroup.Replicates(m) {
+		g.Fabric.Handle(m, h)
+		return
+	}
+	g.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+		if g.node.excluded() {
+			return nil, errExcluded
+		}
+		if len(req.Head) < runSize || binary.BigEndian.Uint64(req.Head) != g.node.witness.trustedRun(from.Node) {
+			return nil, &store.Error{Op: "raft call", Kind: store.KindUnavailable, Reason: reasonHandshake, Err: errors.New("no handshake with this process yet")}
+		}
+		return h(ctx, from, &fabric.Message{Head: req.Head[runSize:], Body: req.Body})
+	})
+}
+
+// excluded reports whether this process must stay out of Raft.
+func (n *Node) excluded() bool {
+	outdated, duplicate := n.witness.standing(n.incarnation)
+	return outdated || duplicate
+}
+
+func (n *Node) handshakeRequest(peer placement.NodeID) *pb.HandshakeRequest {
+	return &pb.HandshakeRequest{State: n.witness.stateFor(peer, n.incarnation), Addr: n.cfg.Advertise}
+}
+
+// handshake exchanges counters with a peer. With verify the peer also checks this node's
+// incarnation against the root group, which takes a quorum.
+func (n *Node) handshake(ctx context.Context, peer placement.NodeID, verify bool) error {
+	req, reply := n.handshakeRequest(peer), &pb.HandshakeReply{}
+	req.Verify = verify && len(n.id.Former) == 0 // a new incarnation is not in the row yet
+	if err := n.checkRejected(call(ctx, n.fabric, peer, methodHandshake, req, reply)); err != nil {
+		return err
+	}
+	if reply.Superseded || !n.witness.meet(peer, n.incarnation, reply.State) {
+		n.markOutdated()
+		return errExcluded
+	}
+	return nil
+}
+
+// checkRejected stops this process if err says that another one runs as its node.
+func (n *Node) checkRejected(err error) error {
+	if err != nil && store.ReasonOf(err) == reasonDuplicate {
+		n.witness.setDuplicate()
+		n.fatal(err)
+	}
+	return err
+}
+
+func (n *Node) serveHandshake(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var r pb.HandshakeRequest
+	if err := proto.Unmarshal(req.Head, &r); err != nil || r.GetState().GetRun() == 0 {
+		return nil, store.Errorf(store.KindInvalid, "handshake", "a malformed request (%v)", err)
+	}
+	if n.excluded() {
+		return nil, errExcluded
+	}
+	if r.State.Run != n.witness.trustedRun(from.Node) {
+		if err := n.checkOnlyProcess(ctx, from.Node, &r); err != nil {
+			return nil, err
+		}
+	}
+	if r.Outdated {
+		name := n.root.View().Node(from.Node).GetName()
+		n.reject(ctx, Rejection{
+			Action: "StartNode", Node: name, Addr: r.Addr,
+			Err: conflict("start node", fmt.Errorf("node %s was started from an old image; it does not vote until it has copied its metadata anew", name), ""),
+		})
+		return &fabric.Message{}, nil
+	}
+	if !n.witness.meet(from.Node, n.incarnation, r.State) {
+		n.markOutdated()
+		return nil, errExcluded
+	}
+	return encode(&pb.HandshakeReply{
+		State: n.witness.stateFor(from.Node, n.incarnation), Superseded: r.Verify && n.superseded(ctx, from.Node, r.State.Incarnation),
+	})
+}
+
+// checkOnlyProcess rejects a caller if another process answers at its node's registered address.
+// After a restart the caller itself answers there, and after a move nothing does.
+func (n *Node) checkOnlyProcess(ctx context.Context, id placement.NodeID, r *pb.HandshakeRequest) error {
+	answer, maybeUp := n.presence(ctx, id)
+	row := n.root.View().Node(id)
+	switch {
+	case answer != nil && answer.Run != r.State.Run:
+		err := duplicateError(row.GetName(), row.GetAddr())
+		n.reject(ctx, Rejection{Action: "StartNode", Node: row.GetName(), Addr: r.Addr, Err: err})
+		return err
+	case answer == nil && maybeUp && r.Addr != row.GetAddr():
+		return &store.Error{
+			Op: "start node", Kind: store.KindUnavailable, Reason: reasonUndecided,
+			Err: fmt.Errorf("node %s was heard at %s a moment ago, and does not count as down yet", row.GetName(), row.GetAddr()),
+		}
+	}
+	return ctx.Err()
+}
+
+func duplicateError(name, addr string) error {
+	return &store.Error{
+		Op: "start node", Kind: store.KindConflict, Reason: reasonDuplicate,
+		Err:  fmt.Errorf("node %s is up already, at %s: this is a copy of it", name, addr),
+		Hint: "to add a node, empty this one's directory and disks and join under a new name; to move the node, stop it first",
+	}
+}
+
+// superseded reports whether the root group is known to name another incarnation of a node.
+func (n *Node) superseded(ctx context.Context, id placement.NodeID, incarnation string) bool {
+	differs := func() bool {
+		row := n.root.View().Node(id)
+		theirs, err := hex.DecodeString(incarnation)
+		return err == nil && row != nil && !bytes.Equal(row.Incarnation, theirs)
+	}
+	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
+	defer cancel()
+	return differs() && n.root.Sync(ctx) == nil && differs()
+}

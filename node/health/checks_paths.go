@@ -1,0 +1,133 @@
+package health
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"cairn/placement"
+	pb "cairn/proto"
+)
+
+// pathOf returns the path at which a disk belongs, or nil if that is not known.
+func (f *Facts) pathOf(d *pb.DiskRow) *pb.DiskPath {
+	for _, n := range f.Nodes {
+		if n.Id != d.Node {
+			continue
+		}
+		for _, p := range n.Paths {
+			if len(p.Uuid) > 0 && bytes.Equal(p.Uuid, d.Uuid) {
+				return p
+			}
+		}
+	}
+	return nil
+}
+
+// findMissingPaths reports the configured paths at which a node that is up has no disk.
+func findMissingPaths(v *view) (out []Condition) {
+	for _, row := range v.Facts.Nodes {
+		if !slices.ContainsFunc(row.Paths, func(p *pb.DiskPath) bool { return p.Problem != "" }) || !v.up(placement.NodeID(row.Id)) {
+			continue
+		}
+		n := v.node(row)
+		for _, p := range row.Paths {
+			name := "a disk of " + n.Name
+			i := slices.IndexFunc(n.Disks, func(d Disk) bool { return d.Path == p.Path })
+			if p.Problem == "" || i >= 0 && v.drained(n, n.Disks[i]) {
+				continue
+			}
+			if i >= 0 {
+				name = diskName(n, n.Disks[i])
+			}
+			out = append(out, Condition{
+				Name: "disk-missing", Severity: Warning, Affected: []string{name},
+				What: fmt.Sprintf("%s is missing at %s: %s", name, p.Path, p.Problem),
+				Next: fmt.Sprintf("mount it there, and it is used at once; or mount an empty disk and run `cairn disk replace %s %s`", n.Name, p.Path),
+			})
+		}
+	}
+	return out
+}
+
+// findSharedDevices reports disks that fail together although they are configured apart.
+func findSharedDevices(v *view) (out []Condition) {
+	drives, groups := v.drives(), map[uint64][]*pb.DiskRow{}
+	for _, row := range v.Facts.Disks {
+		if d, ok := drives[placement.DiskID(row.Id)]; ok {
+			groups[d.id] = append(groups[d.id], row)
+		}
+	}
+	// The drives that have several shards of one placement group.
+	crowded := map[uint64]bool{}
+	for i := range v.PGs {
+		holders := v.PGs[i].Holders
+		for j, d := range holders {
+			if at, ok := drives[d]; ok && slices.ContainsFunc(holders[:j], func(e placement.DiskID) bool { return drives[e].id == at.id }) {
+				crowded[at.id] = true
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(crowded)) {
+		var names []string
+		for _, row := range groups[id] {
+			names = append(names, v.Facts.diskName(row))
+		}
+		c := Condition{
+			Name: "disks-share-device", Severity: Warning, Later: true, Affected: names,
+			What: list(names) + " are on the same device: they count as one disk, and its failure takes all of them",
+			Next: "give each disk a device of its own, or configure one disk for each device",
+		}
+		if slices.ContainsFunc(groups[id], func(row *pb.DiskRow) bool { return row.Node != groups[id][0].Node }) {
+			// Several nodes on one host are a trial setup, and their zones are as their operator names them.
+			c.Severity = Info
+			c.What = list(names) + " are on the same device: what their nodes and zones survive does not include its failure"
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// LastCopies returns how many placement groups cannot be read without the disk that is missing
+// at a path. If it is not known which disk belongs there, all that the node lacks count.
+func (f *Facts) LastCopies(nodeID uint32, path string) (groups int, err error) {
+	at := slices.IndexFunc(f.Nodes, func(n *pb.NodeRow) bool { return n.Id == nodeID })
+	if at < 0 {
+		return 0, nil
+	}
+	node := f.Nodes[at]
+	i := slices.IndexFunc(node.Paths, func(p *pb.DiskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(path) })
+	if i < 0 || node.Paths[i].Problem == "" {
+		return 0, nil
+	}
+	var missing []placement.DiskID
+	for _, d := range f.Disks {
+		if at := f.pathOf(d); d.Node == node.Id && (at == node.Paths[i] || at == nil && len(node.Paths[i].Uuid) == 0) {
+			missing = append(missing, placement.DiskID(d.Id))
+		}
+	}
+	topo, err := f.Topology()
+	if err != nil {
+		return 0, err
+	}
+	used := f.used()
+	live := func(d placement.DiskID) bool { return !slices.Contains(missing, d) && f.live(d) }
+	affected := func(pg *placement.PG) bool { return slices.ContainsFunc(missing, pg.Has) && used(pg) }
+	for _, h := range placement.Margins(topo, f.Policies, f.PGs, live, affected) {
+		groups += h.Unreadable
+	}
+	return groups, nil
+}
+
+// vouched reports whether a disk that has all the shards of one of a group's slots has reported.
+// Only such a disk can tell that the group is empty.
+func vouched(pg *placement.PG, heard map[placement.DiskID]bool) bool {
+	for i, d := range pg.Holders {
+		if prev := pg.PrevOf(i); heard[d] && (prev == 0 || heard[prev]) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,82 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"cairn/node/raftgroup"
+	"cairn/store"
+)
+
+func (n *Node) metaFS() vfs.FS { return cmp.Or(n.opts.MetaFS, vfs.Default) }
+
+// metaMounted reports whether DIR/meta is on another filesystem than DIR.
+func (n *Node) metaMounted() bool {
+	var dir, meta syscall.Stat_t
+	return n.opts.MetaFS == nil && syscall.Stat(n.cfg.Dir, &dir) == nil && syscall.Stat(metaDir(n.cfg), &meta) == nil && dir.Dev != meta.Dev
+}
+
+// checkMetaMounted refuses to begin a new log on the empty mount point of the metadata's disk.
+func (n *Node) checkMetaMounted() error {
+	if !n.id.MetaMounted || n.metaMounted() || n.cfg.FormatEmptyDisks {
+		return nil
+	}
+	if files, err := metaFiles(n.metaFS(), n.cfg); err != nil || len(files) > 0 {
+		return err // it was moved onto the filesystem of DIR
+	}
+	return &store.Error{
+		Op: "open metadata", Kind: store.KindPrecondition, Resource: metaDir(n.cfg),
+		Err: errors.New("it was a filesystem of its own, and is not mounted"),
+		Hint: "mount it, or an empty filesystem in its place; to do without one, remove meta_mounted from " +
+			filepath.Join(n.cfg.Dir, identityFile),
+	}
+}
+
+// discardMeta empties DIR/meta, which may be a mount point.
+func (n *Node) discardMeta() error {
+	fs := n.metaFS()
+	files, err := metaFiles(fs, n.cfg)
+	for _, f := range files {
+		err = errors.Join(err, fs.RemoveAll(filepath.Join(metaDir(n.cfg), f)))
+	}
+	if err != nil {
+		return err
+	}
+	dir, err := fs.OpenDir(metaDir(n.cfg))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// resumeFormer goes back to the former incarnation if its log is there again. The present one
+// has never registered, so no group relies on it. Without this, a majority of nodes that once
+// started without their metadata mounted would be locked out of it.
+func (n *Node) resumeFormer() error {
+	former := raftgroup.Incarnation(n.id.Former)
+	n.id.Incarnation, n.id.Fresh, n.id.Former = former, false, nil
+	if err := n.tryHost(); err != nil {
+		return err
+	}
+	n.log.Info("the node's metadata is back", "dir", metaDir(n.cfg))
+	if err := n.amend(func(id *Identity) { id.Incarnation, id.Fresh, id.Former = former, false, nil }); err != nil {
+		return errors.Join(err, n.host.Close())
+	}
+	return nil
+}
+
+// succeed makes the identity that of a new incarnation.
+func (id *Identity) succeed(inc raftgroup.Incarnation) {
+	if len(id.Former) == 0 {
+		id.Former = append(hexBytes(nil), id.Incarnation[:]...)
+	}
+	id.Incarnation, id.Fresh, id.Founder = inc, true, false
+}

@@ -1,0 +1,73 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/node/fabric"
+	"cairn/node/root"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+const (
+	methodPresence fabric.Method = 0x0221
+
+	// presenceTimeout is how long a node has to say that it runs.
+	presenceTimeout = 2 * time.Second
+	// livenessValid is how long the root leader's last word on a node counts.
+	livenessValid = 5 * time.Second
+)
+
+func (n *Node) servePresence(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+	reply := &pb.PresenceReply{Run: n.witness.run}
+	for id := range n.data.ByID() {
+		reply.Disks = append(reply.Disks, uint32(id))
+	}
+	return encode(reply)
+}
+
+// presence asks who runs at the registered address of a node. Without an answer, maybeUp says
+// that the node may run all the same: its address does not refuse connections, and the root
+// group's leader heard it within the last ten seconds.
+func (n *Node) presence(ctx context.Context, id placement.NodeID) (answer *pb.PresenceReply, maybeUp bool) {
+	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
+	defer cancel()
+	answer = &pb.PresenceReply{}
+	err := call(ctx, n.fabric, id, methodPresence, &pb.PresenceReply{}, answer)
+	if err == nil {
+		return answer, true
+	}
+	if store.ReasonOf(err) == store.ReasonRefused {
+		return nil, false
+	}
+	live := n.root.Live()
+	state, _ := live.Node(id)
+	return nil, live.Age(time.Now()) < livenessValid && (state == root.Up || state == root.Suspect)
+}
+
+// checkDiskFree rejects a disk that its node has open: the one at hand is a copy, or is
+// attached to two hosts.
+func (n *Node) checkDiskFree(ctx context.Context, d *pb.DiskRow) error {
+	owner := placement.NodeID(d.Node)
+	answer, maybeUp := n.presence(ctx, owner)
+	switch name := n.root.View().Node(owner).GetName(); {
+	case slices.Contains(answer.GetDisks(), d.Id):
+		return fmt.Errorf("disk %d is in use by node %s, which is up", d.Id, name)
+	case answer == nil && (maybeUp || n.root.Live().Age(time.Now()) > livenessValid):
+		return fmt.Errorf("disk %d belongs to node %s, which is not known to be down", d.Id, name)
+	}
+	return nil
+}
+
+func (n *Node) isRegistered() bool {
+	select {
+	case <-n.registered:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,68 @@
+package node
+
+import (
+	"context"
+	"sync"
+
+	"cairn/audit"
+	"cairn/store"
+)
+
+// Rejection is a failed attempt to take the name, identity or disk of a node.
+type Rejection struct {
+	Action string // the name of the audit event
+	Node   string // that the newcomer claimed to be
+	Addr   string // that it advertised
+	Path   string
+	Err    error
+}
+
+// maxUnaudited bounds the rejections that wait for the audit service to start.
+const maxUnaudited = 64
+
+// rejections passes rejections on to the audit.
+type rejections struct {
+	mu       sync.Mutex
+	recorder audit.Recorder
+	waiting  []Rejection
+}
+
+// AuditTo records the attempts that this node rejects, including those since it started.
+func (n *Node) AuditTo(ctx context.Context, recorder audit.Recorder) {
+	q := &n.rejections
+	q.mu.Lock()
+	waiting := q.waiting
+	q.recorder, q.waiting = recorder, nil
+	q.mu.Unlock()
+	for _, r := range waiting {
+		r.record(ctx, recorder)
+	}
+}
+
+// reject logs and audits an attempt.
+func (n *Node) reject(ctx context.Context, r Rejection) {
+	n.log.Warn("rejected", "action", r.Action, "claims", r.Node, "addr", r.Addr, "err", r.Err)
+	q := &n.rejections
+	q.mu.Lock()
+	recorder := q.recorder
+	if recorder == nil && len(q.waiting) < maxUnaudited {
+		q.waiting = append(q.waiting, r)
+	}
+	q.mu.Unlock()
+	if recorder != nil {
+		r.record(ctx, recorder)
+	}
+}
+
+func (r Rejection) record(ctx context.Context, recorder audit.Recorder) {
+	c := &audit.Call{
+		Service: audit.Admin, Name: r.Action, Caller: &audit.Caller{Type: "Node", UserName: r.Node}, Remote: r.Addr,
+		Input: map[string]any{"node": r.Node, "address": r.Addr, "path": r.Path},
+	}
+	c.Fail(r.Err)
+	recorder.Record(ctx, c)
+}
+
+func conflict(op string, why error, hint string) error {
+	return &store.Error{Op: op, Kind: store.KindConflict, Err: why, Hint: hint}
+}

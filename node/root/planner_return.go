@@ -1,0 +1,55 @@
+package root
+
+import (
+	"context"
+	"slices"
+
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+// MarkReplaced marks a disk out whose path has a new disk, so that its rebuild begins at once.
+// The planner takes it in again if it returns.
+func (c *Client) MarkReplaced(ctx context.Context, id placement.DiskID) error {
+	if !placement.AdminState(c.view.Disk(id).GetAdmin()).Counted() {
+		return nil
+	}
+	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{
+		SetDisk: &pb.SetDisk{Disk: uint32(id), Admin: uint32(placement.DiskOut), Reason: replacedReason},
+	}}, nil)
+}
+
+// reverseMoves turns around the moves whose target is lost and whose source is usable, unless
+// moves gives them another target. That happens when a replaced disk returns to its path and
+// the cluster has no third disk. The lost target becomes the slot's previous disk, so that what
+// was written to it is not forgotten.
+func (p *Planner) reverseMoves(ctx context.Context, topo *placement.Topology, moves []placement.Move) error {
+	for _, pg := range p.client.view.PGs() {
+		if pg.Moving() == 0 || slices.ContainsFunc(moves, func(m placement.Move) bool { return m.PG == pg.ID }) {
+			continue
+		}
+		for slot, target := range pg.Holders {
+			source := pg.PrevOf(slot)
+			if source == 0 || topo.Counted(target) || !topo.Counted(source) || p.noTarget(source) {
+				continue
+			}
+			next := *pg
+			next.Holders, next.Prev, next.Gen = slices.Clone(pg.Holders), slices.Clone(pg.Prev), pg.Gen+1
+			next.Holders[slot], next.Prev[slot] = source, target
+			p.log.Info("placement group moves back", "pg", pg.ID, "slot", slot, "from", target, "to", source)
+			if err := p.client.SetPG(ctx, &next); err != nil && !store.Is(err, store.KindConflict) {
+				return err
+			}
+			break
+		}
+	}
+	return nil
+}
+
+// withoutSources reports whether too many disks of a group are marked out to rebuild it. Its
+// backfill may wait for ever, and must not use up the room of those that can finish.
+func (p *Planner) withoutSources(topo *placement.Topology, pg *placement.PG) bool {
+	policy := p.client.view.Policy(pg.Policy)
+	return policy != nil && placement.Redundancy(topo, *policy, pg) < 0
+}

@@ -1,0 +1,143 @@
+package cluster
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"cairn/internal/testcluster"
+	"cairn/node"
+	"cairn/store"
+)
+
+// imaged is a cluster of three nodes whose requests for a restart can be awaited.
+type imaged struct {
+	*testcluster.Cluster
+	t        *testing.T
+	ns       store.NS
+	restarts chan string
+}
+
+func startImaged(t *testing.T) *imaged {
+	c := &imaged{t: t, restarts: make(chan string, 8)}
+	c.Cluster = testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects, Equip: func(name string, o *node.Options) {
+		o.OnFatal = func(err error) {
+			if errors.Is(err, node.ErrRestart) {
+				c.restarts <- name
+			} else {
+				t.Errorf("%s gives up: %v", name, err)
+			}
+		}
+	}})
+	row, err := c.Node("a1").Store().CreateName(t.Context(), store.Name{Kind: store.NameBucket, Name: "image", Owner: "o"})
+	require.NoError(t, err)
+	c.ns = store.MakeNS(store.KindObject, row.ID)
+	return c
+}
+
+// image copies all of a node, and starts it again. rollBack needs it stopped.
+func (c *imaged) image(name string) (rollBack func()) {
+	dir, image := c.Config(name).Dir, filepath.Join(c.t.TempDir(), "image")
+	restart(c.Cluster, name, func() { require.NoError(c.t, os.CopyFS(image, os.DirFS(dir))) })
+	return func() {
+		require.NoError(c.t, os.RemoveAll(dir))
+		require.NoError(c.t, os.Rename(image, dir))
+	}
+}
+
+// rejoin restarts a node when it asks for that, and waits until it votes again.
+func (c *imaged) rejoin(name string) {
+	select {
+	case asked := <-c.restarts:
+		require.Equal(c.t, name, asked)
+	case <-time.After(patience):
+		require.Fail(c.t, "the old image was not recognised")
+	}
+	restart(c.Cluster, name, func() {})
+	require.Eventually(c.t, func() bool { return votesOnlyAs(c.Cluster, name) }, patience, 50*time.Millisecond)
+}
+
+// A whole node is rolled back to before a write that it acknowledged. With the node that missed
+// the write it would be a majority, and the write would be gone.
+func TestOldImageDoesNotVote(t *testing.T) {
+	t.Parallel()
+	c := startImaged(t)
+	former, rollBack := c.Incarnation("c1"), c.image("c1")
+	require.Eventually(t, func() bool { return votesOnlyAs(c.Cluster, "c1") }, patience, 50*time.Millisecond)
+	require.NoError(t, putAt(c.Cluster, "c1", c.ns, "before", patience))
+	restart(c.Cluster, "c1", func() {})
+	c.Stop("b1")
+	require.NoError(t, putAt(c.Cluster, "a1", c.ns, "after", patience))
+	c.Stop("a1")
+	c.Stop("c1")
+	rollBack()
+	for range 3 { // starting it alone does not make it any newer
+		c.Restart("c1")
+		c.Stop("c1")
+	}
+	c.Restart("b1")
+	c.Restart("c1")
+	select {
+	case <-c.Node("b1").Ready():
+		require.Fail(t, "the old image has voted")
+	case <-c.restarts:
+		require.Fail(t, "it gave up its log although the groups have no leaders")
+	case <-time.After(2 * impatience):
+	}
+
+	c.Restart("a1")
+	c.rejoin("c1")
+	require.NotEqual(t, former, c.Incarnation("c1"))
+	c.Kill("a1")
+	got, err := getAt(c.Cluster, "c1", c.ns, "after", patience)
+	require.NoError(t, err)
+	require.Equal(t, "after", got)
+}
+
+// The image is of an incarnation that has been succeeded since.
+func TestImageOfAFormerIncarnation(t *testing.T) {
+	t.Parallel()
+	c := startImaged(t)
+	image := filepath.Join(t.TempDir(), "image")
+	restart(c.Cluster, "c1", func() {
+		require.NoError(t, os.CopyFS(image, os.DirFS(c.Config("c1").Dir)))
+		c.WipeMeta("c1")
+	})
+	require.Eventually(t, func() bool { return votesOnlyAs(c.Cluster, "c1") }, patience, 50*time.Millisecond)
+	c.Stop("c1")
+	c.Wipe("c1")
+	require.NoError(t, os.Rename(image, c.Config("c1").Dir))
+	c.Restart("c1")
+	c.rejoin("c1")
+}
+
+// All nodes start once without their metadata mounted. When it is, they go on with it.
+func TestUnmountedMetadataComesBack(t *testing.T) {
+	t.Parallel()
+	c := startImaged(t)
+	require.NoError(t, putAt(c.Cluster, "a1", c.ns, "before", patience))
+	meta := func(name string) string { return filepath.Join(c.Config(name).Dir, "meta") }
+	for _, name := range c.Names() {
+		c.Stop(name)
+	}
+	for _, name := range c.Names() {
+		require.NoError(t, os.Rename(meta(name), meta(name)+".away"))
+		c.Restart(name)
+	}
+	for _, name := range c.Names() {
+		c.Stop(name)
+		c.WipeMeta(name)
+		require.NoError(t, os.Rename(meta(name)+".away", meta(name)))
+	}
+	for _, name := range c.Names() {
+		c.Restart(name)
+	}
+	c.WaitReady()
+	got, err := getAt(c.Cluster, "b1", c.ns, "before", patience)
+	require.NoError(t, err)
+	require.Equal(t, "before", got)
+}
