@@ -35,19 +35,9 @@ func (n *Node) fatal(err error) {
 }
 
 func (n *Node) beginOnce(ctx context.Context) error {
-	if n.id.Founder {
-		if err := n.initCluster(ctx); err != nil {
-			return err
-		}
-	}
-	reply, err := n.register(ctx)
-	if err != nil {
+	if err := n.enter(ctx); err != nil {
 		return err
 	}
-	if err := n.adoptDisks(reply); err != nil {
-		return err
-	}
-	close(n.registered)
 	if err := n.root.Wait(ctx, func(v *root.View) bool { return v.Cluster().Formed }); err != nil {
 		return err
 	}
@@ -85,6 +75,9 @@ func (n *Node) openClients(writer uint32) {
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{
 		Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
+		Refs: func(ctx context.Context, visit func(store.NS, string, store.BlobID)) error {
+			return n.Backups().EachRef(ctx, visit)
+		},
 		Killpoint: n.opts.Killpoint,
 	})
 	n.filler.Serve(n.fabric)

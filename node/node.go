@@ -53,6 +53,11 @@ type Node struct {
 	holders    *journal.Server
 	root       *root.Client
 	space      *space.Meter
+	paths      *diskPaths
+	witness    *witness
+	rejections rejections
+
+	incarnation string // in hex
 
 	// The parts below need the root and exist once ready is closed.
 	rows     *meta.Client
@@ -140,6 +145,7 @@ func (n *Node) open(ctx context.Context) error {
 	n.openSpace(ctx)
 	n.serveReport()
 	n.serveJoins()
+	n.guardIdentity(ctx)
 	n.fabric.Handle(MethodRenew, n.serveRenewal)
 	n.running.Go(func() { n.followMap(ctx) })
 	n.running.Go(func() { n.begin(ctx) })
@@ -293,7 +299,7 @@ func (n *Node) register(ctx context.Context) (*pb.RegisterReply, error) {
 	for {
 		reply := &pb.RegisterReply{}
 		err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{
-			Register: &pb.RegisterNode{Node: nodeRow(n.cfg, n.id.Incarnation), Disks: n.data.Rows()},
+			Register: &pb.RegisterNode{Node: n.row(), Disks: n.data.Rows()},
 		}}, reply)
 		if err == nil || ctx.Err() != nil || !retryable(err) {
 			return reply, err

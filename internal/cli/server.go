@@ -113,8 +113,13 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, testClock str
 	if err != nil {
 		return errors.Join(err, lock.release())
 	}
-	p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), testClock: testClock}
-	return errors.Join(p.run(ctx), lock.release())
+	for ; ; founded = false {
+		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), testClock: testClock}
+		if err := p.run(ctx); !errors.Is(err, node.ErrRestart) {
+			return errors.Join(err, lock.release())
+		}
+		log.Warn("the node restarts to copy its metadata from the others")
+	}
 }
 
 // foundIfAsked makes a new cluster in an empty directory.

@@ -40,12 +40,13 @@ func (f *Facts) data() Data {
 	weakest := -1
 	for i, h := range all {
 		d.Policies = append(d.Policies, policyOf(topo, f.Policies[i], h))
-		if h.Rows > 0 && f.Policies[i].Class == store.ClassStandard && (weakest < 0 || h.Margin.Below(all[weakest].Margin)) {
+		f.countDrivesOnce(&d.Policies[i])
+		if h.Rows > 0 && f.Policies[i].Class == store.ClassStandard && (weakest < 0 || d.Policies[i].margin.Below(d.Policies[weakest].margin)) {
 			weakest = i
 		}
 	}
 	if weakest >= 0 {
-		d.Margin = all[weakest].Margin.String()
+		d.Margin = d.Policies[weakest].Margin
 	}
 	return d
 }
@@ -57,7 +58,7 @@ func (f *Facts) used() func(*placement.PG) bool {
 	heard := map[placement.DiskID]bool{}
 	for _, d := range f.Disks {
 		if r := f.ReportOf(d.Node); r != nil {
-			heard[placement.DiskID(d.Id)] = true
+			heard[placement.DiskID(d.Id)] = f.Beats[placement.DiskID(d.Id)] != nil || f.LiveAge > staleAfter
 			for _, pg := range r.UsedPgs {
 				holds[placement.PGID(pg)] = true
 			}
@@ -68,8 +69,7 @@ func (f *Facts) used() func(*placement.PG) bool {
 		standard[p.ID] = p.Class == store.ClassStandard && p.State == placement.StateOpen
 	}
 	return func(pg *placement.PG) bool {
-		return holds[pg.ID] || standard[pg.Policy] && pg.Class == placement.PGNormal ||
-			!slices.ContainsFunc(pg.Holders, func(d placement.DiskID) bool { return heard[d] })
+		return holds[pg.ID] || standard[pg.Policy] && pg.Class == placement.PGNormal || !vouched(pg, heard)
 	}
 }
 
@@ -108,6 +108,7 @@ func (f *Facts) space(policies []Policy) Space {
 			s.Fullest = max(s.Fullest, share(row, b))
 		}
 	}
+	f.countFilesystemsOnce(&s)
 	for _, p := range policies { // the erasure code of the standard class, or its only one
 		if p.Class == "standard" && p.State == placement.StateOpen.String() && (s.Overhead == 1 || p.Overhead < s.Overhead) {
 			s.Overhead = p.Overhead

@@ -34,7 +34,9 @@ type Config struct {
 // Scrubber scrubs the disks of a node. It owns two goroutines for each.
 type Scrubber struct {
 	cfg    Config
-	disks  map[placement.DiskID]jobs // fixed
+	mu     sync.Mutex
+	disks  map[placement.DiskID]jobs
+	life   context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }
@@ -42,19 +44,45 @@ type Scrubber struct {
 type jobs struct {
 	reader   *reader
 	comparer *comparer
+	stop     context.CancelFunc
 }
 
 // Start begins to scrub the disks that have their numbers.
 func Start(cfg Config) *Scrubber {
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Scrubber{cfg: cfg, disks: map[placement.DiskID]jobs{}, cancel: cancel}
-	for id, d := range cfg.Local.ByID() {
-		j := jobs{newReader(d, cfg.Interval, cfg.Filler.Mend), newComparer(cfg, id, d)}
+	s := &Scrubber{cfg: cfg, disks: map[placement.DiskID]jobs{}, life: ctx, cancel: cancel}
+	s.Refresh()
+	return s
+}
+
+// Refresh follows the disks that were opened or closed since the last call.
+func (s *Scrubber) Refresh() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	open := s.cfg.Local.ByID()
+	for id, j := range s.disks {
+		if open[id] != j.comparer.disk {
+			j.stop()
+			delete(s.disks, id)
+		}
+	}
+	for id, d := range open {
+		if _, ok := s.disks[id]; ok || s.life.Err() != nil {
+			continue
+		}
+		ctx, stop := context.WithCancel(s.life)
+		j := jobs{newReader(d, s.cfg.Interval, s.cfg.Filler.Mend), newComparer(s.cfg, id, d), stop}
 		s.disks[id] = j
 		s.done.Go(func() { j.reader.run(ctx) })
 		s.done.Go(func() { j.comparer.run(ctx) })
 	}
-	return s
+}
+
+func (s *Scrubber) jobsOf(id placement.DiskID) (jobs, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	j, ok := s.disks[id]
+	return j, ok
 }
 
 // Close ends the work.
@@ -68,7 +96,7 @@ const reportedFindings = 16
 
 // Report describes the scrub of a disk; nil if the disk is not here.
 func (s *Scrubber) Report(id placement.DiskID) *pb.ScrubReport {
-	j, ok := s.disks[id]
+	j, ok := s.jobsOf(id)
 	if !ok {
 		return nil
 	}
@@ -101,7 +129,7 @@ func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, req *fabric.Messag
 	if err := proto.Unmarshal(req.Head, &r); err != nil {
 		return nil, store.Errorf(store.KindInvalid, "scrub", "%w", err)
 	}
-	j, ok := s.disks[placement.DiskID(r.Disk)]
+	j, ok := s.jobsOf(placement.DiskID(r.Disk))
 	if !ok {
 		return nil, &store.Error{Op: "scrub", Kind: store.KindUnavailable, Resource: fmt.Sprintf("disk %d", r.Disk), Err: errors.New("it is not open")}
 	}
