@@ -374,9 +374,19 @@ func TestBytesOfAMappingAreCommittedOrReported(t *testing.T) {
 			e.write(f, 0, []byte(data))
 			require.Equal(t, data == "bad", f.Close() != nil)
 		}
+		require.Empty(t, e.files(a, dir)["b"], "a reader is not told, and does not hide it")
 		time.Sleep(time.Minute)
 		requireFails(t, a.Lost(), store.KindNoSpace, machine.ReasonQuota)
 		require.Equal(t, "good", e.files(e.mount(), dir)["g"])
+	})
+}
+
+// An import closes its files without a Flush.
+func TestCloseReportsAFailedCreation(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		a := e.mount(rejecting("bad"))
+		_, f := e.createIn(a, e.busyDir(a), "bad")
+		requireFails(t, f.Close(), store.KindNoSpace, machine.ReasonQuota)
 	})
 }
 

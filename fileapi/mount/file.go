@@ -44,7 +44,8 @@ type File interface {
 
 	// Close ends the use of the file, once, when no descriptor is left. What was
 	// written and not flushed, as through a mapping, is committed. An flock or OFD lock
-	// has an owner that Close does not know: give it back before.
+	// has an owner that Close does not know: give it back before. It returns an error
+	// that no Flush or Sync has returned.
 	Close() error
 }
 

@@ -23,6 +23,7 @@ type handle struct {
 	mu        sync.Mutex
 	errs      int            // how many errors of the inode were told by Sync, or came before the open
 	told      map[uint64]int // and how many by Flush, for each lock owner
+	heard     bool           // Flush or Sync has returned an error
 	uncreated error          // see inode.uncreated; from before another process went on
 }
 
@@ -196,10 +197,16 @@ func (h *handle) Sync(ctx context.Context) error {
 
 // failed returns the error of the inode, unless a Sync has returned it, or a Flush for the same lock
 // owner. So a child process that closes an inherited descriptor does not take it from its parent.
-func (h *handle) failed(owner *uint64) error {
+func (h *handle) failed(owner *uint64) (failure error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	errs, err := h.n.report()
+	errs, err := h.n.failed()
+	defer func() {
+		if failure != nil {
+			h.heard = true
+			h.n.report(errs)
+		}
+	}()
 	if err := cmp.Or(h.uncreated, h.n.uncreated()); err != nil {
 		return err
 	}
@@ -224,8 +231,11 @@ func (h *handle) Kept() bool { return h.kept }
 
 func (h *handle) Close() error {
 	err := h.n.flush(h.fs.ctx, true)
-	if err == nil {
-		err = h.n.unreported()
+	if !h.heard {
+		err = cmp.Or(err, h.uncreated, h.n.uncreated())
+	}
+	if errs, _ := h.n.failed(); errs != h.errs {
+		err = cmp.Or(err, h.n.unreported())
 	}
 	h.fs.leases.closed(h.n.no, h.lease)
 	h.fs.inodes.close(h.n)

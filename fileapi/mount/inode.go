@@ -216,12 +216,11 @@ func (n *inode) failed() (int, error) {
 	return n.mu.errs, n.mu.err
 }
 
-// report is failed for a caller that tells a program.
-func (n *inode) report() (int, error) {
+// report notes that a program was told of so many errors.
+func (n *inode) report(errs int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.mu.reported = n.mu.errs
-	return n.mu.errs, n.mu.err
+	n.mu.reported = max(n.mu.reported, errs)
 }
 
 // lostLocks is the error of a file on which the mount had locks when its session ended:

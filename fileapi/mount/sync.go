@@ -84,7 +84,7 @@ func (t *inodes) unreported() error {
 func (n *inode) unreported() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.mu.errs == n.mu.reported {
+	if n.mu.errs <= n.mu.reported {
 		return nil
 	}
 	return notKept("bytes written to "+n.no.String()+" are lost", n.mu.err, "no program was told; write the file again")

@@ -123,7 +123,7 @@ func (b *behind) lost() error {
 
 // notKept returns an error that close(2) and fsync(2) may give: out of space, or else EIO.
 func notKept(what string, cause error, hint string) error {
-	e := &store.Error{Op: "commit", Kind: store.KindPrecondition, Reason: ReasonLost, Resource: what, Err: cause, Hint: hint}
+	e := &store.Error{Op: what, Kind: store.KindPrecondition, Reason: ReasonLost, Err: cause, Hint: hint}
 	if store.Is(cause, store.KindNoSpace) {
 		e.Kind, e.Reason = store.KindNoSpace, store.ReasonOf(cause)
 	}

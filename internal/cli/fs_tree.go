@@ -61,6 +61,7 @@ func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mo
 	signIn, cancel := context.WithTimeout(ctx, signInTime)
 	defer cancel()
 	m := &mounted{log: slog.New(slog.NewTextHandler(w.err, nil))}
+	m.terms.Caching.WriteBehind = true // imports and clones sync before they report success
 	m.cluster, err = remote.Open(signIn, remote.ClientConfig{Nodes: f.Addresses, CA: ca, Region: f.Region, Key: w.key, Filesystem: f.Name})
 	if store.Is(err, store.KindDenied) {
 		err = fmt.Errorf("%w; --cluster-profile chooses the access key", err)
@@ -72,8 +73,8 @@ func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mo
 		m.disconnect()
 		return err
 	}
-	defer m.close()
-	if m.cluster.Grant().Squash { // the attributes that only root sees would be left out unnoticed
+	defer func() { _ = m.close() }() // do has met any loss
+	if m.cluster.Grant().Squash {    // the attributes that only root sees would be left out unnoticed
 		return &store.Error{Op: "open filesystem", Kind: store.KindDenied, Resource: f.Name, Hint: "its policy must allow this access key ClientRootAccess"}
 	}
 	return do(m.fs)

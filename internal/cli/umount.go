@@ -7,7 +7,6 @@ import (
 
 	"cairn/fileapi/fusefs"
 	"cairn/node/admin"
-	"cairn/store"
 )
 
 func newUmountCommand(g *global) *cobra.Command {
@@ -44,7 +43,7 @@ cannot be committed within 30 seconds, it fails and leaves the filesystem mounte
 				}
 			}
 			if lost != nil {
-				return &store.Error{Op: "unmounted", Kind: store.KindInternal, Resource: m.Dir, Err: lost}
+				return fmt.Errorf("%s is unmounted, but %v", m.Dir, lost) // not wrapped: the exit code is 1 whatever the cause
 			}
 			if g.json {
 				return writeJSON(g.out, admin.OK{OK: true})
