@@ -2,10 +2,14 @@ package mount
 
 import (
 	"context"
+	"time"
 
 	"cairn/fileapi/machine"
 	"cairn/store"
 )
+
+// discardGrace is how long an unmount waits for the upload of a compacted chunk.
+const discardGrace = 5 * time.Second
 
 // compactSoon has a chunk rewritten that a write found ragged. If that does not work, a
 // later write will say so again.
@@ -65,8 +69,15 @@ func (fs *FS) compact(ctx context.Context, p machine.Place) error {
 			return err
 		}
 	}
-	b, err := ask(ctx, func(ctx context.Context) (store.Placed, error) {
-		return fs.blobs.Put(ctx, fs.rows.Owner(p.Ino), store.ClassStandard, buf)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	// An unmount lets the upload finish and discards it: an abandoned one would stay for a day.
+	finish, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(discardGrace, cancel) })()
+	b, err := ask(ctx, func(context.Context) (store.Placed, error) {
+		return fs.blobs.Put(finish, fs.rows.Owner(p.Ino), store.ClassStandard, buf)
 	})
 	if err != nil {
 		return err
@@ -77,7 +88,7 @@ func (fs *FS) compact(ctx context.Context, p machine.Place) error {
 		}})
 	})
 	if err != nil { // under random writes most attempts lose the race, each with a whole chunk
-		_ = fs.rows.Discard(ctx, p.Ino, b) // else the orphan scan finds it
+		_ = fs.rows.Discard(finish, p.Ino, b) // else the orphan scan finds it
 	}
 	return err
 }
