@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"cairn/fileapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 	"cairn/store/memstore"
 )
@@ -312,7 +313,8 @@ func TestCrashes(t *testing.T) {
 	}
 }
 
-// On a full cluster the worker tries the emptiest blob first, seldom, and resumes by itself.
+// On a full cluster the worker tries the emptiest blob first, seldom, and resumes by itself when
+// the reserve has room.
 func TestFullCluster(t *testing.T) {
 	simulate(t, plain, func(t *testing.T, e *env) {
 		for i, size := range []int{700, 400, 200, 300} {
@@ -320,8 +322,8 @@ func TestFullCluster(t *testing.T) {
 		}
 		var room atomic.Bool
 		p := e.start(func(f *memstore.Faulty) {
-			f.BeforePut = func(_ context.Context, _ store.Owner, b []byte) error {
-				if room.Load() {
+			f.BeforePut = func(ctx context.Context, _ store.Owner, b []byte) error {
+				if room.Load() && capacity.UsesReserve(ctx) {
 					return nil
 				}
 				if len(b) != 200*kib {

@@ -17,14 +17,14 @@
 //
 // A blob must have been unchanged for two seconds. The emptiest blobs go first. While blobs of the
 // filesystem keep losing bytes, one that is more than half live waits until it has been unchanged
-// for some minutes: copying it frees little, and it may soon be dead. Blobs of one file that are
-// too small for an erasure code are merged.
+// for some minutes, unless space is short: copying it frees little, and it may soon be dead. Blobs
+// of one file that are too small for an erasure code are merged.
 //
 // Only blobs of exactly the same files are packed together. A mount that is confined to an access
 // point may read the whole of any blob that its files refer to.
 //
-// After a failure, such as a full cluster, a worker leaves the filesystem alone for a time that
-// doubles up to a minute.
+// Copies may use the disks' reserve, so a cluster that is full of dead bytes recovers. After a
+// failure a worker leaves the filesystem alone for a time that doubles up to a minute.
 //
 // # Crashes
 //

@@ -10,6 +10,7 @@ import (
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/crypt"
 	"cairn/fileapi/machine"
+	"cairn/internal/capacity"
 )
 
 const (
@@ -37,9 +38,11 @@ type pass struct {
 
 	round   uint64    // of the last claim
 	claimed time.Time // when that was
-	busy    bool      // candidates lost bytes between the last two claims
+	busy    bool      // candidates lost bytes between the last two claims, and space is not short
 	rested  time.Time // when the current step began
 	skipped error     // why the first blob that could not be read was left for a later pass
+
+	progress bool // a blob was rewritten
 }
 
 // claim takes or renews the claim; see [machine.ClaimCompaction] for stalled.
@@ -51,7 +54,7 @@ func (p *pass) claim(ctx context.Context, stalled uint64) error {
 	if s.Worker != p.id {
 		return errClaimed
 	}
-	p.busy = p.round != 0 && s.Touched >= p.round
+	p.busy = p.round != 0 && s.Touched >= p.round && !capacity.Of(ctx, p.blobs, p.fs.NS, capacity.Cached).Short
 	p.round, p.claimed, p.rested = s.Round, time.Now(), time.Now()
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"cairn/fileapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -39,15 +40,16 @@ func (p *pass) rewrite(ctx context.Context, b *batch) error {
 	if read.futile() {
 		return ctx.Err()
 	}
+	// The copy frees more than it takes, and may be the only way out of a full cluster.
 	var err error
-	if x.To, err = p.data.Put(ctx, p.rows.Owner(x.Home), b.sources[0].class, buf[:size]); err != nil {
+	if x.To, err = p.data.Put(capacity.WithReserve(ctx), p.rows.Owner(x.Home), b.sources[0].class, buf[:size]); err != nil {
 		return err
 	}
 	used := false
 	if err = p.verify(ctx, x.To.Ref, buf[:size]); err == nil {
 		used, err = p.rows.Relocate(ctx, x)
 	}
-	if !used {
+	if p.progress = p.progress || used; !used {
 		_ = p.rows.Discard(ctx, x.Home, x.To) // else the orphan scan finds it
 	}
 	return err

@@ -106,7 +106,9 @@ func (w *Worker) tryPass(ctx context.Context, f *catalog.Filesystem, state *pend
 	if err := p.claim(ctx, backlog.Round); err != nil {
 		return err
 	}
-	err = p.run(ctx, backlog)
+	if err = p.run(ctx, backlog); p.progress {
+		state.backoff = 0
+	}
 	// A claim that is not released stalls, and is taken over.
 	_, _ = rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: w.id, Release: true})
 	return err

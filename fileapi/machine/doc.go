@@ -24,7 +24,8 @@
 // The end of a file is decided when an append is applied, so that no two appends
 // meet. A blob is referred to by the first command that names it and let go by the
 // command that drops the last extent of it, in whatever file. An inode that has lost
-// its names stays until no session has it open.
+// its names stays until no session has it open. [Relocate] moves the live ranges of
+// blobs that are mostly dead, in files and snapshots alike; see package compaction.
 //
 // A session that is over changes nothing. It is not over by silence alone, but when
 // somebody wants what it holds, or [Client.Reap] comes by; and not before it had a
