@@ -340,6 +340,7 @@ type OwedReport struct {
 	Debts          *JobReport             `protobuf:"bytes,9,opt,name=debts,proto3" json:"debts,omitempty"`                                                                                                               // in shards
 	Deletes        *JobReport             `protobuf:"bytes,10,opt,name=deletes,proto3" json:"deletes,omitempty"`                                                                                                          // in overdue blobs
 	DebtsByDisk    map[uint32]uint64      `protobuf:"bytes,11,rep,name=debts_by_disk,json=debtsByDisk,proto3" json:"debts_by_disk,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // shards, by who should have them
+	DeleteRawBytes uint64                 `protobuf:"varint,12,opt,name=delete_raw_bytes,json=deleteRawBytes,proto3" json:"delete_raw_bytes,omitempty"`                                                                   // delete_bytes on the disks, each blob in its own code
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -449,6 +450,13 @@ func (x *OwedReport) GetDebtsByDisk() map[uint32]uint64 {
 		return x.DebtsByDisk
 	}
 	return nil
+}
+
+func (x *OwedReport) GetDeleteRawBytes() uint64 {
+	if x != nil {
+		return x.DeleteRawBytes
+	}
+	return 0
 }
 
 // FillReport is a slot of a placement group that a disk of this node is being
@@ -975,7 +983,7 @@ const file_health_proto_rawDesc = "" +
 	"\x05muted\x18\a \x01(\bR\x05muted\x12%\n" +
 	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\x12\x16\n" +
 	"\x06voters\x18\t \x03(\rR\x06voters\x12\"\n" +
-	"\rahead_time_ms\x18\x14 \x01(\x03R\vaheadTimeMs\"\xc7\x05\n" +
+	"\rahead_time_ms\x18\x14 \x01(\x03R\vaheadTimeMs\"\xf1\x05\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -989,7 +997,8 @@ const file_health_proto_rawDesc = "" +
 	"\x05debts\x18\t \x01(\v2\x10.cairn.JobReportR\x05debts\x12*\n" +
 	"\adeletes\x18\n" +
 	" \x01(\v2\x10.cairn.JobReportR\adeletes\x12F\n" +
-	"\rdebts_by_disk\x18\v \x03(\v2\".cairn.OwedReport.DebtsByDiskEntryR\vdebtsByDisk\x1a>\n" +
+	"\rdebts_by_disk\x18\v \x03(\v2\".cairn.OwedReport.DebtsByDiskEntryR\vdebtsByDisk\x12(\n" +
+	"\x10delete_raw_bytes\x18\f \x01(\x04R\x0edeleteRawBytes\x1a>\n" +
 	"\x10DebtsByLeftEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +

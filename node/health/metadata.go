@@ -167,6 +167,7 @@ func (f *Facts) owed() (Debts, Deletes) {
 		del.Waiting += o.WaitingDeletes
 		del.Overdue += o.OverdueDeletes
 		del.Bytes += o.DeleteBytes
+		del.raw += o.DeleteRawBytes
 	}
 	for _, row := range f.Disks {
 		del.Uncompacted += f.diskReport(row).GetDeadBytes()

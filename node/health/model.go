@@ -159,7 +159,7 @@ type Space struct {
 	Fullest  float64 `json:"fullest"`  // share used of the fullest disk
 	Usable   uint64  `json:"usable"`   // payload that fits, in the standard code
 	Overhead float64 `json:"overhead"` // raw bytes per byte of payload, standard code
-	// Reclaimable is what is not compacted yet, and the delete queues at that overhead.
+	// Reclaimable is what is not compacted yet, and what the delete queues take on the disks.
 	Reclaimable uint64 `json:"reclaimable"`
 }
 
@@ -207,4 +207,6 @@ type Deletes struct {
 	// Uncompacted are raw bytes of deleted shards, on the disks that report.
 	Uncompacted uint64   `json:"uncompacted_bytes"`
 	Waits       []string `json:"waits"` // each a reason, and what ends the wait
+
+	raw uint64 // Bytes on the disks, each blob in its own code
 }

@@ -131,7 +131,7 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 func owedReport(o worker.GroupStats) *pb.OwedReport {
 	r := &pb.OwedReport{
 		DebtsByLeft: map[uint32]uint64{}, OverdueDeletes: uint64(o.Deletions), WaitingDeletes: uint64(o.Waiting),
-		DeleteBytes: o.WaitingBytes, Why: o.Why, OldestDebtMs: int64(o.OldestDebt),
+		DeleteBytes: o.WaitingBytes, DeleteRawBytes: o.WaitingRaw, Why: o.Why, OldestDebtMs: int64(o.OldestDebt),
 		ReadDeletes: uint64(o.ForReads), HeldDeletes: o.ForDisks,
 		Debts: o.Jobs.Debts.Report(), Deletes: o.Jobs.Deletes.Report(), DebtsByDisk: o.DebtsByDisk,
 	}

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -29,7 +30,7 @@ func build(f *Facts) *Status {
 	s.Repairs = f.repairs()
 	s.Debts, s.Deletes = f.owed()
 	s.Deletes.Waits = f.deleteWaits(s.Deletes)
-	s.Space.Reclaimable = s.Deletes.Uncompacted + uint64(float64(s.Deletes.Bytes)*s.Space.Overhead)
+	s.Space.Reclaimable = s.Deletes.Uncompacted + cmp.Or(s.Deletes.raw, uint64(float64(s.Deletes.Bytes)*s.Space.Overhead))
 	s.Jobs = f.jobs(s)
 	return s
 }

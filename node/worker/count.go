@@ -5,6 +5,7 @@ import (
 
 	"cairn/node/meta"
 	"cairn/node/raftgroup"
+	"cairn/placement"
 )
 
 // countRate is how many rows of a delete queue are looked at a second, on
@@ -17,7 +18,7 @@ type queueCount struct {
 	overdue, waiting int
 	forReads         int
 	forDisks         map[uint32]uint64
-	bytes            uint64
+	bytes, raw       uint64
 }
 
 // countQueue fills in how long the group's delete queue is. A long queue is
@@ -35,6 +36,7 @@ func (w *Worker) countQueue(g *raftgroup.Group, s *GroupStats) error {
 		s.Jobs.Deletes.SetLeft(uint64(c.overdue))
 	}
 	s.Deletions, s.Waiting, s.WaitingBytes = c.overdue, c.waiting, c.bytes
+	s.WaitingRaw = c.raw
 	s.ForReads, s.ForDisks = c.forReads, c.forDisks
 	w.mu.Lock()
 	w.counts[g.ID()] = c
@@ -49,12 +51,16 @@ func (w *Worker) count(g *raftgroup.Group) (c queueCount, err error) {
 	}
 	defer snap.Close()
 	c.at, c.forDisks = time.Now(), map[uint32]uint64{}
+	view := w.cfg.Root.View()
 	now, due := g.Now().CreatedSeconds(), w.due(g)
 	for r, err := range meta.Deletions(snap, ^uint32(0)-1) {
 		if err != nil {
 			return c, err
 		}
 		c.bytes += uint64(r.Bytes)
+		if pg := view.PG(placement.PGID(r.Blob.PG())); pg != nil && view.Policy(pg.Policy) != nil {
+			c.raw += uint64(float64(r.Bytes) * view.Policy(pg.Policy).Overhead())
+		}
 		if r.Due > due {
 			c.waiting++
 			if int64(r.Due) <= now {

@@ -73,6 +73,7 @@ type GroupStats struct {
 	ForReads     int               // of Waiting, those that only the read horizon holds
 	ForDisks     map[uint32]uint64 // of Deletions, those that one disk has yet to delete; shared
 	WaitingBytes uint64            // payload bytes of all in the queue
+	WaitingRaw   uint64            // the same on the disks
 	Why          string            // why debts or deletions wait, for people
 	OldestDebt   store.Time        // creation of the oldest blob with a debt
 	DebtsByDisk  map[uint32]uint64 // owed shards, by who should have them; shared
