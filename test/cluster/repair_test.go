@@ -201,8 +201,9 @@ func testStrays(t *testing.T, inGroup bool) {
 	require.Equal(t, 1, strays)
 	require.Eventually(t, func() bool {
 		c.Advance(11 * time.Minute)
-		slots, strays = shards(t, c)
+		_, strays = shards(t, c)
 		return strays == 0
 	}, patience, 300*time.Millisecond)
+	slots, _ = shards(t, c) // the last listing may have passed the holder before the shard arrived
 	require.Equal(t, uint16(0b111), slots[p.Blob])
 }
