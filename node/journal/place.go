@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/node/data"
 	"cairn/node/root"
 	"cairn/placement"
@@ -129,7 +130,7 @@ func (c *Client) awaits(all []candidate) bool {
 	return slices.ContainsFunc(c.view.Disks(), func(d *pb.DiskRow) bool {
 		state, since := c.live.Node(placement.NodeID(d.Node))
 		silent := state == root.Unknown || state == root.Up && c.live.Disk(placement.DiskID(d.Id)) == nil
-		return silent && placement.AdminState(d.Admin) == placement.DiskIn && time.Since(since) < reportTime
+		return silent && placement.AdminState(d.Admin) == placement.DiskIn && clustertime.Since(since) < reportTime
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/placement"
 	pb "cairn/proto"
 )
@@ -118,5 +119,5 @@ func (c *Client) away(d placement.DiskID) bool {
 		return false
 	}
 	state, since := c.live.Node(placement.NodeID(row.Node))
-	return !placement.AdminState(row.Admin).Counted() || state == Down || state == Unknown && time.Since(since) > downAfter
+	return !placement.AdminState(row.Admin).Counted() || state == Down || state == Unknown && clustertime.Since(since) > downAfter
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/internal/clustertime"
 	"cairn/node/fabric"
 	"cairn/node/raftgroup"
 	"cairn/placement"
@@ -139,11 +140,14 @@ func (b *beats) leadLocked(term uint64, now time.Time) {
 // pictureLocked brings the states up to date and returns them.
 func (b *beats) pictureLocked(now time.Time) *pb.HeartbeatReply {
 	reply := &pb.HeartbeatReply{Term: b.term}
+	// Other nodes compare these times with the cluster time, and this node's clock may be wrong.
+	offset := clustertime.Now().Round(0).Sub(time.Now()).Round(time.Second)
+	clusterMs := func(t time.Time) int64 { return now.Add(t.Sub(now)).Add(offset).UnixMilli() }
 	for id, n := range b.nodes {
 		if state := b.stateLocked(id, n, now); state != n.state {
 			n.state, n.since = state, now
 		}
-		reply.Nodes = append(reply.Nodes, &pb.NodeLiveness{Node: uint32(id), State: uint32(n.state), SinceMs: n.since.UnixMilli()})
+		reply.Nodes = append(reply.Nodes, &pb.NodeLiveness{Node: uint32(id), State: uint32(n.state), SinceMs: clusterMs(n.since)})
 		if n.state != Down && n.oldestRead != 0 && (reply.ReadHorizonMs == 0 || n.oldestRead < reply.ReadHorizonMs) {
 			reply.ReadHorizonMs = n.oldestRead
 		}
@@ -152,7 +156,7 @@ func (b *beats) pictureLocked(now time.Time) *pb.HeartbeatReply {
 	if now.Sub(b.began) < downAfter {
 		reply.ReadHorizonMs = 1 // a node that was not heard yet may be reading
 	}
-	reply.BeganMs, reply.Slowdown = b.began.UnixMilli(), b.slowdownLocked()
+	reply.BeganMs, reply.Slowdown = clusterMs(b.began), b.slowdownLocked()
 	return reply
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/internal/capacity"
+	"cairn/internal/clustertime"
 	"cairn/node/fabric"
 	"cairn/node/root"
 	"cairn/placement"
@@ -168,7 +169,7 @@ func (m *Meter) nodes() (out []placement.NodeID) {
 	for _, row := range m.view.Nodes() {
 		id := placement.NodeID(row.Id)
 		state, since := m.live.Node(id)
-		gone := state == root.Down || state == root.Unknown && !since.IsZero() && time.Since(since) > unheardFor
+		gone := state == root.Down || state == root.Unknown && !since.IsZero() && clustertime.Since(since) > unheardFor
 		if !gone || id == m.fabric.Self() {
 			out = append(out, id)
 		}

@@ -62,7 +62,8 @@ func (w *Worker) run(ctx context.Context, b *bucket.Bucket, t turn) (again time.
 	order, enabled := s.adopt(configs)
 	next := t.Now().Add(time.Duration(w.Day))
 	for _, id := range order {
-		if s.Due[id] <= store.TimeOf(t.Now()) {
+		// No report waits for more than a week, unless group time was rewound.
+		if wait := s.Due[id].Std().Sub(t.Now()); wait <= 0 || wait > max(8*time.Duration(w.Day), time.Minute) {
 			if err := w.deliver(ctx, newReport(w, b, enabled[id], t, s), id); err != nil {
 				return 0, fmt.Errorf("inventory %s: %w", enabled[id].ID, err)
 			}

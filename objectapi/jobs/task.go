@@ -20,6 +20,9 @@ const (
 	longestPause = time.Minute
 	// releaseTime is what giving up a turn may take; else it runs out.
 	releaseTime = 2 * time.Second
+	// farOff is later than a job is usually due. Such a date may be from before a rewind of
+	// group time, so a task runs its job once to have it chosen anew.
+	farOff = store.Time(25 * time.Hour / time.Millisecond)
 )
 
 // task is a job of one bucket at one runner.
@@ -31,7 +34,8 @@ type task struct {
 	changed, nudged chan struct{}
 	gen             uint64 // the bucket's newest that was noticed; r.mu guards it
 
-	failures int // in a row; tend owns it
+	failures int  // in a row; tend owns it
+	ran      bool // the job has had a turn here; tend owns it
 }
 
 // tend runs the job whenever it is due and nobody else does, until the bucket is gone or does
@@ -99,6 +103,7 @@ func (t *task) attempt(ctx context.Context, b *bucket.Bucket, force bool) (pause
 		return 0, false, err
 	}
 	now := store.TimeOf(t.r.Now())
+	force = force || !t.ran && row.Holder == 0 && row.Due-now > farOff
 	switch {
 	case row.Holder != 0 && row.Holder != t.r.id && row.HeldAt(now):
 		return row.Until.Std().Sub(now.Std()), true, nil
@@ -124,6 +129,7 @@ func (t *task) attempt(ctx context.Context, b *bucket.Bucket, force bool) (pause
 		}
 		return 0, false, err
 	}
+	t.ran = true
 	return 0, false, t.run(ctx, b, turn)
 }
 

@@ -37,6 +37,9 @@ func (p *Progress) schedule(digest uint32, asked uint64, now time.Time, day cale
 	if digest != p.Digest || p.Next.IsZero() {
 		p.Digest, p.Next, p.Paused = digest, day.Next(now), p.Running != nil
 	}
+	if next := day.Next(now); p.Next.After(next) { // group time was rewound
+		p.Next = next
+	}
 	var served uint64
 	if newest := cmp.Or(p.Running, p.Last); newest != nil {
 		served = newest.Asked
