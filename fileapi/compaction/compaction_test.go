@@ -305,7 +305,7 @@ func TestCrashes(t *testing.T) {
 			done = made.Load() <= calls
 			e.start()
 			e.check()
-			e.engine.SetClock(func() time.Time { return time.Now().AddDate(26, 0, 2) }) // orphans go
+			e.engine.SetClock(func() time.Time { return time.Now().AddDate(0, 0, 2) }) // orphans go
 			e.check()
 			e.requireBound(522 * kib)
 		})

@@ -107,11 +107,11 @@ const (
 // simulate runs a test in simulated time.
 func simulate(t *testing.T, k kind, f func(*testing.T, *env)) {
 	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(26 * 365 * 24 * time.Hour) // blob ids begin in 2020
 		e := &env{
 			t: t, engine: &engine{Store: memstore.New(machine.New()), class: map[store.Ref]store.Class{}},
 			rand: rand.New(rand.NewPCG(1, 2)), noise: rand.NewChaCha8([32]byte{}), want: map[machine.Ino][]byte{},
 		}
-		e.engine.SetClock(func() time.Time { return time.Now().AddDate(26, 0, 0) }) // blob ids begin in 2020
 		e.files, e.keys = catalog.New(e.engine, discard), kms.New(e.engine, [32]byte{1})
 		e.create(k)
 		o, err := e.Rows.OpenSession(ctx, &machine.OpenSession{Host: "web1", Lease: machine.MaxLease})
