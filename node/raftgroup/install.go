@@ -22,6 +22,7 @@ type installer struct {
 	conf  groupConfig
 	parse streamParser
 
+	first int // the number of the first table
 	files []string
 	w     *sstable.Writer // the last of files, or nil
 	size  int             // put into w
@@ -63,7 +64,7 @@ func (in *installer) put(key, value []byte) error {
 		}
 	}
 	if in.w == nil {
-		path := installPath(in.s.h, in.s.id, len(in.files))
+		path := installPath(in.s.h, in.s.id, in.first+len(in.files))
 		f, err := in.s.h.guard.Create(path, vfs.WriteCategoryUnspecified)
 		if err != nil {
 			return fmt.Errorf("receive snapshot: %w", err)

@@ -26,6 +26,7 @@ type reads struct {
 type readRound struct {
 	done chan struct{} // closed when snap or err is set
 	snap *pebble.Snapshot
+	of   *Group // whose rows are pinned while snap is open
 	err  error
 	refs atomic.Int32 // readers that may use snap, and the round itself
 }
@@ -33,7 +34,17 @@ type readRound struct {
 func (r *readRound) release() {
 	if r.refs.Add(-1) == 0 && r.snap != nil {
 		_ = r.snap.Close() // a snapshot holds no file of its own
+		r.of.unpinRows()
 	}
+}
+
+// open takes the round's snapshot, unless the replica is quarantined.
+func (r *readRound) open(g *Group) error {
+	if err := g.pinRows(); err != nil {
+		return err
+	}
+	r.snap, r.of = g.h.db.NewSnapshot(), g
+	return nil
 }
 
 // Snapshot is a consistent view of a group's rows. Values it returns are valid
@@ -100,7 +111,10 @@ func (g *Group) ReadLocal() (*Snapshot, error) {
 	if err := g.usable(); err != nil {
 		return nil, err
 	}
-	r := &readRound{snap: g.h.db.NewSnapshot()}
+	r := &readRound{}
+	if err := r.open(g); err != nil {
+		return nil, err
+	}
 	r.refs.Store(1)
 	return &Snapshot{groupRows: groupRows{r: r.snap, id: g.id}, round: r}, nil
 }
@@ -180,7 +194,9 @@ func (g *Group) runRound(r *readRound) error {
 	if term == 0 {
 		return g.notLeader()
 	}
-	r.snap = g.h.db.NewSnapshot()
+	if err := r.open(g); err != nil {
+		return err
+	}
 	if err := g.confirm(term); err != nil {
 		return err
 	}

@@ -123,6 +123,9 @@ func (t *transport) serveTimeoutNow(ctx context.Context, from raft.ServerID, _ *
 	if t.g.muted.Load() {
 		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errMuted)
 	}
+	if t.g.scrub.quarantined.Load() {
+		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errQuarantined)
+	}
 	answer, err := t.deliver(ctx, &raft.TimeoutNowRequest{RPCHeader: header(from)}, nil)
 	if err != nil {
 		return nil, err

@@ -59,6 +59,12 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	if id == pendingID {
 		return &raft.SnapshotMeta{ID: id}, io.NopCloser(bytes.NewReader(nil)), nil
 	}
+	if g := s.h.Group(s.id); g != nil {
+		if err := g.pinRows(); err != nil {
+			return nil, nil, err
+		}
+		defer g.unpinRows() // an open iterator keeps its rows by itself
+	}
 	snap := s.h.db.NewSnapshot()
 	m, pos, err := s.meta(groupRows{r: snap, id: s.id})
 	if err == nil && m.Index == 0 {

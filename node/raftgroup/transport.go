@@ -195,6 +195,9 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 	if t.g.muted.Load() {
 		return 0, false, errMuted
 	}
+	if t.g.scrub.quarantined.Load() {
+		return 0, false, errQuarantined
+	}
 	b, err := t.call(voteTimeout, id, methodVote, func(head []byte) ([]byte, [][]byte) { return c.encode(head), nil })
 	if err != nil {
 		return 0, false, err
