@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: scrub.proto
 
-// The scrub of a disk. Times are Unix milliseconds, 0 for never.
+// The scrub of disks, journals and metadata. Times are Unix milliseconds, 0 for never.
 
 package proto
 
@@ -92,6 +92,7 @@ type ScrubReport struct {
 	Findings      []*FindingReport       `protobuf:"bytes,13,rep,name=findings,proto3" json:"findings,omitempty"`                     // the newest, in order
 	Comparison    *ComparisonReport      `protobuf:"bytes,14,opt,name=comparison,proto3" json:"comparison,omitempty"`
 	Mend          *MendReport            `protobuf:"bytes,15,opt,name=mend,proto3" json:"mend,omitempty"`
+	Journal       *JournalScrubReport    `protobuf:"bytes,16,opt,name=journal,proto3" json:"journal,omitempty"` // absent if the disk has no open journal
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +228,13 @@ func (x *ScrubReport) GetComparison() *ComparisonReport {
 func (x *ScrubReport) GetMend() *MendReport {
 	if x != nil {
 		return x.Mend
+	}
+	return nil
+}
+
+func (x *ScrubReport) GetJournal() *JournalScrubReport {
+	if x != nil {
+		return x.Journal
 	}
 	return nil
 }
@@ -468,6 +476,372 @@ func (x *MendReport) GetLostBlobs() []string {
 	return nil
 }
 
+// JournalScrubReport is the check of a disk's journal, since its node started.
+type JournalScrubReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Running       bool                   `protobuf:"varint,1,opt,name=running,proto3" json:"running,omitempty"`
+	FullSpeed     bool                   `protobuf:"varint,2,opt,name=full_speed,json=fullSpeed,proto3" json:"full_speed,omitempty"`
+	Done          uint64                 `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"` // bytes
+	Total         uint64                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	CompletedMs   int64                  `protobuf:"varint,5,opt,name=completed_ms,json=completedMs,proto3" json:"completed_ms,omitempty"`
+	Error         string                 `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`                     // that ended the last pass
+	Found         uint32                 `protobuf:"varint,7,opt,name=found,proto3" json:"found,omitempty"`                    // damaged ranges of records
+	FoundMs       int64                  `protobuf:"varint,8,opt,name=found_ms,json=foundMs,proto3" json:"found_ms,omitempty"` // the newest of them
+	Last          string                 `protobuf:"bytes,9,opt,name=last,proto3" json:"last,omitempty"`                       // what and where that is
+	Damaged       uint32                 `protobuf:"varint,10,opt,name=damaged,proto3" json:"damaged,omitempty"`               // not repaired yet
+	Unrepaired    uint32                 `protobuf:"varint,11,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"`         // of those, tried in vain
+	Why           string                 `protobuf:"bytes,12,opt,name=why,proto3" json:"why,omitempty"`                        // of one of them
+	Lost          []string               `protobuf:"bytes,13,rep,name=lost,proto3" json:"lost,omitempty"`                      // volumes with records that are needed and have no good copy
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalScrubReport) Reset() {
+	*x = JournalScrubReport{}
+	mi := &file_scrub_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalScrubReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalScrubReport) ProtoMessage() {}
+
+func (x *JournalScrubReport) ProtoReflect() protoreflect.Message {
+	mi := &file_scrub_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalScrubReport.ProtoReflect.Descriptor instead.
+func (*JournalScrubReport) Descriptor() ([]byte, []int) {
+	return file_scrub_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *JournalScrubReport) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
+func (x *JournalScrubReport) GetFullSpeed() bool {
+	if x != nil {
+		return x.FullSpeed
+	}
+	return false
+}
+
+func (x *JournalScrubReport) GetDone() uint64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetCompletedMs() int64 {
+	if x != nil {
+		return x.CompletedMs
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *JournalScrubReport) GetFound() uint32 {
+	if x != nil {
+		return x.Found
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetFoundMs() int64 {
+	if x != nil {
+		return x.FoundMs
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetLast() string {
+	if x != nil {
+		return x.Last
+	}
+	return ""
+}
+
+func (x *JournalScrubReport) GetDamaged() uint32 {
+	if x != nil {
+		return x.Damaged
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetUnrepaired() uint32 {
+	if x != nil {
+		return x.Unrepaired
+	}
+	return 0
+}
+
+func (x *JournalScrubReport) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+func (x *JournalScrubReport) GetLost() []string {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+// MetaScrubReport is what one replica of a Raft group knows of comparisons and repairs.
+type MetaScrubReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	IntervalMs    int64                  `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	Index         uint64                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"` // of the newest comparison that it was told of; 0 for none
+	ComparedMs    int64                  `protobuf:"varint,4,opt,name=compared_ms,json=comparedMs,proto3" json:"compared_ms,omitempty"`
+	CompletedMs   int64                  `protobuf:"varint,5,opt,name=completed_ms,json=completedMs,proto3" json:"completed_ms,omitempty"` // the last one that left out no replica
+	Replicas      []*ComparedReplica     `protobuf:"bytes,6,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Wanted        uint64                 `protobuf:"varint,7,opt,name=wanted,proto3" json:"wanted,omitempty"` // a comparison at this index or later is requested
+	WantedForMs   int64                  `protobuf:"varint,8,opt,name=wanted_for_ms,json=wantedForMs,proto3" json:"wanted_for_ms,omitempty"`
+	Comparing     bool                   `protobuf:"varint,9,opt,name=comparing,proto3" json:"comparing,omitempty"` // it leads a comparison
+	FullSpeed     bool                   `protobuf:"varint,10,opt,name=full_speed,json=fullSpeed,proto3" json:"full_speed,omitempty"`
+	Read          uint64                 `protobuf:"varint,11,opt,name=read,proto3" json:"read,omitempty"`                                 // bytes that all replicas have read in that comparison
+	Quarantine    string                 `protobuf:"bytes,12,opt,name=quarantine,proto3" json:"quarantine,omitempty"`                      // why its rows are being replaced
+	RepairError   string                 `protobuf:"bytes,13,opt,name=repair_error,json=repairError,proto3" json:"repair_error,omitempty"` // why that keeps failing
+	Replaced      uint32                 `protobuf:"varint,14,opt,name=replaced,proto3" json:"replaced,omitempty"`                         // how often its rows were replaced
+	ReplacedMs    int64                  `protobuf:"varint,15,opt,name=replaced_ms,json=replacedMs,proto3" json:"replaced_ms,omitempty"`
+	ReplacedWhy   string                 `protobuf:"bytes,16,opt,name=replaced_why,json=replacedWhy,proto3" json:"replaced_why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaScrubReport) Reset() {
+	*x = MetaScrubReport{}
+	mi := &file_scrub_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaScrubReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaScrubReport) ProtoMessage() {}
+
+func (x *MetaScrubReport) ProtoReflect() protoreflect.Message {
+	mi := &file_scrub_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaScrubReport.ProtoReflect.Descriptor instead.
+func (*MetaScrubReport) Descriptor() ([]byte, []int) {
+	return file_scrub_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *MetaScrubReport) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetIntervalMs() int64 {
+	if x != nil {
+		return x.IntervalMs
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetComparedMs() int64 {
+	if x != nil {
+		return x.ComparedMs
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetCompletedMs() int64 {
+	if x != nil {
+		return x.CompletedMs
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetReplicas() []*ComparedReplica {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+func (x *MetaScrubReport) GetWanted() uint64 {
+	if x != nil {
+		return x.Wanted
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetWantedForMs() int64 {
+	if x != nil {
+		return x.WantedForMs
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetComparing() bool {
+	if x != nil {
+		return x.Comparing
+	}
+	return false
+}
+
+func (x *MetaScrubReport) GetFullSpeed() bool {
+	if x != nil {
+		return x.FullSpeed
+	}
+	return false
+}
+
+func (x *MetaScrubReport) GetRead() uint64 {
+	if x != nil {
+		return x.Read
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetQuarantine() string {
+	if x != nil {
+		return x.Quarantine
+	}
+	return ""
+}
+
+func (x *MetaScrubReport) GetRepairError() string {
+	if x != nil {
+		return x.RepairError
+	}
+	return ""
+}
+
+func (x *MetaScrubReport) GetReplaced() uint32 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetReplacedMs() int64 {
+	if x != nil {
+		return x.ReplacedMs
+	}
+	return 0
+}
+
+func (x *MetaScrubReport) GetReplacedWhy() string {
+	if x != nil {
+		return x.ReplacedWhy
+	}
+	return ""
+}
+
+type ComparedReplica struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Finding       uint32                 `protobuf:"varint,2,opt,name=finding,proto3" json:"finding,omitempty"` // a raftgroup.Finding
+	Why           string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ComparedReplica) Reset() {
+	*x = ComparedReplica{}
+	mi := &file_scrub_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ComparedReplica) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ComparedReplica) ProtoMessage() {}
+
+func (x *ComparedReplica) ProtoReflect() protoreflect.Message {
+	mi := &file_scrub_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ComparedReplica.ProtoReflect.Descriptor instead.
+func (*ComparedReplica) Descriptor() ([]byte, []int) {
+	return file_scrub_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ComparedReplica) GetNode() uint32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *ComparedReplica) GetFinding() uint32 {
+	if x != nil {
+		return x.Finding
+	}
+	return 0
+}
+
+func (x *ComparedReplica) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
 var File_scrub_proto protoreflect.FileDescriptor
 
 const file_scrub_proto_rawDesc = "" +
@@ -476,7 +850,7 @@ const file_scrub_proto_rawDesc = "" +
 	"\fScrubRequest\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x1d\n" +
 	"\n" +
-	"full_speed\x18\x02 \x01(\bR\tfullSpeed\"\xdd\x03\n" +
+	"full_speed\x18\x02 \x01(\bR\tfullSpeed\"\x92\x04\n" +
 	"\vScrubReport\x12\x1f\n" +
 	"\vinterval_ms\x18\x01 \x01(\x03R\n" +
 	"intervalMs\x12\x19\n" +
@@ -498,7 +872,8 @@ const file_scrub_proto_rawDesc = "" +
 	"\n" +
 	"comparison\x18\x0e \x01(\v2\x17.cairn.ComparisonReportR\n" +
 	"comparison\x12%\n" +
-	"\x04mend\x18\x0f \x01(\v2\x11.cairn.MendReportR\x04mend\"\xa6\x01\n" +
+	"\x04mend\x18\x0f \x01(\v2\x11.cairn.MendReportR\x04mend\x123\n" +
+	"\ajournal\x18\x10 \x01(\v2\x19.cairn.JournalScrubReportR\ajournal\"\xa6\x01\n" +
 	"\rFindingReport\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\asegment\x18\x02 \x01(\tR\asegment\x12\x16\n" +
@@ -519,7 +894,53 @@ const file_scrub_proto_rawDesc = "" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x12\n" +
 	"\x04lost\x18\x03 \x01(\x04R\x04lost\x12\x1d\n" +
 	"\n" +
-	"lost_blobs\x18\x04 \x03(\tR\tlostBlobsB\rZ\vcairn/protob\x06proto3"
+	"lost_blobs\x18\x04 \x03(\tR\tlostBlobs\"\xd5\x02\n" +
+	"\x12JournalScrubReport\x12\x18\n" +
+	"\arunning\x18\x01 \x01(\bR\arunning\x12\x1d\n" +
+	"\n" +
+	"full_speed\x18\x02 \x01(\bR\tfullSpeed\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\x04R\x04done\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\x12!\n" +
+	"\fcompleted_ms\x18\x05 \x01(\x03R\vcompletedMs\x12\x14\n" +
+	"\x05error\x18\x06 \x01(\tR\x05error\x12\x14\n" +
+	"\x05found\x18\a \x01(\rR\x05found\x12\x19\n" +
+	"\bfound_ms\x18\b \x01(\x03R\afoundMs\x12\x12\n" +
+	"\x04last\x18\t \x01(\tR\x04last\x12\x18\n" +
+	"\adamaged\x18\n" +
+	" \x01(\rR\adamaged\x12\x1e\n" +
+	"\n" +
+	"unrepaired\x18\v \x01(\rR\n" +
+	"unrepaired\x12\x10\n" +
+	"\x03why\x18\f \x01(\tR\x03why\x12\x12\n" +
+	"\x04lost\x18\r \x03(\tR\x04lost\"\x86\x04\n" +
+	"\x0fMetaScrubReport\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\rR\x05group\x12\x1f\n" +
+	"\vinterval_ms\x18\x02 \x01(\x03R\n" +
+	"intervalMs\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x1f\n" +
+	"\vcompared_ms\x18\x04 \x01(\x03R\n" +
+	"comparedMs\x12!\n" +
+	"\fcompleted_ms\x18\x05 \x01(\x03R\vcompletedMs\x122\n" +
+	"\breplicas\x18\x06 \x03(\v2\x16.cairn.ComparedReplicaR\breplicas\x12\x16\n" +
+	"\x06wanted\x18\a \x01(\x04R\x06wanted\x12\"\n" +
+	"\rwanted_for_ms\x18\b \x01(\x03R\vwantedForMs\x12\x1c\n" +
+	"\tcomparing\x18\t \x01(\bR\tcomparing\x12\x1d\n" +
+	"\n" +
+	"full_speed\x18\n" +
+	" \x01(\bR\tfullSpeed\x12\x12\n" +
+	"\x04read\x18\v \x01(\x04R\x04read\x12\x1e\n" +
+	"\n" +
+	"quarantine\x18\f \x01(\tR\n" +
+	"quarantine\x12!\n" +
+	"\frepair_error\x18\r \x01(\tR\vrepairError\x12\x1a\n" +
+	"\breplaced\x18\x0e \x01(\rR\breplaced\x12\x1f\n" +
+	"\vreplaced_ms\x18\x0f \x01(\x03R\n" +
+	"replacedMs\x12!\n" +
+	"\freplaced_why\x18\x10 \x01(\tR\vreplacedWhy\"Q\n" +
+	"\x0fComparedReplica\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\rR\x04node\x12\x18\n" +
+	"\afinding\x18\x02 \x01(\rR\afinding\x12\x10\n" +
+	"\x03why\x18\x03 \x01(\tR\x03whyB\rZ\vcairn/protob\x06proto3"
 
 var (
 	file_scrub_proto_rawDescOnce sync.Once
@@ -533,23 +954,28 @@ func file_scrub_proto_rawDescGZIP() []byte {
 	return file_scrub_proto_rawDescData
 }
 
-var file_scrub_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_scrub_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_scrub_proto_goTypes = []any{
-	(*ScrubRequest)(nil),     // 0: cairn.ScrubRequest
-	(*ScrubReport)(nil),      // 1: cairn.ScrubReport
-	(*FindingReport)(nil),    // 2: cairn.FindingReport
-	(*ComparisonReport)(nil), // 3: cairn.ComparisonReport
-	(*MendReport)(nil),       // 4: cairn.MendReport
+	(*ScrubRequest)(nil),       // 0: cairn.ScrubRequest
+	(*ScrubReport)(nil),        // 1: cairn.ScrubReport
+	(*FindingReport)(nil),      // 2: cairn.FindingReport
+	(*ComparisonReport)(nil),   // 3: cairn.ComparisonReport
+	(*MendReport)(nil),         // 4: cairn.MendReport
+	(*JournalScrubReport)(nil), // 5: cairn.JournalScrubReport
+	(*MetaScrubReport)(nil),    // 6: cairn.MetaScrubReport
+	(*ComparedReplica)(nil),    // 7: cairn.ComparedReplica
 }
 var file_scrub_proto_depIdxs = []int32{
 	2, // 0: cairn.ScrubReport.findings:type_name -> cairn.FindingReport
 	3, // 1: cairn.ScrubReport.comparison:type_name -> cairn.ComparisonReport
 	4, // 2: cairn.ScrubReport.mend:type_name -> cairn.MendReport
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	5, // 3: cairn.ScrubReport.journal:type_name -> cairn.JournalScrubReport
+	7, // 4: cairn.MetaScrubReport.replicas:type_name -> cairn.ComparedReplica
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_scrub_proto_init() }
@@ -563,7 +989,7 @@ func file_scrub_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_scrub_proto_rawDesc), len(file_scrub_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -66,6 +66,28 @@ func scrubNotes(s health.Scrub, now time.Time) (notes []string) {
 	if s.Comparison.Waits != "" {
 		notes = append(notes, "comparison waits: "+s.Comparison.Waits)
 	}
+	if s.Journal != nil {
+		notes = append(notes, journalScrubNotes(s.Journal, now)...)
+	}
+	return notes
+}
+
+func journalScrubNotes(j *health.JournalScrub, now time.Time) (notes []string) {
+	if j.Running && j.Total > 0 {
+		notes = append(notes, fmt.Sprintf("journal: verified %s of %s", size(j.Done), size(j.Total)))
+	}
+	if j.Found > 0 {
+		notes = append(notes, fmt.Sprintf("journal: %d found, %d not repaired yet; last %s: %s", j.Found, j.Damaged, ago(now, j.FoundAt), j.Last))
+	}
+	for _, volume := range j.Lost {
+		notes = append(notes, "lost: recent writes of "+volume)
+	}
+	if j.Why != "" {
+		notes = append(notes, "journal repair waits: "+j.Why)
+	}
+	if j.Waits != "" {
+		notes = append(notes, "journal check waits: "+j.Waits)
+	}
 	return notes
 }
 
@@ -74,6 +96,10 @@ func scrubProgress(all []health.Scrub) string {
 	var sum health.Scrub
 	for _, s := range all {
 		sum.Bad += s.Bad
+		if j := s.Journal; j != nil {
+			sum.Bad += uint64(j.Damaged)
+			sum.Done, sum.Total = sum.Done+j.Done, sum.Total+j.Total
+		}
 		sum.Comparison.Done += s.Comparison.Done
 		sum.Comparison.Total += s.Comparison.Total
 		if s.State == health.ScrubFullSpeed || s.State == health.ScrubIdle {

@@ -25,9 +25,17 @@ func (s *Server) scrubs(r *http.Request) (any, error) {
 	return f.Scrubs(), nil
 }
 
+func (s *Server) metadataScrubs(r *http.Request) (any, error) {
+	f, err := s.facts(r)
+	if err != nil {
+		return nil, err
+	}
+	return f.MetadataScrubs(), nil
+}
+
 // ScrubSpeed is the request of POST /v1/scrub; see [scrub.SetSpeed].
 type ScrubSpeed struct {
-	Disks     []placement.DiskID `json:"disks"` // none: all
+	Disks     []placement.DiskID `json:"disks"` // none: all, and the metadata
 	FullSpeed bool               `json:"full_speed"`
 }
 
@@ -66,6 +74,12 @@ func (s *Server) setScrubSpeed(r *http.Request) (any, error) {
 			}
 		})
 	}
+	if len(body.Disks) == 0 {
+		for _, row := range n.Root().View().Nodes() {
+			// A node that cannot be asked shows as a replica that was not compared.
+			wg.Go(func() { _ = scrub.SetMetadataSpeed(ctx, n.Fabric(), placement.NodeID(row.Id), body.FullSpeed) })
+		}
+	}
 	wg.Wait()
 	return answers, nil
 }
@@ -90,15 +104,27 @@ var (
 	descScrubbed   = prometheus.NewDesc("cairn_scrub_completed_timestamp_seconds", "When the disk was last checked completely.", []string{"disk", "node", "check"}, nil)
 	descFindings   = prometheus.NewDesc("cairn_disk_findings_total", "Damage found on the disk.", []string{"disk", "node"}, nil)
 	descBadShards  = prometheus.NewDesc("cairn_disk_bad_shards", "Damaged or missing shards that are not replaced.", []string{"disk", "node", "state"}, nil)
+
+	descBadJournal  = prometheus.NewDesc("cairn_journal_damaged_ranges", "Damaged ranges of records in the disk's journal that are not repaired.", []string{"disk", "node"}, nil)
+	descCompared    = prometheus.NewDesc("cairn_metadata_scrub_completed_timestamp_seconds", "When all replicas of the group were last compared.", []string{"group"}, nil)
+	descBadReplicas = prometheus.NewDesc("cairn_metadata_damaged_replicas", "Replicas of the group that differ or are unreadable, and are not replaced.", []string{"group"}, nil)
 )
 
-func emitScrubs(all []health.Scrub, gauge emit, ch chan<- prometheus.Metric) {
-	unix := func(t *time.Time) float64 {
-		if t == nil {
-			return 0
-		}
-		return float64(t.Unix())
+func unixOrZero(t *time.Time) float64 {
+	if t == nil {
+		return 0
 	}
+	return float64(t.Unix())
+}
+
+func emitMetadataScrubs(all []health.MetadataScrub, gauge emit) {
+	for _, s := range all {
+		gauge(descCompared, unixOrZero(s.Completed), s.Name)
+		gauge(descBadReplicas, float64(s.Damaged()), s.Name)
+	}
+}
+
+func emitScrubs(all []health.Scrub, gauge emit, ch chan<- prometheus.Metric) {
 	for _, s := range all {
 		if s.State == health.ScrubUnknown {
 			continue
@@ -106,10 +132,14 @@ func emitScrubs(all []health.Scrub, gauge emit, ch chan<- prometheus.Metric) {
 		disk := fmt.Sprintf("%d", s.Disk)
 		gauge(descScrubBytes, float64(s.Done), disk, s.Node, "done")
 		gauge(descScrubBytes, float64(s.Total-s.Done), disk, s.Node, "left")
-		gauge(descScrubbed, unix(s.Completed), disk, s.Node, "pass")
-		gauge(descScrubbed, unix(s.Comparison.Completed), disk, s.Node, "comparison")
+		gauge(descScrubbed, unixOrZero(s.Completed), disk, s.Node, "pass")
+		gauge(descScrubbed, unixOrZero(s.Comparison.Completed), disk, s.Node, "comparison")
 		gauge(descBadShards, float64(s.Bad-s.Lost), disk, s.Node, "waiting")
 		gauge(descBadShards, float64(s.Lost), disk, s.Node, "lost")
+		if j := s.Journal; j != nil {
+			gauge(descScrubbed, unixOrZero(j.Completed), disk, s.Node, "journal")
+			gauge(descBadJournal, float64(j.Damaged), disk, s.Node)
+		}
 		ch <- prometheus.MustNewConstMetric(descFindings, prometheus.CounterValue, float64(s.Found), disk, s.Node)
 	}
 }

@@ -19,7 +19,7 @@ func okDamage(*view) string { return "no disk that reports has found damage in t
 
 func findDamage(v *view) []Condition {
 	all := v.Scrubs()
-	out := findLosses(all)
+	out := slices.Concat(findLosses(all), findJournalDamage(all, v.Now), findReplicaDamage(v))
 	for _, s := range all {
 		c := Condition{Affected: []string{s.Name()}, Next: "nothing, if it happens once; replace a disk that does it again; `cairn scrub` lists the findings"}
 		last := ""
@@ -66,6 +66,7 @@ func findLosses(all []Scrub) []Condition {
 func okScrub(*view) string { return "no disk that reports is overdue with its pass or its comparison" }
 
 func findScrub(v *view) (out []Condition) {
+	out = findMetadataOverdue(v)
 	var unread, uncompared []string
 	for _, s := range v.Scrubs() {
 		if s.Began != nil && seconds(v.Now.Sub(*s.Began)) > overdueAfter*s.Interval {

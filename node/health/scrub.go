@@ -37,7 +37,8 @@ type Scrub struct {
 	Rate      float64    `json:"bytes_per_s"`      // rests included
 	Left      []Seconds  `json:"left_s,omitempty"` // from, to
 
-	Comparison Comparison `json:"comparison"`
+	Comparison Comparison    `json:"comparison"`
+	Journal    *JournalScrub `json:"journal,omitempty"` // absent if the disk has no open journal
 
 	Found     uint32    `json:"found"`           // ever
 	Findings  []Finding `json:"findings"`        // the newest, in order
@@ -101,6 +102,7 @@ func (f *Facts) Scrubs() []Scrub {
 				s.setPass(d.Scrub, f.Now)
 				s.setDamage(d)
 				s.Comparison = comparisonOf(d.Scrub.Comparison, node.StartedMs)
+				s.Journal = journalScrubOf(d.Scrub.Journal)
 			}
 		}
 		all = append(all, s)

@@ -1,7 +1,8 @@
 // Package scrub looks for damage that no reader has met: it has every disk of a node
 // read what it holds, and compare its index with those of the other holders. It repairs
-// nothing. What it finds becomes a mark on the disk, as after a failed read; package
-// fill replaces marked shards, and package health counts them.
+// no shard. What it finds becomes a mark on the disk, as after a failed read; package
+// fill replaces marked shards, and package health counts them. It also verifies and
+// repairs the disks' journals, and schedules the comparisons of metadata replicas.
 //
 // # Passes
 //
@@ -30,4 +31,20 @@
 // A group whose comparison was not complete is tried again within an hour. Nothing but the
 // marks is stored: all groups are compared a minute after a restart, as the disk may have
 // come back as an older image of itself.
+//
+// # Journals
+//
+// A minute after the start and then once an interval, each disk verifies the records in
+// its journal. For a damaged range it looks up the segment's other holders in the
+// metadata, reads the records there, and writes them again. No volume owner is involved:
+// an LSN means one record in a segment. If that fails, the metadata says whether the
+// records are flushed. If so, the damage is harmless and goes with the segment; if not, it
+// is reported and tried again every few seconds, and is a loss if every other holder has
+// answered without a good copy.
+//
+// # Metadata
+//
+// A node compares the groups that it leads, one at a time, when the interval has passed
+// since the last comparison, when one is requested, and with a backoff after one that was
+// not clean. Package raftgroup has the protocol and the repair.
 package scrub

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -13,7 +14,9 @@ import (
 	"cairn/node/data"
 	"cairn/node/fabric"
 	"cairn/node/fill"
+	"cairn/node/journal"
 	"cairn/node/meta"
+	"cairn/node/raftgroup"
 	"cairn/node/root"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -29,9 +32,19 @@ type Config struct {
 	Root     *root.Client
 	Filler   *fill.Filler
 	Rows     *meta.Client
+	Logger   *slog.Logger
+
+	Journals *journal.Server // of the node's disks
+	Logs     store.Journals  // of the cluster
+	Needs    NeedsFunc
+
+	Host   *raftgroup.Host
+	Groups func() []*raftgroup.Group // the node's replicas
+	Clock  func() time.Time          // the one that Host has
 }
 
-// Scrubber scrubs the disks of a node. It owns two goroutines for each.
+// Scrubber scrubs the disks and the metadata of a node. It owns three goroutines for each
+// disk, and one that schedules the comparisons of the groups that the node leads.
 type Scrubber struct {
 	cfg    Config
 	mu     sync.Mutex
@@ -44,6 +57,7 @@ type Scrubber struct {
 type jobs struct {
 	reader   *reader
 	comparer *comparer
+	journal  *journalScrub
 	stop     context.CancelFunc
 }
 
@@ -52,6 +66,7 @@ func Start(cfg Config) *Scrubber {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Scrubber{cfg: cfg, disks: map[placement.DiskID]jobs{}, life: ctx, cancel: cancel}
 	s.Refresh()
+	s.done.Go(func() { newMetadataScrub(cfg).run(ctx) })
 	return s
 }
 
@@ -71,10 +86,11 @@ func (s *Scrubber) Refresh() {
 			continue
 		}
 		ctx, stop := context.WithCancel(s.life)
-		j := jobs{newReader(d, s.cfg.Interval, s.cfg.Filler.Mend), newComparer(s.cfg, id, d), stop}
+		j := jobs{newReader(d, s.cfg.Interval, s.cfg.Filler.Mend), newComparer(s.cfg, id, d), newJournalScrub(s.cfg, id), stop}
 		s.disks[id] = j
 		s.done.Go(func() { j.reader.run(ctx) })
 		s.done.Go(func() { j.comparer.run(ctx) })
+		s.done.Go(func() { j.journal.run(ctx) })
 	}
 }
 
@@ -103,6 +119,7 @@ func (s *Scrubber) Report(id placement.DiskID) *pb.ScrubReport {
 	d := j.comparer.disk
 	r := j.reader.report()
 	r.Comparison, r.Mend, r.Found = j.comparer.report(), s.cfg.Filler.Unmended(id), d.Found()
+	r.Journal = j.journal.report()
 	findings, _, err := d.Findings(r.Found - min(r.Found, reportedFindings))
 	if err != nil {
 		r.Error = err.Error()
@@ -121,8 +138,11 @@ func (s *Scrubber) Report(id placement.DiskID) *pb.ScrubReport {
 // MethodSetSpeed begins a pass at full speed and a comparison, or returns to the pace.
 const MethodSetSpeed fabric.Method = 0x0490
 
-// Serve registers the call that [SetSpeed] makes.
-func (s *Scrubber) Serve(f fabric.Fabric) { f.Handle(MethodSetSpeed, s.setSpeed) }
+// Serve registers the calls that [SetSpeed] and [SetMetadataSpeed] make.
+func (s *Scrubber) Serve(f fabric.Fabric) {
+	f.Handle(MethodSetSpeed, s.setSpeed)
+	f.Handle(MethodSetMetadataSpeed, s.setMetadataSpeed)
+}
 
 func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
 	var r pb.ScrubRequest
@@ -139,11 +159,12 @@ func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, req *fabric.Messag
 	if r.FullSpeed {
 		j.comparer.ask()
 	}
+	j.journal.setSpeed(r.FullSpeed)
 	return &fabric.Message{}, nil
 }
 
-// SetSpeed has a disk begin a new pass at full speed, and a comparison; or, without full,
-// go on at its usual pace. Reports show it once the call has returned.
+// SetSpeed has a disk begin new passes over its shards and its journal at full speed, and
+// a comparison; or, without full, go on at its usual pace. Reports show it once the call has returned.
 func SetSpeed(ctx context.Context, f fabric.Fabric, to placement.NodeID, d placement.DiskID, full bool) error {
 	head, err := proto.Marshal(&pb.ScrubRequest{Disk: uint32(d), FullSpeed: full})
 	if err != nil {

@@ -1,0 +1,78 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	pb "cairn/proto"
+)
+
+// JournalScrub is the check of a disk's journal, since its node started.
+type JournalScrub struct {
+	Running   bool       `json:"running"`
+	FullSpeed bool       `json:"full_speed"`
+	Done      uint64     `json:"done_bytes"`
+	Total     uint64     `json:"total_bytes"`
+	Completed *time.Time `json:"completed,omitempty"`
+	Waits     string     `json:"waits,omitempty"` // why the last pass did not reach its end
+
+	Found      uint32     `json:"found"`              // damaged ranges of records
+	FoundAt    *time.Time `json:"found_at,omitempty"` // the newest
+	Last       string     `json:"last,omitempty"`     // what and where that is
+	Damaged    uint32     `json:"damaged"`            // not repaired yet
+	Unrepaired uint32     `json:"unrepaired"`         // of those, tried in vain
+	Why        string     `json:"why,omitempty"`      // of one of them
+	Lost       []string   `json:"lost_volumes,omitempty"`
+}
+
+func journalScrubOf(r *pb.JournalScrubReport) *JournalScrub {
+	if r == nil {
+		return nil
+	}
+	return &JournalScrub{
+		Running: r.Running, FullSpeed: r.FullSpeed, Done: min(r.Done, r.Total), Total: r.Total, Completed: timeOfMs(r.CompletedMs),
+		Waits: r.Error, Found: r.Found, FoundAt: timeOfMs(r.FoundMs), Last: r.Last,
+		Damaged: r.Damaged, Unrepaired: r.Unrepaired, Why: r.Why, Lost: r.Lost,
+	}
+}
+
+func findJournalDamage(all []Scrub, now time.Time) (out []Condition) {
+	var lostOn, volumes []string
+	for _, s := range all {
+		j := s.Journal
+		if j == nil || j.FoundAt == nil {
+			continue
+		}
+		if len(j.Lost) > 0 {
+			lostOn, volumes = append(lostOn, s.Name()), append(volumes, j.Lost...)
+		}
+		c := Condition{
+			Severity: Warning, Since: j.FoundAt, Affected: []string{s.Name()},
+			Next: "nothing, if it happens once; replace a disk that does it again; `cairn scrub` has the details",
+		}
+		switch {
+		case j.Damaged > 0:
+			c.Name = "journal-damaged"
+			c.What = fmt.Sprintf("the journal of %s has %s of records to be repaired; last: %s", s.Name(), counted(int(j.Damaged), "range"), j.Last)
+			if j.Unrepaired > 0 {
+				c.Next = "a repair has failed and is tried again; `cairn scrub` says why"
+			}
+		case now.Sub(*j.FoundAt) < damageRemembered:
+			c.Name, c.Later = "damage-found", true
+			c.What = fmt.Sprintf("the journal of %s has had %s, and nothing waits for repair; last: %s", s.Name(), counted(int(j.Found), "finding"), j.Last)
+		default:
+			continue
+		}
+		out = append(out, c)
+	}
+	if len(lostOn) == 0 {
+		return out
+	}
+	slices.Sort(volumes)
+	return append(out, Condition{
+		Name: "journal-lost", Severity: Critical, Stops: true, Affected: lostOn,
+		What: "no journal has a good copy of recent writes to " + list(slices.Compact(volumes)),
+		Next: "do not restart a gateway that serves such a volume: it flushes them from memory; if none does, restore the volume from a snapshot, or delete it",
+	})
+}

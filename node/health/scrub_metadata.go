@@ -1,0 +1,252 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/node/raftgroup"
+	pb "cairn/proto"
+)
+
+// MetadataScrub is the comparison of the replicas of one Raft group.
+type MetadataScrub struct {
+	Group uint32     `json:"group"`
+	Name  string     `json:"name"`
+	State ScrubState `json:"state"`
+	Waits string     `json:"waits,omitempty"`
+
+	Interval  Seconds        `json:"interval_s"`
+	Read      uint64         `json:"read_bytes"`          // by all replicas, in the comparison under way
+	Index     uint64         `json:"index"`               // of the log, at the newest comparison; 0 for none
+	Compared  *time.Time     `json:"compared,omitempty"`  // the newest comparison
+	Completed *time.Time     `json:"completed,omitempty"` // the last that left out no replica
+	Replicas  []ReplicaScrub `json:"replicas"`
+
+	owed *time.Time // Completed, or else the start of the node that has run longest
+}
+
+// ReplicaScrubState is what is known of the rows of a replica.
+type ReplicaScrubState string
+
+// The states.
+const (
+	ReplicaUnchecked  ReplicaScrubState = "unchecked" // there was no comparison since it joined
+	ReplicaLeftOut    ReplicaScrubState = "left-out"  // it was down or behind
+	ReplicaEqual      ReplicaScrubState = "equal"
+	ReplicaReplaced   ReplicaScrubState = "replaced"   // since the newest comparison
+	ReplicaReplacing  ReplicaScrubState = "replacing"  // damaged, and out of service
+	ReplicaDiffers    ReplicaScrubState = "differs"    // from the majority, and still in service
+	ReplicaUnreadable ReplicaScrubState = "unreadable" // and still in service
+	ReplicaDisputed   ReplicaScrubState = "disputed"   // hashes differ, and none has a majority
+)
+
+// ReplicaScrub is one replica in a [MetadataScrub].
+type ReplicaScrub struct {
+	Node  string            `json:"node"`
+	State ReplicaScrubState `json:"state"`
+	Why   string            `json:"why,omitempty"`
+	Waits string            `json:"waits,omitempty"` // why its rows cannot be replaced
+
+	Replaced    uint32     `json:"replaced"` // how often its rows were
+	ReplacedAt  *time.Time `json:"replaced_at,omitempty"`
+	ReplacedWhy string     `json:"replaced_why,omitempty"`
+}
+
+// Damaged counts the replicas whose rows are, or may be, wrong or unreadable.
+func (s *MetadataScrub) Damaged() (n int) {
+	for _, r := range s.Replicas {
+		switch r.State {
+		case ReplicaReplacing, ReplicaDiffers, ReplicaUnreadable, ReplicaDisputed:
+			n++
+		}
+	}
+	return n
+}
+
+// leaderWait is how long a requested comparison may wait for a leader before it is blocked.
+const leaderWait = 30 * time.Second
+
+// MetadataScrubs describes every Raft group, whether its replicas report or not.
+func (f *Facts) MetadataScrubs() []MetadataScrub {
+	all := []MetadataScrub{}
+	for _, row := range f.Groups {
+		all = append(all, f.metadataScrub(row))
+	}
+	return all
+}
+
+func (f *Facts) metadataScrub(row *pb.GroupRow) MetadataScrub {
+	s := MetadataScrub{
+		Group: row.Id, Name: GroupName(row.Id), Replicas: []ReplicaScrub{},
+		State: ScrubUnknown, Waits: "no report, until one of its nodes is up",
+	}
+	var newest *pb.MetaScrubReport
+	var reports []*pb.MetaScrubReport
+	for _, m := range row.Members {
+		r := f.metaScrubOf(m.Node, row.Id)
+		if r == nil {
+			continue
+		}
+		// The leader's copy, or a later one, says which replicas have confirmed a quarantine.
+		if reports = append(reports, r); newest == nil || cmp.Or(cmp.Compare(r.Index, newest.Index), cmp.Compare(quarantines(r), quarantines(newest))) > 0 {
+			newest = r
+		}
+		if started := timeOfMs(f.ReportOf(m.Node).StartedMs); s.owed == nil || started != nil && started.Before(*s.owed) {
+			s.owed = started
+		}
+	}
+	for _, m := range row.Members {
+		s.Replicas = append(s.Replicas, f.replicaScrub(m.Node, f.metaScrubOf(m.Node, row.Id), newest))
+	}
+	if newest == nil {
+		return s
+	}
+	s.Interval, s.Index = Seconds(newest.IntervalMs)/1000, newest.Index
+	s.Compared, s.Completed = timeOfMs(newest.ComparedMs), timeOfMs(newest.CompletedMs)
+	s.owed = cmp.Or(s.Completed, s.owed)
+	s.State, s.Waits = ScrubIdle, "the first comparison is due soon"
+	if slices.ContainsFunc(newest.Replicas, func(c *pb.ComparedReplica) bool { return raftgroup.Finding(c.Finding) != raftgroup.Equal }) {
+		s.Waits = "repeated within an hour, once all replicas answer"
+	} else if s.Compared != nil {
+		s.Waits = "the next comparison is due in " + max(s.Interval-seconds(f.Now.Sub(*s.Compared)), 0).Rough()
+	}
+	g := f.group(row)
+	for _, r := range reports {
+		if r.Comparing {
+			s.Read = r.Read
+		}
+		switch requested := r.Wanted > newest.Index; {
+		case !requested && !r.Comparing:
+		case !g.Quorum || g.Leader == "" && r.WantedForMs > leaderWait.Milliseconds():
+			s.State, s.Waits = ScrubBlocked, "the group has no leader"
+			return s
+		case r.FullSpeed:
+			s.State, s.Waits = ScrubFullSpeed, ""
+		case s.State == ScrubIdle:
+			s.State, s.Waits = ScrubPaced, ""
+		}
+	}
+	return s
+}
+
+func quarantines(r *pb.MetaScrubReport) (n int) {
+	for _, c := range r.Replicas {
+		if raftgroup.Finding(c.Finding) == raftgroup.Quarantined {
+			n++
+		}
+	}
+	return n
+}
+
+func (f *Facts) metaScrubOf(node, group uint32) *pb.MetaScrubReport {
+	for _, r := range f.ReportOf(node).GetMetaScrubs() {
+		if r.Group == group {
+			return r
+		}
+	}
+	return nil
+}
+
+// replicaScrub combines a replica's own report, which may be nil, with the group's newest
+// comparison.
+func (f *Facts) replicaScrub(node uint32, own, newest *pb.MetaScrubReport) ReplicaScrub {
+	r := ReplicaScrub{
+		Node: f.nodeName(node), State: ReplicaUnchecked,
+		Replaced: own.GetReplaced(), ReplacedAt: timeOfMs(own.GetReplacedMs()), ReplacedWhy: own.GetReplacedWhy(),
+	}
+	if own.GetQuarantine() != "" {
+		r.State, r.Why, r.Waits = ReplicaReplacing, own.Quarantine, own.RepairError
+		return r
+	}
+	for _, c := range newest.GetReplicas() {
+		if c.Node != node {
+			continue
+		}
+		r.Why = c.Why
+		switch raftgroup.Finding(c.Finding) {
+		case raftgroup.Equal:
+			r.State = ReplicaEqual
+		case raftgroup.Differs:
+			r.State = ReplicaDiffers
+		case raftgroup.Disputed:
+			r.State = ReplicaDisputed
+		case raftgroup.Unreadable:
+			r.State = ReplicaUnreadable
+		case raftgroup.Quarantined:
+			switch {
+			case own == nil:
+				r.State, r.Waits = ReplicaReplacing, "its node does not report"
+			case own.Index < newest.Index: // its report is older than the verdict
+				r.State = ReplicaReplacing
+			default:
+				r.State, r.Why = ReplicaReplaced, ""
+			}
+		default:
+			r.State = ReplicaLeftOut
+		}
+	}
+	return r
+}
+
+// findReplicaDamage names the replicas that are damaged, or were lately.
+func findReplicaDamage(v *view) (out []Condition) {
+	const rejoin = "stop that node, move its metadata directory away and start it: it rejoins empty and is filled from the others"
+	for _, s := range v.MetadataScrubs() {
+		var disputed []string
+		for _, r := range s.Replicas {
+			what := fmt.Sprintf("the replica of %s on %s ", s.Name, r.Node)
+			c := Condition{Name: "replica-damaged", Severity: Critical, Since: s.Compared, Affected: []string{r.Node}}
+			switch {
+			case r.State == ReplicaDisputed:
+				disputed = append(disputed, r.Node)
+				continue
+			case r.State == ReplicaReplacing:
+				c.Severity, c.Since, c.What = Warning, nil, what+"is being replaced: "+r.Why
+				c.Next = "nothing: it gets the rows of a good replica by itself; check the disk it is on"
+				if r.Waits != "" {
+					c.Next = "the repair has failed and is tried again: " + r.Waits
+				}
+			case r.State == ReplicaDiffers || r.State == ReplicaUnreadable:
+				c.What = what + "is damaged and is still in service: " + r.Why
+				c.Next = "bring all nodes of the group up and run `cairn scrub start`"
+				if !slices.ContainsFunc(s.Replicas, func(o ReplicaScrub) bool { return o.State != ReplicaUnreadable }) {
+					c.Next = "no replica can read all its rows: copy out what can be read, and see `cairn restore --help`"
+				}
+			case r.ReplacedAt != nil && v.Now.Sub(*r.ReplacedAt) < damageRemembered:
+				c.Name, c.Severity, c.Later, c.Since = "damage-found", Warning, true, r.ReplacedAt
+				c.What = what + "was replaced: " + r.ReplacedWhy
+				c.Next = "nothing, if it happens once; if it happens again, check the node's memory and its metadata disk"
+			default:
+				continue
+			}
+			out = append(out, c)
+		}
+		if len(disputed) > 0 {
+			out = append(out, Condition{
+				Name: "replicas-disagree", Severity: Critical, Since: s.Compared, Affected: disputed,
+				What: fmt.Sprintf("the replicas of %s on %s have different rows, and no majority says which are right", s.Name, list(disputed)),
+				Next: "bring all nodes of the group up and run `cairn scrub start`; if no majority is found then, decide which replica is wrong, " + rejoin,
+			})
+		}
+	}
+	return out
+}
+
+func findMetadataOverdue(v *view) []Condition {
+	var groups []string
+	for _, s := range v.MetadataScrubs() {
+		if s.owed != nil && seconds(v.Now.Sub(*s.owed)) > max(overdueAfter*s.Interval, seconds(time.Hour)) {
+			groups = append(groups, s.Name)
+		}
+	}
+	if len(groups) == 0 {
+		return nil
+	}
+	return []Condition{{
+		Name: "scrub-overdue", Severity: Warning, Later: true, Affected: groups,
+		What: "damage may lie unnoticed in " + list(groups) + ": not all replicas were compared within scrub_interval",
+		Next: "`cairn scrub metadata` says which replica was left out; `cairn scrub start` compares them now",
+	}}
+}

@@ -1,0 +1,142 @@
+package scrub
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"cairn/node/fabric"
+	"cairn/node/raftgroup"
+	"cairn/placement"
+	pb "cairn/proto"
+	"cairn/store"
+)
+
+const (
+	// firstComparison is how long a node runs before it compares a group that never was.
+	firstComparison = 10 * time.Minute
+	// A comparison that was not clean is repeated after retryAfter, then after twice as
+	// long each time, up to maxRetry.
+	maxRetry = time.Hour
+	// How often the schedule is looked at, and how often while a request waits for a leader.
+	idlePoll    = time.Minute
+	requestPoll = 500 * time.Millisecond
+)
+
+// metadataScrub compares the replicas of the groups that this node leads, one group at a
+// time. The schedule follows from the last comparison, which every replica stores, so it
+// survives restarts and changes of leader. All fields are owned by run.
+type metadataScrub struct {
+	cfg     Config
+	started time.Time
+	retries map[raftgroup.GroupID]time.Duration // the delay of the next repetition
+}
+
+func newMetadataScrub(cfg Config) *metadataScrub {
+	return &metadataScrub{cfg: cfg, started: time.Now(), retries: map[raftgroup.GroupID]time.Duration{}}
+}
+
+func (m *metadataScrub) run(ctx context.Context) {
+	for {
+		wait := min(idlePoll, m.cfg.Interval)
+		for _, g := range m.cfg.Groups() {
+			if g.IsLeader() && m.due(g) {
+				m.compare(ctx, g)
+			}
+			if st := g.ScrubStats(); st.Wanted != 0 && st.WantedFor < idlePoll {
+				wait = min(wait, requestPoll)
+			}
+		}
+		select {
+		case <-time.After(wait):
+		case <-m.cfg.Host.ComparisonRequests():
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (m *metadataScrub) due(g *raftgroup.Group) bool {
+	st := g.ScrubStats()
+	age := time.Duration(store.TimeOf(m.cfg.Clock())-st.Last.At) * time.Millisecond
+	switch {
+	case st.Wanted != 0:
+		return true
+	case st.Last.Index == 0:
+		return time.Since(m.started) >= min(firstComparison, m.cfg.Interval)
+	case age.Abs() >= m.cfg.Interval || age < -maxRetry: // a time in the future is that of a wrong clock
+		return true
+	}
+	// While a replica is away, repeating it would only read the others again.
+	return !st.Last.Clean() && age >= max(m.retries[g.ID()], retryAfter) && g.AllAnswer()
+}
+
+func (m *metadataScrub) compare(ctx context.Context, g *raftgroup.Group) {
+	c, err := g.Compare(ctx)
+	switch {
+	case err != nil:
+		m.cfg.Logger.Debug("the replicas were not compared; this is tried again", "group", g.ID(), "err", err)
+	case c.Clean():
+		delete(m.retries, g.ID())
+	default:
+		m.retries[g.ID()] = min(max(2*m.retries[g.ID()], retryAfter), maxRetry)
+	}
+	for _, r := range c.Replicas {
+		if r.Finding != raftgroup.Equal && r.Finding != raftgroup.NotCompared {
+			m.cfg.Logger.Error("damage found", "group", g.ID(), "replica", r.Node, "index", c.Index, "why", r.Why)
+		}
+	}
+}
+
+// MetadataReports describes the comparisons and repairs of a node's replicas.
+func MetadataReports(groups []*raftgroup.Group, interval time.Duration) (all []*pb.MetaScrubReport) {
+	for _, g := range groups {
+		st := g.ScrubStats()
+		r := &pb.MetaScrubReport{
+			Group: uint32(g.ID()), IntervalMs: interval.Milliseconds(),
+			Index: st.Last.Index, ComparedMs: int64(st.Last.At), CompletedMs: int64(st.Last.Completed),
+			Wanted: st.Wanted, WantedForMs: st.WantedFor.Milliseconds(), Comparing: st.Comparing, FullSpeed: st.FullSpeed, Read: st.Read,
+			Quarantine: st.Quarantine, Replaced: st.Replaced, ReplacedMs: int64(st.ReplacedAt), ReplacedWhy: st.ReplacedWhy,
+		}
+		if st.Stuck {
+			r.RepairError = text(st.ReplaceErr)
+		}
+		for _, c := range st.Last.Replicas {
+			r.Replicas = append(r.Replicas, &pb.ComparedReplica{Node: uint32(c.Node), Finding: uint32(c.Finding), Why: c.Why})
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+// MethodSetMetadataSpeed requests comparisons of a node's groups, or paces them.
+const MethodSetMetadataSpeed fabric.Method = 0x0491
+
+func (s *Scrubber) setMetadataSpeed(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var r pb.ScrubRequest
+	if err := proto.Unmarshal(req.Head, &r); err != nil {
+		return nil, store.Errorf(store.KindInvalid, "scrub", "%w", err)
+	}
+	for _, g := range s.cfg.Groups() {
+		if r.FullSpeed {
+			g.RequestComparison(true)
+		} else {
+			g.PaceComparison()
+		}
+	}
+	return &fabric.Message{}, nil
+}
+
+// SetMetadataSpeed requests a comparison at full speed of every group that a node has a
+// replica of; or, without full, slows those down. Call it for all nodes: a request is
+// carried out by whichever replica leads.
+func SetMetadataSpeed(ctx context.Context, f fabric.Fabric, to placement.NodeID, full bool) error {
+	head, err := proto.Marshal(&pb.ScrubRequest{FullSpeed: full})
+	if err != nil {
+		return err
+	}
+	msg, err := f.Call(ctx, to, MethodSetMetadataSpeed, &fabric.Message{Head: head})
+	msg.Release()
+	return err
+}
