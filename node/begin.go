@@ -84,7 +84,8 @@ func (n *Node) openClients(writer uint32) {
 	n.onClose(func() error { n.filler.Close(); return nil })
 	n.scrubber = scrub.Start(scrub.Config{
 		Interval: n.cfg.ScrubInterval, Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root,
-		Filler: n.filler, Rows: n.rows,
+		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.holders, Logs: n.logs, Needs: n.journalNeeds,
+		Host: n.host, Groups: n.Groups, Clock: n.opts.Clock,
 	})
 	n.scrubber.Serve(n.fabric)
 	n.onClose(func() error { n.scrubber.Close(); return nil })

@@ -5,6 +5,7 @@ import (
 	"cairn/node/fill"
 	"cairn/node/health"
 	"cairn/node/raftgroup"
+	"cairn/node/scrub"
 	"cairn/node/worker"
 	"cairn/placement"
 	pb "cairn/proto"
@@ -22,6 +23,7 @@ func (n *Node) serveReport() {
 			}
 			return n.scrubber.Report(d)
 		},
+		MetaScrubs: func() []*pb.MetaScrubReport { return scrub.MetadataReports(n.Groups(), n.cfg.ScrubInterval) },
 		Orphans: func() *pb.JobReport {
 			if !n.isReady() {
 				return nil

@@ -75,8 +75,9 @@ type ReportReply struct {
 	Fills         []*FillReport          `protobuf:"bytes,10,rep,name=fills,proto3" json:"fills,omitempty"`
 	UsedPgs       []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
 	Pace          *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
-	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                        // in placement groups; absent until the node is ready
-	ClusterMs     int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`  // its cluster time when it answered
+	MetaScrubs    []*MetaScrubReport     `protobuf:"bytes,30,rep,name=meta_scrubs,json=metaScrubs,proto3" json:"meta_scrubs,omitempty"`
+	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                       // in placement groups; absent until the node is ready
+	ClusterMs     int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"` // its cluster time when it answered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +192,13 @@ func (x *ReportReply) GetUsedPgs() []uint32 {
 func (x *ReportReply) GetPace() *PaceReport {
 	if x != nil {
 		return x.Pace
+	}
+	return nil
+}
+
+func (x *ReportReply) GetMetaScrubs() []*MetaScrubReport {
+	if x != nil {
+		return x.MetaScrubs
 	}
 	return nil
 }
@@ -954,7 +962,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xf6\x03\n" +
+	"\rReportRequest\"\xaf\x04\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -969,7 +977,9 @@ const file_health_proto_rawDesc = "" +
 	"\x05fills\x18\n" +
 	" \x03(\v2\x11.cairn.FillReportR\x05fills\x12\x19\n" +
 	"\bused_pgs\x18\v \x03(\rR\ausedPgs\x12%\n" +
-	"\x04pace\x18\f \x01(\v2\x11.cairn.PaceReportR\x04pace\x12*\n" +
+	"\x04pace\x18\f \x01(\v2\x11.cairn.PaceReportR\x04pace\x127\n" +
+	"\vmeta_scrubs\x18\x1e \x03(\v2\x16.cairn.MetaScrubReportR\n" +
+	"metaScrubs\x12*\n" +
 	"\aorphans\x18\x0e \x01(\v2\x10.cairn.JobReportR\aorphans\x12\x1d\n" +
 	"\n" +
 	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\"\x92\x02\n" +
@@ -1081,20 +1091,21 @@ func file_health_proto_rawDescGZIP() []byte {
 
 var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_health_proto_goTypes = []any{
-	(*ReportRequest)(nil), // 0: cairn.ReportRequest
-	(*ReportReply)(nil),   // 1: cairn.ReportReply
-	(*ReplicaReport)(nil), // 2: cairn.ReplicaReport
-	(*OwedReport)(nil),    // 3: cairn.OwedReport
-	(*FillReport)(nil),    // 4: cairn.FillReport
-	(*PaceReport)(nil),    // 5: cairn.PaceReport
-	(*DiskReport)(nil),    // 6: cairn.DiskReport
-	(*HostReport)(nil),    // 7: cairn.HostReport
-	(*ProcessReport)(nil), // 8: cairn.ProcessReport
-	nil,                   // 9: cairn.OwedReport.DebtsByLeftEntry
-	nil,                   // 10: cairn.OwedReport.HeldDeletesEntry
-	nil,                   // 11: cairn.OwedReport.DebtsByDiskEntry
-	(*JobReport)(nil),     // 12: cairn.JobReport
-	(*ScrubReport)(nil),   // 13: cairn.ScrubReport
+	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
+	(*ReportReply)(nil),     // 1: cairn.ReportReply
+	(*ReplicaReport)(nil),   // 2: cairn.ReplicaReport
+	(*OwedReport)(nil),      // 3: cairn.OwedReport
+	(*FillReport)(nil),      // 4: cairn.FillReport
+	(*PaceReport)(nil),      // 5: cairn.PaceReport
+	(*DiskReport)(nil),      // 6: cairn.DiskReport
+	(*HostReport)(nil),      // 7: cairn.HostReport
+	(*ProcessReport)(nil),   // 8: cairn.ProcessReport
+	nil,                     // 9: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 10: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 11: cairn.OwedReport.DebtsByDiskEntry
+	(*MetaScrubReport)(nil), // 12: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 13: cairn.JobReport
+	(*ScrubReport)(nil),     // 14: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
 	2,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
@@ -1103,20 +1114,21 @@ var file_health_proto_depIdxs = []int32{
 	8,  // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
 	4,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
 	5,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	12, // 6: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	3,  // 7: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	9,  // 8: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	10, // 9: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	12, // 10: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	12, // 11: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	11, // 12: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	13, // 13: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	12, // 14: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	12, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	13, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	3,  // 8: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	9,  // 9: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	10, // 10: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	13, // 11: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	13, // 12: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	11, // 13: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	14, // 14: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	13, // 15: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }

@@ -6,6 +6,7 @@
 //	GET    /v1/doctor                every check and what it found ([]health.CheckResult)
 //	GET    /v1/census                this node's part of a count of orphans (worker.Census); for test clusters
 //	GET    /v1/scrub                 each disk's pass and findings ([]health.Scrub)
+//	GET    /v1/scrub/metadata        each Raft group's comparison of replicas ([]health.MetadataScrub)
 //	POST   /v1/scrub                 begin passes at full speed, or pace them (ScrubSpeed → []ScrubAnswer)
 //	GET    /v1/plan                  how far the applied plan is (topology.Progress)
 //	POST   /v1/plan                  what a change would take (topology.Change → topology.Plan)

@@ -22,6 +22,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("GET /v1/doctor", answer(s.doctor))
 	m.HandleFunc("GET /v1/census", answer(s.census))
 	m.HandleFunc("GET /v1/scrub", answer(s.scrubs))
+	m.HandleFunc("GET /v1/scrub/metadata", answer(s.metadataScrubs))
 	m.HandleFunc("POST /v1/scrub", answer(s.setScrubSpeed))
 	m.HandleFunc("GET /v1/plan", answer(s.planProgress))
 	m.HandleFunc("POST /v1/plan", answer(s.plan(false)))

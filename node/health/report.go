@@ -45,6 +45,8 @@ type Source struct {
 	Orphans func() *pb.JobReport
 	Scrub   func(placement.DiskID) *pb.ScrubReport
 	View    *root.View
+
+	MetaScrubs func() []*pb.MetaScrubReport
 }
 
 // Serve registers the call that reports s.
@@ -62,6 +64,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(), Pace: s.Pace(), Orphans: s.Orphans(),
 	}
 	r.Process.LogFsyncs, r.Process.LogWritten = s.Host.LogWrites()
+	r.MetaScrubs = s.MetaScrubs()
 	owed := s.Owed()
 	for _, g := range s.Groups() {
 		r.Replicas = append(r.Replicas, replicaReport(g, owed))

@@ -80,6 +80,23 @@
 // flush in 3 comes first because tables that outlive the deletion below them
 // would mix the snapshot with rows of the past.
 //
+// # Comparing replicas
+//
+// [Group.Compare] logs an entry without commands. Each replica ends its batch there and
+// keeps a Pebble snapshot. When the leader asks, it hashes the snapshot's stream on a
+// goroutine of its own, and verifies the tables that overlap the group. A hash that more
+// than half of the voters share is right; voters without usable rows do not count.
+//
+// A replica that differs or cannot read is quarantined (quarantine.go) and replaces its
+// rows. Raft's own InstallSnapshot is not used, because it discards the log, and with it
+// entries that the replica has acknowledged. (1) The quarantine is synced in the Raft log.
+// From then on entries are stored but not applied, so the log is not cut. (2) The stream of
+// a good replica, no older than the damaged rows, is written into tables under install/.
+// (3) When the log reaches their position and no reader is left, one atomic, durable step
+// excises the old rows and ingests the tables. (4) Later entries are applied from the log.
+// (5) The end of the quarantine is synced. A crash before 5 leaves the old rows or the new,
+// either with the log that follows them, and the repair starts again at 2.
+//
 // # Destroying a replica
 //
 // (1) A flag is synced in the Raft log. (2) The rows are deleted, and that is

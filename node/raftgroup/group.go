@@ -45,6 +45,7 @@ type Group struct {
 	queue   queue
 	reads   reads
 	lead    lead
+	scrub   groupScrub
 
 	cutMu      sync.Mutex // held while the log is cut
 	cutAt      uint64     // the last index when it was cut
@@ -99,6 +100,9 @@ func (h *Host) newGroup(id GroupID) (*Group, error) {
 // open brings the replica up.
 func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 	g.stab = openStableStore(g.h, g.id)
+	if err := g.loadScrub(); err != nil {
+		return err
+	}
 	snaps := &snapshotStore{h: g.h, id: g.id, stable: g.stab}
 	if err := snaps.resume(); err != nil {
 		return err
@@ -124,13 +128,14 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 	}
 	notify := make(chan bool, 8)
 	conf.NotifyCh = notify
-	g.raft, err = raft.NewRaft(conf, g.fsm, g.logs, g.stab, snaps, g.trans)
+	g.raft, err = raft.NewRaft(conf, scrubbedFSM{g}, g.logs, g.stab, snaps, g.trans)
 	if err != nil {
 		return err
 	}
 	g.cutAt = g.raft.LastIndex()
 	g.started.Store(true)
 	g.tasks.run(func() { g.watch(notify) })
+	g.resumeQuarantine()
 	switch {
 	case onlyVoter(g.raft.GetConfiguration().Configuration(), g.self):
 		g.tasks.run(func() { g.campaign(0) })
@@ -305,6 +310,9 @@ func (g *Group) notLeader() error {
 func (g *Group) usable() error {
 	if err := g.fsm.haltError(); err != nil {
 		return g.unavailable("the replica halted: " + err.Error())
+	}
+	if g.scrub.quarantined.Load() {
+		return g.unavailable(errQuarantined.Error())
 	}
 	if g.h.dead() || g.ctx.Err() != nil {
 		return g.unavailable("the replica is stopped")

@@ -30,6 +30,7 @@ type Host struct {
 	marks     *marks
 	space     *space
 	peers     *peers
+	scrub     hostScrub
 
 	ctx      context.Context // ends when the host closes or is given up
 	cancel   context.CancelFunc
