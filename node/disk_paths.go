@@ -168,7 +168,7 @@ func (n *Node) settleDisks(ctx context.Context) error {
 		if p.open == nil {
 			continue
 		}
-		if err := n.checkOwner(ctx, p); err != nil {
+		if err := n.checkFound(ctx, p); err != nil {
 			n.detach(p)
 			n.rejectDisk(ctx, p, err)
 		}
@@ -242,7 +242,7 @@ func (n *Node) attachFound(ctx context.Context) (attached bool) {
 	for _, p := range found {
 		if other := n.paths.openAt(p.found.UUID[:]); other != nil {
 			n.leaveOut(p, fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path))
-		} else if err := n.checkOwner(ctx, p); err != nil {
+		} else if err := n.checkFound(ctx, p); err != nil {
 			n.rejectDisk(ctx, p, err)
 		} else if p.openErr != nil && time.Now().Before(p.retryAt) {
 			continue
@@ -256,10 +256,14 @@ func (n *Node) attachFound(ctx context.Context) (attached bool) {
 	return attached
 }
 
-// checkOwner rejects a disk of another node, unless it was moved here on purpose: to a path
-// where no other disk belongs, from a node that does not use it.
-func (n *Node) checkOwner(ctx context.Context, p *diskPath) error {
+// checkFound rejects a disk of another node, unless it was moved here on purpose: to a path
+// where no other disk belongs, from a node that does not use it. It also rejects an archive disk
+// at the path of an ordinary one, and the reverse.
+func (n *Node) checkFound(ctx context.Context, p *diskPath) error {
 	row := n.diskByUUID(p.found.UUID[:])
+	if archive := placement.DiskArchive; row != nil && (placement.DiskClass(row.Class) == archive) != (diskClass(p.Class) == archive) {
+		return fmt.Errorf("it holds disk %d, whose class is %v and cannot become %s", row.Id, placement.DiskClass(row.Class), p.Class)
+	}
 	if row == nil || row.Node == uint32(n.id.Node) {
 		return nil
 	}
