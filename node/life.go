@@ -46,7 +46,8 @@ func (n *Node) openHost() error {
 	}
 	n.onClose(n.stopHost)
 	mounted := n.metaMounted()
-	if !n.id.Fresh && mounted == n.id.MetaMounted {
+	if !n.id.Fresh {
+		n.rememberMount(mounted)
 		return nil
 	}
 	n.id.Fresh = false

@@ -21,6 +21,16 @@ func (n *Node) metaMounted() bool {
 	return n.opts.MetaFS == nil && syscall.Stat(n.cfg.Dir, &dir) == nil && syscall.Stat(metaDir(n.cfg), &meta) == nil && dir.Dev != meta.Dev
 }
 
+// rememberMount records whether DIR/meta is a mount point. A full disk does not stop the start.
+func (n *Node) rememberMount(mounted bool) {
+	if mounted == n.id.MetaMounted {
+		return
+	}
+	if err := n.amend(func(id *Identity) { id.MetaMounted = mounted }); err != nil {
+		n.log.Warn("whether the metadata directory is a mount point is not recorded", "err", err)
+	}
+}
+
 // checkMetaMounted refuses to begin a new log on the empty mount point of the metadata's disk.
 func (n *Node) checkMetaMounted() error {
 	if !n.id.MetaMounted || n.metaMounted() || n.cfg.FormatEmptyDisks {

@@ -2,6 +2,7 @@ package local
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -72,7 +73,15 @@ func (m *member) failed(r *run, err error) {
 		return
 	}
 	m.cell.cfg.Logger.Error("a node stops", "node", m.name, "err", err)
-	m.cell.running.Go(func() { m.kill(r) })
+	m.cell.running.Go(func() {
+		m.kill(r)
+		if !errors.Is(err, node.ErrRestart) {
+			return
+		}
+		if err := m.start(); err != nil {
+			m.cell.cfg.Logger.Error("a node does not start", "node", m.name, "err", err)
+		}
+	})
 }
 
 // kill stops the node like kill -9: cut off first, so that nothing it still

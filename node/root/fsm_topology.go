@@ -144,7 +144,7 @@ func (ch *change) registerDisk(node uint32, d *pb.DiskRow) (uint32, error) {
 		return 0, &store.Error{
 			Op: "register disk", Kind: store.KindConflict, Resource: fmt.Sprintf("disk %d", old.Id),
 			Err:  fmt.Errorf("its class is %v and cannot become %v", placement.DiskClass(old.Class), placement.DiskClass(d.Class)),
-			Hint: "configure it as it was; to change that, drain it, then empty its directory",
+			Hint: "configure it as it was; to change that, drain it, then empty its directory and run `cairn disk replace`",
 		}
 	}
 	row := &pb.DiskRow{Node: node, Uuid: d.Uuid, Bytes: d.Bytes, Class: d.Class, ChangedMs: int64(ch.at)}

@@ -245,3 +245,21 @@ func TestDisksOnOneFilesystemCountOnce(t *testing.T) {
 	require.LessOrEqual(t, s.Space.Free, s.Space.Raw)
 	require.Equal(t, "no redundancy, survives no loss", s.Data.Margin)
 }
+
+// All disks of a cluster with redundancy are replaced. The new ones list no blob, which must not
+// pass for a complete rebuild.
+func TestRebuildAfterAllDisksAreLost(t *testing.T) {
+	t.Parallel()
+	c, _ := startWithObjects(t, 3, 1, time.Hour)
+	for _, name := range c.Names() {
+		unmount(t, c.DiskPath(name))
+	}
+	for _, name := range c.Names() {
+		awaitCondition(t, c, "disk-missing", c.DiskPath(name))
+	}
+	for _, name := range c.Names() {
+		_, err := replaceDisk(t, c, name, c.DiskPath(name))
+		require.NoError(t, err)
+	}
+	require.Equal(t, health.Unavailable, awaitCondition(t, c, "repairing", "cannot be read", "object").Verdict)
+}
