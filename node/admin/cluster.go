@@ -26,7 +26,7 @@ func (s *Server) facts(r *http.Request) (*health.Facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	return health.Collect(r.Context(), n.Fabric(), n.Root()), nil
+	return s.collect(r.Context(), n), nil
 }
 
 func (s *Server) status(r *http.Request) (any, error) {

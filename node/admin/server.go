@@ -66,6 +66,7 @@ type Server struct {
 	served   chan error
 	block    atomic.Pointer[volumes] // nil until there are some
 	files    atomic.Pointer[gateway.Files]
+	losses   lossScanner
 
 	audit     atomic.Pointer[cloudtrail.Service]
 	lifecycle atomic.Pointer[lifecycle.Worker]
@@ -122,6 +123,7 @@ func (s *Server) Close() error {
 	if err != nil { // a long profile, say: it is cut off
 		err = s.server.Close()
 	}
+	s.losses.stop()
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
 		err = errors.Join(err, serr)
 	}
