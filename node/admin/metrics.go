@@ -55,7 +55,7 @@ func (m *statusMetrics) Collect(ch chan<- prometheus.Metric) {
 	if err != nil {
 		return // no node can be asked; the process's own metrics still tell
 	}
-	f := health.Collect(context.Background(), n.Fabric(), n.Root())
+	f := m.s.collect(context.Background(), n)
 	st := health.Compute(f)
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)

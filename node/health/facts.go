@@ -41,6 +41,8 @@ type Facts struct {
 	// then the time since the start.
 	RootUnheard bool
 
+	Volumes VolumeLosses // not set by Collect: the engine does not know volumes
+
 	Reports map[placement.NodeID]*Report
 	Rooms   map[placement.NodeID]*space.Report // of the nodes that answered
 }

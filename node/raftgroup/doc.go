@@ -139,7 +139,7 @@
 // Put back: an older image of the directory ends before the marks, which is why they lie
 // outside of it, and its replicas are muted. A new log clears the marks before it gets its
 // LIFE. An image that includes the marks looks like a node that was never newer. Nothing
-// here can tell; it must not be restored while the other voters have the group.
+// here can tell; package node does, by a handshake that precedes all calls of the host.
 //
 // # Who owns what
 //
