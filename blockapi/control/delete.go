@@ -32,7 +32,8 @@ func (s *Service) Delete(ctx context.Context, who string, id catalog.VolumeID, k
 		return err
 	}
 	if v.State == machine.VolumeActive {
-		if err := s.host.Release(ctx, id); err != nil {
+		// What a full cluster cannot flush stays in the journal.
+		if err := s.host.Release(ctx, id); err != nil && !store.Is(err, store.KindNoSpace) {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -34,6 +35,13 @@ func (v *Volume) compactor() {
 	for quiet := 0; ; quiet++ {
 		select {
 		case <-tick.C:
+		case <-v.space.compact:
+			quiet--
+			if err := v.compactForSpace(v.ctx); err != nil && v.ctx.Err() == nil {
+				v.cfg.Logger.Debug("compaction for space stopped", "family", v.family.ID(), "volume", v.branch, "err", err)
+			}
+			rest(v.ctx, spaceRetry)
+			continue
 		case <-v.ctx.Done():
 			return
 		}
@@ -50,7 +58,7 @@ func (v *Volume) compactor() {
 }
 
 func (v *Volume) compact(ctx context.Context) error {
-	defer v.blobs.Reading()()
+	defer lenientRead(v.blobs).Done()
 	v.mu.Lock()
 	busy := v.flush.busy
 	v.flush.busy = make(map[uint32]struct{})
@@ -85,9 +93,17 @@ func Compact(ctx context.Context, cfg Config, family store.NS) error {
 	if m.pages, err = crypt.Open(ctx, cfg.Keys, family, e); err != nil {
 		return err
 	}
-	defer m.blobs.Reading()()
+	defer lenientRead(m.blobs).Done()
 	c := copier{image: &m, from: make(map[store.BlobID]store.Ref)}
 	return c.sparse(ctx)
+}
+
+// lenientRead begins a read that keeps no blob from a cluster that is short of space. A
+// copier skips what was deleted.
+func lenientRead(b store.Blobs) capacity.Read {
+	r := capacity.BeginRead(b)
+	r.Narrow(nil)
+	return r
 }
 
 // copier gathers pages until a blob is full.
@@ -96,6 +112,8 @@ type copier struct {
 	count int // of the pages
 	moves []machine.Move
 	from  map[store.BlobID]store.Ref
+	// copied, if set, is given each copy after the rows were told of it.
+	copied func(context.Context, store.Placed)
 }
 
 // chunk adds the pages of a chunk.
@@ -119,9 +137,12 @@ func (c *copier) chunk(ctx context.Context, number uint32) error {
 }
 
 // sparse adds what is left of sparse blobs, and finishes.
-func (c *copier) sparse(ctx context.Context) error {
+func (c *copier) sparse(ctx context.Context) error { return c.sparseBelow(ctx, sparsePercent) }
+
+func (c *copier) sparseBelow(ctx context.Context, percent int) error {
+	ctx = capacity.WithReserve(ctx) // each copy frees more than it takes
 	for after, more := (store.BlobID{}), true; more; {
-		p, err := c.rows.Sparse(ctx, c.family, after, sparsePercent, machine.MaxPage)
+		p, err := c.rows.Sparse(ctx, c.family, after, percent, machine.MaxPage)
 		if err != nil {
 			return err
 		}
@@ -184,6 +205,9 @@ func (c *copier) finish(ctx context.Context) error {
 	}()
 	began := time.Now()
 	placed, err := c.copy(ctx)
+	if store.ReasonOf(err) == capacity.ReasonDeleted { // the others are copied in the next round
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -200,6 +224,9 @@ func (c *copier) finish(ctx context.Context) error {
 			return err
 		}
 		x.At, more = r.Next, r.More
+	}
+	if c.copied != nil {
+		c.copied(ctx, placed)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -50,6 +50,15 @@
 // What cannot be a blob now goes into the journal with its bytes, and so does a long write
 // that is alone: it need not wait for disks.
 //
+// # A full cluster
+//
+// A write is admitted only if the cluster has room to flush it. Otherwise it waits while
+// that may change: for the volume's own flush, for the compaction of its sparse blobs, and
+// for dead blobs to be deleted. Then it fails with [store.KindNoSpace]. Trims and zeroing are
+// always admitted. Flushes and compaction may use part of the disks' reserve. If even that
+// is gone, the flush keeps what it has made, and the holes of later trims are applied ahead
+// of it. Without room for a journal, a request is acknowledged by its flush.
+//
 // # Goroutines and locks
 //
 // image.mu guards the layers and all that the flush changes. It is held for microseconds,

@@ -16,8 +16,8 @@ const manyChunks = 16
 const secureTime = 10 * time.Second
 
 // flushLayer moves the oldest layer into the rows. If more changes than one command
-// can make, the first ones are partial. After an error it is called again, and begins
-// from the beginning.
+// can make, the first ones are partial. After an error it is called again, and goes
+// on after the last partial command that succeeded.
 func (v *Volume) flushLayer(ctx context.Context, l *layer) error {
 	if l.unsure != nil {
 		if done, err := v.settle(ctx, l); done || err != nil {
@@ -26,11 +26,31 @@ func (v *Volume) flushLayer(ctx context.Context, l *layer) error {
 	}
 	began := time.Now()
 	steps := plan(l.Layer, l.aged)
-	b := &bundle{most: v.pages.Most(), placed: placedRuns(steps)}
+	b, err := v.commitParts(ctx, l, steps, placedRuns(steps), &l.committed)
+	if err != nil {
+		return err
+	}
+	if err := v.commit(ctx, l, b, false); err != nil {
+		if store.Is(err, store.KindTooOld) && !l.aged {
+			l.aged, l.committed = true, 0
+			return v.flushLayer(ctx, l)
+		}
+		return err
+	}
+	v.flushed(l, b.chunks, time.Since(began))
+	return nil
+}
+
+// commitParts commits the steps from page *done on, but for the last bundle, which it
+// returns. It advances *done.
+func (v *Volume) commitParts(ctx context.Context, l *layer, steps []step, named []machine.ChunkRuns, done *int64) (*bundle, error) {
+	b := &bundle{most: v.pages.Most(), placed: named}
 	for _, s := range steps {
+		skip := min(max(*done-s.page, 0), s.pages)
+		s.page, s.pages = s.page+skip, s.pages-skip
 		for s.pages > 0 && s.how != placed {
 			if err := v.skipHoles(ctx, &s); err != nil {
-				return err
+				return nil, err
 			}
 			if s.pages == 0 {
 				break
@@ -38,22 +58,14 @@ func (v *Volume) flushLayer(ctx context.Context, l *layer) error {
 			n := b.add(s)
 			if n == 0 {
 				if err := v.commitPart(ctx, l, b); err != nil {
-					return err
+					return nil, err
 				}
-				b = &bundle{most: b.most, placed: b.placed}
+				b, *done = &bundle{most: b.most, placed: b.placed}, s.page
 			}
 			s.page, s.pages = s.page+n, s.pages-n
 		}
 	}
-	if err := v.commit(ctx, l, b, false); err != nil {
-		if store.Is(err, store.KindTooOld) && !l.aged {
-			l.aged = true
-			return v.flushLayer(ctx, l)
-		}
-		return err
-	}
-	v.flushed(l, b.chunks, time.Since(began))
-	return nil
+	return b, nil
 }
 
 // settle finds out whether a flush that failed took effect all the same.
@@ -72,6 +84,9 @@ func (v *Volume) settle(ctx context.Context, l *layer) (done bool, err error) {
 func (v *Volume) commitPart(ctx context.Context, l *layer, b *bundle) error {
 	limited, cancel := context.WithTimeout(ctx, secureTime)
 	defer cancel()
+	if v.log.Starved() {
+		cancel()
+	}
 	if err := v.log.Wait(limited, l.upto, true); err != nil && limited.Err() == nil {
 		return err
 	}

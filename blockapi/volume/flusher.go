@@ -35,7 +35,14 @@ func (v *Volume) flusher() {
 		if l != nil {
 			err := v.flushLayer(v.ctx, l)
 			v.report(err)
+			if v.flushFailed(err) {
+				delay = min(delay, fullDelay)
+				_ = v.punchAhead(v.ctx) // it is tried again with the flush
+			}
 			if err == nil {
+				if v.short(v.ctx) {
+					v.wakeCompactor()
+				}
 				delay = flushDelay
 				continue
 			}
@@ -111,15 +118,18 @@ func (v *Volume) much() bool {
 	return v.memory.used.Load() > flushBytes || v.lag.used.Load() > flushLag || v.cache.dirty.crowded()
 }
 
-// flushTo returns when the rows have all records up to lsn.
+// flushTo returns when the rows have all records up to lsn, or a flush has found no space.
 func (v *Volume) flushTo(ctx context.Context, lsn machine.LSN) error {
-	for {
+	for waited := false; ; waited = true {
 		v.mu.Lock()
-		done, moved := v.flush.done, v.flush.moved
+		done, moved, full := v.flush.done, v.flush.moved, v.flush.full
 		v.flush.wanted = max(v.flush.wanted, lsn)
 		v.mu.Unlock()
 		if done >= lsn {
 			return nil
+		}
+		if waited && full != nil {
+			return full
 		}
 		v.wakeFlusher()
 		select {
@@ -143,7 +153,7 @@ func (v *Volume) flushed(l *layer, chunks []machine.ChunkRuns, took time.Duratio
 		v.forgetLocked(number)
 	}
 	v.mu.layers = append([]*layer(nil), v.mu.layers[1:]...)
-	v.flush.done = l.upto
+	v.flush.done, v.flush.full = l.upto, nil
 	v.flush.count++
 	v.flush.took = took
 	v.memory.flushed(l.bytes, took)

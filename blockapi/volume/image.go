@@ -51,6 +51,11 @@ type layer struct {
 	began  time.Time // when the first came
 
 	unsure map[uint32]struct{} // chunks of flushes whose outcome is unknown
+
+	// What a flush that found no space has achieved, so that the next takes no space for it again.
+	committed int64                     // the pages below are in the rows, except for placed ones
+	made      map[pageSpan]store.Placed // blobs that no command has named yet
+	punched   bool                      // see punchAhead
 }
 
 // fetch is a read of rows that is under way.

@@ -2,12 +2,14 @@ package volume
 
 import (
 	"context"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
 	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
 	"cairn/blockapi/nbd"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -85,15 +87,31 @@ func (b *bundle) room() bool {
 // makeBlobs makes the blobs of a bundle, and lets the runs name them.
 func (v *Volume) makeBlobs(ctx context.Context, l *layer, b *bundle) ([]store.Placed, error) {
 	placed := make([]store.Placed, len(b.blobs))
-	g, ctx := errgroup.WithContext(ctx)
+	g, ctx := errgroup.WithContext(capacity.WithReserve(ctx)) // the writes are acknowledged
 	g.SetLimit(maxPuts)
+	var full atomic.Pointer[error] // cancels no other put: that would leave an orphan
 	for i, x := range b.blobs {
+		placed[i] = l.made[x.span()]
+		delete(l.made, x.span())
 		g.Go(func() (err error) {
-			placed[i], err = v.makeBlob(ctx, l, x)
+			if placed[i].Len > 0 || full.Load() != nil {
+				return nil
+			}
+			if placed[i], err = v.makeBlob(ctx, l, x); store.Is(err, store.KindNoSpace) {
+				full.Store(new(err))
+				return nil
+			}
 			return err
 		})
 	}
 	err := g.Wait()
+	if noSpace := full.Load(); err == nil && noSpace != nil {
+		l.made = make(map[pageSpan]store.Placed)
+		for i, x := range b.blobs {
+			l.made[x.span()] = placed[i]
+		}
+		return nil, *noSpace
+	}
 	for i, x := range b.blobs {
 		for _, r := range x.runs {
 			b.chunks[r.chunk].Runs[r.run].Blob = placed[i].Ref

@@ -43,6 +43,7 @@ type Volume struct {
 		count   uint64
 		took    time.Duration // the last one
 		failing bool
+		full    error               // of the last one, if it found no space
 		busy    map[uint32]struct{} // chunks that were written since the last compaction
 	}
 	direct struct {
@@ -52,6 +53,7 @@ type Volume struct {
 		writers   atomic.Int32  // long writes under way
 		shunned   atomic.Int64  // until when no blobs are made for writes, in nanoseconds
 	}
+	space  admission
 	wake   chan struct{} // the flusher
 	urgent atomic.Bool   // it is to begin at once
 	point  sync.Mutex    // one snapshot or clone at a time
@@ -71,7 +73,7 @@ func Open(ctx context.Context, cfg Config, family store.NS, b machine.Branch, fo
 	v.freed = v.memory.give
 	v.lag = newMemory(maxLag, nil, v.lost)
 	v.flush.moved, v.flush.busy = make(chan struct{}), make(map[uint32]struct{})
-	v.direct.wanted = make(chan struct{}, 1)
+	v.direct.wanted, v.space.compact = make(chan struct{}, 1), make(chan struct{}, 1)
 	v.ctx, v.cancel = context.WithCancel(context.Background())
 	t, err := v.claim(ctx, force)
 	if err != nil {
@@ -185,6 +187,9 @@ func (v *Volume) Close(ctx context.Context) error {
 		err = v.flushTo(ctx, v.log.Last())
 	}
 	v.abandon()
+	if store.Is(err, store.KindNoSpace) {
+		v.release(ctx)
+	}
 	if err == nil {
 		err = v.log.GiveUp(ctx)
 	}

@@ -13,12 +13,22 @@ import (
 // Write stores p at off. p belongs to the volume from now on and goes back to the
 // arena. When Write returns without an error, p is on two holders of the journal; with
 // fua, on their disks, and so is every write that returned before. If the volume is not
-// served here any more, the error is an [Unwritten].
+// served here any more, the error is an [Unwritten]. If the cluster is full, it is
+// [store.KindNoSpace], and nothing was written.
 func (v *Volume) Write(ctx context.Context, p []byte, off int64, fua bool) error {
 	if err := v.served(); err != nil {
 		defer arena.Put(p)
 		return &Unwritten{err, bytes.Clone(p)}
 	}
+	need := pageBytes(off, int64(len(p)))
+	if err := v.admit(ctx, need); err != nil {
+		defer arena.Put(p)
+		if lost := v.served(); lost != nil {
+			return &Unwritten{lost, bytes.Clone(p)}
+		}
+		return err
+	}
+	defer v.space.inFlight.Add(-need)
 	if len(p) >= directBytes {
 		v.direct.writers.Add(1)
 		defer v.direct.writers.Add(-1)
@@ -42,6 +52,9 @@ func (v *Volume) Trim(ctx context.Context, off, n int64, fua bool) error {
 func (v *Volume) Zero(ctx context.Context, off, n int64, how nbd.ZeroMode) error {
 	if err := v.served(); err != nil {
 		return err
+	}
+	if v.short(ctx) {
+		defer v.urge() // it is the flush that frees the pages
 	}
 	return v.put(ctx, wal.Zeroes(off, n, v.freed), how.FUA)
 }

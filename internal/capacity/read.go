@@ -39,3 +39,7 @@ type wideRead func()
 func (wideRead) Narrow([]store.BlobID) {}
 func (wideRead) Widen()                {}
 func (done wideRead) Done()            { done() }
+
+// ReasonDeleted marks the [store.KindNotFound] of a blob that is known to have been
+// deleted. A reader that did not keep it looks its location up again.
+const ReasonDeleted = "deleted"

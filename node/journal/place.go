@@ -66,7 +66,8 @@ func (c *Client) Leaving() (out []uint32) {
 // Place implements [store.Journals].
 func (c *Client) Place(n int) ([][]uint32, error) {
 	all, full := c.candidates()
-	if len(all) == 0 && full {
+	// One node alone must not hold acknowledged writes just because the others are full.
+	if len(full) > 0 && (len(all) == 0 || !several(all) && several(slices.Concat(all, full))) {
 		return nil, &store.Error{Op: "place journal", Kind: store.KindNoSpace, Hint: "add disks, or delete something"}
 	}
 	if len(all) == 0 {
@@ -83,11 +84,11 @@ func (c *Client) Place(n int) ([][]uint32, error) {
 	return out, nil
 }
 
-// candidates returns the disks that answer and have room; full says that some
+// candidates returns the disks that answer and have room; full are those that
 // answer and have none. Those that did not answer this process lately are left
 // out if there are others, unless these are all on one node: while it is this process
 // that is cut off, what it wrote there would be nowhere else.
-func (c *Client) candidates() (all []candidate, full bool) {
+func (c *Client) candidates() (all, full []candidate) {
 	self := c.fabric.Self()
 	home := c.view.Node(self).GetZone()
 	for _, d := range c.view.Disks() {
@@ -98,7 +99,7 @@ func (c *Client) candidates() (all []candidate, full bool) {
 			continue
 		}
 		if beat.Journal.Full {
-			full = true
+			full = append(full, x)
 			continue
 		}
 		if x.node == self {

@@ -61,6 +61,7 @@ func (l *Log) chore(ctx context.Context) error {
 // good as those that could be had now.
 func (l *Log) register(ctx context.Context) error {
 	found, err := l.cfg.Journals.Place(places)
+	l.noteRoom(store.Is(err, store.KindNoSpace))
 	if err != nil {
 		return err
 	}

@@ -57,6 +57,7 @@ type Log struct {
 		holders  map[uint32]*holder
 		owed     map[uint32]uint32 // holders that have yet to drop segments, and up to which
 		watched  bool              // watch runs
+		noRoom   bool              // for another segment
 	}
 }
 
@@ -118,6 +119,9 @@ func (l *Log) Wait(ctx context.Context, lsn machine.LSN, durable bool) error {
 		return l.mu.err
 	}
 	w := list.add(lsn)
+	if l.starvedLocked() {
+		l.cfg.Urge()
+	}
 	l.sendLocked()
 	l.syncLocked()
 	l.mu.Unlock()

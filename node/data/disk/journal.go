@@ -43,7 +43,7 @@ func (d *Disk) Room(n int64, frees bool) error {
 	if frees {
 		return d.measure().check(n, freeing)
 	}
-	return d.measure().check(n, ordinary)
+	return d.measure().check(2*n, ordinary) // what is in the journal must be flushed somewhere
 }
 
 // Took notes that the journal occupies n more bytes, or fewer if n is negative.

@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"cairn/internal/arena"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -54,7 +55,7 @@ func (d *Disk) Read(ctx context.Context, id ShardID, off, n int) (data []byte, c
 }
 
 // ReasonDeleted marks the [store.KindNotFound] of a shard whose blob has a tombstone.
-const ReasonDeleted = "deleted"
+const ReasonDeleted = capacity.ReasonDeleted
 
 // readable returns the row of a shard that is there and not known to be bad.
 func (d *Disk) readable(id ShardID) (shardRow, error) {
