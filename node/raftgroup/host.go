@@ -87,6 +87,7 @@ func (h *Host) openDisk() (err error) {
 	o := h.dbOptions()
 	o.EnsureDefaults()
 	h.tableOpts = o.MakeWriterOptions(0, h.db.TableFormat())
+	h.space = newSpace(h.opts)
 	if h.rlog, err = h.openLog(); err != nil {
 		return openError(h.opts.Dir, err)
 	}
@@ -99,7 +100,6 @@ func (h *Host) openDisk() (err error) {
 	if err := syncDir(h.guard, h.opts.Dir); err != nil {
 		return err
 	}
-	h.space = newSpace(h.opts)
 	if h.marks, err = openMarks(h.guard, h.opts.Dir); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ const logDir = "raftlog"
 
 func (h *Host) openLog() (*raftlog.Log, error) {
 	return raftlog.Open(h.guard.PathJoin(h.opts.Dir, logDir), raftlog.Options{
-		FS: h.guard, SegmentBytes: h.opts.segmentBytes,
+		FS: h.guard, SegmentBytes: h.opts.segmentBytes, Cramped: h.Full,
 		OnDamage: func(err error) { h.log.Error("the raft log is damaged", "err", err) },
 	})
 }

@@ -11,13 +11,16 @@ import (
 // written since it was last cut; what stays behind serves followers that were
 // away for a while without a whole snapshot.
 const (
-	tendInterval  = 5 * time.Second
-	cutEntries    = 8192
-	cutBytes      = 64 << 20
-	trailBytes    = 128 << 20
-	trailEntries  = 16384
-	trailLeast    = 256
-	neverSnapshot = math.MaxUint64 // Raft's own trigger knows no bytes
+	tendInterval = 5 * time.Second
+	cutEntries   = 8192
+	cutBytes     = 64 << 20
+	// cutEntriesFull replaces cutEntries while the disk is full: deletions go on, and the
+	// log must not grow with them.
+	cutEntriesFull = 4 * trailLeast
+	trailBytes     = 128 << 20
+	trailEntries   = 16384
+	trailLeast     = 256
+	neverSnapshot  = math.MaxUint64 // Raft's own trigger knows no bytes
 )
 
 // tend is the host's housekeeping: the check of free space and the cutting of
@@ -40,7 +43,7 @@ func (h *Host) tend() {
 		h.flushDue()
 		for _, g := range h.running() {
 			g.yieldIfFull()
-			g.cutLog(false)
+			g.cutLog(h.Full() && g.uncutEntries() > cutEntriesFull)
 		}
 	}
 }
@@ -96,4 +99,12 @@ func (g *Group) cutLog(force bool) {
 		return
 	}
 	g.cutAt, g.uncutBytes = last, 0
+}
+
+// uncutEntries returns how many entries were written since the log was last cut.
+func (g *Group) uncutEntries() uint64 {
+	g.cutMu.Lock()
+	defer g.cutMu.Unlock()
+	last := g.raft.LastIndex()
+	return last - min(g.cutAt, last)
 }

@@ -26,6 +26,10 @@ type Options struct {
 	// one. Default: 8.
 	Keep int
 
+	// Cramped, if set, reports that the disk is full. Keep is then 1, so that the
+	// log reuses its files instead of growing. It must not block.
+	Cramped func() bool
+
 	// OnDamage is told when an entry that was to be moved is damaged. It stays
 	// where it is, and so do the files behind it. It must not block.
 	OnDamage func(error)

@@ -26,8 +26,11 @@ func (l *Log) reclaim() {
 func (l *Log) worthwhile() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	n := len(l.segs)
-	return n > l.o.Keep && (l.segs[0].live < l.o.SegmentBytes/2 || int64(n)*l.o.SegmentBytes > 2*l.liveLocked())
+	n, keep := len(l.segs), l.o.Keep
+	if l.o.Cramped != nil && l.o.Cramped() {
+		keep = 1
+	}
+	return n > keep && (l.segs[0].live < l.o.SegmentBytes/2 || int64(n)*l.o.SegmentBytes > 2*l.liveLocked())
 }
 
 // left is what is left of a group in a segment.
