@@ -9,6 +9,7 @@ import (
 	"cairn/blockapi/catalog"
 	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -99,6 +100,7 @@ func (s *Service) copyBlob(ctx context.Context, to catalog.VolumeID) (more bool,
 	}
 	v := &p.Volumes[0]
 	defer s.store.Reading()()
+	ctx = capacity.WithoutWaiting(ctx)
 	f := &machine.Flush{Branch: to.Branch, Epoch: v.Epoch, From: v.Flushed}
 	if err := s.copyPages(ctx, to.Family, v, f); err != nil {
 		if !lasting[store.KindOf(err)] {

@@ -8,6 +8,7 @@ import (
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -51,6 +52,7 @@ func (r *Replicator) round(ctx context.Context, f, replica *catalog.Filesystem, 
 // page copies the next page of a snapshot.
 func (c *copying) page(ctx context.Context, now *machine.Replica, s *machine.Snapshot) (*machine.Replica, error) {
 	defer c.blobs.Reading()()
+	ctx = capacity.WithoutWaiting(ctx)
 	p, err := c.from.Rows.Changes(ctx, s.ID, now.Copied, now.Next, machine.MaxChanges)
 	if err != nil {
 		return nil, err

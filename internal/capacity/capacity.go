@@ -64,3 +64,15 @@ func WithReserve(ctx context.Context) context.Context {
 
 // UsesReserve reports whether ctx comes from [WithReserve].
 func UsesReserve(ctx context.Context) bool { return ctx.Value(reserveKey{}) != nil }
+
+type noWaitKey struct{}
+
+// WithoutWaiting makes puts with the returned context fail at once on full disks, also
+// while space is being reclaimed. It is for background copies that hold a wide [Read]:
+// they would wait for the blobs that they keep themselves, and all clients with them.
+func WithoutWaiting(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noWaitKey{}, true)
+}
+
+// Waits reports whether a put with ctx waits for space.
+func Waits(ctx context.Context) bool { return ctx.Value(noWaitKey{}) == nil }

@@ -19,6 +19,10 @@
 //     a new id to another group, three times at most. Nothing refers to the old
 //     one: it is an orphan.
 //
+// If disks are full, the shards of an abandoned blob are deleted at once. The put then
+// waits for as long as space is being reclaimed, and fails with [store.KindNoSpace] when
+// there is none left to reclaim.
+//
 // A crash at any step leaves an unreferenced blob, never half of a referenced
 // one. A holder that crashes after its acknowledgement has fsynced.
 //

@@ -46,7 +46,7 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 		if err == nil {
 			c.meter.Stored(len(payload))
 		}
-		if err == nil || !full {
+		if err == nil || !full || !capacity.Waits(ctx) {
 			return placed, err
 		}
 		s := c.meter.Space(ctx, 0, capacity.Current)

@@ -76,7 +76,9 @@
 //
 // # Reads of what is deleted
 //
-// Nothing is deleted within 15 minutes of its last reference. A read that lasts a
+// While the cluster is short of space, a blob is deleted seconds after its last reference,
+// and a client that misses it reads the file's map again. Otherwise
+// nothing is deleted within 15 minutes of its last reference. A read that lasts a
 // minute is therefore announced afterwards, with the time of its beginning, at two
 // nodes, and again each minute; a node believes it for 4. A client that reaches none
 // for longer than that loses what it reads, once it is deleted, as one does that is

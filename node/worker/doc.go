@@ -13,6 +13,15 @@
 // that disk alone: however long it is away, it holds up nothing else. Deletion
 // leaves tombstones, so a disk that returns does not bring the blob back.
 //
+// # When space is short
+//
+// While any disk is close to its reserve, rows do not wait until they are due. Each pass
+// notes when it first saw a row, and asks all nodes for their running reads (package
+// space). A blob is deleted once every read that began before that moment has ended or has
+// named other blobs. Readers that announce nothing in time, such as mounts and the cached
+// page maps of volumes, get [store.KindNotFound] and look the location up again; blob ids
+// are never reused, so nobody reads wrong bytes. A new leader starts its notes afresh.
+//
 // # Debts
 //
 // A debt row lists the shards of a blob that were not written in time. The

@@ -26,6 +26,7 @@ import (
 	"cmp"
 	"context"
 
+	"cairn/internal/capacity"
 	"cairn/objectapi/frame"
 	"cairn/objectapi/machine"
 	"cairn/store"
@@ -67,6 +68,7 @@ func (m *Move) Run(ctx context.Context) error {
 // step moves what is at off, if that is where the move is, and returns where it is then.
 func (m *Move) step(ctx context.Context, off int64) (next int64, done bool, err error) {
 	defer m.Blobs.Reading()()
+	ctx = capacity.WithoutWaiting(ctx)
 	o, err := m.Objects.Get(ctx, m.NS, m.Key, machine.Window{Of: m.Version, Off: off, Len: stepBytes})
 	if err != nil {
 		return 0, false, err
