@@ -8,6 +8,7 @@ import (
 
 	"cairn/fileapi/catalog"
 	"cairn/fileapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -72,6 +73,7 @@ func (m *mover) file(ctx context.Context, x *machine.Transition) error {
 // stretch moves a part of a file from off on, and returns where the next one begins.
 func (m *mover) stretch(ctx context.Context, x *machine.Transition, off uint64) (next uint64, err error) {
 	defer m.Data.Reading()()
+	ctx = capacity.WithoutWaiting(ctx)
 	all, err := m.Rows.Map(ctx, x.Ino, off, machine.MaxSize-off)
 	if err != nil {
 		return 0, err

@@ -133,7 +133,8 @@ func grows(cmd []byte) bool {
 	if len(cmd) == 0 || proto.Unmarshal(cmd[1:], &c) != nil {
 		return true // the state machine refuses it
 	}
-	return c.GetCreateName() != nil || slices.ContainsFunc(c.GetCommitNames().GetChanges(), func(c *pb.NameChange) bool {
+	// Tables are few, and are created on first use, which may be a sign-in.
+	return c.GetCreateName() != nil && c.GetCreateName().GetName().GetKind() != uint32(store.NameTable) || slices.ContainsFunc(c.GetCommitNames().GetChanges(), func(c *pb.NameChange) bool {
 		return c.GetOp() == uint32(store.NamePut) && c.GetName().GetId() == 0
 	})
 }
