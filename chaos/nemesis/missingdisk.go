@@ -49,10 +49,16 @@ func (f *Fault) missingDisk(ctx context.Context) error {
 	if err := errors.Join(f.hold(ctx), sleep(ctx, longer), check()); err != nil {
 		return err
 	}
-	return f.offline(ctx, func() error {
+	bringBack := func() error {
 		// unix.Rename replaces an empty directory, which os.Rename refuses to.
 		return errors.Join(untouched(disk), unix.Rename(away, disk), syncDir(f.Victim.Dir))
-	})
+	}
+	if oneOf(f, true, false) {
+		f.Say("the disk is back, and %s keeps running", f.Victim.Name)
+		return bringBack()
+	}
+	f.Say("%s starts again with its disk", f.Victim.Name)
+	return f.offline(ctx, bringBack)
 }
 
 // untouched returns an error if the mount point of a missing disk has anything in it.
