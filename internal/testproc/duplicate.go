@@ -42,7 +42,7 @@ func (d *Duplicate) Join(ctx context.Context) error {
 	return d.node.run("join", token)
 }
 
-// WaitRejected waits until the process exits with an error, and returns the end of its log.
+// WaitRejected waits until the process exits with an error, and returns the last line of its log.
 // It is an error if the process serves clients instead.
 func (d *Duplicate) WaitRejected(ctx context.Context) (reason string, err error) {
 	n := d.node
@@ -54,7 +54,7 @@ func (d *Duplicate) WaitRejected(ctx context.Context) (reason string, err error)
 	case n.proc.err == nil:
 		return "", errors.New("it exited with status 0: see " + n.Log)
 	}
-	return lastLines(n.Log, 2), nil
+	return lastLines(n.Log, 1), nil
 }
 
 // Remove kills the process and removes its directory. The log stays.
