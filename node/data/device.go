@@ -11,13 +11,15 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"cairn/internal/bootid"
 )
 
 // kernel names the running kernel, in whichever container. Where its boot id is hidden it
 // names this process, so that the disks of one node can still be compared.
 var kernel = sync.OnceValue(func() string {
-	if boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
-		return string(boot)
+	if boot, err := bootid.Read(); err == nil {
+		return boot
 	}
 	return rand.Text()
 })
