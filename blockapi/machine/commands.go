@@ -65,7 +65,7 @@ const (
 
 // commands are all commands by their number. Frees marks those that run while the metadata
 // disks are full: what deletes, and what it takes to open, read and trim a volume. Flush is
-// among them because its writes were acknowledged; the owner admits no new ones meanwhile.
+// not among them, as copies use it too; a volume's owner sends it with the use of the reserve.
 var commands = wire.Table[opcode, command]{
 	Formats: &formats, Name: "command", Fields: command.wire,
 	Kinds: map[opcode]wire.Kind[command]{
@@ -84,7 +84,7 @@ var commands = wire.Table[opcode, command]{
 		opRegister:  {Name: "register segments", Frees: true, Make: func() command { return &Register{} }},
 		opSeal:      {Name: "seal segment", Frees: true, Make: func() command { return &Seal{} }},
 		opTrim:      {Name: "trim journal", Frees: true, Make: func() command { return &Trim{} }},
-		opFlush:     {Name: "flush journal", Frees: true, Make: func() command { return &Flush{} }},
+		opFlush:     {Name: "flush journal", Make: func() command { return &Flush{} }},
 		opDirect:    {Name: "announce direct writes", Frees: true, Make: func() command { return &Direct{} }},
 
 		opCreateSnapshot:   {Name: "create snapshot", Make: func() command { return &CreateSnapshot{} }},

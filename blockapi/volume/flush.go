@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/blockapi/machine"
+	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -117,6 +118,7 @@ func (v *Volume) skipHoles(ctx context.Context, s *step) error {
 // then they may have to be replayed, so no row may name them, whose last name would be
 // their end. Those that no page needs any more are let go by the same command.
 func (v *Volume) commit(ctx context.Context, l *layer, b *bundle, partial bool) error {
+	ctx = capacity.WithReserve(ctx) // the writes were admitted
 	blobs, err := v.makeBlobs(ctx, l, b)
 	if err != nil {
 		return err

@@ -37,7 +37,9 @@ func (v *Volume) flusher() {
 			v.report(err)
 			if v.flushFailed(err) {
 				delay = min(delay, fullDelay)
-				_ = v.punchAhead(v.ctx) // it is tried again with the flush
+				if !v.punchAhead(v.ctx) {
+					v.log.Reject(err)
+				}
 			}
 			if err == nil {
 				if v.short(v.ctx) {

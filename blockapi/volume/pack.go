@@ -9,7 +9,6 @@ import (
 	"cairn/blockapi/crypt"
 	"cairn/blockapi/machine"
 	"cairn/blockapi/nbd"
-	"cairn/internal/capacity"
 	"cairn/store"
 )
 
@@ -87,7 +86,7 @@ func (b *bundle) room() bool {
 // makeBlobs makes the blobs of a bundle, and lets the runs name them.
 func (v *Volume) makeBlobs(ctx context.Context, l *layer, b *bundle) ([]store.Placed, error) {
 	placed := make([]store.Placed, len(b.blobs))
-	g, ctx := errgroup.WithContext(capacity.WithReserve(ctx)) // the writes are acknowledged
+	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxPuts)
 	var full atomic.Pointer[error] // cancels no other put: that would leave an orphan
 	for i, x := range b.blobs {

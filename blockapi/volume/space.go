@@ -145,8 +145,8 @@ func (v *Volume) flushFailed(err error) (full bool) {
 // layer cannot be flushed for lack of space. Otherwise a trim would wait for the very space
 // that it frees. Each layer is still flushed whole later, so pages that an older layer
 // writes over a hole are punched again. The state machine rejects holes beyond a pending
-// snapshot.
-func (v *Volume) punchAhead(ctx context.Context) error {
+// snapshot. It reports whether it punched any; what fails is tried again after the next flush.
+func (v *Volume) punchAhead(ctx context.Context) (punched bool) {
 	v.mu.Lock()
 	v.cutLocked(v.log.Last())
 	var layers []*layer
@@ -168,11 +168,11 @@ func (v *Volume) punchAhead(ctx context.Context) error {
 			err = v.commitPart(ctx, l, b)
 		}
 		if err != nil {
-			return err
+			break
 		}
-		l.punched = true
+		l.punched, punched = true, punched || len(holes) > 0
 	}
-	return nil
+	return punched
 }
 
 // pageSpan identifies a blob of a layer's flush by its pages.

@@ -85,3 +85,29 @@ func TestAFlushWithoutSpaceLeavesNoOrphans(t *testing.T) {
 		require.NoError(t, v.Close(ctx))
 	})
 }
+
+// fullJournals has no room for a segment.
+type fullJournals struct{ store.Journals }
+
+func (fullJournals) Place(int) ([][]uint32, error) {
+	return nil, store.Errorf(store.KindNoSpace, "test", "full")
+}
+
+// A write that was admitted just before the disks filled up fails instead of hanging.
+func TestAWriteWithoutJournalAndBlobsFails(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		e := newEnv(t)
+		cfg := e.config()
+		cfg.Journals = fullJournals{cfg.Journals}
+		v, err := Open(ctx, cfg, e.ns, e.create(1), false)
+		require.NoError(t, err)
+		require.NoError(t, write(v, 0, fill(machine.PageSize, 1), true), "its flush acknowledges it")
+		e.failPuts(0)
+		require.Equal(t, store.KindNoSpace, store.KindOf(write(v, machine.PageSize, fill(machine.PageSize, 2), true)))
+		require.Equal(t, fill(machine.PageSize, 1), e.read(v, 0, machine.PageSize))
+		e.store.SetFaults(nil)
+		require.NoError(t, write(v, machine.PageSize, fill(machine.PageSize, 3), true))
+		require.Equal(t, fill(machine.PageSize, 3), e.read(v, machine.PageSize, machine.PageSize))
+		require.NoError(t, v.Close(ctx))
+	})
+}

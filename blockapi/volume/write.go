@@ -14,7 +14,7 @@ import (
 // arena. When Write returns without an error, p is on two holders of the journal; with
 // fua, on their disks, and so is every write that returned before. If the volume is not
 // served here any more, the error is an [Unwritten]. If the cluster is full, it is
-// [store.KindNoSpace], and nothing was written.
+// [store.KindNoSpace].
 func (v *Volume) Write(ctx context.Context, p []byte, off int64, fua bool) error {
 	if err := v.served(); err != nil {
 		defer arena.Put(p)

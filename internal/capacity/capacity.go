@@ -56,7 +56,8 @@ func Of(ctx context.Context, b store.Blobs, ns store.NS, f Freshness) Space {
 type reserveKey struct{}
 
 // WithReserve lets the puts made with the returned context use part of the disks'
-// reserve. It is for data that was already acknowledged, and for copies that free
+// reserve, and the commands run while the metadata disks are full.
+// It is for data that was already acknowledged, and for copies that free
 // more than they take.
 func WithReserve(ctx context.Context) context.Context {
 	return context.WithValue(ctx, reserveKey{}, true)

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/capacity"
 	"cairn/node/fabric"
 	"cairn/node/leader"
 	"cairn/node/raftgroup"
@@ -21,6 +22,9 @@ const (
 	MethodAsk      fabric.Method = 0x0302
 	MethodUsed     fabric.Method = 0x0303
 	MethodExpected fabric.Method = 0x0304
+
+	// MethodDoReserve is MethodDo with [capacity.WithReserve]: it runs on a full disk.
+	MethodDoReserve fabric.Method = 0x0308
 )
 
 // reasonNamespace marks a namespace that the root does not know.
@@ -153,6 +157,9 @@ func (c *Client) send(ctx context.Context, to placement.NodeID, group uint32, na
 	head, err := framed(nil, &pb.MetaDoRequest{Group: group, Client: name.Client, Seq: name.Seq, Oldest: name.Low}, raw)
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "command", "%w", err)
+	}
+	if capacity.UsesReserve(ctx) {
+		return c.callRaw(ctx, to, MethodDoReserve, head)
 	}
 	return c.callRaw(ctx, to, MethodDo, head)
 }

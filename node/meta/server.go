@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"cairn/internal/capacity"
 	"cairn/node/fabric"
 	"cairn/node/raftgroup"
 	"cairn/node/root"
@@ -52,6 +53,9 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 		s.machines[m.Kind()] = m
 	}
 	f.Handle(MethodDo, s.do)
+	f.Handle(MethodDoReserve, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+		return s.do(capacity.WithReserve(ctx), from, req)
+	})
 	f.Handle(MethodAsk, s.ask)
 	f.Handle(MethodUsed, s.used)
 	f.Handle(MethodExpected, s.expected)
@@ -123,7 +127,7 @@ func (s *Server) do(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*f
 	if err != nil {
 		return nil, err
 	}
-	cmd := raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Freeing: frees}
+	cmd := raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Freeing: frees || capacity.UsesReserve(ctx)}
 	if run := c.GetRun(); run != nil && s.addMoved(run) {
 		if cmd.Data, err = encodeCommand(c); err != nil {
 			return nil, err

@@ -1,5 +1,7 @@
 package wal
 
+import "time"
+
 // Starved reports whether the journal has no room for this log. Records are then
 // acknowledged by being flushed.
 func (l *Log) Starved() bool {
@@ -20,5 +22,17 @@ func (l *Log) noteRoom(noRoom bool) {
 	l.mu.noRoom = noRoom
 	if l.starvedLocked() && (!l.mu.acking.empty() || !l.mu.syncing.empty()) {
 		l.cfg.Urge()
+	}
+}
+
+// Reject gives err to all who wait, if the journal has no room for their records and the
+// log gets nowhere. The records stay in the log and may still take effect, as those of any
+// request that fails.
+func (l *Log) Reject(err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.starvedLocked() && l.mu.last > l.mu.acked && time.Since(l.mu.moved) > stuckAfter {
+		l.mu.acking.wake(maxLSN, err)
+		l.mu.syncing.wake(maxLSN, err)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"cairn/internal/bootid"
 )
 
 // shortPercent: a disk is short of space when clients can write less of its capacity.
@@ -111,10 +113,9 @@ func FilesystemOf(dir string) uint64 {
 	if syscall.Stat(dir, &st) != nil {
 		return 0
 	}
-	host, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	host, err := bootid.Read()
 	if err != nil {
-		name, _ := os.Hostname() // an empty name only makes the figure of free space lower
-		host = []byte(name)
+		host, _ = os.Hostname() // an empty name only makes the figure of free space lower
 	}
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%s/%d", host, st.Dev)
