@@ -53,7 +53,7 @@ func (p *Planner) nextState(d *pb.DiskRow, named map[placement.DiskID]bool, out 
 	ours := strings.HasPrefix(d.Reason, silentReason) || strings.HasPrefix(d.Reason, failedReason) || d.Reason == replacedReason
 	if !p.silent(id) && !p.failed(id) {
 		delete(p.lostSince, id)
-		if ours && !admin.Counted() {
+		if ours && !admin.Counted() && !p.stillReplaced(d) {
 			return before(d), "it is back"
 		}
 		return admin, ""

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
@@ -18,6 +19,15 @@ func (c *Client) MarkReplaced(ctx context.Context, id placement.DiskID) error {
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{
 		SetDisk: &pb.SetDisk{Disk: uint32(id), Admin: uint32(placement.DiskOut), Reason: replacedReason},
 	}}, nil)
+}
+
+// stillReplaced reports whether a replaced disk is open at none of its node's paths. A heartbeat
+// that names it is then older than the replacement.
+func (p *Planner) stillReplaced(d *pb.DiskRow) bool {
+	paths := p.client.view.Node(placement.NodeID(d.Node)).GetPaths()
+	return d.Reason == replacedReason && !slices.ContainsFunc(paths, func(at *pb.DiskPath) bool {
+		return at.Problem == "" && bytes.Equal(at.Uuid, d.Uuid)
+	})
 }
 
 // reverseMoves turns around the moves whose target is lost and whose source is usable, unless
