@@ -1,6 +1,7 @@
 package volume
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -38,7 +39,7 @@ func (v *Volume) compactor() {
 		case <-v.space.compact:
 			quiet--
 			if err := v.compactForSpace(v.ctx); err != nil && v.ctx.Err() == nil {
-				v.cfg.Logger.Debug("compaction for space stopped", "family", v.family.ID(), "volume", v.branch, "err", err)
+				v.cfg.Logger.Info("compaction for space stopped", "family", v.family.ID(), "volume", v.branch, "err", err)
 			}
 			rest(v.ctx, spaceRetry)
 			continue
@@ -110,6 +111,7 @@ func lenientRead(b store.Blobs) capacity.Read {
 type copier struct {
 	*image
 	count int // of the pages
+	limit int // of a copy, in pages, unless one move has more; 0: as many as a blob takes
 	moves []machine.Move
 	from  map[store.BlobID]store.Ref
 	// copied, if set, is given each copy after the rows were told of it.
@@ -170,7 +172,7 @@ func scattered(runs []machine.Run) bool {
 
 func (c *copier) add(ctx context.Context, from store.Ref, moves []machine.Move) error {
 	for _, m := range moves {
-		if c.count+m.Pages > c.pages.Most() || len(c.moves) == machine.MaxMoves || c.overlaps(&m) {
+		if c.count+m.Pages > cmp.Or(c.limit, c.pages.Most()) || len(c.moves) == machine.MaxMoves || c.overlaps(&m) {
 			if err := c.finish(ctx); err != nil {
 				return err
 			}

@@ -15,11 +15,13 @@ const (
 	// dirtyFactor is the most space that a buffered byte takes until it is flushed: a 4 KiB
 	// write becomes a page.
 	dirtyFactor = machine.PageSize / (4 << 10)
+	// copyRoom is left for compaction: writes take it only when there is nothing to compact.
+	copyRoom = store.MaxBlob
 	// spaceRetry is how often a write that waits for space checks again.
 	spaceRetry = 50 * time.Millisecond
 	// fullDelay is the longest pause between flushes that find no space.
 	fullDelay = 2 * time.Second
-	// tightPercent replaces sparsePercent while a write has no space.
+	// tightPercent replaces sparsePercent when space is nearly gone.
 	tightPercent = 85
 )
 
@@ -45,21 +47,25 @@ func (v *Volume) admit(ctx context.Context, n int64) error {
 	s := capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached)
 	for {
 		others := v.space.inFlight.Add(n) - n
-		if !s.Known || uint64(dirtyFactor*v.cache.dirty.used.Load()+others+n) <= s.Writable {
+		if !s.Known || uint64(dirtyFactor*v.cache.dirty.used.Load()+others+n+copyRoom) <= s.Writable {
 			return nil
 		}
 		v.mu.Lock()
 		full, flushes := v.flush.full != nil, v.flush.count
 		buffered := v.log.Last() > v.flush.done
 		v.mu.Unlock()
-		if !full && !buffered && uint64(others+n) <= s.Writable {
+		need, compacted := n, v.space.compacted.Load() > flushes
+		if !compacted {
+			need += copyRoom
+		}
+		if !full && !buffered && uint64(others+need) <= s.Writable {
 			return nil // the buffers of other volumes fit into the reserve
 		}
 		v.space.inFlight.Add(-n)
 		switch {
-		case !full && (buffered || others > 0 && uint64(n) <= s.Writable):
+		case !full && (buffered || others > 0 && uint64(need) <= s.Writable):
 			v.urge() // overwritten blobs are freed by the flush
-		case !full && v.space.compacted.Load() <= flushes:
+		case !full && !compacted:
 			v.space.tight.Store(flushes + 1)
 			v.wakeCompactor()
 		default:
@@ -102,12 +108,17 @@ func (v *Volume) wakeCompactor() {
 // compaction. It keeps no blob from being reclaimed: one that dies needs no copy.
 func (v *Volume) compactForSpace(ctx context.Context) error {
 	asked, percent := v.space.tight.Load(), sparsePercent
-	if asked > v.space.compacted.Load() {
+	// Copies need room too, so they begin before the last of it is gone.
+	if asked > v.space.compacted.Load() || capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached).Writable < flushBytes {
 		percent = tightPercent
 	}
 	defer v.space.compacted.Store(asked)
 	c := copier{image: &v.image, from: make(map[store.BlobID]store.Ref), copied: v.discardIfUnused}
-	return c.sparseBelow(ctx, percent)
+	for c.limit = v.pages.Most(); ; c.limit /= 2 { // a smaller copy may still fit
+		if err := c.sparseBelow(ctx, percent); !store.Is(err, store.KindNoSpace) || c.limit <= machine.ChunkPages/4 {
+			return err
+		}
+	}
 }
 
 // discardIfUnused frees a copy whose pages were all overwritten while it was made, which

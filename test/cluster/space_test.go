@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"os"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"cairn/blockapi/host"
@@ -143,6 +146,37 @@ func TestOverwritesOfAVolumeWaitForSpace(t *testing.T) {
 	}
 	for b := range int64(region) {
 		requireBlock(t, d, b, numbered(b, rounds, megabyte))
+	}
+}
+
+// Random overwrites leave blobs that are partly dead: only compaction frees their space.
+func TestRandomOverwritesOfAVolumeAreCompacted(t *testing.T) {
+	t.Parallel()
+	const size = 256 << 10
+	c, _ := smallCluster(t, testcluster.Options{DiskBytes: 80 * megabyte})
+	count := (usableBytes(c) - 32*megabyte) / 2 / size // the journal takes a file of 32 MiB
+	d := openNewVolume(t, c)
+	last := make([]uint64, count)
+	for n := range uint64(5) {
+		var writers sync.WaitGroup
+		turn := make(chan struct{}, 16)
+		for _, b := range rand.Perm(int(count)) {
+			if n > 0 && rand.N(2) == 0 {
+				continue
+			}
+			last[b] = n + 1
+			turn <- struct{}{}
+			writers.Go(func() {
+				defer func() { <-turn }()
+				assert.NoError(t, d.Write(t.Context(), numbered(int64(b), n+1, size), int64(b)*size, false), "round %d", n)
+			})
+		}
+		writers.Wait()
+	}
+	for b := range count {
+		got := make([]byte, size)
+		require.NoError(t, d.Read(t.Context(), got, b*size, new(nbd.Holes)))
+		require.True(t, bytes.Equal(numbered(b, last[b], size), got), "block %d", b)
 	}
 }
 
