@@ -14,25 +14,24 @@ func (f *Fault) quota(ctx context.Context) error {
 	if err := old.write(ctx, "before the quota"); err != nil {
 		return err
 	}
-	ofFilesystem := f.Rand.IntN(3) == 0 && f.Clients.SmallFiles != nil
-	set := func(bytes string) error {
-		if !ofFilesystem {
-			return f.cairn(ctx, "account", "quota", "root", "--bytes", bytes, "--file-bytes", bytes)
-		}
-		return errors.Join(f.cairn(ctx, "fs", "limit", Resource, "--data", bytes), f.cairn(ctx, "account", "quota", "root", "--bytes", bytes))
-	}
+	// The commands are completed with a limit; 0 lifts it.
+	buckets, files := []string{"account", "quota", "root", "--bytes"}, []string{"account", "quota", "root", "--file-bytes"}
 	expected := workload.IsOverQuota
-	if ofFilesystem {
-		f.Say("the buckets and the filesystem may hold 1 KiB for %v", f.Hold)
+	if f.Rand.IntN(3) == 0 && f.Clients.SmallFiles != nil {
+		f.Say("the buckets may hold 1 byte and the filesystem 1 inode for %v", f.Hold)
+		files = []string{"fs", "limit", Resource, "--inodes"}
 		expected = func(err error) bool { return workload.IsOverQuota(err) || workload.IsNoSpace(err) }
 	} else {
-		f.Say("the account may hold 1 KiB for %v", f.Hold)
+		f.Say("the account may hold 1 byte for %v", f.Hold)
+	}
+	set := func(limit string) error {
+		return errors.Join(f.cairn(ctx, append(buckets, limit)...), f.cairn(ctx, append(files, limit)...))
 	}
 	var err error
 	if small := f.Clients.SmallFiles; small != nil {
-		err = small.Interrupt(ctx, f.Rand.IntN(len(f.Clients.Mounts)), func(string) error { return set("1KiB") })
+		err = small.Interrupt(ctx, f.Rand.IntN(len(f.Clients.Mounts)), func(string) error { return set("1") })
 	} else {
-		err = set("1KiB")
+		err = set("1")
 	}
 	if err != nil {
 		return err
