@@ -187,5 +187,6 @@ func TestDataOfTheReleaseOpens(t *testing.T) {
 
 	u.use(cairnBinary)
 	u.verify()
+	u.cairn("scrub", "start", "--follow") // fails if replaying the old log made the replicas differ
 	waitClean(t, c.Node("a1"), 2*time.Minute)
 }
