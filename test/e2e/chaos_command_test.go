@@ -18,8 +18,9 @@ import (
 // A short run passes, accounts for every nemesis and workload, and leaves nothing behind.
 func TestChaosCommand(t *testing.T) {
 	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), cairnBinary, "chaos", dir, "--json", "--seed=1", "--hold=1s", "--patience=2m",
-		"--nemeses=kill,power-loss,one-way-cut")
+	nemeses := []string{"kill", "power-loss", "one-way-cut", "mount-kill", "quota", "cluster-full", "clone", "sigterm"}
+	cmd := exec.CommandContext(t.Context(), cairnBinary, "chaos", dir, "--json", "--seed=1", "--hold=1s", "--patience=4m",
+		"--nemeses="+strings.Join(nemeses, ","))
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	require.NoError(t, err, "%s", out)
@@ -40,8 +41,21 @@ func TestChaosCommand(t *testing.T) {
 	for _, l := range r.LeftOut {
 		named = append(named, l.Name)
 	}
-	require.ElementsMatch(t, []string{"kill", "power-loss", "one-way-cut", "s3", "nbd", "fuse", "small-files"}, named)
+	require.ElementsMatch(t, append(nemeses, "s3", "nbd", "fuse", "small-files"), named)
 	requireReleased(t, dir)
+}
+
+// The nodes run the build that --binary names.
+func TestChaosCommandBinary(t *testing.T) {
+	other := filepath.Join(t.TempDir(), "other")
+	out, err := exec.CommandContext(t.Context(), cairnBinary, "chaos", t.TempDir(), "--binary", other).CombinedOutput()
+	require.EqualError(t, err, "exit status 2")
+	require.Contains(t, string(out), "--binary must name a cairn executable")
+
+	require.NoError(t, os.WriteFile(other, []byte("#!/bin/sh\necho \"another build: $1\" >&2; exit 1\n"), 0o700))
+	out, err = exec.CommandContext(t.Context(), cairnBinary, "chaos", t.TempDir(), "--binary", other).CombinedOutput()
+	require.EqualError(t, err, "exit status 1")
+	require.Contains(t, string(out), "another build: server")
 }
 
 // Ctrl-C ends a run in the middle of a fault.
