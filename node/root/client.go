@@ -136,6 +136,10 @@ func (c *Client) waitEpoch(ctx context.Context, epoch uint64) error {
 		}
 		select {
 		case <-changed:
+		case <-time.After(BeatInterval):
+			// A node that is starting sends no heartbeats yet, and may be following its own
+			// replica although the group has removed it.
+			c.lag.beat(now, epoch)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
