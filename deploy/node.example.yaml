@@ -20,6 +20,10 @@ disks:
   - path: /srv/cairn/disk1
     class: hdd
 
+# An empty directory at a path that has had a disk is a missing disk, and is
+# formatted only by `cairn disk replace`. Set this if the disks are disposable.
+# format_empty_disks: true
+
 # For the other nodes; change advertise to what they can dial.
 listen: 0.0.0.0:7400
 advertise: 10.0.1.1:7400
