@@ -106,7 +106,7 @@ func (n *inode) batch() ([]*piece, *along) {
 func (n *inode) finish(batch []*piece, w *machine.Written, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err != nil {
+	if n.mu.failing = err != nil; err != nil {
 		n.mu.err = err
 		n.mu.errs++
 	} else {

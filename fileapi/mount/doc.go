@@ -20,7 +20,7 @@
 //   - An operation waits while no quorum answers; only its context ends it. A command that
 //     was sent is waited for all the same.
 //   - Bytes that cannot be kept, because there is no space or the file is gone, are dropped,
-//     and Sync or Flush of each open file says so; if none is left to, [FS.Lost] does.
+//     and the next Write and Sync or Flush of each open file say so; if none is left to, [FS.Lost] does.
 //
 // # How a read finds its bytes
 //

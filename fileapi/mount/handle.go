@@ -24,6 +24,7 @@ type handle struct {
 	errs      int            // how many errors of the inode were told by Sync, or came before the open
 	told      map[uint64]int // and how many by Flush, for each lock owner
 	heard     bool           // Flush or Sync has returned an error
+	writeErrs int            // and how many by any call, so that Write need not
 	uncreated error          // see inode.uncreated; from before another process went on
 }
 
@@ -156,12 +157,19 @@ func (h *handle) Write(ctx context.Context, p []byte, off int64) (int, error) {
 	if err := cmp.Or(h.uncreated, h.n.uncreated(), h.fs.behind.lost()); err != nil {
 		return 0, err
 	}
+	if err := h.writeError(); err != nil {
+		return 0, err
+	}
 	if err := h.n.write(ctx, &h.who, h.era, p, uint64(max(off, 0)), atEnd); err != nil {
 		return 0, err
 	}
 	if h.fs.cfg.Strict || h.flags&(syscall.O_SYNC|syscall.O_DSYNC) != 0 {
 		// Who is interrupted writes again, so this is not: the bytes have their place.
 		if err := h.Sync(h.fs.ctx); err != nil {
+			return 0, err
+		}
+	} else if h.n.failing() {
+		if err := h.writeThrough(); err != nil {
 			return 0, err
 		}
 	}
@@ -203,7 +211,7 @@ func (h *handle) failed(owner *uint64) (failure error) {
 	errs, err := h.n.failed()
 	defer func() {
 		if failure != nil {
-			h.heard = true
+			h.heard, h.writeErrs = true, errs
 			h.n.report(errs)
 		}
 	}()

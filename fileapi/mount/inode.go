@@ -47,6 +47,7 @@ type inode struct {
 		errs   int    // how often
 		era    int    // counts the sessions that ended and had locks here
 
+		failing  bool     // the last commit of pieces failed
 		reported int      // of errs, those that some program was told
 		creation *promise // nil: the file was not created in the commit queue
 		creating bool     // it was, and has been neither closed nor synced since
