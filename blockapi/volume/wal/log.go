@@ -124,6 +124,7 @@ func (l *Log) Wait(ctx context.Context, lsn machine.LSN, durable bool) error {
 	}
 	l.sendLocked()
 	l.syncLocked()
+	l.watchLocked() // even if all replicas are dropped and nothing is sent: their holders may be back
 	l.mu.Unlock()
 	return list.wait(ctx, w)
 }
