@@ -63,9 +63,19 @@ func Compute(c Cluster) Figure {
 	f.Writable = uint64(payload)
 	var all bool
 	if f.fullGroups, all = c.fullGroups(); all {
-		f.Writable, f.Reclaimable = 0, 0
+		f.Space = withFullMetadata(f.Space)
 	}
 	return f
+}
+
+// withFullMetadata returns the space of a namespace whose metadata disks are full. Blobs that are
+// being reclaimed still count: they may be what fills a filesystem that the metadata shares, and
+// writers should wait for that. Unless disks are short, nothing is reclaimed soon.
+func withFullMetadata(s capacity.Space) capacity.Space {
+	if s.Writable = 0; !s.Short {
+		s.Reclaimable = 0
+	}
+	return s
 }
 
 // disks returns the space of the disks that take writes, or would if they had room.

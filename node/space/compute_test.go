@@ -84,3 +84,12 @@ func TestAnOutageIsNoLackOfSpace(t *testing.T) {
 	c.Reports[1] = &Report{} // it answers, and its disk has failed
 	require.False(t, Compute(c).Known)
 }
+
+// Dead blobs may be what fills the metadata's filesystem, so writers wait while they are freed.
+func TestReclaimingCountsWithFullMetadata(t *testing.T) {
+	c := cluster(t, []uint64{0, 0, 0}, first)
+	c.Reports[1].MetaFull, c.Reports[2].MetaFull, c.Reports[1].Queued = true, true, 50*mib
+	require.Zero(t, Compute(c).Reclaimable, "with room on the data disks they wait for their grace period")
+	c.Reports[1].Disks[0].Short = true
+	require.EqualValues(t, 50*mib, Compute(c).Reclaimable)
+}

@@ -99,7 +99,7 @@ func (m *Meter) Space(ctx context.Context, ns store.NS, f capacity.Freshness) ca
 	out.Writable -= min(m.put.Load()-s.put, out.Writable)
 	if len(s.fullGroups) > 0 {
 		if r, ok := m.view.RangeOf(ns, nil); ok && s.fullGroups[r.Group] {
-			out.Writable, out.Reclaimable = 0, 0
+			out = withFullMetadata(out)
 		}
 	}
 	return out
