@@ -206,6 +206,9 @@ func firstMembers(g *pb.GroupRow) []raftgroup.Member {
 // reconcile brings the members of the groups that this node leads to what the
 // map wants. It reports whether none of them waits for a learner.
 func (n *Node) reconcile(ctx context.Context) (settled bool) {
+	if !n.isRegistered() {
+		return true // after a restart the map may be old, and would undo later changes of members
+	}
 	settled = true
 	for _, g := range n.Groups() {
 		want := n.root.View().GroupMembers(uint32(g.ID()))

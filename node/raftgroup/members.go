@@ -153,8 +153,11 @@ func (g *Group) nextStep(have []Member, want []Wanted) step {
 	act := func(fn func(context.Context, Member) error, m Member) step {
 		return step{run: func(ctx context.Context) error { return fn(ctx, m) }}
 	}
+	if w, ok := wantedOn(want, g.self.Node); ok && w.Incarnation != g.self.Incarnation {
+		return step{wait: true} // the list is older than this replica, and may be wrong about others too
+	}
 	for _, m := range have {
-		if w, ok := wantedOn(want, m.Node); ok && w.Incarnation != m.Incarnation && m.Node != g.self.Node {
+		if w, ok := wantedOn(want, m.Node); ok && w.Incarnation != m.Incarnation && m.serverID() != g.self.serverID() {
 			return act(g.Remove, m)
 		}
 	}
