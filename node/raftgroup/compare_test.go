@@ -358,3 +358,20 @@ func TestHashingIsPaced(t *testing.T) {
 		require.Equal(t, time.Second, time.Since(began))
 	})
 }
+
+// A request that reaches a follower only after the leader has met its own is still carried out.
+func TestLateRequestIsForwarded(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		leader, late := c.leader().g, c.nonLeaders()[0].g
+		require.Empty(t, c.compare())
+		late.RequestComparison(true)
+		require.Zero(t, leader.ScrubStats().Wanted)
+
+		require.NoError(t, late.ForwardRequest(context.Background()))
+		require.Equal(t, late.ScrubStats().Wanted, leader.ScrubStats().Wanted)
+		require.True(t, leader.ScrubStats().FullSpeed)
+		require.Empty(t, c.compare())
+		require.Zero(t, late.ScrubStats().Wanted)
+		require.Zero(t, leader.ScrubStats().Wanted)
+	})
+}

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -112,6 +113,33 @@ func (g *Group) RequestComparison(fullSpeed bool) {
 	defer s.mu.Unlock()
 	s.wanted, s.wantedAt = max(committed, s.record.last.Index)+1, time.Now()
 	if fullSpeed {
+		s.fullSpeed.Store(true)
+	}
+	signal(g.h.scrub.requested)
+}
+
+// ForwardRequest passes a request that no comparison has met yet to the leader. The leader may not
+// know of it: a replica that is asked just after the leader's checkpoint wants a later one.
+func (g *Group) ForwardRequest(ctx context.Context) error {
+	st := g.ScrubStats()
+	node, _ := g.Leader()
+	leader, ok := memberOn(g.Members(), node)
+	if st.Wanted == 0 || !ok || node == g.self.Node {
+		return nil
+	}
+	return g.callMember(ctx, voteTimeout, leader, methodForward, &hashRequest{st.Wanted, st.FullSpeed}, noFields{}, nil)
+}
+
+// adoptRequest takes over another replica's request, unless it is met or covered already.
+func (g *Group) adoptRequest(q *hashRequest) {
+	s := &g.scrub
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q.index <= max(s.wanted, s.record.last.Index) {
+		return
+	}
+	s.wanted, s.wantedAt = q.index, time.Now()
+	if q.fullSpeed {
 		s.fullSpeed.Store(true)
 	}
 	signal(g.h.scrub.requested)

@@ -20,6 +20,7 @@ const (
 	methodVerdict fabric.Method = 0x0122 // verdict
 	methodExport  fabric.Method = 0x0123 // exportRequest → exportReply and a page of the stream
 	methodRequest fabric.Method = 0x0124 // asks the leader for a comparison
+	methodForward fabric.Method = 0x0125 // hashRequest: asks it for one at that index or later
 )
 
 const (
@@ -176,6 +177,10 @@ func (h *Host) startScrub() {
 	handleCoded(h, methodExport, func(ctx context.Context, g *Group, from raft.ServerID, q *exportRequest) (coded, []byte, error) {
 		p, err := g.exportPage(ctx, from, q)
 		return &p.exportReply, p.data, err
+	})
+	handleCoded(h, methodForward, func(_ context.Context, g *Group, _ raft.ServerID, q *hashRequest) (coded, []byte, error) {
+		g.adoptRequest(q)
+		return noFields{}, nil, nil
 	})
 	handleCoded(h, methodRequest, func(_ context.Context, g *Group, _ raft.ServerID, _ *noFields) (coded, []byte, error) {
 		g.RequestComparison(false)

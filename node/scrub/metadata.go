@@ -44,6 +44,7 @@ func (m *metadataScrub) run(ctx context.Context) {
 			if g.IsLeader() && m.due(g) {
 				m.compare(ctx, g)
 			}
+			_ = g.ForwardRequest(ctx) // it is repeated until the request is met
 			if st := g.ScrubStats(); st.Wanted != 0 && st.WantedFor < idlePoll {
 				wait = min(wait, requestPoll)
 			}
