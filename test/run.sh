@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 export GOFLAGS="${GOFLAGS:-} -pgo=off -gcflags=all=-dwarf=false" CGO_ENABLED=0 GOGC=400
 # Inlining takes much of the time of these large clients, whose speed no test is about.
 for large in redis aws twmb parquet-go; do GOFLAGS+=" '-gcflags=github.com/$large/...=-dwarf=false -l'"; done
-gotest() { go test -vet=off -count=1 -timeout 30m -exec 'env -u GOGC' "$@"; }
+gotest() { go test -vet=off -count=1 -timeout 60m -exec 'env -u GOGC' "$@"; }
 
 step() { printf '\n== %s (after %d s)\n' "$*" "$SECONDS"; }
 
@@ -92,12 +92,13 @@ step "form"; form
 # The time limits are for hangs, and leave room for a slow machine.
 e2e=$(mktemp)
 gotest ./test/e2e >"$e2e" 2>&1 &
+e2e_pid=$! # a process substitution changes $!
 trap wait EXIT
 # test/cluster takes longest, so it comes first.
 step "tests"; mapfile -t others < <(go list ./... | grep -v '/test/\(e2e\|cluster\)$'); gotest ./test/cluster "${others[@]}"
 step "broken on purpose"; go run ./test/sabotage
 step "fuzz"; fuzz
-step "clients and faults"; wait $! || { cat "$e2e"; exit 1; }
+step "clients and faults"; wait $e2e_pid || { cat "$e2e"; exit 1; }
 tail -n 1 "$e2e"
 
 echo
