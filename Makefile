@@ -2,7 +2,7 @@
 # these; test/run.sh has the steps of `make test`.
 
 VERSION := $(shell git describe --always --dirty --tags 2>/dev/null || echo unknown)
-LDFLAGS := -s -w -X cairn/node.Version=$(VERSION)
+LDFLAGS := -s -w -X github.com/cairn-storage/cairn/node.Version=$(VERSION)
 PROTOS  := $(wildcard proto/*.proto)
 
 .PHONY: run build test bench profile generate

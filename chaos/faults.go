@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/chaos/history"
-	"cairn/chaos/nemesis"
-	"cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/nemesis"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // injectAll goes through the nemeses in shuffled rounds, so that none is rare, until the

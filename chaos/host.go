@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"cairn/chaos/nemesis"
-	"cairn/chaos/sandbox"
-	"cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/chaos/nemesis"
+	"github.com/cairn-storage/cairn/chaos/sandbox"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // lacks says why the host cannot do something; a reason is empty if it can.

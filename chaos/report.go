@@ -11,7 +11,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/history"
 )
 
 // Report is what came of a run.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos/history"
-	"cairn/chaos/nemesis"
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/nemesis"
 )
 
 func TestFailureShowsSeedAndHistory(t *testing.T) {

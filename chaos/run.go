@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/chaos/history"
-	"cairn/chaos/nemesis"
-	"cairn/chaos/workload"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/nemesis"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // Options describe a run.

@@ -5,8 +5,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/node/fabric"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // call makes an RPC whose request and reply are protobuf messages.

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // checkpointInterval is how often a node whose Raft log grows advances its counters. An image

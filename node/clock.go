@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/clock"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/clock"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // openClock puts the cluster time in place of the system clock, for all parts of the node.

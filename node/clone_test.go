@@ -12,11 +12,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/audit"
-	"cairn/node/config"
-	"cairn/node/fabric"
-	"cairn/node/pki"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // auditLog is an [audit.Recorder] that keeps the names of failed calls.

@@ -9,10 +9,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const methodReplaceDisk fabric.Method = 0x0621

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"time"
 
-	"cairn/node/config"
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/journal"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/journal"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // openDisks opens the disks that are at the configured paths. A disk that does not open,

@@ -10,10 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/node/fabric"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // syncTimeout bounds one attempt to reach the root group during the start.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // fallbackInterval is how often the disks are asked for shards of fallback groups.

@@ -7,11 +7,11 @@ import (
 	"net"
 	"time"
 
-	"cairn/node/config"
-	"cairn/node/data/disk"
-	"cairn/node/fabric"
-	"cairn/node/pki"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Found makes the identity of the first node of a new cluster in cfg.Dir: the

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The node that began a cluster lost its directory and is told again to begin one. It

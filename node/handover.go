@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // A node can lead and be of no use: it reaches its followers, so it stays their

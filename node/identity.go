@@ -11,11 +11,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/internal/durable"
-	"cairn/node/pki"
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Identity is who a node is: one number, one incarnation, one certificate. It

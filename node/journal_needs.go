@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/node/scrub"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/node/scrub"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // journalNeeds is a [scrub.NeedsFunc]: it reads a segment's row, and how far its volume is

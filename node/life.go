@@ -6,11 +6,11 @@ import (
 	"maps"
 	"path/filepath"
 
-	"cairn/node/config"
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // openHost opens the node's Raft log and what belongs to it, in a new incarnation if

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/fabric"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The only node of a cluster lost its metadata, or its disk is not mounted. It does not

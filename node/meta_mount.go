@@ -9,8 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/node/raftgroup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func (n *Node) metaFS() vfs.FS { return cmp.Or(n.opts.MetaFS, vfs.Default) }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"cairn/audit"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Rejection is a failed attempt to take the name, identity or disk of a node.

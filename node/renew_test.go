@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/config"
-	"cairn/node/fabric"
-	"cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/pki"
 )
 
 // Two processes renew their certificates when two thirds of their life are over,

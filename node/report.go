@@ -1,14 +1,14 @@
 package node
 
 import (
-	"cairn/node/fabric"
-	"cairn/node/fill"
-	"cairn/node/health"
-	"cairn/node/raftgroup"
-	"cairn/node/scrub"
-	"cairn/node/worker"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/scrub"
+	"github.com/cairn-storage/cairn/node/worker"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // serveReport answers those who ask how this node is.

@@ -12,16 +12,16 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/node/backup"
-	"cairn/node/config"
-	"cairn/node/fabric"
-	"cairn/node/meta"
-	"cairn/node/pki"
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Backups returns what backs up and checks the cluster of a node that is ready.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/internal/durable"
-	"cairn/node/config"
-	"cairn/node/data/disk"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // eraFile, on a data disk, has the era of the last restore in decimal. It outlives the

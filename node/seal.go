@@ -6,8 +6,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 
-	"cairn/node/pki"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // seal encrypts a secret under the cluster key with AES-256-GCM; label says

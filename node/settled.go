@@ -3,8 +3,8 @@ package node
 import (
 	"slices"
 
-	"cairn/node/raftgroup"
-	"cairn/node/root"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
 )
 
 // Settled reports whether each group of which a majority of the voters is on some

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/node/space"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/space"
 )
 
 // reclaimInterval is how often a disk that is short of space is compacted.

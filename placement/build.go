@@ -1,6 +1,6 @@
 package placement
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Slots per disk that Counts aims at for the standard class: a slot is the unit
 // in which a lost disk is rebuilt in parallel, so more of them rebuild faster,

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Aurora keeps six copies, two a zone, so that the loss of a zone and of one more

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // widePolicy is the standard's kind of code with up to [MaxShards] shards, for data that

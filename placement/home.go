@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // homeOf returns the home of row r.

@@ -3,7 +3,7 @@ package placement
 import (
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // PG is a placement group: the row that says where shard i of its blobs is.

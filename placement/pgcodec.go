@@ -3,7 +3,7 @@ package placement
 import (
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The first byte of a placement group's row.

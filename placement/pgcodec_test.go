@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // golden compares bytes with a hex file that earlier releases wrote. It is

@@ -1,6 +1,6 @@
 package placement
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Plan is a list of moves that fits rows to a topology. Moves of one group are
 // to be begun in the order given, each after the one before is done.

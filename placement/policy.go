@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MaxShards is the largest k+m of a policy; masks of shards are 16 bits wide.

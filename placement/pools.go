@@ -3,7 +3,7 @@ package placement
 import (
 	"sort"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // home limits where the shards of a row may be: everywhere, in one zone (the

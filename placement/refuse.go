@@ -3,7 +3,7 @@ package placement
 import (
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // fullDisk is the share of a disk's capacity beyond which a plan may not fill

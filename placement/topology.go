@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Node is a machine in a zone.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // script is the state of one transcript.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Widening is the change of policies that suits a cluster which has grown.

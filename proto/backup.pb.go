@@ -198,7 +198,7 @@ const file_backup_proto_rawDesc = "" +
 	"BackupPage\x12\x1e\n" +
 	"\x04rows\x18\x01 \x03(\v2\n" +
 	".cairn.RowR\x04rows\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04moreB\rZ\vcairn/protob\x06proto3"
+	"\x04more\x18\x02 \x01(\bR\x04moreB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_backup_proto_rawDescOnce sync.Once

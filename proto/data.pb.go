@@ -778,7 +778,7 @@ const file_data_proto_rawDesc = "" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x0e\n" +
 	"\x02pg\x18\x02 \x01(\rR\x02pg\"#\n" +
 	"\vDigestReply\x12\x14\n" +
-	"\x05hours\x18\x01 \x01(\fR\x05hoursB\rZ\vcairn/protob\x06proto3"
+	"\x05hours\x18\x01 \x01(\fR\x05hoursB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_data_proto_rawDescOnce sync.Once

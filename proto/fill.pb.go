@@ -195,7 +195,7 @@ const file_fill_proto_rawDesc = "" +
 	"\vRepairReply\x12\x12\n" +
 	"\x04done\x18\x01 \x03(\bR\x04done\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x02 \x01(\tR\tlastErrorB\rZ\vcairn/protob\x06proto3"
+	"last_error\x18\x02 \x01(\tR\tlastErrorB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_fill_proto_rawDescOnce sync.Once

@@ -1075,7 +1075,7 @@ const file_health_proto_rawDesc = "" +
 	"log_fsyncs\x18\x04 \x01(\x04R\tlogFsyncs\x12\x1f\n" +
 	"\vlog_written\x18\x05 \x01(\x04R\n" +
 	"logWritten\x12\x14\n" +
-	"\x05calls\x18\x06 \x01(\x04R\x05callsB\rZ\vcairn/protob\x06proto3"
+	"\x05calls\x18\x06 \x01(\x04R\x05callsB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_health_proto_rawDescOnce sync.Once

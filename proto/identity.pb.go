@@ -405,7 +405,7 @@ const file_identity_proto_rawDesc = "" +
 	"check_only\x18\x02 \x01(\bR\tcheckOnly\"B\n" +
 	"\x10ReplaceDiskReply\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x1a\n" +
-	"\breplaces\x18\x02 \x01(\rR\breplacesB\rZ\vcairn/protob\x06proto3"
+	"\breplaces\x18\x02 \x01(\rR\breplacesB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_identity_proto_rawDescOnce sync.Once

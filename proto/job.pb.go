@@ -120,7 +120,7 @@ const file_job_proto_rawDesc = "" +
 	"\vrecent_rate\x18\x04 \x01(\x01R\n" +
 	"recentRate\x12\x12\n" +
 	"\x04rate\x18\x05 \x01(\x01R\x04rate\x12\x14\n" +
-	"\x05error\x18\x06 \x01(\tR\x05errorB\rZ\vcairn/protob\x06proto3"
+	"\x05error\x18\x06 \x01(\tR\x05errorB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_job_proto_rawDescOnce sync.Once

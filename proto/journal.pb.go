@@ -878,7 +878,7 @@ const file_journal_proto_rawDesc = "" +
 	"\x03max\x18\x04 \x01(\rR\x03max\"5\n" +
 	"\x11ListJournalsReply\x12\x0e\n" +
 	"\x02ns\x18\x01 \x03(\x04R\x02ns\x12\x10\n" +
-	"\x03num\x18\x02 \x03(\rR\x03numB\rZ\vcairn/protob\x06proto3"
+	"\x03num\x18\x02 \x03(\rR\x03numB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_journal_proto_rawDescOnce sync.Once

@@ -984,7 +984,7 @@ const file_meta_proto_rawDesc = "" +
 	"\x03gen\x18\x03 \x01(\x04R\x03gen\x12\x0e\n" +
 	"\x02ns\x18\x04 \x01(\x04R\x02ns\x12\x10\n" +
 	"\x03key\x18\x05 \x01(\fR\x03key\x12\x14\n" +
-	"\x05query\x18\x06 \x01(\fR\x05queryB\rZ\vcairn/protob\x06proto3"
+	"\x05query\x18\x06 \x01(\fR\x05queryB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_meta_proto_rawDescOnce sync.Once

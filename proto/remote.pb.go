@@ -676,7 +676,7 @@ const file_remote_proto_rawDesc = "" +
 	"\x0eRemoteStandbys\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\"\f\n" +
 	"\n" +
-	"RemoteDoneB\rZ\vcairn/protob\x06proto3"
+	"RemoteDoneB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_remote_proto_rawDescOnce sync.Once

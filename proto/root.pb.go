@@ -3495,7 +3495,7 @@ const file_root_proto_rawDesc = "" +
 	"\tnode_cert\x18\x03 \x01(\fR\bnodeCert\x12\x1f\n" +
 	"\vcluster_key\x18\x04 \x01(\fR\n" +
 	"clusterKey\x12(\n" +
-	"\amembers\x18\x05 \x03(\v2\x0e.cairn.NodeRowR\amembersB\rZ\vcairn/protob\x06proto3"
+	"\amembers\x18\x05 \x03(\v2\x0e.cairn.NodeRowR\amembersB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_root_proto_rawDescOnce sync.Once

@@ -940,7 +940,7 @@ const file_scrub_proto_rawDesc = "" +
 	"\x0fComparedReplica\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x18\n" +
 	"\afinding\x18\x02 \x01(\rR\afinding\x12\x10\n" +
-	"\x03why\x18\x03 \x01(\tR\x03whyB\rZ\vcairn/protob\x06proto3"
+	"\x03why\x18\x03 \x01(\tR\x03whyB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_scrub_proto_rawDescOnce sync.Once

@@ -3,8 +3,8 @@ package catalog
 import (
 	"context"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Catalog is the registry's part about volumes. Its methods may be called

@@ -7,8 +7,8 @@ import (
 	"encoding/hex"
 	"time"
 
-	"cairn/internal/clustertime"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Family is an entry of the registry that gives volumes a namespace.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Everyone stands for all users: the guest of a family with a public snapshot.

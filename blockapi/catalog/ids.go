@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // VolumeID names a volume of the cluster. As text it is what EC2's ids look like:

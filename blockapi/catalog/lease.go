@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Lease is a note that says that one caller of all processes is at something.

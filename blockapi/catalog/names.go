@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // validName keeps names fit for a URL, a host name's label or a file's name, and

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Note is something that the block service keeps of a user. Its name says what, and

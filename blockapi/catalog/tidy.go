@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Tidy removes what deletions and crashes left in the registry: names of volumes

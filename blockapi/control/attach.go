@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Attach lets a host use a volume and returns the volume with the attachment. With

@@ -3,10 +3,10 @@ package control
 import (
 	"context"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // copies are those that this process works at: the branches that are filled.

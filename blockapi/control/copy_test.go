@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/internal/arena"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var sealed = Encrypt{On: true}

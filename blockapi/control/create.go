@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // CreateVolume asks for a volume: an empty one, one of a snapshot, or a clone of a

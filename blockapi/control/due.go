@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // failedFor is how long a snapshot stays to whose upload nobody came back.

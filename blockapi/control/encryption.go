@@ -3,10 +3,10 @@ package control
 import (
 	"context"
 
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Encrypt says whether something is to be encrypted at rest.

@@ -7,13 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/iam"
-	"cairn/internal/arena"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func gibs(n uint32) machine.Attributes { return machine.Attributes{Spec: machine.Spec{Size: n}} }

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"strings"
 
-	"cairn/blockapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Fast is a snapshot for which somebody has turned fast restores on in a zone.

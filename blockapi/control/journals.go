@@ -3,8 +3,8 @@ package control
 import (
 	"context"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // JournalsOn names the volumes, of all users, with a segment of their journal on one of

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Volumes lists the volumes that a user owns and that are in a state, in the order

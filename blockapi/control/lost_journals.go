@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // LostJournals names the active volumes, of all users, that have a journal segment on lost

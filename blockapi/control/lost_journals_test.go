@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 func TestLostJournals(t *testing.T) {

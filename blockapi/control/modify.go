@@ -3,8 +3,8 @@ package control
 import (
 	"context"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // Modify changes size, type or performance while the volume is used. The new values

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Plan is the volume that a [CreateVolume] would make.

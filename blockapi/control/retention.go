@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Retention has volumes and snapshots that are deleted stay in the recycle bin. Of

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"cairn/blockapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Rules of the operator's are notes in the registry of names, which bear the names that he

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Schedule has snapshots taken of all volumes that bear a tag, and old ones of its

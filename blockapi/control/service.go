@@ -7,13 +7,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/host"
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/internal/clustertime"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/host"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Operator is who administers the cluster: everything is his.

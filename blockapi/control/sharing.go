@@ -4,8 +4,8 @@ import (
 	"context"
 	"iter"
 
-	"cairn/blockapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Sharing is whether a user's snapshots may be public. Numbers are stored.

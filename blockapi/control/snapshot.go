@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // TakeSnapshot takes a snapshot of a volume's present state. It may be pending for

@@ -3,8 +3,8 @@ package control
 import (
 	"context"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // Archive begins to move a snapshot to the archive tier, where nothing can be made of it

@@ -5,10 +5,10 @@ import (
 	"context"
 	"crypto/sha256"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // StartSnapshot makes a snapshot that blocks are put into. With a parent, of the

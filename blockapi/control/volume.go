@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/host"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/host"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Volume is a volume with its id.

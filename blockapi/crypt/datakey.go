@@ -4,10 +4,10 @@ import (
 	"context"
 	"strconv"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/xgcm"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // use is one of the key that wraps a family's data key; an empty action is the method's.

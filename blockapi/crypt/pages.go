@@ -3,11 +3,11 @@ package crypt
 import (
 	"context"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/arena"
-	"cairn/internal/pages"
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/pages"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Pages is how the pages of a family lie in blobs: one behind the other and, with a key,

@@ -15,16 +15,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/control/controltest"
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/iam/access/accesstest"
-	"cairn/iam/iamtest"
-	"cairn/internal/uri"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/api/access/accesstest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/control/controltest"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // env is the API over a store in memory, with two users.

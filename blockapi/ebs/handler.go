@@ -9,12 +9,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/permit"
-	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/internal/clustertime"
 )
 
 // Service is the API's name in the credential's scope.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/iam/iamtest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 func (e *env) ask(c iamtest.Caller, method, target, body string, headers ...string) *httptest.ResponseRecorder {

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/iam/access"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // block is an entry of a list of blocks: with Token in a list of one snapshot, with

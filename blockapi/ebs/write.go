@@ -8,12 +8,12 @@ import (
 	"net/http"
 	"strconv"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/permit"
-	"cairn/iam"
-	"cairn/iam/access"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/permit"
 )
 
 // startRequest is the body of StartSnapshot.

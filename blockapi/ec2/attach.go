@@ -1,8 +1,8 @@
 package ec2
 
 import (
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // attachmentItem is an attachment on the wire.

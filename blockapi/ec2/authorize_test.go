@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
-	"cairn/iam/iamtest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
 )
 
 // TestConditionKeys has, for the keys of AWS.md D.3, a request that a condition allows and

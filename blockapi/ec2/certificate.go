@@ -7,8 +7,8 @@ import (
 	"encoding/pem"
 	"time"
 
-	"cairn/blockapi/nbdauth"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/nbdauth"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // NBD is where this process serves volumes with TLS.

@@ -3,9 +3,9 @@ package ec2
 import (
 	"iter"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // maxPage is how many items an answer has unless fewer are asked for.

@@ -3,8 +3,8 @@ package ec2
 import (
 	"fmt"
 
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // encrypt takes the parameters that ask for encryption at rest.

@@ -13,14 +13,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/control"
-	"cairn/blockapi/control/controltest"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbdauth"
-	"cairn/iam"
-	"cairn/iam/access/accesstest"
-	"cairn/iam/iamtest"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/api/access/accesstest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/control/controltest"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbdauth"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var ctx = context.Background()

@@ -5,12 +5,12 @@ import (
 	"net/http"
 	"strings"
 
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/iam/sigv4"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // apiError is an error in EC2's words.

@@ -3,9 +3,9 @@ package ec2
 import (
 	"slices"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
 )
 
 // fastItem is fast restores of a snapshot in a zone, on the wire.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // filters are the filters of an action: each returns what its name stands for in an

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
-	"cairn/iam/access"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
 )
 
 // FuzzAnswer gives the API forms of its own user that nobody checked.

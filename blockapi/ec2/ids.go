@@ -3,8 +3,8 @@ package ec2
 import (
 	"fmt"
 
-	"cairn/blockapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // volumeID takes a volume's id, which must be there.

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // instanceItem is a host that volumes are attached to, on the wire.

@@ -1,10 +1,10 @@
 package ec2
 
 import (
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

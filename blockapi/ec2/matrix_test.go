@@ -16,9 +16,9 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
-	"cairn/iam/access/accesstest"
-	"cairn/iam/iamtest"
+	"github.com/cairn-storage/cairn/account/api/access/accesstest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
 )
 
 // The resources of alice's that requests name, with $V and $S for the ids.

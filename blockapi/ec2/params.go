@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/iam/access"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // params are the parameters of a request. Handlers take what they know by name and

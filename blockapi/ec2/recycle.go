@@ -1,8 +1,8 @@
 package ec2
 
 import (
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // binnedSnapshot is a snapshot in the recycle bin, on the wire. When it came there

@@ -3,9 +3,9 @@ package ec2
 import (
 	"strconv"
 
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // snapshotItem is a snapshot on the wire.

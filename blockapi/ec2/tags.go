@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/permit"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/permit"
 )
 
 // createTags and deleteTags change the tags of several resources, one after the

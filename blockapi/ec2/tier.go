@@ -1,9 +1,9 @@
 package ec2
 
 import (
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 type tieredSnapshot struct {

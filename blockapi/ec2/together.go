@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strconv"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // takenSnapshot is a snapshot in the answer of CreateSnapshots, which has a state

@@ -1,9 +1,9 @@
 package ec2
 
 import (
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // volumeItem is a volume on the wire.

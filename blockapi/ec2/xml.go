@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"strings"
 
-	"cairn/blockapi/machine"
-	"cairn/iam/access"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const namespace = "http://ec2.amazonaws.com/doc/2016-11-15/"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/blockapi/permit"
 )
 
 func (h *Handler) zoneName(zone string) string { return permit.ZoneName(h.region, zone) }

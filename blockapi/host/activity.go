@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
 )
 
 // Activity is what a volume has done at this process in a span of time.

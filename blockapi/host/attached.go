@@ -5,9 +5,9 @@ import (
 	"net"
 	"strconv"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // attachmentID is an attachment as it goes with each request. A host that is attached

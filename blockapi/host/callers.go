@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // callers keeps the sessions of the processes that send requests to a volume here.

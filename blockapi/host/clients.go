@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
 )
 
 // Client is a connection over which somebody uses a volume.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // control carries out what is not I/O. Its arguments and results are JSON, the same

@@ -7,11 +7,11 @@ import (
 	"iter"
 	"sync"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Device is a volume or a snapshot to read and write, wherever it is served. Its

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/nbd/nbdtest"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbd/nbdtest"
 )
 
 // relay connects a client to a server and returns its address, and its connection to the

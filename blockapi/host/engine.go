@@ -4,11 +4,11 @@ import (
 	"context"
 	"iter"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/volume"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/volume"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // engine is what a host needs of [volume.Volume].

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // releasedFor is how long a process remembers that it gave a volume up for good:

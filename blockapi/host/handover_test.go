@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
 )
 
 // A volume that is handed over has no owner, and devices elsewhere go on without an error.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // logsPage is how many logs a holder is asked for at a time.

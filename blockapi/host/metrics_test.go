@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // TestMetrics wants the metrics of docs/metrics.md, of volumes that this process serves

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/qos"
-	"cairn/blockapi/volume"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/qos"
+	"github.com/cairn-storage/cairn/blockapi/volume"
 )
 
 // owned is a volume that this process owns, from its opening to its loss or

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/qos"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/qos"
 )
 
 // place is a volume as this process knows it: where it is served, and who of here

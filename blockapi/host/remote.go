@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/blockapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // remote is a volume that another process owns: the way there, until a request

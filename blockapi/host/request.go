@@ -1,8 +1,8 @@
 package host
 
 import (
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 // op is what is asked of a volume. Numbers go over the wire.

@@ -5,8 +5,8 @@ import (
 	"hash/fnv"
 	"reflect"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // rights are what clients may do with a volume by its attachments and reservations, until

@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/qos"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/qos"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

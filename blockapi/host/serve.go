@@ -5,9 +5,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"cairn/blockapi/nbd"
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // serve answers the requests of other processes to volumes that this one owns.

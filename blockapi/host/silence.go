@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/volume"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/volume"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

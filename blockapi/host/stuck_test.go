@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // TestStuckOwnerIsReplaced has an owner that answers calls, and cannot make any. Its

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // TestNoReadIsOfThePast cuts an owner off from the other processes and the rows, but not

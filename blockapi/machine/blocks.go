@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Block is a block of the EBS direct APIs, of BlockSize bytes, and in which of

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // wire codes the content as a chunk row. Most of the work of a flush is here, so

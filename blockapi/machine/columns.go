@@ -3,7 +3,7 @@ package machine
 import (
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The columns of the block machine. Numbers are stored. Every row of a family

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/internal/wire"
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // opcode numbers commands and queries. Numbers are stored in logs.
 type opcode uint8

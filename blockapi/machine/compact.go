@@ -3,8 +3,8 @@ package machine
 import (
 	"bytes"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Move says that pages of a chunk were copied from one blob to another.

@@ -1,7 +1,7 @@
 package machine
 
 import (
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // slot is where a page's bytes are: the number of the blob among the content's

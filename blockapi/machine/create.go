@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // CreateVolume makes a volume: an empty one, or a clone that shares its

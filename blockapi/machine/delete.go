@@ -3,8 +3,8 @@ package machine
 import (
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MaxRetain is the longest stay in the recycle bin, in days.

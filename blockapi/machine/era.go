@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var (

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/internal/wire"
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // Flatten copies rows from a clone's parent, a bounded number at a time, until
 // the clone does not need the parent any more: reads then have fewer places to

@@ -3,8 +3,8 @@ package machine
 import (
 	"math"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Flush moves journal entries into the rows: the pages of entries (From, Upto]

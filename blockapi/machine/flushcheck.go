@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // flushing reads the branch and refuses a flush that may not be done now.
 func (c *change) flushing(f *Flush) (*branchRec, error) {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/wire/wiretest"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire/wiretest"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func testRef(n uint32) store.Ref {

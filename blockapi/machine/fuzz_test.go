@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/wire/wiretest"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire/wiretest"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func FuzzRows(f *testing.F) { wiretest.FuzzRows(f, rowFormats()) }

@@ -3,7 +3,7 @@ package machine
 import (
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Branch numbers a volume within its family, from 1. It is never reused.

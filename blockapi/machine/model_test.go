@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // entry is a journal entry of the model: pages that get stamps, or zeroes.

@@ -3,8 +3,8 @@ package machine
 import (
 	"math"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Target is what is read: the present state of a volume, or a snapshot. With both, it

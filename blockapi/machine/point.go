@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // pointRec is a point in a branch's past: what a read at its seq sees is kept.

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // TestReservationTypes has the table of the NVMe base specification, "Command Behavior

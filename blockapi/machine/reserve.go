@@ -3,8 +3,8 @@ package machine
 import (
 	"fmt"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Reserve is a step of a host that shares a volume with others. Whoever serves the volume

@@ -3,8 +3,8 @@ package machine
 import (
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MaxHolders is how many nodes hold a journal segment: one in each of three

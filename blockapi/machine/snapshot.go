@@ -3,8 +3,8 @@ package machine
 import (
 	"unicode/utf8"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // SnapshotState is where a snapshot is in its life. Numbers are stored.

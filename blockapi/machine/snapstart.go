@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // StartSnapshot makes a snapshot that is not taken of a volume: blocks are put

@@ -3,8 +3,8 @@ package machine
 import (
 	"bytes"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // askSparse lists blobs of which rows name less than a share of the pages.

@@ -3,8 +3,8 @@ package machine
 import (
 	"bytes"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // sweepRec is the place of a sweep over the versions of a branch whose seqs are

@@ -3,8 +3,8 @@ package machine
 import (
 	"crypto/sha256"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // tokenHash stands for a client's token and the kind of command it came with.

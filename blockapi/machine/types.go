@@ -3,8 +3,8 @@ package machine
 import (
 	"cmp"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Type is a volume type. Numbers are stored.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/internal/wire"
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // askUnique adds up the pages that only a target names among the versions of its
 // branch: those that its deletion frees. A deleted parent whose last clone goes

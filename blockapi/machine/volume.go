@@ -3,8 +3,8 @@ package machine
 import (
 	"unicode/utf8"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Tag is a name and a value.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"math/bits"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // attachment is the outcome of a negotiation.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var styles = []style{styleSimple, styleStructured, styleExtended}

@@ -3,8 +3,8 @@ package nbd_test
 import (
 	"testing"
 
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/nbd/nbdtest"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbd/nbdtest"
 )
 
 // The volume that the tests of the server use keeps the contract of exports.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // connection is one client, from its first byte to its last.

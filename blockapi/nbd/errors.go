@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // ErrSlowZero is what [Export.Zero] returns for a fast request that would not

@@ -3,8 +3,8 @@ package nbd
 import (
 	"errors"
 
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // leastHole is the shortest hole that is sent as one. Shorter ones are sent as

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // script is a connection whose client has said everything already.

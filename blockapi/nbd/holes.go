@@ -3,7 +3,7 @@ package nbd
 import (
 	"iter"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Holes collects the parts of a read's buffer that read as zeros and were not

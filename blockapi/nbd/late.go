@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A client may give up on a server that it cannot reach, have its requests done by way of

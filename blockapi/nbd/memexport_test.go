@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const memBlock = 4096

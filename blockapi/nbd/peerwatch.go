@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/internal/sockio"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // patience is how often a peerWatch looks.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 const (

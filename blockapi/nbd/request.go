@@ -3,7 +3,7 @@ package nbd
 import (
 	"encoding/binary"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // header is a request as it came.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // errClosed is why connections end when the server does.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

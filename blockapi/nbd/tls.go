@@ -4,7 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // serverTLS returns cfg as connections use it: with the versions that the protocol

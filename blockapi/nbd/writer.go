@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

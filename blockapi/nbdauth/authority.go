@@ -15,9 +15,9 @@ import (
 	"net"
 	"time"
 
-	"cairn/iam"
-	"cairn/internal/clustertime"
-	"cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/xgcm"
 )
 
 // Authority issues the certificates of clients, and of nodes that were given none, and knows

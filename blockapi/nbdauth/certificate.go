@@ -15,9 +15,9 @@ import (
 	"strings"
 	"time"
 
-	"cairn/iam"
-	"cairn/internal/clustertime"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // How long an issued certificate is valid, unless its credentials expire before.

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/audit"
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/permit"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The actions of NBD. The first two are Cairn's own, on a volume's ARN: AWS has none, as its

@@ -18,19 +18,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/audit"
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/control/controltest"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/permit"
-	"cairn/iam"
-	"cairn/iam/iamtest"
-	"cairn/iam/managed"
-	"cairn/kms"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/account/iam/managed"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/control/controltest"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // env has the volume db of the account alice, with the tag team=red, and one without a name.

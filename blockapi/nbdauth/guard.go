@@ -5,10 +5,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/nbd"
-	"cairn/iam"
-	"cairn/internal/clustertime"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -6,15 +6,15 @@ import (
 	"net"
 	"strings"
 
-	"cairn/audit"
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/host"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/permit"
-	"cairn/iam"
-	"cairn/internal/clustertime"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/host"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // visitor is a peer that asks for an export. One goroutine uses it at a time.

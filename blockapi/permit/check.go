@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"strings"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Check asks for the action of one signed request. A refusal is [store.KindDenied].

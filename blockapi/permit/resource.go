@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/blockapi/control"
-	"cairn/blockapi/machine"
-	"cairn/iam"
-	"cairn/iam/policy"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // Resource is something that an action is about.

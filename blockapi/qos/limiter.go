@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"cairn/internal/offsite"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // ChunkSize is how much of a volume a data object has, in bytes. It is part of the

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // begin finds out what can be taken over from what is in the archive, and sees to it that

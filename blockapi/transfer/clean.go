@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -25,14 +25,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"cairn/iam"
-	"cairn/internal/arena"
-	"cairn/internal/offsite"
-	"cairn/internal/testsdk"
-	"cairn/objectapi"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/sse"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/internal/testsdk"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 func TestMain(m *testing.M) {
@@ -66,7 +66,7 @@ func newEnv(t testing.TB) *env {
 	require.NoError(t, err)
 	key, err := users.CreateKey(t.Context(), "alice")
 	require.NoError(t, err)
-	gateway, err := objectapi.New(objectapi.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})})
+	gateway, err := s3api.New(s3api.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})})
 	require.NoError(t, err)
 	e.server = httptest.NewServer(e.front(gateway))
 	t.Cleanup(func() {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Source is a snapshot that is exported. It does not change. Read may be called

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // Target is what a snapshot is read back into: zeroes, and what an earlier attempt has

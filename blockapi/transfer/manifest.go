@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Snapshot says which snapshot it is, and of what.

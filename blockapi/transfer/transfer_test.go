@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"cairn/internal/offsite"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func (e *env) export(a *Archive, s *snapshot) *Progress {

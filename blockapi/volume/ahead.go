@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 const (

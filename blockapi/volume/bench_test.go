@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/nbd"
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // quickJournals are holders that cost nothing.

@@ -3,9 +3,9 @@ package volume
 import (
 	"sync/atomic"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -1,8 +1,8 @@
 package volume
 
 import (
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // chunk is where the pages of a chunk are. It does not change.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"time"
 
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config is what a volume needs. Store, Journals, Keys, Owner and Cache must be set.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/nbd/nbdtest"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbd/nbdtest"
 )
 
 // export makes a volume what the suite of exports wants.

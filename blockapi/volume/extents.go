@@ -4,8 +4,8 @@ import (
 	"context"
 	"iter"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 // joined returns the extents up to end, neighbours with the same flags as one.

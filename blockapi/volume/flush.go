@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // manyChunks is how many chunks of zeroes are flushed without asking which of them

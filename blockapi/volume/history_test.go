@@ -1,6 +1,6 @@
 package volume
 
-import "cairn/blockapi/machine"
+import "github.com/cairn-storage/cairn/blockapi/machine"
 
 const (
 	sector  = 512

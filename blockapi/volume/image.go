@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/volume/overlay"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume/overlay"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // rowsAhead is how many chunk rows are read at a time: 64 MiB of a volume.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/volume/wal"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // renewer extends the lease, and announces direct writes. While the rows cannot be reached,

@@ -6,10 +6,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

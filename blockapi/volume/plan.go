@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"math"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/volume/overlay"
-	"cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume/overlay"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
 )
 
 // step is a run of pages that a flush changes.

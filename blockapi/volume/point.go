@@ -3,7 +3,7 @@ package volume
 import (
 	"context"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // Snapshot takes a snapshot of the volume as it is now: with every write that has

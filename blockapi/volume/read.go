@@ -4,10 +4,10 @@ import (
 	"context"
 	"sync"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/volume/wal"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxMoved is how often a read looks where the pages are now, when blobs are gone.

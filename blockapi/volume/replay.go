@@ -3,9 +3,9 @@ package volume
 import (
 	"context"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/volume/overlay"
-	"cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume/overlay"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
 )
 
 // recover brings the journal's records into memory and opens the log behind them. If

@@ -3,11 +3,11 @@ package volume
 import (
 	"context"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/volume/wal"
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // replayRestored replays a journal over rows from a backup. Blobs that it needs may have

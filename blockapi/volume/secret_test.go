@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/machine"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // spy keeps all that a volume gives to others to store.

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -3,9 +3,9 @@ package volume
 import (
 	"bytes"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/volume/wal"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Unwritten is the error of a [Volume.Write] to a volume that is not served here any

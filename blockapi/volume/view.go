@@ -3,10 +3,10 @@ package volume
 import (
 	"context"
 
-	"cairn/blockapi/crypt"
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // View is a snapshot that is read. It needs no owner, and any number of processes may

@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/arena"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // burst writes to the same places at the same time. Whichever is last, a sector holds

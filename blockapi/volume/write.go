@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"context"
 
-	"cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/blockapi/volume/wal"
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // Write stores p at off. p belongs to the volume from now on and goes back to the

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"cairn/chaos/workload"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // Resource is the name of the bucket, the volume and the filesystem of the workloads.

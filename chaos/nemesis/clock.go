@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/chaos/workload"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 const (

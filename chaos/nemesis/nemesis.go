@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // Need is something that not every host has.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 func (f *Fault) cut(ctx context.Context) error {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 func (f *Fault) kill(ctx context.Context) error { return f.down(ctx, nodes{f.Victim}) }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // quota sets quotas below what is stored while clients write: one for the buckets, and one for

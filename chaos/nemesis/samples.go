@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"cairn/blockapi/nbd"
-	"cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // sample is an object, a file or a volume that a nemesis writes before a fault, in order to

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // busyOffset is a place in the volume that the workload does not use.

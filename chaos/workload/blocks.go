@@ -5,8 +5,8 @@ import (
 	"context"
 	"math/rand/v2"
 
-	"cairn/chaos/history"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 const blockSize, blocksPerClient = 4 << 10, 512

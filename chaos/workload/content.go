@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math/rand/v2"
 
-	"cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/history"
 )
 
 // stampSize is the length of the value at the beginning of its bytes.

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/history"
 )
 
 // ErrLost marks a difference between a directory and the calls that returned 0 in it.

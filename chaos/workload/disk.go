@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 // Disk is a volume as an operating system uses it: requests that were not

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/history"
 )
 
 // files writes as careful programs do: a new file, fsync, then rename, or link where the

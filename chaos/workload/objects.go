@@ -17,8 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
-	"cairn/chaos/history"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // resource is the name of the bucket, the volume and the filesystem.

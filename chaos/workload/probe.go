@@ -18,8 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 
-	"cairn/chaos/history"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // SampleSize is the length of what a [Probe] writes: too much to be kept in the metadata.

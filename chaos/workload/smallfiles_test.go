@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/history"
 )
 
 // writeSmallFiles runs the writers for a time on local directories.

@@ -5,7 +5,7 @@ package main
 import (
 	"os"
 
-	"cairn/internal/cli"
+	"github.com/cairn-storage/cairn/cmd/cairn/cli"
 )
 
 func main() {

@@ -10,8 +10,8 @@ import (
 	"path"
 	"strings"
 
-	"cairn/internal/offsite"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

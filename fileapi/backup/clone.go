@@ -8,9 +8,9 @@ import (
 	"path"
 	"strings"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Clone copies the file or tree that a snapshot has at src to the new name dst of the same

@@ -14,12 +14,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"cairn/iam"
-	"cairn/internal/offsite"
-	"cairn/objectapi"
-	objects "cairn/objectapi/machine"
-	"cairn/objectapi/sse"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	objects "github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -50,7 +50,7 @@ func newSite(t *testing.T, key *offsite.Key) *site {
 	users := iam.New(mem, [32]byte{7})
 	must(users.CreateAccount(ctx, "alice"))
 	access := must(users.CreateKey(ctx, "alice"))
-	service := must(objectapi.New(objectapi.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})}))
+	service := must(s3api.New(s3api.Config{Store: mem, IAM: users, Keys: sse.New(mem, [32]byte{7})}))
 	t.Cleanup(func() { service.Close() })
 	s := &site{t: t, service: service}
 	client := s3.New(s3.Options{

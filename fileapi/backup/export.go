@@ -5,9 +5,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/fileapi/mount"
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Export copies a snapshot into a new backup, which is complete when it returns without an error.

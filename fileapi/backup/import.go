@@ -5,10 +5,10 @@ import (
 	"errors"
 	"sync"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // markerPrefix and the id are the name of the file that says that an import has not ended. No

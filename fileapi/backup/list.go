@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Backup describes a snapshot in an archive. Its JSON is stored.

@@ -3,8 +3,8 @@ package backup
 import (
 	"sync/atomic"
 
-	"cairn/fileapi/machine"
-	"cairn/internal/wire"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/wire"
 )
 
 // kind says what a record is. Numbers are stored.

@@ -13,12 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/internal/xgcm"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // files is a mounted filesystem in a cluster of its own.

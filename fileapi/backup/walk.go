@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // pageSize is how many entries of a directory are asked for at a time.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // BackupDays is how long a recovery point is kept, in days of [Catalog.Day].

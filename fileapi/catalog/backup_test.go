@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 func recoveryPoints(t *testing.T, c *Catalog, f *Filesystem) []machine.Snapshot {

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/iam"
-	"cairn/internal/clustertime"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Catalog makes, finds and deletes filesystems. Its methods may be called

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var ctx = context.Background()

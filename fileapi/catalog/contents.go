@@ -3,11 +3,11 @@ package catalog
 import (
 	"context"
 
-	"cairn/fileapi/crypt"
-	"cairn/fileapi/machine"
-	"cairn/internal/xgcm"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/crypt"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Contents are the rows and the data of a filesystem, for who works on them without a mount.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Encryption is that of a filesystem at rest: its data key, which has been made for the

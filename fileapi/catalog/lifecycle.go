@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // Day is how long a day of lifecycle rules lasts, unless [Catalog.Day] says otherwise.

@@ -3,8 +3,8 @@ package catalog
 import (
 	"context"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Progress is how a replication fares.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // ReasonFilesystems is the reason of [store.KindTooLarge] for an account that has as many

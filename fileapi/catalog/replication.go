@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/fileapi/machine"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Replication is that of a filesystem to its replica.

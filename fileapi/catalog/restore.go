@@ -4,8 +4,8 @@ import (
 	"context"
 	"path"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Restore puts back what was last removed at a path, with the directories above it that were

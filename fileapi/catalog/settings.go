@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Settings are what a filesystem's owner has decided beside its contents. They are the

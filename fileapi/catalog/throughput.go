@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The modes of a filesystem's throughput, as the EFS API calls them.

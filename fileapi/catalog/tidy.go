@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // tidyEvery is how often each filesystem is looked after, by its mounts or by somebody else.

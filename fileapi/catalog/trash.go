@@ -6,7 +6,7 @@ import (
 	"path"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // Removed is something that was removed and can be restored.

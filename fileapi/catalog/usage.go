@@ -5,8 +5,8 @@ import (
 	"math"
 	"strings"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Space returns what is at a path of a filesystem, with all below it, and the limit that a

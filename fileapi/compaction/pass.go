@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/crypt"
-	"cairn/fileapi/machine"
-	"cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/crypt"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/internal/pages"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/pages"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // targetSize is the size up to which live ranges are packed into one blob. The ranges of a single

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/replica"
+	"github.com/cairn-storage/cairn/fileapi/replica"
 )
 
 // The bound holds for a replicated filesystem and for its replica, once the snapshots of the

@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/fileapi/machine"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // readGap is the largest dead range that is read along with its live neighbors to save a request.

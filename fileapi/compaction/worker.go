@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/binary"
 
-	"cairn/internal/arena"
-	"cairn/internal/pages"
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/pages"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Data is where the bytes of files are. Without a key that is the store as it is.

@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/arena"
-	"cairn/internal/pages"
-	"cairn/internal/xgcm"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/pages"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var ctx = context.Background()

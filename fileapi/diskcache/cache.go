@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Cache is a store whose Get is answered from a directory where it can be. It is safe for

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

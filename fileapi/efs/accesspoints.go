@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/fileapi/catalog"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
 
 // accessPoint is an access point on the wire.

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/guard"
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Actions, resources and condition keys are those of

@@ -10,10 +10,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/catalog"
-	"cairn/iam"
-	"cairn/iam/access/accesstest"
-	"cairn/iam/iamtest"
+	"github.com/cairn-storage/cairn/account/api/access/accesstest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
 
 // send does a request of a caller's, "METHOD PATH BODY".

@@ -8,13 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/iam"
-	"cairn/iam/access/accesstest"
-	"cairn/iam/iamtest"
-	"cairn/kms"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/api/access/accesstest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // env is the API over a store in memory, with two accounts.

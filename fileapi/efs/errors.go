@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"net/http"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/iam/sigv4"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // apiError is an error in the API's words.

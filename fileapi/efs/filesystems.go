@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // fileSystem is a filesystem on the wire.

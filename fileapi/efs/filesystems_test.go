@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
 
-	"cairn/kms"
+	"github.com/cairn-storage/cairn/account/kms"
 )
 
 // settled takes times out of an answer, which must be there.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/fileapi/catalog"
-	"cairn/iam"
-	"cairn/iam/access"
-	"cairn/kms"
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
 
 // Service is the API's name in the credential's scope.

@@ -3,7 +3,7 @@ package efs
 import (
 	"fmt"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // lifecycle is how the API tells rules: one for each object of the list.

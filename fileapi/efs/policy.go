@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/guard"
-	"cairn/iam"
-	"cairn/iam/policy"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 )
 
 // maxPolicy is the length of the longest policy, in bytes.

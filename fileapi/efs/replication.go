@@ -3,9 +3,9 @@ package efs
 import (
 	"net/http"
 
-	"cairn/fileapi/catalog"
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // replication is one on the wire.

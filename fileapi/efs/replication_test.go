@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/replica"
+	"github.com/cairn-storage/cairn/fileapi/replica"
 )
 
 func TestReplication(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
 
 // Limits of tags, in characters.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/fileapi/catalog"
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
 
 // mountTarget is a mount target on the wire: what tells where the nodes of a zone are. A

@@ -9,7 +9,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // GetAttr is stat.

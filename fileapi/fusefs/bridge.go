@@ -5,8 +5,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"cairn/fileapi/guard"
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // bridge answers the kernel's requests. What it does not answer is ENOSYS, which the

@@ -3,9 +3,9 @@ package fusefs
 import (
 	"syscall"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // reasons is the table that machine/reason.go and mount/file.go describe.

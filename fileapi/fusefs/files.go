@@ -3,8 +3,8 @@ package fusefs
 import (
 	"context"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
 // Files are the bytes of inodes.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // Filesystem is what a kernel can be given. The structs and their promises are those

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
 // handle is an open file, with those who took locks through it.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
 // mapping is a page of a file in memory. It is touched by system calls alone: a thread

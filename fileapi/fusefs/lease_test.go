@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // TestKernelsForgetBeforeAChange has a kernel remember attributes and pages under leases, and

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
 // forget returns what tells the kernel to forget something. An error says that it knows nothing

@@ -7,8 +7,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
 // opened gives the kernel an open file. One that appends passes the page cache by, as

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"syscall"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // device is where the kernel speaks to filesystems.

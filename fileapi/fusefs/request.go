@@ -7,9 +7,9 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // interrupt is the context of a request: it ends when the kernel interrupts it. A

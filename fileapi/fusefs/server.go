@@ -11,8 +11,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/guard"
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // Options say how a filesystem is mounted.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // unmount takes away what is uppermost on a directory. The kernel may take a file that was

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Enter lets a caller mount a filesystem, by its name or id, through an access point if one is

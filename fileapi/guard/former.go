@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/iam"
-	"cairn/iam/policy"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A former policy is one that was put when there were only accounts. It is in a dialect: accounts

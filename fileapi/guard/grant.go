@@ -3,9 +3,9 @@ package guard
 import (
 	"encoding/json"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Grant is what a mount may do. The zero value allows everything in the filesystem.

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/fileapi/quota"
-	"cairn/iam"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/quota"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // memory is how long something that was allowed is not looked at again.

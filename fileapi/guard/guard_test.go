@@ -8,12 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/iam"
-	"cairn/iam/iamtest"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // world is a filesystem of alice's with the directories /a and /b, which belong to users 1000

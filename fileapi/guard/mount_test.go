@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // passing is what a mount reaches: a node, which holds it to its grant.

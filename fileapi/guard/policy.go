@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/fileapi/catalog"
-	"cairn/iam"
-	"cairn/iam/policy"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
 
 // The actions of mounts.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A confined mount sees what its directory was, and nothing else of a snapshot. No mount makes

@@ -3,8 +3,8 @@ package machine
 import (
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Caller is who asks: a session, and in it a user. User 0 is the superuser.

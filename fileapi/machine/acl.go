@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The attributes that ACLs are read and written as.

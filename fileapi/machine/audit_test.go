@@ -3,7 +3,7 @@ package machine
 import (
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // audit counts everything anew from the rows that say it first, and compares all

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Batch is what a session has done in directories that only it sees, because it has the lease to

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // counted counts the rows that a command reads and writes, and the iterators it

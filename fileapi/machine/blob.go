@@ -3,8 +3,8 @@ package machine
 import (
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // blobRec counts what names a blob. A blob has such a row for exactly as long as

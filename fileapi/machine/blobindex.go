@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Two derived columns let compaction work in proportion to the garbage. colBlobIndex leads from a

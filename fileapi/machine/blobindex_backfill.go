@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // indexBlobs adds the next chunks to the blob index, in all their versions, and marks the blobs

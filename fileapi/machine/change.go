@@ -3,8 +3,8 @@ package machine
 import (
 	"time"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // change is a command at work. It reads rows as they were, keeps what it changes

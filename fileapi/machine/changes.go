@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Changes is a page of rows as a snapshot has them: of all, or of those that may differ from

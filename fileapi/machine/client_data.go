@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Owner returns whom blobs with a file's data are written for.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The columns of the file machine. Numbers are stored. The key of a row is

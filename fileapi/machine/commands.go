@@ -3,7 +3,7 @@ package machine
 import (
 	"slices"
 
-	"cairn/internal/wire"
+	"github.com/cairn-storage/cairn/internal/wire"
 )
 
 // opcode numbers commands and queries. Numbers are stored in logs.

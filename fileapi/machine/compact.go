@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Compact puts copies of a chunk's bytes in the place of where they were, if the

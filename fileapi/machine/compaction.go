@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
+	"github.com/cairn-storage/cairn/internal/wire"
 )
 
 // stepCompaction bounds one command or query of compaction: about so many rows.

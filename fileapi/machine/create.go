@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/internal/wire"
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // Create is a Make that gives the session a lease to read what it makes, so that its maker
 // need not ask for that, or for the directory.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // data is what a command does to the contents of files: the chunks that it looked

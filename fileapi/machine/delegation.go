@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A session that holds the delegation (write lease) of a directory predicts the results of

@@ -3,8 +3,8 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Discard puts blobs that were stored in vain into the delete queue. Otherwise they would stay

@@ -1,7 +1,7 @@
 package machine
 
 import (
-	"cairn/internal/wire"
+	"github.com/cairn-storage/cairn/internal/wire"
 )
 
 // Drop removes the file that a path leads to, and with Directory a directory: one that is not

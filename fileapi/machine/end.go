@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // End ends a filesystem: nobody can mount it any more, and [Client.Erase] may take away

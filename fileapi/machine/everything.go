@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // stepInodes is how many inodes a page of everything looks at: some came after the snapshot.

@@ -3,7 +3,7 @@ package machine
 import (
 	"bytes"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // forgetSnapshot takes a step in removing what only deleted snapshots held, and reports

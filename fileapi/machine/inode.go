@@ -3,8 +3,8 @@ package machine
 import (
 	"fmt"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Type is what an inode is. Numbers are stored.

@@ -3,8 +3,8 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Left is about how much a replica lacks: rows that have changed, and the data of chunks among

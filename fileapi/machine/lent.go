@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Who has the lease to write to a directory may have done things there that the machine has not

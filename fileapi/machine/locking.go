@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // SetLock takes a lock, changes what the owner has in its place, or gives it back.

@@ -3,7 +3,7 @@ package machine
 import (
 	"encoding/binary"
 
-	"cairn/internal/wire"
+	"github.com/cairn-storage/cairn/internal/wire"
 )
 
 // askLookup finds an entry's inode. It needs search permission on the directory.

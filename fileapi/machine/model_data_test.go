@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // edit is one change of a file's bytes. The model of a file is the list of its

@@ -3,8 +3,8 @@ package machine
 import (
 	"encoding/binary"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // countRec is how many names a directory has of an inode with several. An inode

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/internal/wire"
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // File is what a path leads to, with all that a reader of it asks for.
 type File struct {

@@ -1,7 +1,7 @@
 package machine
 
 import (
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Inodes of snapshots have numbers of their own, so that a client can use them like others:

@@ -3,8 +3,8 @@ package machine
 import (
 	"strings"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // By is the user who does what needs no session: he holds no locks and no leases, has

@@ -3,8 +3,8 @@ package machine
 import (
 	"strings"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Put makes a file with all that is in it and gives it the name that a path leads to, in one

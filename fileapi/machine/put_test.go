@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func to(path string) Path { return Path{Root, strings.Split(path, "/")} }

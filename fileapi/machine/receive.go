@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // turn is how long a replication is its worker's, in milliseconds.

@@ -3,7 +3,7 @@ package machine
 import (
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var _ store.Referrer = (*Machine)(nil)

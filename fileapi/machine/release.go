@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Release takes a step in making a replica a filesystem of its own, as it was last seen: what

@@ -3,8 +3,8 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A replica is a filesystem that is to be as another one was when a snapshot of that was

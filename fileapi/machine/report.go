@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
+	"github.com/cairn-storage/cairn/internal/wire"
 )
 
 // Health is how a mount does, as it says itself. It is for people, and nothing depends on it.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // list answers a query about the directory n of a directory's snapshots. Whoever may do
 // something with the directory may do the same with this one, but for writing.

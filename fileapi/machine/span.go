@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sort"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Span is a range of a blob. In an encrypted filesystem it counts plaintext bytes, as extents do.

@@ -3,8 +3,8 @@ package machine
 import (
 	"slices"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Stage makes a directory that has no name: what is in it is seen by those who know its

@@ -3,8 +3,8 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // How much may be read and written of a filesystem in a second is decided here for all nodes

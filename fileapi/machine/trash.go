@@ -3,8 +3,8 @@ package machine
 import (
 	"context"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // trashTimeRec says for how long what has lost its last name is kept.

@@ -3,8 +3,8 @@ package machine
 import (
 	"encoding/binary"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // SnapshotID numbers a snapshot. Later ones have greater numbers; none is reused.

@@ -3,7 +3,7 @@ package machine
 import (
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // runsWhenFull reports whether a command that is not marked as freeing runs while the

@@ -3,8 +3,8 @@ package machine
 import (
 	"cmp"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Slice is a stretch of a file with new bytes: Data, or Len bytes from At on of

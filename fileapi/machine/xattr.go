@@ -3,8 +3,8 @@ package machine
 import (
 	"strings"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // valueRec is the value of an extended attribute.

@@ -1,6 +1,6 @@
 package mount
 
-import "cairn/fileapi/machine"
+import "github.com/cairn-storage/cairn/fileapi/machine"
 
 // expect is called before an inode is made in a directory. It returns 0 if that is to be
 // without a lease, else what adopt wants to know.

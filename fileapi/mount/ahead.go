@@ -3,7 +3,7 @@ package mount
 import (
 	"sync"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 const (

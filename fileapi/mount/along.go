@@ -3,7 +3,7 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // along is a SetAttr that goes with the last bytes that were written before it, in the same

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 func (e *env) mkdirIn(fs *FS, dir machine.Ino, name string) machine.Ino {

@@ -3,7 +3,7 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // borrowAfter is after how many changes of its names a directory is lent.

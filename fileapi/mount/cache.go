@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/fileapi/crypt"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/crypt"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // unitSize is what is read ahead at once of a blob.

@@ -1,6 +1,6 @@
 package mount
 
-import "cairn/fileapi/machine"
+import "github.com/cairn-storage/cairn/fileapi/machine"
 
 // change is a command of this mount that is under way. The machine recalls the leases of
 // others for it, and not our own: what is known of the inodes is forgotten before the

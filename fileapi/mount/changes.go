@@ -5,7 +5,7 @@ import (
 	"maps"
 	"sync"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // changes tells the kernel what it must forget, from a goroutine of its own: who tells it

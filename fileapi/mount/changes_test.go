@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // A kernel that has got a new size or time of change is not told of the pages once more: it would

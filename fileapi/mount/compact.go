@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // discardGrace is how long an unmount waits for the upload of a compacted chunk.

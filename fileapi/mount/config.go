@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"time"
 
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config is what a mount needs. Store and FS must be set.

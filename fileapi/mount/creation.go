@@ -3,7 +3,7 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // A file that is created in a delegated directory goes to the cluster when it is closed, in one

@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/internal/arena"
-	"cairn/internal/xgcm"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var ctx = context.Background()

@@ -3,7 +3,7 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // File is an open file: one open(2), however many descriptors share it. Its methods

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"syscall"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // handle is an open file.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxAge is how long written bytes stay in memory before they are committed.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // inodes are the files that are open here, and those that were a moment ago: attributes

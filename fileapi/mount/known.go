@@ -1,6 +1,6 @@
 package mount
 
-import "cairn/fileapi/machine"
+import "github.com/cairn-storage/cairn/fileapi/machine"
 
 // known is what a mount remembers of an inode on which it has a lease. Whoever misses
 // something asks the machine.

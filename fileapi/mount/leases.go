@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 const (

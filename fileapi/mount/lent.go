@@ -3,7 +3,7 @@ package mount
 import (
 	"slices"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // The methods in this file answer for the machine, in directories that are lent to this mount. Each

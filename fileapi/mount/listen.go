@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

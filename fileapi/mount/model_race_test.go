@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var raceSeeds = flag.Uint64("seeds", 20, "how many TestRacingPrograms tries")

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
-	"cairn/fileapi/machine"
-	"cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/xgcm"
 )
 
 // model are two files, used on one mount until they are closed there and opened on another.

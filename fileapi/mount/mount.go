@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/fileapi/crypt"
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/crypt"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // FS is a mounted filesystem. Its methods are safe for concurrent use.

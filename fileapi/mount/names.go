@@ -3,8 +3,8 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The methods in this file are those of [machine.Client], in the session of the mount:

@@ -3,8 +3,8 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxMoved is how often a read asks where the bytes are now, when blobs are gone.

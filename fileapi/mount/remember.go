@@ -3,8 +3,8 @@ package mount
 import (
 	"context"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The methods in this file answer from what is known under a lease, or else ask the machine

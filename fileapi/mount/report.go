@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 const (

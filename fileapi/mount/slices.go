@@ -1,6 +1,6 @@
 package mount
 
-import "cairn/fileapi/machine"
+import "github.com/cairn-storage/cairn/fileapi/machine"
 
 // store makes slices of pieces. Little travels in the command; large pieces have blobs of
 // their own, and small ones share some.

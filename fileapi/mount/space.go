@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func refuse(kind store.ErrKind, reason, format string, args ...any) error {

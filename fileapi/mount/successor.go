@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // State is what another process needs to go on with a mount, in its session. The files that are

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // drainTime is how long write-behind stays off after [FS.Drain]: long enough to unmount.

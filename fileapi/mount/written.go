@@ -3,7 +3,7 @@ package mount
 import (
 	"slices"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // written returns where the bytes of a file are after a command that wrote all that it has;

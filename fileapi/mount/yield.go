@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // A directory whose leases were recalled gets none for a while, and for longer each time.

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // every is how long what was moved may stay unsaid, and a change of the limit unseen.

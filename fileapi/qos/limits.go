@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"sync"
 
-	"cairn/fileapi/catalog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Limits are those of the filesystems that a process serves. Their methods may be called

@@ -11,10 +11,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 const kib, mib = 1 << 10, 1 << 20

@@ -3,9 +3,9 @@ package quota
 import (
 	"context"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Rows returns rows of filesystems that refuse a [machine.Put] beyond the quota, for those who write

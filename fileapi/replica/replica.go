@@ -5,11 +5,11 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/internal/clustertime"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Every is how old a replica is when the next round begins.

@@ -6,10 +6,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // atOnce is how many chunks of a page are copied at the same time.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/fileapi/catalog"
-	"cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // tree tells all that people see of a filesystem, by path. Files with several names have the

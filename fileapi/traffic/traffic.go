@@ -5,8 +5,8 @@ package traffic
 import (
 	"sync"
 
-	"cairn/internal/tally"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/tally"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Kind is a sort of call.

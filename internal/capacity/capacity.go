@@ -8,7 +8,7 @@ package capacity
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Space is how much a cluster can still store, in bytes of payload.

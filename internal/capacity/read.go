@@ -1,6 +1,6 @@
 package capacity
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Read is a [store.Blobs.Reading] that can name its blobs. It begins wide: it keeps
 // every blob that loses its last reference from then on. A wide read that lasts

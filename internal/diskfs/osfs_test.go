@@ -16,7 +16,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // device is the image of a disk, a file of a FUSE filesystem, that gives no request

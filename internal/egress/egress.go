@@ -22,7 +22,7 @@ import (
 	"syscall"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // ReasonRefused is the reason of the [store.KindDenied] that a refused address gets.

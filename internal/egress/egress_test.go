@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/egress"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func guard(t *testing.T, allow ...string) *egress.Guard {

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

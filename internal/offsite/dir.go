@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"cairn/internal/durable"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Dir is a directory that stands in for a [Bucket]. It must exist, so that nothing is

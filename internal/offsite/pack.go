@@ -13,8 +13,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Key seals what is exported, so that the store, and whoever reads the bucket, sees

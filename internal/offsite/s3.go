@@ -18,8 +18,8 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
-	"cairn/internal/awsconfig"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/awsconfig"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // NewClient returns a client of an S3 store as the environment and the shared

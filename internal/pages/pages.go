@@ -17,8 +17,8 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"cairn/internal/arena"
-	"cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/xgcm"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/internal/xgcm"
 )
 
 func TestSizes(t *testing.T) {

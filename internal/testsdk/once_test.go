@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testsdk"
+	"github.com/cairn-storage/cairn/internal/testsdk"
 )
 
 const lag = 50 * time.Millisecond

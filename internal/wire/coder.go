@@ -1,6 +1,6 @@
 package wire
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Coder appends fields to B, or reads them off it. A reader whose input ends early or is
 // malformed turns Bad and gives zeroes from then on; who decodes it asks once, at the end.

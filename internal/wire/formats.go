@@ -3,7 +3,7 @@ package wire
 import (
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // ReasonMalformed is the reason of the error for what does not decode.

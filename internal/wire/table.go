@@ -1,6 +1,6 @@
 package wire
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Kind is what a number stands for.
 type Kind[X any] struct {

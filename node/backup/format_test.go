@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/offsite"
-	"cairn/node/pki"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/node/pki"
 )
 
 // testdata/format1 is the backup of an empty cell that was made for this test.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/internal/offsite"
-	"cairn/node/pki"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Prefix is how the ID of a backup begins.

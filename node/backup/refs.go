@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/node/leader"
-	"cairn/node/meta"
-	"cairn/node/root"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/leader"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // EachRef calls visit for every blob reference in the metadata, with the namespace of its row

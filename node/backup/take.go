@@ -10,13 +10,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/internal/clustertime"
-	"cairn/internal/killpoint"
-	"cairn/node/fabric"
-	"cairn/node/pki"
-	"cairn/node/root"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Cluster is how a node that is ready reaches its cluster.

@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/internal/arena"
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var owner = store.Owner{NS: store.MakeNS(store.KindObject, 1), Key: []byte("k")}

@@ -8,13 +8,13 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"cairn/internal/arena"
-	"cairn/internal/killpoint"
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Shards is what the client needs of the data nodes; [data.Client] is one.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/klauspost/reedsolomon"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // shardAlign is what shard lengths are rounded up to, in bytes.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Get implements [store.Blobs].

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 const (

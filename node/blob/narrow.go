@@ -4,8 +4,8 @@ import (
 	"container/list"
 	"time"
 
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // read is a running read. Its fields are guarded by readers.mu.

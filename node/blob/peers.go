@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // avoidFor is how long a node that could not be reached is avoided by this

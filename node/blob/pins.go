@@ -3,7 +3,7 @@ package blob
 import (
 	"sync"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // pins keeps buffers alive that a shard write still reads. A buffer is known by

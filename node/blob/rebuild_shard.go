@@ -3,9 +3,9 @@ package blob
 import (
 	"context"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Rebuilt is a shard with all that is needed to store it.

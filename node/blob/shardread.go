@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // readShard reads a range of one shard where the group's row says it is, or,

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Meter is what the client needs of package node/space.

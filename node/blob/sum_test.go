@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // The sums of shards and payload are those of their bytes, whatever part of the

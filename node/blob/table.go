@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // tableLife is how long the sorted groups are used before liveness is looked at

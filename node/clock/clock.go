@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

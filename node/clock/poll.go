@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/wire"
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MethodRead asks a node for its system clock and its cluster time.

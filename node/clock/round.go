@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // round holds the readings of one poll. All its times are origins; see [state].

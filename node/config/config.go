@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/internal/egress"
+	"github.com/cairn-storage/cairn/internal/egress"
 )
 
 // Config describes a node. Every field has its name in the YAML file as given

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/config"
+	"github.com/cairn-storage/cairn/node/config"
 )
 
 // The example that users copy is a valid configuration.

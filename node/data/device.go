@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/internal/bootid"
+	"github.com/cairn-storage/cairn/internal/bootid"
 )
 
 // kernel names the running kernel, in whichever container. Where its boot id is hidden it

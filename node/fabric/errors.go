@@ -6,8 +6,8 @@ import (
 	"strings"
 	"syscall"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // unreachable is the error of a call that was certainly not executed.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Method numbers a call. Numbers go over the wire; each service owns a block

@@ -3,7 +3,7 @@ package fabric
 import (
 	"encoding/binary"
 
-	"cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/internal/sockio"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Network connects the nodes of one process. The zero value is not usable;

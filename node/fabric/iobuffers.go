@@ -3,7 +3,7 @@ package fabric
 import (
 	"sync"
 
-	"cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/internal/sockio"
 )
 
 // keptBuffers bounds the buffers that wait for reuse: 16 MiB.

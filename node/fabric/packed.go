@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc/credentials"
 
-	"cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/internal/sockio"
 )
 
 // packedTLS is TLS with fewer and larger system calls. A record has 16 KiB at

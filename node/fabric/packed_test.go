@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/internal/sockio"
 )
 
 // sink records writes and fails when told to.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 func TestDamageCountsWhileTheSlotNeedsTheDisk(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/killpoint"
-	"cairn/node/blob"
-	"cairn/node/data"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config is what a filler works with.

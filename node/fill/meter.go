@@ -3,7 +3,7 @@ package fill
 import (
 	"sync"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // The seconds that rates are taken over.

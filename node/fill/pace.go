@@ -7,9 +7,9 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Budgets, in bytes a second, of what is not urgent.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // incomplete is a slot of a local disk that has to be filled.

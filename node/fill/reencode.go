@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // wholeGroup stands for the slot in the key of a job that re-encodes.

@@ -3,9 +3,9 @@ package fill
 import (
 	"context"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // unmarkRemnant forgets a marked shard if it is of a remnant, and reports whether it did.

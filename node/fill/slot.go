@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // fillSlot brings all shards of a slot to its disk and clears the slot's prev.

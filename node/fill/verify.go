@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // RefsFunc calls visit for every blob reference in the metadata, as of some moment after the

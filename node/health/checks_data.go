@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func okRedundancy(v *view) string { return "data: " + v.Data.Margin }

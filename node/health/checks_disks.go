@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/node/data"
-	"cairn/node/root"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // healthWord names what a node says of its disk.

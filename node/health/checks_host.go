@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/internal/bootid"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/internal/bootid"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // wantFiles is the limit of open files below which a busy node may run out:

@@ -3,9 +3,9 @@ package health
 import (
 	"fmt"
 
-	"cairn/node/data"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // journalWords are what a disk's journal may be.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 func okRoot(v *view) string {

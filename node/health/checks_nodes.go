@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/node/root"
+	"github.com/cairn-storage/cairn/node/root"
 )
 
 // allNodes returns the nodes of all zones.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // pathOf returns the path at which a disk belongs, or nil if that is not known.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/scrub"
+	"github.com/cairn-storage/cairn/node/scrub"
 )
 
 const (

@@ -3,7 +3,7 @@ package health
 import (
 	"fmt"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // VolumeLosses are the volumes whose newest writes may have gone with lost disks.

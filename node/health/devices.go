@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // countFilesystemsOnce takes out of the sums what disks on one filesystem have counted twice.

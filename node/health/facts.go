@@ -9,12 +9,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/internal/clustertime"
-	"cairn/node/fabric"
-	"cairn/node/root"
-	"cairn/node/space"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/space"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // AskTime is how long a node has to answer with its report.

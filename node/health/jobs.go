@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Job is how far one kind of background work is in the whole cluster.

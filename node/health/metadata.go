@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // metadata describes the Raft groups from the reports of their replicas.

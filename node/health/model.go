@@ -3,7 +3,7 @@ package health
 import (
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Verdict sums a cluster up.

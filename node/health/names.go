@@ -1,8 +1,8 @@
 package health
 
 import (
-	"cairn/node/root"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // countNames counts the entries of the registry by kind.

@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Pace is how fast slots are filled, and how long the rest may take.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/node/root"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Reencoding is how far a change of policies is, by the rows of the placement groups.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // ScrubState is what the scrub of a disk does.

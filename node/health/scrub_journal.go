@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // JournalScrub is the check of a disk's journal, since its node started.

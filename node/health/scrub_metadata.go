@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/raftgroup"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // MetadataScrub is the comparison of the replicas of one Raft group.

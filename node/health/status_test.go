@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 func TestVerdict(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // staleAfter is the age beyond which the leader's opinion says nothing about now.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // FillWaits returns what holds up the slots that move.

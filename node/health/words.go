@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // quorumWords says what a group of voters survives; a margin's own words are

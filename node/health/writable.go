@@ -1,9 +1,9 @@
 package health
 
 import (
-	"cairn/node/space"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/space"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // answering returns the nodes that sent a report.

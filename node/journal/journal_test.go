@@ -9,13 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
-	"cairn/internal/arena"
-	"cairn/node/fabric"
-	"cairn/node/journal/holder"
-	"cairn/node/root"
-	pb "cairn/proto"
-	"cairn/store"
-	"cairn/store/storetest"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/storetest"
 )
 
 func TestConformance(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/internal/rounds"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/rounds"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // lane carries appends and syncs to one holder. A call costs several times what a

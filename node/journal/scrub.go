@@ -1,8 +1,8 @@
 package journal
 
 import (
-	"cairn/node/journal/holder"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Holder returns the journal of one of the node's disks, for the scrub; ok is false if it

@@ -9,13 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/fabric"
-	"cairn/node/journal/holder"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Methods of the journal service.

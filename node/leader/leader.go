@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/fabric"
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Patience with one replica before the next is tried, and with all of them

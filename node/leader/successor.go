@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/node/raftgroup"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // No election is over before the followers have missed their leader for a

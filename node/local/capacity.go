@@ -3,8 +3,8 @@ package local
 import (
 	"context"
 
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var _ capacity.Engine = failover{}

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/node"
-	"cairn/node/config"
-	"cairn/node/fabric"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config says what cell to run.

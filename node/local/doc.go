@@ -1,5 +1,5 @@
 // Package local runs all nodes of a cell in one process: `cairn dev`, and tests
-// of whole clusters. The nodes are those of [cairn/node], each with its own
+// of whole clusters. The nodes are those of [github.com/cairn-storage/cairn/node], each with its own
 // directory, disk, Raft replicas and identity; only the fabric between them is
 // method calls instead of connections.
 //

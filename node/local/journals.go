@@ -3,8 +3,8 @@ package local
 import (
 	"context"
 
-	"cairn/node"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Journals returns write logs by way of whichever node is ready. Every call of it

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"cairn/internal/durable"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Layout is the shape of a cell.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/local"
-	"cairn/objectapi/machine"
-	"cairn/store"
-	"cairn/store/storetest"
+	"github.com/cairn-storage/cairn/node/local"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/storetest"
 )
 
 func open(t testing.TB, dir string, m store.Machine) *local.Cell {

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/node"
-	"cairn/node/config"
-	"cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
 )
 
 // member is one node of the cell, running or not.

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Peers connects what the services of this process run of themselves to each

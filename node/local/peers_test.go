@@ -3,8 +3,8 @@ package local
 import (
 	"testing"
 
-	"cairn/store"
-	"cairn/store/storetest"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/storetest"
 )
 
 func TestPeers(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // share returns the bytes that each of n disks below dir may use: an equal part

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"time"
 
-	"cairn/node"
-	"cairn/node/blob"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Store returns a store on whichever node is ready. See the package's comment.

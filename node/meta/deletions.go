@@ -6,10 +6,10 @@ import (
 	"encoding/binary"
 	"iter"
 
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Deletion is a row of the delete queue: a blob that no row refers to any more.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/binary"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Expected tells, linearizably, whether a shard must be at its holder by now: its owner

@@ -5,10 +5,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/node/raftgroup"
-	pb "cairn/proto"
-	"cairn/store"
-	"cairn/store/bells"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/bells"
 )
 
 // fsm is the state machine of a metadata group: it owns ranges, the delete

@@ -3,9 +3,9 @@ package meta
 import (
 	"encoding/binary"
 
-	"cairn/node/raftgroup"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // collected ends rows of the delete queue, and starts those that are held on to

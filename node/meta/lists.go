@@ -4,9 +4,9 @@ import (
 	"context"
 	"iter"
 
-	"cairn/node/raftgroup"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Debt is a blob that has fewer shards than it should.

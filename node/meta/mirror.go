@@ -5,8 +5,8 @@ import (
 	"maps"
 	"sync/atomic"
 
-	"cairn/node/raftgroup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // mirror holds in memory what every command and every query looks at: the

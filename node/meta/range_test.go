@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	pb "cairn/proto"
-	"cairn/store"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Invariants 5 and 6: a command runs only in the range that its sender meant, at

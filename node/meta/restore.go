@@ -1,6 +1,6 @@
 package meta
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // machineOf returns the machine whose row has a key; nil if it is the host's own.
 func machineOf(machines []store.Machine, key []byte) store.Machine {

@@ -3,9 +3,9 @@ package meta
 import (
 	"encoding/binary"
 
-	"cairn/internal/wire"
-	"cairn/node/raftgroup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The age fence relies on group time never running backwards: a blob that was declared

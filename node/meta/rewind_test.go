@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/raftgroup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // agreed is a cluster clock that shows the bench's time.

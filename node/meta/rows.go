@@ -1,9 +1,9 @@
 package meta
 
 import (
-	"cairn/node/raftgroup"
-	"cairn/store"
-	"cairn/store/bells"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/bells"
 )
 
 // reader is a machine's view of one namespace inside one range.

@@ -9,13 +9,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/internal/capacity"
-	"cairn/node/fabric"
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	pb "cairn/proto"
-	"cairn/store"
-	"cairn/store/bells"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/bells"
 )
 
 func be64(b []byte) uint64 {

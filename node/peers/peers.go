@@ -18,9 +18,9 @@ import (
 	"strings"
 	"sync"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MethodCall carries every call of a service to another process of it.

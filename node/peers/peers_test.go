@@ -8,12 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/fabric"
-	"cairn/node/peers"
-	"cairn/node/pki"
-	"cairn/placement"
-	"cairn/store"
-	"cairn/store/storetest"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/peers"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/storetest"
 )
 
 func TestInproc(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"math/big"
 	"time"
 
-	"cairn/node/fabric"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Validity of the CA, which is private to one cluster and outlives any plausible

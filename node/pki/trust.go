@@ -7,7 +7,7 @@ import (
 	"crypto/x509"
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Fingerprint returns the SHA-256 of a CA's certificate (PEM), by which those know

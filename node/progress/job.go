@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // The times that rates are taken over, or longer where a single step takes longer.

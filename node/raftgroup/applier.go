@@ -3,7 +3,7 @@ package raftgroup
 import (
 	"iter"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Applier is the state machine of a group. Its state is the group's rows and

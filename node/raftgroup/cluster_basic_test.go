@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func iterBounds(lo, hi []byte) *pebble.IterOptions {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Finding is what a comparison found of one replica.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // dedupe remembers the replies of commands that took effect, so that a command

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // An entry of the group's log packs the commands that waited together. Format 1:

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // export is a snapshot of the rows that a quarantined replica is fetching, page by page.

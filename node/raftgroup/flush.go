@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/fabric"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The log keeps what the rows would lose in a crash, whatever Raft asks for.

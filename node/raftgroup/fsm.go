@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // fsm applies a group's committed entries to its rows. All methods but the

@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // checkRoom returns why this leader takes no command that needs space, or nil. If only

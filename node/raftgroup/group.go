@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Group is this node's replica of one group. Its methods may be called

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // ClusterClock is the time that the nodes agree on; package node/clock has one.

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // hashRate is how many bytes a second a replica reads unless it is asked for full speed.

@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 
-	"cairn/node/raftlog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftlog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Host runs all replicas of a node on one Raft log and one Pebble. Its methods

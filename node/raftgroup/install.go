@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // installer collects a received snapshot in tables beside the database, and puts

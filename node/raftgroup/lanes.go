@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/fabric"
 )
 
 // peers holds, for each server that this host talks to, the lanes on which the

@@ -6,9 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // AskLeads asks a node whether its replica of a group leads, by its own word. A

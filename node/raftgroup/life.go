@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The file that says whose log this is lies with the log's own, so that it is lost

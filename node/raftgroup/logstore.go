@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/raftlog"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftlog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // logStore is the Raft log of one group, in the node's shared log. Entries are

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Members returns the newest configuration this replica knows, which may not be

@@ -1,6 +1,6 @@
 package raftgroup
 
-import "cairn/node/fabric"
+import "github.com/cairn-storage/cairn/node/fabric"
 
 // Replicates reports whether a method is part of the Raft protocol. A [Host] makes and serves
 // all of these through its Options.Fabric, and nothing else does.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A replica whose log ends before its high-water mark has lost entries that it

@@ -7,8 +7,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/internal/killpoint"
-	"cairn/node/fabric"
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/node/fabric"
 )
 
 // Options configure a [Host]. Zero values take the defaults given.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // InstallSnapshot implements raft.Transport: the stream goes out in pages, each

@@ -7,8 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 
-	"cairn/internal/durable"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Sizes of a node's Pebble. Memory is taken as it is used, so an idle host

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // pipeDepth is how many appends are under way to one follower: one on the wire

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // A replica whose rows are wrong or unreadable is quarantined: it serves no reads, applies

@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // header is what Raft wants to know of a caller.

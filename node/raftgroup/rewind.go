@@ -5,8 +5,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"cairn/internal/wire"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // rewindFormat marks the only kind of entry that sets group time back:

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // keyScrub names the replica's scrubRecord among the values in the Raft log.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/internal/wire"
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The calls that compare and replace replicas.

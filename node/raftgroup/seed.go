@@ -3,7 +3,7 @@ package raftgroup
 import (
 	"github.com/hashicorp/raft"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Seed makes a replica of a new group that begins with rows, as if it had received them in

@@ -6,9 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // serveBeat answers the beats of another host. A replica that would need its

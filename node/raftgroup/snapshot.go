@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // snapshotStore is Raft's view of snapshots. A group's rows are its snapshot:

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/fabric"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // With PromptCommits every follower applies an entry as soon as it was committed,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/fabric"
 )
 
 // transport is one group's raft.Transport over the host's fabric. Addresses are

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // GroupID numbers a Raft group of the cluster. Numbers from [maxGroup] up are

@@ -5,8 +5,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/node/fabric"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The calls between hosts.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Options configure a [Log]. Zero values take the defaults given.

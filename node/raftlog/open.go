@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Open opens the log in dir, creating it if needed. A damaged one is an error of

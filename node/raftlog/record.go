@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Entry is one entry of a group's Raft log.

@@ -5,9 +5,9 @@ import (
 	"iter"
 	"sync"
 
-	"cairn/node/raftgroup"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxFeed is how many batches of changes a replica keeps for watchers; one that

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Voters of the groups: five roots over three zones, or what there is; three

@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	pb "cairn/proto"
-	"cairn/store"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func nameError(op string, k store.ErrKind, row *pb.NameRow) error {

@@ -3,9 +3,9 @@ package root
 import (
 	"fmt"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // planNumbered returns the stored plan if it has that number; without one, that is 0.

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/clustertime"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Live is a node's copy of the liveness of all.

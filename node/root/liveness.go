@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/clustertime"
-	"cairn/node/fabric"
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Liveness is what the cluster thinks of a node right now. It is the root

@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/fabric"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // A node is suspect when nodes of two zones cannot reach it, though the root

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	pb "cairn/proto"
-	"cairn/store"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var _ store.Names = (*Client)(nil)

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // repairReserve is the part of maxMoving that other moves leave to repairs.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // threeZones has node 1 in zone 1, node 2 in zone 2, node 3 in zone 0, and so on.

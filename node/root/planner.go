@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // DownOut is how long a node may be silent before its shards are rebuilt

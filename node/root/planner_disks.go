@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"cairn/node/data"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Limits of what the planner gives up by itself: a partition must not start a

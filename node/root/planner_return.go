@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MarkReplaced marks a disk out whose path has a new disk, so that its rebuild begins at once.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // A heartbeat from before the replacement still names the disk. It is back only once its node

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // SlowReason is that of a disk that the planner drains by itself.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/fabric"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // A node that the root hears may be cut off from the others, and be of no use to

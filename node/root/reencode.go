@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Successor returns the policy that a plan, which may be nil, replaces another by; 0: none.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // rehome brings the fallback groups that took data while a zone was away home.

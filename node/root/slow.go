@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 const (

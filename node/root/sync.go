@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // syncer shares a question among those who ask it at the same time: all who

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // View is a copy of the root's rows in memory. Every node has one: root

@@ -3,7 +3,7 @@ package root
 import (
 	"google.golang.org/protobuf/proto"
 
-	pb "cairn/proto"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // setRow stores or removes a row whose value is a protobuf message.

@@ -9,9 +9,9 @@ import (
 	"math"
 	"slices"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // listPage is how many shards are asked of a disk at a time.

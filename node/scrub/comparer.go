@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/journal/holder"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/journal/holder"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Needs is what the metadata says about a segment of a journal.

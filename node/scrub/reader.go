@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data/disk"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // scrubbed is what a reader needs of a [disk.Disk].

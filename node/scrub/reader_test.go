@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/data/disk"
 )
 
 const (

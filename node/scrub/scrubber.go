@@ -10,17 +10,17 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"cairn/node/blob"
-	"cairn/node/data"
-	"cairn/node/fabric"
-	"cairn/node/fill"
-	"cairn/node/journal"
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/journal"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config is what a scrubber works with.

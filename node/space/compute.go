@@ -4,13 +4,13 @@ import (
 	"math"
 	"math/bits"
 
-	"cairn/internal/capacity"
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Cluster is the input of [Compute].

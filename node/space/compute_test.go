@@ -5,10 +5,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const mib = 1 << 20

@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/internal/capacity"
-	"cairn/internal/clustertime"
-	"cairn/node/fabric"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

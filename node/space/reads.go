@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Reads tells which dead blobs the reads that run in the cluster may still need.

@@ -5,11 +5,11 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/wire"
-	"cairn/node/data/disk"
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Methods that every node serves.

@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/node/blob"
-	"cairn/node/data/disk"
-	"cairn/node/fill"
-	"cairn/node/health"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // sampleGroups is about how many groups of a policy are listed to estimate its bytes.

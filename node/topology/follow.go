@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/node/data"
-	"cairn/node/health"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Progress is how far the plan that was applied last has come.

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strconv"
 
-	"cairn/node/fill"
-	"cairn/node/health"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Change is what an operator asks for besides an even share for every disk. Drains of

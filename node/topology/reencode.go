@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"cairn/node/fill"
-	"cairn/node/health"
-	"cairn/node/root"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Recoding is a policy that a plan replaces. Bytes are those of shards, from a sample.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/node/health"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/health"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Vote is a place in a Raft group that goes from one node to another.

@@ -7,10 +7,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/node/data/disk"
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxCensus bounds the blobs that a census keeps in memory.

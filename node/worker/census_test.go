@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/worker"
+	"github.com/cairn-storage/cairn/node/worker"
 )
 
 func TestCensusTellsOrphansFromUsedAndQueuedBlobs(t *testing.T) {

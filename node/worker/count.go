@@ -3,9 +3,9 @@ package worker
 import (
 	"time"
 
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // countRate is how many rows of a delete queue are looked at a second, on

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // A scan that fails is done again; one that succeeds says nothing of what came of

@@ -8,14 +8,14 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/node/fill"
-	"cairn/node/meta"
-	"cairn/node/progress"
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/progress"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/node/space"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/space"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

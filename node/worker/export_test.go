@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // DiskPassWith runs the first disk pass of another worker, which has a changed configuration.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A disk that did not delete what it was told is asked again after minRetry, and

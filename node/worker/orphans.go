@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/node/data/disk"
-	"cairn/node/root"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // orphanAge is how old a blob must be before its owner is asked whether it is

@@ -7,14 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node/blob"
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/fabric"
-	"cairn/node/worker"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/node/worker"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // one is a cluster of one node with a bucket.

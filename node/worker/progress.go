@@ -1,11 +1,11 @@
 package worker
 
 import (
-	"cairn/node/data/disk"
-	"cairn/node/progress"
-	"cairn/node/raftgroup"
-	"cairn/placement"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/progress"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // GroupJobs measures the work on a group since this node began to lead it.

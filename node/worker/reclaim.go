@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/capacity"
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/node/space"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/space"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/internal/arena"
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // share is what a disk has of a placement group.

@@ -3,9 +3,9 @@ package worker
 import (
 	"context"
 
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // dispensable returns the strays of a page, which follows the blob before, that may go. One of

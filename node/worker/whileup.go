@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/node/root"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // whileUp returns a context that ends when a node stops being up, and at latest

@@ -6,17 +6,17 @@ import (
 	"sync"
 	"time"
 
-	"cairn/internal/killpoint"
-	"cairn/node/blob"
-	"cairn/node/data"
-	"cairn/node/fabric"
-	"cairn/node/meta"
-	"cairn/node/progress"
-	"cairn/node/raftgroup"
-	"cairn/node/root"
-	"cairn/node/space"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/progress"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/space"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config is what the worker works with.

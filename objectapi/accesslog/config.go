@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"cairn/iam"
-	"cairn/objectapi/acl"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Root is the root element of the document.

@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
-	"cairn/iam"
-	"cairn/internal/uri"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // What becomes of a line.

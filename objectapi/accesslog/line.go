@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode"
 
-	"cairn/internal/uri"
-	"cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
 
 // Line is what is logged of a request. What is empty or negative is written as "-".

@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/iam"
-	"cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
 
 const (

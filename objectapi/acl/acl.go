@@ -9,7 +9,7 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // MaxGrants is how many grants a list may have.

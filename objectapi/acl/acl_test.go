@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var owner, other = strings.Repeat("0a", idSize), strings.Repeat("0b", idSize)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // CannedHeader names one of the lists that S3 has ready.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Parse reads an AccessControlPolicy for something of owner. A document that names another

@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"strings"
 
-	"cairn/iam"
-	"cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/acl"
 )
 
 // ofAccount has the actions of the operations that are about no bucket which exists.

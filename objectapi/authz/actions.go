@@ -3,7 +3,7 @@ package authz
 import (
 	"strings"
 
-	"cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/acl"
 )
 
 // The actions that are asked for beside an operation's own.

@@ -3,11 +3,11 @@ package authz
 import (
 	"cmp"
 
-	"cairn/iam"
-	"cairn/iam/policy"
-	"cairn/objectapi/acl"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // Decide answers the question by the steps in the package comment.

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/iam"
-	"cairn/iam/analyzer"
-	"cairn/objectapi/acl"
-	"cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/analyzer"
+	"github.com/cairn-storage/cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
 
 // Exposure returns a bucket as the analyzer wants it. block is its own and its account's together.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"cairn/iam"
-	"cairn/internal/uri"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Values implements policy.Context with the keys of S3. Package iam has the global ones.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/acl"
 )
 
 // ActionsOf returns the actions that an operation needs, all of them. There are none for

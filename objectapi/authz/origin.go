@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/iam/sigv4"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // describing are the headers that describe a new object and that policies can test. An

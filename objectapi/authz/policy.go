@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
-	"cairn/iam"
-	"cairn/iam/policy"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Policy is the policy of a bucket.

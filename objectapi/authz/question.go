@@ -3,12 +3,12 @@ package authz
 import (
 	"net/http"
 
-	"cairn/iam"
-	"cairn/iam/sigv4"
-	"cairn/internal/uri"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // ARNPrefix begins the ARNs of buckets and objects.

@@ -3,11 +3,11 @@ package authz
 import (
 	"strings"
 
-	"cairn/iam"
-	"cairn/objectapi/acl"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Deleted is the document of ownership controls and of a public access block that were

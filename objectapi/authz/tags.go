@@ -3,8 +3,8 @@ package authz
 import (
 	"strings"
 
-	"cairn/internal/uri"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // maxTags is how many tags of a request are looked at. No operation accepts as many.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/internal/uri"
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/internal/uri"
 )
 
 // copying is S3PutObjectCopy. What it leaves out stays as the source has it.

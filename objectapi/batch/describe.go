@@ -3,7 +3,7 @@ package batch
 import (
 	"time"
 
-	"cairn/iam"
+	"github.com/cairn-storage/cairn/account/iam"
 )
 
 // Summary is a job as ListJobs shows it.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Status is where a job is in its life. The names are stored.

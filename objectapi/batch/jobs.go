@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

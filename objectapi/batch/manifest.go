@@ -18,8 +18,8 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/internal/uri"
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/internal/uri"
 )
 
 // The bounds of a manifest.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/s3client"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // DeleteFunction is the one function that a LambdaInvoke can name. AWS has no operation that

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/internal/uri"
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/internal/uri"
 )
 
 // reportSchema is what AWS says of its rows, although they have the status before the code.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // maxRequest bounds a CreateJobRequest, in bytes. Every node keeps a copy of every job.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/internal/s3client"
 )
 
 const (

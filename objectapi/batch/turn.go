@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"cairn/objectapi/s3client"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // turn is the work of one worker on one job, under one claim.

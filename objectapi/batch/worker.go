@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/internal/s3client"
 )
 
 const (

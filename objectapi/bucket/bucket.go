@@ -3,7 +3,7 @@ package bucket
 import (
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Bucket is one generation of a bucket.

@@ -3,7 +3,7 @@ package bucket
 import (
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Field numbers the settings. Numbers are stored.

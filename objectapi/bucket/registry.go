@@ -5,8 +5,8 @@ import (
 	"context"
 	"sync"
 
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

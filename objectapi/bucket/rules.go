@@ -3,9 +3,9 @@ package bucket
 import (
 	"time"
 
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Enabled is what S3 calls a feature that is on.

@@ -1,6 +1,6 @@
 package bucket
 
-import "cairn/objectapi/machine"
+import "github.com/cairn-storage/cairn/objectapi/machine"
 
 // Tags returns the tags of the bucket. They must not be changed.
 func (b *Bucket) Tags() ([]machine.Pair, error) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/internal/md5lanes"
+	"github.com/cairn-storage/cairn/internal/md5lanes"
 )
 
 const (

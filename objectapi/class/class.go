@@ -7,7 +7,7 @@ package class
 import (
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The names, as x-amz-storage-class has them.

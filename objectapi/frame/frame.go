@@ -1,8 +1,8 @@
 package frame
 
 import (
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 
-	"cairn/internal/widegcm"
-	"cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/internal/widegcm"
+	"github.com/cairn-storage/cairn/internal/xgcm"
 )
 
 // Key is the key of one version of an object. It may be used concurrently.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // entry is what a line of a report is about.

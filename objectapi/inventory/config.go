@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Root is the root element of a configuration.

@@ -5,16 +5,16 @@ import (
 	"encoding/json"
 	"time"
 
-	"cairn/objectapi/acl"
-	"cairn/objectapi/authz"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/checksum"
-	"cairn/objectapi/class"
-	"cairn/objectapi/lifecycle"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/sse"
-	"cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/authz"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/lifecycle"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
 )
 
 // versionID is empty for the null version, as at AWS.

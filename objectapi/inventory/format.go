@@ -11,7 +11,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
-	"cairn/internal/uri"
+	"github.com/cairn-storage/cairn/internal/uri"
 )
 
 // format is a kind of data file.

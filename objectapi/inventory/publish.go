@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"strconv"
 
-	"cairn/iam"
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/s3client"
 )
 
 // manifest is manifest.json.

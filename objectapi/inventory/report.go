@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strings"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // fileBytes is about how much a data file holds before compression. It is made in

@@ -18,12 +18,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func document(id, to, frequency string) string {

@@ -11,10 +11,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // cell is a bucket that wants a job, in a bubble.

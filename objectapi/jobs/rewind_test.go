@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
 
 // A job that was left due years from now, as after a rewind, runs again under a new runner.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // Job is a kind of work.

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Turn is the right to run a job for a bucket. Its methods may be called concurrently.

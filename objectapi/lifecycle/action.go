@@ -1,9 +1,9 @@
 package lifecycle
 
 import (
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
 )
 
 // Kind is a kind of action. The names are stored, and are labels of metrics.

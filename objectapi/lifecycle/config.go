@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Root is the element of a [Config].

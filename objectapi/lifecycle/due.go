@@ -3,8 +3,8 @@ package lifecycle
 import (
 	"time"
 
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // Due is when a rule acts; the zero value is never.

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
 
 // marks are what the cluster notes of a bucket, so that buckets without such work are

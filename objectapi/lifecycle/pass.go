@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/class"
-	"cairn/objectapi/jobs"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/jobs"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // actionsAtOnce is how many moves or aborts of a bucket run at a time.

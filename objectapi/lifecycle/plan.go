@@ -3,12 +3,12 @@ package lifecycle
 import (
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // place is where a noncurrent version stands among those of its key.

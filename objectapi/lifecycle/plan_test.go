@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The example of the user guide.

@@ -6,9 +6,9 @@ import (
 	"hash/crc32"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/calendar"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Progress is what the job of a bucket keeps from one run to the next.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

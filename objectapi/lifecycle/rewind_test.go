@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
 )
 
 // A pass that was scheduled while group time was ahead runs at the next real midnight.

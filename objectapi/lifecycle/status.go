@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Status is how the lifecycle of a bucket stands.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // S3's limits of a configuration.

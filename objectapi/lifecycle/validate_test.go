@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // el returns an element.

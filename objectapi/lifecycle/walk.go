@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Cursor is how far a walk through a bucket has come. The zero value is its beginning. It stays

@@ -3,10 +3,10 @@ package lifecycle
 import (
 	"slices"
 
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // waterfall has the classes that transitions lead to. Objects only move down.

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/jobs"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/jobs"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
 )
 
 // The names of the jobs. They are stored.

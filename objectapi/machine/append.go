@@ -5,8 +5,8 @@ import (
 	"crypto/md5"
 	"encoding/binary"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const appending = "append to object"

@@ -3,8 +3,8 @@ package machine
 import (
 	"bytes"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // assembly is what the parts of a list come to.

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

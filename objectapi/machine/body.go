@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // bodyKind says where the bytes of an object or a part are. Numbers are stored.

@@ -3,7 +3,7 @@ package machine
 import (
 	"hash/fnv"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A blob carries the key that it was written for, and the scan for orphans asks that key. So an

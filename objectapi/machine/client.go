@@ -5,9 +5,9 @@ import (
 	"crypto/md5"
 	"math/rand/v2"
 
-	"cairn/objectapi/checksum"
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Client runs the commands and queries of the objects of a store. Errors are

@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Seal closes an empty bucket for good: afterwards everything in the namespace

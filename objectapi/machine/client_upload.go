@@ -6,8 +6,8 @@ import (
 	"encoding/hex"
 	"math/rand/v2"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // CreateUpload starts a multipart upload of key. What u says is fixed by it;

@@ -4,8 +4,8 @@ import (
 	"crypto/md5"
 	"time"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const completing = "complete upload"

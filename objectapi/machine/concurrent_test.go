@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // TestConcurrentConditions counts up in an object with If-Match from many

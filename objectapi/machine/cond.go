@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 func (e *encoder) cond(c *Cond) {
 	e.bool(c.Absent)

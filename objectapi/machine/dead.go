@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // deadRec is the value of a dead row: which parts of an upload wait for their

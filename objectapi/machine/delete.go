@@ -4,7 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const deleting = "delete object"

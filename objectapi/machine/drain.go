@@ -3,7 +3,7 @@ package machine
 import (
 	"bytes"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const draining = "drain"

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Assemble checks a Complete of an upload that is kept elsewhere, as the command does. have
 // are all parts that there are, ascending. It returns the object that they make, but for its

@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const feeding = "feed"

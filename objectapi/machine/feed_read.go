@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Feeds returns the feeds of a bucket that are not empty, by name.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/checksum"
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // bodyFramed is set in the kind of a body that has frames behind it.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // freeObject drops what only r's row named: its blobs, its manifest, its parts.
 // The caller replaces or deletes the row itself. It reports whether parts were

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // HeldKind says what a [Holding] is. Numbers go over the wire.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func makeVersion(at store.Time, nonce uint32) VersionID {

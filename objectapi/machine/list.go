@@ -5,8 +5,8 @@ import (
 	"crypto/md5"
 	"sync"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Entry is an object in a listing.

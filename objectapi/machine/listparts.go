@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"crypto/md5"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Part is a part in a listing.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const listingVersions = "list versions"

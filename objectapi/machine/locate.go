@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // locator collects the pieces of [off, end) of an object; off moves up to end,

@@ -3,7 +3,7 @@ package machine
 import (
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // LockMode is how firm a retention is. Numbers are stored.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // opcode numbers commands and queries. Numbers are stored in logs.
 type opcode uint8

@@ -3,7 +3,7 @@ package machine
 import (
 	"unicode/utf8"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // tlv is the tag of an optional field of a row. Fields are u8 tag, uvarint

@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Queue is a part of a bucket's outbox: rows that a command writes beside what it changes, for

@@ -3,8 +3,8 @@ package machine
 import (
 	"crypto/md5"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // putCmd makes an object of one body.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // The reasons refine an error's kind. With the kind in brackets, this is the
 // whole table that a front end maps to its own codes.

@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"strconv"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Pair is a name and a value: of user metadata, or of a tag.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // References implements [store.Machine]. The places a blob may be referred from
 // are the key's versions, the manifest rows that belong to them, and the part rows of

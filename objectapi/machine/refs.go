@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var _ store.Referrer = (*Machine)(nil)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func TestRefsOfLargeObjects(t *testing.T) {

@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const renaming = "rename object"

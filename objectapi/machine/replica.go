@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The values of [Meta.Replication]. The words are stored.

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 // Nobody sends these commands any more, but a log that was written before an upgrade has them.
 

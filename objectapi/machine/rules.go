@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Versioning is whether a bucket keeps versions. Numbers are stored.

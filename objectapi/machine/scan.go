@@ -3,7 +3,7 @@ package machine
 import (
 	"bytes"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // scan is one page of a listing of a column inside one range: rows in order,

@@ -1,6 +1,6 @@
 package machine
 
-import "cairn/store"
+import "github.com/cairn-storage/cairn/store"
 
 const sealing = "seal bucket"
 

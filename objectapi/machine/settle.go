@@ -3,7 +3,7 @@ package machine
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Outcome is what became of a shipment. Numbers are stored.

@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Destination numbers a place that a bucket is replicated to. It is never zero.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/objectapi/frame"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Stay is what a row knows of its version's moves between classes.

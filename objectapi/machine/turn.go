@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const turning = "take turn"

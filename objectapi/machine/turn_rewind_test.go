@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A turn whose holder died while group time was ahead can be taken after the rewind.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"hash/fnv"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const updating = "update object"

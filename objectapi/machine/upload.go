@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const creating = "create upload"

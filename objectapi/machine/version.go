@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // nullSuffix is that of the colManifest row which has the id of a key's null version while

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"cairn/objectapi/checksum"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // formatV1 is the first byte of every row, command, query and reply.

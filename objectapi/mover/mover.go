@@ -26,10 +26,10 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/internal/capacity"
-	"cairn/objectapi/frame"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // stepBytes is how much of an object one step takes at most.

@@ -12,11 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/objectapi/frame"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/mover"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/mover"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var (

@@ -3,8 +3,8 @@ package notify
 import (
 	"time"
 
-	"cairn/iam"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // bridgeEvent is an event as EventBridge hands it out.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // rule returns a QueueConfiguration; filter has names and values in turn.

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 const (

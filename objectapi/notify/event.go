@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // kind is what is fixed for all events of a name.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
 )
 
 // service stands for the requester, and for his address, in what the cluster does by itself.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/tiering"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/tiering"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden file")

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"cairn/internal/clustertime"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/jobs"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3xml"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/jobs"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // JobName is the name of the job that delivers. Who may have raised an event nudges it.

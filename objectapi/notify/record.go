@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // record is an event as queues, topics and functions get it.

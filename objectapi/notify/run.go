@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/jobs"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/jobs"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // MaxBatch is the most messages that a [Sink] is given at a time.

@@ -7,11 +7,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/iam"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/targets"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

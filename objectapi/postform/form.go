@@ -6,7 +6,7 @@ import (
 	"mime/multipart"
 	"strings"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 const (

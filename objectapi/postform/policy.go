@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // Policy is what a form's maker allows.

@@ -22,8 +22,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/usage"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/usage"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

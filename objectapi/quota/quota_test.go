@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/usage"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/usage"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // account is bytes that take a while to measure.

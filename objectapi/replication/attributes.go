@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/acl"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3client"
-	"cairn/objectapi/s3xml"
-	"cairn/objectapi/sse"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/acl"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxTagHeader bounds the tags that go with the data, in bytes: all headers may have 8 KiB.

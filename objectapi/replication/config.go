@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // Setting is the replication of a bucket.

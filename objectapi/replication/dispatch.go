@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // dispatching is how many keys are dispatched at a time.

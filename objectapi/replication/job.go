@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/jobs"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3client"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/jobs"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // JobName is that of the job's turn. It is stored.

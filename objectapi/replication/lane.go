@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"net/url"
 	"time"
 
-	"cairn/objectapi/s3client"
-	"cairn/objectapi/targets"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // stall is how long another store may take and send nothing.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
 
 // shownFor is how long a gateway shows the lag of a bucket whose job it no longer runs.

@@ -3,8 +3,8 @@ package replication
 import (
 	"fmt"
 
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // Cairn's extension of S3.

@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"strings"
 
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // The limits of a configuration are those of AWS.

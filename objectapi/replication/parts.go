@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/objectapi/checksum"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3client"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // partTries is how often a part is sent before the whole object is begun again.

@@ -1,6 +1,6 @@
 package replication
 
-import "cairn/objectapi/bucket"
+import "github.com/cairn-storage/cairn/objectapi/bucket"
 
 // Report is how the destination of a rule with Metrics is doing. Rules that have one destination
 // have the same numbers.

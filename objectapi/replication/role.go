@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"cairn/objectapi/s3client"
+	"github.com/cairn-storage/cairn/internal/s3client"
 )
 
 // role returns the ARN of the role that replicates; "" if the root of the bucket's account does.

@@ -5,10 +5,10 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/sse"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // idOf returns the number by which shipments name a destination. It must never change.

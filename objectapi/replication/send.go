@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
 // sendKey sends the shipments of a key in order, and stops at the first that has to be tried again.

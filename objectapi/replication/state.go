@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // state is what the job keeps in its turn.

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/checksum"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3client"
-	"cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/sse"
 )
 
 // markHeader is metadata that a plain store keeps with a copy: the id of its version.

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // walkState is how far the walk over existing objects has come. A walk is for all destinations

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"cairn/internal/tally"
+	"github.com/cairn-storage/cairn/internal/tally"
 )
 
 // Recent is the requests that a filter has matched in a span of time.

@@ -3,8 +3,8 @@ package s3select
 import (
 	"io"
 
-	"cairn/objectapi/s3select/sql"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3select/sql"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // readJSON reads a sequence of JSON values, which both DOCUMENT and LINES are, and

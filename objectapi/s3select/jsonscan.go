@@ -6,8 +6,8 @@ import (
 	"io"
 	"unicode/utf8"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 const endOfText = -1

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // append appends a record of the result, a *value.Object or a *value.Row.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // request is the document SelectObjectContentRequest.

@@ -6,10 +6,10 @@ import (
 	"io"
 	"time"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/parquet"
-	"cairn/objectapi/s3select/sql"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/parquet"
+	"github.com/cairn-storage/cairn/objectapi/s3select/sql"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"strings"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // Unmarshal reads a document with that root element into a struct that has the tags of

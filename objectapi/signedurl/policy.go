@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/iam/policy"
+	"github.com/cairn-storage/cairn/account/iam/policy"
 )
 
 // statement is all that a policy says.

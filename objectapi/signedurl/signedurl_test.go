@@ -15,9 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/bucket"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 func TestWhatAPatternCovers(t *testing.T) {

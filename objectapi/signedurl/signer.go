@@ -15,9 +15,9 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

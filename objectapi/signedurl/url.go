@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"cairn/internal/uri"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // KeyParam is the parameter by which such a URL is known.

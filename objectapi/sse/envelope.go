@@ -3,8 +3,8 @@ package sse
 import (
 	"encoding/binary"
 
-	"cairn/objectapi/bucket"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Mode is whose key an object's is wrapped under, beside the bucket's. Numbers are stored.

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"strings"
 
-	"cairn/internal/xgcm"
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // The headers of requests.

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"cairn/internal/xgcm"
-	"cairn/kms/rootkey"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // keyring is the versions of a bucket's key.

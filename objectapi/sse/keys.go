@@ -7,13 +7,13 @@ import (
 	"crypto/sha256"
 	"slices"
 
-	"cairn/internal/xgcm"
-	"cairn/kms"
-	"cairn/kms/rootkey"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/frame"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Keys makes, opens and wraps the keys of buckets and objects.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/xgcm"
-	"cairn/kms/rootkey"
-	"cairn/objectapi/bucket"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 var (

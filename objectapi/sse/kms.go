@@ -6,10 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 
-	"cairn/kms"
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // arnKey is what S3 itself puts into every context.

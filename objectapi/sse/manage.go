@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/objectapi/bucket"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxVersions is how many versions of its key a bucket may have.

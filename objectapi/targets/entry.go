@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // entryFormat is the first byte of a target's attributes; an [entry] in JSON follows.

@@ -8,9 +8,9 @@ import (
 	"net/url"
 	"slices"
 
-	"cairn/internal/egress"
-	"cairn/kms"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // pageSize is how many names are listed at a time.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/internal/egress"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Info is what may be told of a target.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/egress"
-	"cairn/kms"
-	"cairn/objectapi/targets"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 func newRegistry() (*targets.Registry, *memstore.Store) {

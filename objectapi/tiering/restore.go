@@ -5,10 +5,10 @@ import (
 	"encoding/xml"
 	"time"
 
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/class"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Speed is what S3 calls the tier of a restore. Numbers are stored.

@@ -3,7 +3,7 @@ package tiering
 import (
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // State is what is kept with a version. The zero value is that of a new one.

@@ -3,11 +3,11 @@ package tiering
 import (
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Tier is an access tier of INTELLIGENT_TIERING. Numbers are stored.

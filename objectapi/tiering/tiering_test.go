@@ -8,12 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/calendar"
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/calendar"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var (

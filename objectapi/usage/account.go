@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Accounts measures the buckets of accounts. Its methods may be called concurrently.

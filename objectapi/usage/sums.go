@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/class"
 )
 
 // Usage is the classes in which a bucket, or several, hold something, the warmest first.

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/class"
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Meter measures buckets.

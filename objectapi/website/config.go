@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"cairn/objectapi/bucket"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // Root is the root element of the document.

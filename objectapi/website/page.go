@@ -5,7 +5,7 @@ import (
 	"html"
 	"net/http"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // Page returns the HTML that tells of an error, with the further fields behind its own.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"cairn/internal/uri"
+	"github.com/cairn-storage/cairn/internal/uri"
 )
 
 // Visit is what a browser asks for.

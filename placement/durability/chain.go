@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // zone is the state of one zone's shards.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Input are the rates of the model. Measured values replace the defaults where

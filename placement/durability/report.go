@@ -6,7 +6,7 @@ import (
 	"slices"
 	"text/tabwriter"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // ForPolicy returns the nines of a policy as it is placed on the topology.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Cluster is a topology, its rows, and the truth about its shards. It is not

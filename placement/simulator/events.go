@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // maxRounds bounds how often repairs are planned for one event: each round

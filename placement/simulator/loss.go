@@ -5,8 +5,8 @@ import (
 	"slices"
 	"text/tabwriter"
 
-	"cairn/placement"
-	"cairn/placement/durability"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/placement/durability"
 )
 
 // draws is how many random instances of an outage are tried.

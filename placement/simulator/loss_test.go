@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 func TestOutagesLoseWhatHealthCallsUnreadable(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // model plays events while moves are under way. Cluster itself fails a step that

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Fill is how full the disks are after an event, if all rows hold the same.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.w, format, args...) }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config describes a simulated cluster.

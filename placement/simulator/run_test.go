@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // TestRunShapes plays every event on clusters from one disk to a hundred nodes.

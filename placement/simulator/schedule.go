@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // Caps are the bandwidths that background work may use.

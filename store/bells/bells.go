@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Bell is a bell of a namespace.

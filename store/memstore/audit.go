@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // orphanAge is how old, in seconds, a blob without a reference is when it goes.

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // placementGroups is how many groups blobs are spread over.

@@ -3,7 +3,7 @@ package memstore
 import (
 	"context"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Faulty wraps a store. Each hook that is set runs inside the call it is named

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Append implements [store.Journals].

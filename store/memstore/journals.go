@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxHolders is how many holders a segment has at most.

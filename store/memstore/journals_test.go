@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
-	"cairn/store/memstore"
-	"cairn/store/storetest"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
+	"github.com/cairn-storage/cairn/store/storetest"
 )
 
 func TestJournals(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // registry is the state behind [store.Names].

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Peers connects processes in memory. Tests start them, kill them and make them

@@ -5,7 +5,7 @@ import (
 
 	"github.com/RaduBerinde/btreemap"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // reader implements [store.Reader] on a clone of the rows that nobody writes.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/store"
-	"cairn/store/bells"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/bells"
 )
 
 // dedupeWindow is how long of group time the outcome of a command is kept.

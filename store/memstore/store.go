@@ -9,8 +9,8 @@ import (
 
 	"github.com/RaduBerinde/btreemap"
 
-	"cairn/store"
-	"cairn/store/bells"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/bells"
 )
 
 // Store implements [store.Store]. Its methods are safe for concurrent use.

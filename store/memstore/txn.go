@@ -3,8 +3,8 @@ package memstore
 import (
 	"time"
 
-	"cairn/store"
-	"cairn/store/bells"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/bells"
 )
 
 const (

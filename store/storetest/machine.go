@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // column is where the suite's machine keeps its rows.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // testRelay is for stores that are handed on: commands come with their names, by

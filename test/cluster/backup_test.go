@@ -12,13 +12,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/offsite"
-	"cairn/internal/testcluster"
-	"cairn/node"
-	"cairn/node/backup"
-	"cairn/node/fabric"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // breaking is a directory that fails after some reads.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"cairn/node"
-	"cairn/node/backup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // shelf has the objects of one backup.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/data/disk"
-	"cairn/node/health"
-	"cairn/objectapi/machine"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // await gives the cluster five minutes of the bubble's time to pass a check.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const bubbleClients = 3

@@ -12,14 +12,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/control"
-	blocks "cairn/blockapi/machine"
-	"cairn/internal/testcluster"
-	"cairn/node/config"
-	"cairn/node/health"
-	"cairn/node/topology"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/node/topology"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // S3-05: each class is on its disks. The one-zone class survives a node and is lost with

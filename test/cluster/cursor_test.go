@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node/data/disk"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A fill goes on behind its cursor, and moves it. The cursor is forged here, so that what

@@ -13,11 +13,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node/health"
-	"cairn/node/meta"
-	"cairn/node/raftgroup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Shards that are owed when a node is away are brought in when it is back, by

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	files "cairn/fileapi/machine"
-	"cairn/internal/testcluster"
-	"cairn/store"
+	files "github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // TestFilesOutliveTheirLeaders has four sessions on one filesystem append to a file,

@@ -15,8 +15,8 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node/health"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/testcluster"
 )
 
 // The disks fill up: writes are refused with a reason that `cairn status` gives

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func (c *scrubbed) slots(blob store.BlobID) uint16 {

@@ -17,13 +17,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
-	"cairn/internal/testcluster"
-	"cairn/internal/testsdk"
-	"cairn/objectapi"
-	"cairn/objectapi/machine"
-	"cairn/objectapi/sse"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/testsdk"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func objects() []store.Machine { return []store.Machine{machine.New()} }
@@ -37,7 +37,7 @@ func gateway(t *testing.T, c *testcluster.Cluster, name string) *s3.Client {
 	n := c.Node(name)
 	ids := iam.New(n.Store(), n.ClusterKey())
 	require.NoError(t, ids.EnsureRoot(context.Background(), accessKey, secretKey))
-	g, err := objectapi.New(objectapi.Config{Store: n.Store(), IAM: ids, Keys: sse.New(n.Store(), n.ClusterKey())})
+	g, err := s3api.New(s3api.Config{Store: n.Store(), IAM: ids, Keys: sse.New(n.Store(), n.ClusterKey())})
 	require.NoError(t, err)
 	srv := httptest.NewServer(g)
 	t.Cleanup(srv.Close)

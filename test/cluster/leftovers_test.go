@@ -7,12 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/data"
-	"cairn/node/fabric"
-	"cairn/node/fill"
-	"cairn/objectapi/machine"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // What a failed put left is damaged, with its header or without: that calls for no repair.

@@ -11,14 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"cairn/iam"
-	"cairn/node/local"
-	"cairn/objectapi"
-	s3bucket "cairn/objectapi/bucket"
-	"cairn/objectapi/lifecycle"
-	object "cairn/objectapi/machine"
-	"cairn/objectapi/sse"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/node/local"
+	s3bucket "github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/lifecycle"
+	object "github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var lifecycleKeys = flag.Int("lifecycle-keys", 2500, "keys in the bucket of TestLifecyclePass")
@@ -38,7 +38,7 @@ func TestLifecyclePass(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, cell.Close()) })
 	require.NoError(t, cell.WaitReady(ctx))
 	st := cell.Store()
-	g, err := objectapi.New(objectapi.Config{Store: st, IAM: iam.New(st, [32]byte{}), Keys: sse.New(st, [32]byte{}), Now: clock})
+	g, err := s3api.New(s3api.Config{Store: st, IAM: iam.New(st, [32]byte{}), Keys: sse.New(st, [32]byte{}), Now: clock})
 	require.NoError(t, err)
 	t.Cleanup(g.Close)
 	name, err := st.CreateName(ctx, store.Name{Kind: store.NameBucket, Name: "many", Owner: "owner"})

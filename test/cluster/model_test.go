@@ -10,10 +10,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/objectapi/machine"
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // TestEngineAgainstMemory runs one random history on the engine and on the store

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // imaged is a cluster of three nodes whose requests for a restart can be awaited.

@@ -13,12 +13,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	blocks "cairn/blockapi/machine"
-	files "cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/internal/testcluster"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	files "github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The functions here store data through a1, and return what reads it back past any cache.

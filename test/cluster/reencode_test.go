@@ -13,17 +13,17 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	blocks "cairn/blockapi/machine"
-	files "cairn/fileapi/machine"
-	"cairn/internal/testcluster"
-	"cairn/node"
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/topology"
-	"cairn/objectapi/machine"
-	"cairn/placement"
-	pb "cairn/proto"
-	"cairn/store"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	files "github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/node/topology"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func (o operator) reencode() error {

@@ -13,12 +13,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/arena"
-	"cairn/internal/testcluster"
-	"cairn/node/data/disk"
-	"cairn/node/health"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // start starts a cluster with a bucket and a client of node a1.

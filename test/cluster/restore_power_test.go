@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node"
-	"cairn/node/backup"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The power fails before each sync of a restore, and again when its repetition has ended.

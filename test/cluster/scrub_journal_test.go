@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	blocks "cairn/blockapi/machine"
-	"cairn/internal/testcluster"
-	"cairn/node/health"
-	"cairn/node/scrub"
-	"cairn/placement"
-	"cairn/store"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/scrub"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // rotJournal flips a bit in every copy of a text in the journal of a disk.

@@ -12,9 +12,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/health"
-	"cairn/node/scrub"
-	"cairn/placement"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/scrub"
+	"github.com/cairn-storage/cairn/placement"
 )
 
 func (c *scrubbed) facts(from string) *health.Facts {

@@ -13,15 +13,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testcluster"
-	"cairn/node/data"
-	"cairn/node/data/disk"
-	"cairn/node/fabric"
-	"cairn/node/health"
-	"cairn/node/scrub"
-	"cairn/objectapi/machine"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/scrub"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // scrubbed is a cluster with a bucket, whose shards a test damages.

@@ -22,17 +22,17 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/host"
-	blocks "cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	files "cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/internal/capacity"
-	"cairn/internal/testcluster"
-	"cairn/node"
-	"cairn/node/health"
-	objectmachine "cairn/objectapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/host"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	files "github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	objectmachine "github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const megabyte = 1 << 20

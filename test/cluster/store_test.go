@@ -4,9 +4,9 @@ package cluster
 import (
 	"testing"
 
-	"cairn/internal/testcluster"
-	"cairn/store"
-	"cairn/store/storetest"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/storetest"
 )
 
 func TestEngineIsAStore(t *testing.T) {

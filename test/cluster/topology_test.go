@@ -9,12 +9,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/control"
-	blocks "cairn/blockapi/machine"
-	"cairn/internal/testcluster"
-	"cairn/node/health"
-	"cairn/node/topology"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/node/topology"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // operator plans and follows at node a1.

@@ -10,13 +10,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/catalog"
-	"cairn/blockapi/host"
-	blocks "cairn/blockapi/machine"
-	"cairn/blockapi/nbd"
-	"cairn/internal/arena"
-	"cairn/internal/testcluster"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/host"
+	blocks "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // volumeHost serves volumes on a node, as its process does.

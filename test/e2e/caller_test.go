@@ -17,8 +17,8 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/stretchr/testify/require"
 
-	"cairn/audit"
-	"cairn/iam/oidc/oidctest"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam/oidc/oidctest"
 )
 
 // caller speaks to all services of one gateway, with the SDK's signer. That spares the tests the

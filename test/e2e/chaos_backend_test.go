@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/internal/testproc"
-	"cairn/internal/testsdk"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/testsdk"
 )
 
 // A gateway that does not answer a check within checkPatience gets no requests

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos"
+	"github.com/cairn-storage/cairn/chaos"
 )
 
 // A short run passes, accounts for every nemesis and workload, and leaves nothing behind.

@@ -16,11 +16,11 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"cairn/fileapi/machine"
-	"cairn/fileapi/mount"
-	"cairn/iam/sigv4"
-	"cairn/internal/testproc"
-	"cairn/node/remote"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/server/remote"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // filesystem is the one that all tests of files share.
@@ -99,7 +99,7 @@ func testFilesShared(t *testing.T, _ *testproc.Cluster, here, there string) {
 // Git commits some of our own source on one mount; on the other the repository is sound, and
 // nothing in the files or their times differs from what the index says.
 func testFilesGit(t *testing.T, _ *testproc.Cluster, here, there string) {
-	const source = "../../internal/testproc"
+	const source = "../../chaos/testproc"
 	git := func(dir string, args ...string) string {
 		return program(t, "git", append([]string{
 			"-C", dir, "-c", "safe.directory=*", "-c", "user.name=test", "-c", "user.email=test@localhost",

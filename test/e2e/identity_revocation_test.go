@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 var revocations = flag.Int("revocations", 0, "take each permission away this many times, and hold every gateway to 2 s; needs a quiet machine")

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/audit"
+	"github.com/cairn-storage/cairn/account/audit"
 )
 
 // The role's account learns who has logged in, and who has tried.

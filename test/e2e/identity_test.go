@@ -11,10 +11,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/nbd"
-	"cairn/iam/oidc/oidctest"
-	"cairn/internal/testproc"
-	"cairn/node/admin"
+	"github.com/cairn-storage/cairn/account/iam/oidc/oidctest"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/server/admin"
 )
 
 // tenant is an account with two of everything, and a role that may use the first of each.

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // testList lists 10,000 keys: every one, once, in the order of their bytes.

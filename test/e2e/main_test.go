@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 var long = flag.Bool("long", false, "also test what takes long: objects of 5 GiB, larger trees, and the memory that they need")

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 var movementMiB = flag.Int("movement", 0, "MiB that the cluster of TestMovement holds at first; 0 skips it")

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 var rebuildMiB = flag.Int("rebuild", 0, "MiB that the cluster of TestRebuild holds; 0 skips it")

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 func testS3cmd(t *testing.T, c *testproc.Cluster, node string) {

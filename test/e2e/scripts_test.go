@@ -12,7 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // TestS3Scripts runs testdata/s3: the aws command line, as root, against one cluster in which a

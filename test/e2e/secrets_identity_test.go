@@ -13,8 +13,8 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam"
-	"cairn/iam/oidc/oidctest"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/oidc/oidctest"
 )
 
 // useIdentitySecrets has a user and the bearer of a web identity get credentials and use them,

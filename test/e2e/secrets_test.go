@@ -22,11 +22,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/offsite"
-	"cairn/internal/testproc"
-	"cairn/node"
-	"cairn/node/backup"
-	"cairn/node/pki"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/node/pki"
 )
 
 // recorder keeps the bodies of the errors that a client gets.

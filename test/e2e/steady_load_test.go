@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"cairn/internal/testproc"
-	"cairn/internal/testsdk"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/testsdk"
 )
 
 const (

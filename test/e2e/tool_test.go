@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // tool is an S3 client that is a program of its own.

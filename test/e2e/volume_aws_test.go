@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos/workload"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // The aws command line makes a volume, takes snapshots of it and finds out what

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/nbd"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // Two hosts share a volume. The node that one of them is connected to, and that serves the

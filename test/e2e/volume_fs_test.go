@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // A filesystem with a database on it sees nothing of the death of the volume's

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/blockapi/nbd"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // limited is a volume, I/Os that it is asked for, and how many it may do a second.

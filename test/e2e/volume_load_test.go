@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // The part of a volume that is exercised: blocks of 4 KiB. In its first half

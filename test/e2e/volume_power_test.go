@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos/workload"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // sectorSize is what a disk writes whole or not at all.

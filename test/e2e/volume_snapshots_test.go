@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/chaos/workload"
-	"cairn/internal/testproc"
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 const (

@@ -1,4 +1,4 @@
-module cairn/test/tools
+module github.com/cairn-storage/cairn/test/tools
 
 go 1.26.0
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 // model is a volume as bytes.

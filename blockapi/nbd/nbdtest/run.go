@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/blockapi/nbd"
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // TB is a test, of the testing package or of rapid.

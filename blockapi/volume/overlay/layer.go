@@ -14,7 +14,7 @@ import (
 
 	"github.com/RaduBerinde/btreemap"
 
-	"cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
 )
 
 // Layer maps ranges of a volume to the records that were written there.

@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/blockapi/volume/overlay"
-	"cairn/blockapi/volume/wal"
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/blockapi/volume/overlay"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // A layer shows what the records in their order leave, byte by byte, and gives all

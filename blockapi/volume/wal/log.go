@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Config is what a log needs.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // queue keeps the records that a holder may still need, in the order of their

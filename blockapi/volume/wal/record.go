@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // headSize is the length of a record's head.

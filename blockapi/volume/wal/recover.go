@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // readBytes is how much is read of a journal at a time, about.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // restored reports whether a segment's row comes from a backup. The segment may have been

@@ -6,9 +6,9 @@ import (
 	"encoding/binary"
 	"sync"
 
-	"cairn/internal/arena"
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A sealed record has the length of the plain one. Its head is, in format 2:

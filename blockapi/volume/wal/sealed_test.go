@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/blockapi/machine"
-	"cairn/internal/arena"
-	"cairn/internal/xgcm"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // sealedRecord returns what the holders get of a record.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/store"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // All replicas are dropped for lack of space, and a flush acknowledges the record in their place.

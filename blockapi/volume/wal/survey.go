@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/blockapi/machine"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // syncLocked asks those holders to sync that have what the first of those who

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // pageSize is what a crash keeps or loses whole.

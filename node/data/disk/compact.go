@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/internal/arena"
-	pb "cairn/proto"
+	"github.com/cairn-storage/cairn/internal/arena"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Maintain forgets old tombstones, compacts segments that are mostly dead, and

@@ -3,7 +3,7 @@ package disk
 import (
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func cursorKey(pg uint32) []byte { return binary.BigEndian.AppendUint32([]byte{rowCursor}, pg) }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // TombstoneAge is how long a deleted blob is remembered. A disk that was away

@@ -10,12 +10,12 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/internal/diskfs"
-	"cairn/internal/durable"
-	"cairn/internal/killpoint"
-	"cairn/node/progress"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/node/progress"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Options tune a disk. The zero value is right for a disk of its own.

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"cairn/internal/arena"
-	"cairn/internal/diskfs/memfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

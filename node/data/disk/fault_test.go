@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // failAt makes the i-th change (from 0) fail, and all later ones too if it is

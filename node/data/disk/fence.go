@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // fences holds the lowest generation that each placement group may be written

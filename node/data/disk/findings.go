@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Cause is what is wrong with a shard or a segment. Numbers are stored.

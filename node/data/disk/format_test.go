@@ -6,7 +6,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/diskfs/memfs"
+	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
 )
 
 func TestDirectoryOfANewDiskOutlivesThePower(t *testing.T) {

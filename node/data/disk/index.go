@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // index is the Pebble database of a disk. Reads take no lock.

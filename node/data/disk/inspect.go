@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // inspect reads every byte of a shard's record and returns its first fault.

@@ -3,7 +3,7 @@ package disk
 import (
 	"fmt"
 
-	"cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // What follows is for the journal that lies in the same directory: see

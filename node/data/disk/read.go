@@ -7,9 +7,9 @@ import (
 	"hash/crc32"
 	"io"
 
-	"cairn/internal/arena"
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Read returns bytes [off, off+n) of a shard and their crc32c; n < 0 means to

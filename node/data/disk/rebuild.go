@@ -5,7 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // openIndex opens the index and brings it up to date with the segments, which are

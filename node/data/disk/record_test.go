@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/internal/arena"
-	"cairn/internal/diskfs/memfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func TestJoinedSumsEqualTheWhole(t *testing.T) {

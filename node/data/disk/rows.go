@@ -3,7 +3,7 @@ package disk
 import (
 	"encoding/binary"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The first byte of every key of the index; see the package comment.

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // scanned is a record that a scan came across. Its owner key is valid until the

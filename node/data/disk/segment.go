@@ -11,8 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/internal/diskfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

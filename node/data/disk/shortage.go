@@ -12,7 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"cairn/internal/bootid"
+	"github.com/cairn-storage/cairn/internal/bootid"
 )
 
 // shortPercent: a disk is short of space when clients can write less of its capacity.

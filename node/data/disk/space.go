@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // reservePercent of the capacity is kept back from writes, for the index, for

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"cairn/internal/diskfs"
-	"cairn/placement"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Identity says which disk this is. A disk that comes back with another UUID is

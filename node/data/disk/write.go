@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/internal/capacity"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // write is one request on its way through the writer.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/internal/diskfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

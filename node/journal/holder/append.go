@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Append adds records to a segment; see [store.Journals]. A record's body is not

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"cairn/internal/diskfs"
-	"cairn/internal/diskfs/memfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const testFile = 16 * pageSize

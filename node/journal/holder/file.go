@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/internal/diskfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // file is a file of the log. One that holds nothing any more is given a new life;

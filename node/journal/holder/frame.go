@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A frame is what one write adds to the log: a header, a table and, if it has

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/internal/diskfs"
-	"cairn/internal/rounds"
-	"cairn/node/data/disk"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/rounds"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Disk is what a holder needs of the disk that it is on. [disk.Disk] says what

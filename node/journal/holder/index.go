@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/store"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // log is what the holder has of a log. What is not under turn alone is changed

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/data/disk"
 )
 
 // killDir is the directory that a test's second process writes to.

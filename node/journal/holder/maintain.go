@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"cairn/internal/arena"
-	"cairn/internal/diskfs/memfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // model is what a holder must be indistinguishable from.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/internal/diskfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // load brings the holder to what the disk says.

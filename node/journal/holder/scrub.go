@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/internal/arena"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Range names the records of a segment from LSN From up to, but not including, To.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/diskfs/memfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func scrubAll(t *testing.T, h *Holder) (found []Range) {

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"cairn/internal/diskfs"
-	"cairn/store"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // tail is where the next frame goes. Whoever holds it writes; it is held during

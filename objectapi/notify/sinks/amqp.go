@@ -9,8 +9,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"cairn/objectapi/notify"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // amqpSink publishes persistent messages in AMQP 0-9-1 and waits for the broker's confirms.

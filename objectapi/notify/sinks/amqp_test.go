@@ -11,7 +11,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/stretchr/testify/require"
 
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 var rabbit = flag.String("rabbitmq", "", "HOST:PORT of a RabbitMQ on 127.0.0.1 with the user guest")

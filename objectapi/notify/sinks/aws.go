@@ -17,9 +17,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"cairn/internal/egress"
-	"cairn/objectapi/notify"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // awsBatch is the most entries of a request to SQS, SNS and EventBridge.

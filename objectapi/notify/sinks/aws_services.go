@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/notify"
 )
 
 // outcome is what SQS and SNS say of a batch.

@@ -24,7 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // Whatever the protocol, a peer that takes the connection and says nothing acknowledges nothing.

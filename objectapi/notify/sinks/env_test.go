@@ -18,12 +18,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"cairn/internal/egress"
-	"cairn/kms"
-	"cairn/objectapi/notify"
-	"cairn/objectapi/notify/sinks"
-	"cairn/objectapi/targets"
-	"cairn/store/memstore"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/notify/sinks"
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // patience is for hangs only.

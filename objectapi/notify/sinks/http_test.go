@@ -19,9 +19,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"cairn/iam/sigv4"
-	"cairn/objectapi/notify"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 var awsKeys = map[string]string{targets.AccessKey: "AKIATEST", targets.SecretKey: "planted-secret"}

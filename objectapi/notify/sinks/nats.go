@@ -11,8 +11,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"cairn/objectapi/notify"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // natsTime only keeps the library's own limits out of the way of the caller's.

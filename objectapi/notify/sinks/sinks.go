@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cairn/objectapi/notify"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"cairn/internal/egress"
-	"cairn/objectapi/notify"
-	"cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/objectapi/notify"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
 // maxAnswer is how much of an answer's body is read, in bytes.

@@ -10,7 +10,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/parquet-go/parquet-go/format"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // readBody reads a page's body into buf, or a larger one. All but its first

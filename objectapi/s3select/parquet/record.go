@@ -3,7 +3,7 @@ package parquet
 import (
 	"github.com/parquet-go/parquet-go/format"
 
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // Records are assembled as in "Dremel: Interactive Analysis of Web-Scale

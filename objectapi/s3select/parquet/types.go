@@ -11,7 +11,7 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // converter makes a value of its bytes in the PLAIN encoding; a boolean is one

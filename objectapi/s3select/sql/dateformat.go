@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // maxFormat bounds the pattern of TO_STRING, in bytes.

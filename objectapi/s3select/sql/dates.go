@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/s3-select-sql-reference-date.html

@@ -3,8 +3,8 @@ package sql
 import (
 	"time"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // maxWork bounds the work on one record: 32 passes over the largest.

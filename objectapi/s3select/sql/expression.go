@@ -3,8 +3,8 @@ package sql
 import (
 	"strings"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // The rules stand in the order of their precedence, from the loosest.

@@ -3,8 +3,8 @@ package sql
 import (
 	"unicode/utf8"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // pattern is the characters of a LIKE pattern, with these for its wildcards.

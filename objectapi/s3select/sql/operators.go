@@ -1,6 +1,6 @@
 package sql
 
-import "cairn/objectapi/s3select/value"
+import "github.com/cairn-storage/cairn/objectapi/s3select/value"
 
 // infix returns the operator of a symbol with its right operand.
 func infix(symbol string, right expr) operator {

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // StepKind says where a step of a path leads.

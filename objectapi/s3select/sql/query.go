@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // Query is a statement and the state of its one run.

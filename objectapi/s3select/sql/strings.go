@@ -4,8 +4,8 @@ import (
 	"math"
 	"strings"
 
-	"cairn/objectapi/s3err"
-	"cairn/objectapi/s3select/value"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3select/value"
 )
 
 // text returns an argument that has to be a string.

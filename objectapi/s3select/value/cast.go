@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/apd/v3"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 func castFailed(v Value, to string) error {

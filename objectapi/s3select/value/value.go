@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
 // Value is one of: nil (NULL), [Missing], bool, int64, float64, [Decimal],

@@ -1,0 +1,136 @@
+package iamapi
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/api/access/query"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Service is the name that requests are signed for.
+const Service = "iam"
+
+const namespace = "https://iam.amazonaws.com/doc/2010-05-08/"
+
+// saveInterval is how often the last uses of access keys that this process has seen are stored.
+const saveInterval = time.Minute
+
+// API is an http.Handler. It owns one goroutine, which Close ends.
+type API struct {
+	*query.Handler
+	names store.Names
+	iam   *iam.Service
+	turns sync.Map // by canonical id, a chan struct{} that is full while a change of the account runs
+
+	stop context.CancelFunc
+	done sync.WaitGroup
+}
+
+// New returns the API over the registry that cfg.IAM reads. It also serves more, operations
+// of IAM that other packages implement and authorize.
+func New(cfg access.Config, names store.Names, more map[string]query.Operation) (a *API, err error) {
+	a = &API{names: names, iam: cfg.IAM}
+	operations := a.operations()
+	maps.Copy(operations, more)
+	cfg.Service, cfg.Global = Service, true
+	if a.Handler, err = query.New(cfg, &query.API{Namespace: namespace, Operations: operations, Errors: wordError}); err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	a.stop = stop
+	a.done.Go(func() { a.saveUses(ctx, cfg.Logger) })
+	return a, nil
+}
+
+// Close ends the goroutine and takes the metrics back.
+func (a *API) Close() {
+	a.stop()
+	a.done.Wait()
+	a.Handler.Close()
+}
+
+func (a *API) saveUses(ctx context.Context, log *slog.Logger) {
+	tick := time.NewTicker(saveInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case now := <-tick.C:
+			if err := a.iam.SaveKeyUses(ctx, now); err != nil && ctx.Err() == nil {
+				log.Warn("the last uses of access keys are not stored yet", "err", err)
+			}
+		}
+	}
+}
+
+// operations is the table of all that is served.
+func (a *API) operations() map[string]query.Operation {
+	all := map[string]query.Operation{
+		"CreateUser": writes(a, createUser), "GetUser": reads(a, getUser), "ListUsers": reads(a, listUsers),
+		"UpdateUser": writes(a, updateUser), "DeleteUser": writes(a, deleteUser),
+
+		"CreateGroup": writes(a, createGroup), "GetGroup": reads(a, getGroup), "ListGroups": reads(a, listGroups),
+		"UpdateGroup": writes(a, updateGroup), "DeleteGroup": writes(a, deleteGroup), "ListGroupsForUser": reads(a, listGroupsForUser),
+		"AddUserToGroup": writes(a, addUserToGroup), "RemoveUserFromGroup": writes(a, removeUserFromGroup),
+
+		"CreateRole": writes(a, createRole), "GetRole": reads(a, getRole), "ListRoles": reads(a, listRoles),
+		"UpdateRole": writes(a, updateRole), "UpdateRoleDescription": writes(a, updateRoleDescription),
+		"UpdateAssumeRolePolicy": writes(a, updateAssumeRolePolicy), "DeleteRole": writes(a, deleteRole),
+
+		"CreatePolicy": writes(a, createPolicy), "GetPolicy": reads(a, getPolicy), "ListPolicies": reads(a, listPolicies),
+		"DeletePolicy": writes(a, deletePolicy), "ListEntitiesForPolicy": reads(a, listEntitiesForPolicy),
+		"CreatePolicyVersion": writes(a, createPolicyVersion), "GetPolicyVersion": reads(a, getPolicyVersion),
+		"ListPolicyVersions": reads(a, listPolicyVersions), "DeletePolicyVersion": writes(a, deletePolicyVersion),
+		"SetDefaultPolicyVersion": writes(a, setDefaultPolicyVersion),
+
+		"CreateAccessKey": writes(a, createAccessKey), "ListAccessKeys": reads(a, listAccessKeys),
+		"UpdateAccessKey": writes(a, updateAccessKey), "DeleteAccessKey": writes(a, deleteAccessKey),
+		"GetAccessKeyLastUsed": reads(a, getAccessKeyLastUsed),
+
+		"CreateVirtualMFADevice": writes(a, createVirtualMFADevice), "ListVirtualMFADevices": reads(a, listVirtualMFADevices),
+		"DeleteVirtualMFADevice": writes(a, deleteVirtualMFADevice), "ListMFADevices": reads(a, listMFADevices),
+		"EnableMFADevice": writes(a, enableMFADevice), "ResyncMFADevice": writes(a, resyncMFADevice),
+		"DeactivateMFADevice": writes(a, deactivateMFADevice),
+
+		"CreateInstanceProfile": writes(a, createInstanceProfile), "GetInstanceProfile": reads(a, getInstanceProfile),
+		"ListInstanceProfiles": reads(a, listInstanceProfiles), "ListInstanceProfilesForRole": reads(a, listInstanceProfilesForRole),
+		"DeleteInstanceProfile": writes(a, deleteInstanceProfile), "AddRoleToInstanceProfile": writes(a, addRoleToInstanceProfile),
+		"RemoveRoleFromInstanceProfile": writes(a, removeRoleFromInstanceProfile),
+
+		"CreateAccountAlias": writes(a, createAccountAlias), "ListAccountAliases": reads(a, listAccountAliases),
+		"DeleteAccountAlias": writes(a, deleteAccountAlias), "GetAccountSummary": reads(a, getAccountSummary),
+		"GetAccountAuthorizationDetails": reads(a, getAccountAuthorizationDetails),
+
+		"SimulatePrincipalPolicy": reads(a, simulatePrincipalPolicy), "SimulateCustomPolicy": reads(a, simulateCustomPolicy),
+
+		"GetLoginProfile": reads(a, noLoginProfile), "DeleteLoginProfile": reads(a, noLoginProfile),
+		"ListSSHPublicKeys": reads(a, listSSHPublicKeys), "ListSigningCertificates": reads(a, listSigningCertificates),
+		"ListServiceSpecificCredentials": reads(a, listServiceSpecificCredentials),
+	}
+	for _, k := range []*kind{users, groups, roles} {
+		all["Put"+k.title+"Policy"] = writes(a, k.putInline)
+		all["Get"+k.title+"Policy"] = reads(a, k.getInline)
+		all["List"+k.title+"Policies"] = reads(a, k.listInline)
+		all["Delete"+k.title+"Policy"] = writes(a, k.deleteInline)
+		all["Attach"+k.title+"Policy"] = writes(a, k.attach)
+		all["Detach"+k.title+"Policy"] = writes(a, k.detach)
+		all["ListAttached"+k.title+"Policies"] = reads(a, k.listAttached)
+	}
+	for _, k := range []*kind{users, roles} {
+		all["Put"+k.title+"PermissionsBoundary"] = writes(a, k.putBoundary)
+		all["Delete"+k.title+"PermissionsBoundary"] = writes(a, k.deleteBoundary)
+	}
+	for _, k := range []*kind{users, roles, policies, profiles, devices} {
+		all["Tag"+k.title] = writes(a, k.tag)
+		all["Untag"+k.title] = writes(a, k.untag)
+		all["List"+k.title+"Tags"] = reads(a, k.listTags)
+	}
+	return all
+}

@@ -1,0 +1,153 @@
+package analyzer
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Query is a request that nobody makes.
+type Query struct {
+	// As is the ARN of a root, user, role or role's session; an account's name or number, for its
+	// root; the principal of a service; or "anonymous".
+	As       string `json:"as"`
+	Action   string `json:"action"`
+	Resource string `json:"resource"` // an ARN, or "*"
+	// Keys take the place of the request's condition keys. Without any it is made now, over TLS,
+	// and from no address.
+	Keys map[string][]string `json:"keys,omitempty"`
+}
+
+// Question is a [Query] as a [Service] gets it.
+type Question struct {
+	Who              *iam.Identity // nil: anonymous
+	Origin           *iam.Origin
+	Action, Resource string
+	Keys             iam.Keys
+}
+
+// Explanation is the answer to a [Query].
+type Explanation struct {
+	Allowed      bool     `json:"allowed"`
+	ExplicitDeny bool     `json:"explicit_deny"`
+	Reason       string   `json:"reason"`
+	Notes        []string `json:"notes"` // what had a say besides policies
+	Policies     []Policy `json:"policies"`
+}
+
+// Policy is one that was asked.
+type Policy struct {
+	Kind       iam.Layer   `json:"kind"`
+	Name       string      `json:"name"`
+	Statements []Statement `json:"statements"`
+}
+
+// Statement is what one says to the request.
+type Statement struct {
+	Number  int    `json:"number"` // from 1
+	Sid     string `json:"sid,omitempty"`
+	Effect  string `json:"effect"`
+	Applies bool   `json:"applies"`
+	Why     string `json:"why"`
+}
+
+// NewExplanation returns what IAM has explained, with the notes of a service.
+func NewExplanation(e iam.Explanation, notes ...string) *Explanation {
+	x := &Explanation{Allowed: e.Allowed(), ExplicitDeny: e.Decision == policy.Deny, Reason: e.Sentence, Notes: append([]string{}, notes...), Policies: []Policy{}}
+	for _, p := range e.Policies {
+		shown := Policy{Kind: p.Layer, Name: p.Name}
+		for _, s := range p.Steps {
+			shown.Statements = append(shown.Statements, Statement{s.Number, s.Sid, s.Effect.String(), s.Decision != policy.Silent, s.Why})
+		}
+		x.Policies = append(x.Policies, shown)
+	}
+	return x
+}
+
+// Ask explains the request that a service has made of the question, with the question's keys and
+// origin put in.
+func (q *Question) Ask(r iam.Request, notes ...string) *Explanation {
+	r.Keys, r.Origin = overlay{q.Keys, r.Keys}, q.Origin
+	if r.Granted != policy.Silent {
+		notes = append(notes, "The resource is granted to, or shared with, the caller or its account.")
+	}
+	return NewExplanation(q.Who.Explain(&r), notes...)
+}
+
+type overlay struct {
+	top   iam.Keys
+	below policy.Context // may be nil
+}
+
+func (o overlay) Values(key string) []string {
+	if values, ok := o.top[key]; ok || o.below == nil {
+		return values
+	}
+	return o.below.Values(key)
+}
+
+var actionForm = regexp.MustCompile(`^[\w-]+:\w+$`)
+
+// Explain decides a query. Errors: [store.KindInvalid]; [store.KindNotFound] if its caller or its
+// resource does not exist.
+func (a *Analyzer) Explain(ctx context.Context, query Query, now time.Time) (*Explanation, error) {
+	service := field(query.Resource, serviceField)
+	if !actionForm.MatchString(query.Action) || service == "" && query.Resource != "*" {
+		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
+	}
+	who, err := a.caller(ctx, query.As, now)
+	if err != nil {
+		return nil, err
+	}
+	q := &Question{who, &iam.Origin{Time: now, Region: a.Region, Secure: true}, query.Action, query.Resource, iam.Keys{}}
+	for key, values := range query.Keys {
+		q.Keys[strings.ToLower(key)] = append(q.Keys[strings.ToLower(key)], values...)
+	}
+	if s := a.Services[service]; s != nil {
+		if e, err := s.Explain(ctx, q); e != nil || err != nil {
+			return e, err
+		}
+	}
+	r := iam.Request{Action: q.Action, Resource: q.Resource}
+	if number := field(q.Resource, accountField); number != "" && number != "aws" {
+		owner, err := a.IAM.AccountByID(ctx, number)
+		if err != nil {
+			return nil, err
+		}
+		r.Owner = owner.CanonicalID
+	}
+	return q.Ask(r, "Such a resource has no policy, and was not looked up: give its tags as keys if a policy tests them."), nil
+}
+
+var sessionARN = regexp.MustCompile(`^arn:aws:sts::(\d{12}):assumed-role/([^/]+)/([^/]+)$`)
+
+// caller returns who [Query.As] names. A role acts as a session without a policy or tags of its own.
+func (a *Analyzer) caller(ctx context.Context, as string, now time.Time) (who *iam.Identity, err error) {
+	session := "explain"
+	switch m := sessionARN.FindStringSubmatch(as); {
+	case as == "anonymous":
+		return nil, nil
+	case strings.HasSuffix(as, ".amazonaws.com") && !strings.Contains(as, ":"):
+		return iam.ServiceCall{Principal: as}.Identity(), nil
+	case m != nil:
+		if as, err = a.IAM.RoleARN(ctx, m[1], m[2]); err != nil {
+			return nil, err
+		}
+		session = m[3]
+	case !strings.HasPrefix(as, "arn:"):
+		account, err := a.account(ctx, as)
+		if err != nil {
+			return nil, err
+		}
+		as = iam.RootARN(iam.AccountID(account.CanonicalID))
+	}
+	if who, err = a.IAM.ByARN(ctx, as); err != nil || who.Principal == nil || who.Principal.Type != iam.TypeAssumedRole {
+		return who, err
+	}
+	return a.IAM.Enter(ctx, who, session, now)
+}

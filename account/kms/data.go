@@ -1,0 +1,119 @@
+package kms
+
+import (
+	"context"
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// MaxMessage is the most that [Service.Encrypt] takes, in bytes.
+const MaxMessage = 4096
+
+// sealedHead is what a sealed message begins with:
+// u8 format | 16 B id of the key | u32 version | 24 B nonce | sealed message.
+const (
+	sealedHead   = 1 + idSize + 4
+	sealedFormat = 1
+)
+
+// Context is what a message is for. It must be the same to open it.
+type Context map[string]string
+
+// NewDataKey makes a data key and returns it wrapped under a key, as [Service.Encrypt] does.
+func (s *Service) NewDataKey(ctx context.Context, id string, u Use) ([]byte, error) {
+	plain := newSecret()
+	return s.Encrypt(ctx, id, plain[:], u.or("GenerateDataKeyWithoutPlaintext"))
+}
+
+// Encrypt seals a message under the newest version of a key. The result says which key
+// that is. Errors: [ReasonKey], [ReasonAccess], [ReasonKeyState].
+func (s *Service) Encrypt(ctx context.Context, id string, message []byte, u Use) ([]byte, error) {
+	if len(message) > MaxMessage {
+		return nil, store.Errorf(store.KindTooLarge, "encrypt", "%d bytes; %d are allowed", len(message), MaxMessage)
+	}
+	e, err := s.usable(ctx, id, 1, u.or("Encrypt"))
+	if err != nil {
+		return nil, err
+	}
+	material, err := s.material(ctx, e, len(e.Versions))
+	if err != nil {
+		return nil, err
+	}
+	raw, _ := parseID(id) // there is such a key
+	b := append([]byte{sealedFormat}, raw...)
+	b = binary.BigEndian.AppendUint32(b, uint32(len(e.Versions)))
+	return xgcm.New(material).Seal(b, message, bound(b, u.Context)), nil
+}
+
+// Decrypt opens what Encrypt sealed for the same context. Errors: those of Encrypt, and
+// [ReasonSealed] if anything differs.
+func (s *Service) Decrypt(ctx context.Context, sealed []byte, u Use) ([]byte, error) {
+	id, err := KeyOf(sealed)
+	if err != nil {
+		return nil, err
+	}
+	head := sealed[:sealedHead]
+	version := binary.BigEndian.Uint32(head[1+idSize:])
+	if version == 0 || version > maxVersions {
+		return nil, notSealed(id)
+	}
+	e, err := s.usable(ctx, id, int(version), u.or("Decrypt"))
+	if err != nil {
+		return nil, err
+	}
+	material, err := s.material(ctx, e, int(version))
+	if err != nil {
+		return nil, err
+	}
+	message, ok := xgcm.New(material).Open(sealed[sealedHead:], bound(head, u.Context))
+	if !ok {
+		return nil, notSealed(id)
+	}
+	return message, nil
+}
+
+// KeyOf returns the id of the key that a sealed message claims to be of.
+func KeyOf(sealed []byte) (string, error) {
+	if len(sealed) > 0 && sealed[0] != sealedFormat {
+		return "", &store.Error{Op: "decrypt", Kind: store.KindUnknownFormat, Hint: "a newer version sealed it; upgrade this node"}
+	}
+	if len(sealed) < sealedHead {
+		return "", notSealed("")
+	}
+	return formatID(sealed[1 : 1+idSize]), nil
+}
+
+// bound returns the head of a sealed message and its context, as no other pair has them.
+func bound(head []byte, c Context) []byte {
+	b := slices.Clone(head)
+	for _, name := range slices.Sorted(maps.Keys(c)) {
+		for _, s := range [2]string{name, c[name]} {
+			b = binary.BigEndian.AppendUint32(b, uint32(len(s)))
+			b = append(b, s...)
+		}
+	}
+	return b
+}
+
+// usable returns a key that the caller may use so, that is enabled and has the version.
+func (s *Service) usable(ctx context.Context, id string, version int, u Use) (e *entry, err error) {
+	defer func() { s.record(ctx, id, &u, err) }()
+	e, err = s.permitted(ctx, id, u)
+	if err != nil || e.State == Enabled && len(e.Versions) >= version {
+		return e, err
+	}
+	e, err = s.entry(ctx, s.names.ReadName, id) // the copy may be behind
+	switch {
+	case err != nil:
+		return nil, err
+	case e.State != Enabled:
+		return nil, e.unusable()
+	case len(e.Versions) < version:
+		return nil, notSealed(id)
+	}
+	return e, e.permit(ctx, u)
+}

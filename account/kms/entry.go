@@ -1,0 +1,108 @@
+package kms
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"sync/atomic"
+
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// State is whether a key can be used.
+type State uint8
+
+// The states. Numbers are stored.
+const (
+	Enabled  State = 1
+	Disabled State = 2 // opens and seals nothing until it is enabled
+	Deleting State = 3 // likewise; its material goes at a fixed time
+	Deleted  State = 4 // for good
+)
+
+var stateNames = [...]string{"", "enabled", "disabled", "pending deletion", "deleted"}
+
+// String returns the state in words.
+func (s State) String() string { return stateNames[s] }
+
+const (
+	// maxVersions is how often a key can be rotated, but for one.
+	maxVersions = 1000
+	// maxSettings bounds the bytes of an entry without its versions. With all of those it
+	// still fits into the registry, so a key can always be disabled and deleted.
+	maxSettings = 110 << 10
+)
+
+// entry is the attributes of a key.
+//
+// Format 2: u8 format | the entry in JSON.
+// Format 1, which is only read: u8 format | u8 state | u64 deletion ms | for each version, from
+// 1 on: 24 B nonce | sealed material.
+type entry struct {
+	Key
+	// Envelope is the envelope key, wrapped under [Key.RootKey]. A key of format 1 has none until
+	// it is rotated or wrapped anew.
+	Envelope []byte   `json:",omitempty"`
+	Versions [][]byte `json:",omitempty"` // sealed
+
+	gen  uint64
+	open atomic.Pointer[xgcm.Key] // the envelope key, once it was unwrapped
+}
+
+const (
+	entryFormat = 2
+
+	firstFormat = 1
+	firstHead   = 1 + 1 + 8
+	versionSize = xgcm.NonceSize + xgcm.KeySize + xgcm.Overhead
+)
+
+func (e *entry) encode() []byte { return append([]byte{entryFormat}, marshal(e)...) }
+
+func marshal(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic("kms: " + err.Error()) // only for a type that has no JSON
+	}
+	return b
+}
+
+// fits refuses a key whose settings have grown too large.
+func (k *Key) fits() error {
+	settings := *k
+	if settings.Rotations = nil; len(marshal(&settings)) > maxSettings {
+		return store.Errorf(store.KindTooLarge, "change key", "its policy, grants and tags together may have %d KiB", maxSettings>>10)
+	}
+	return nil
+}
+
+func decodeEntry(n store.Name) (*entry, error) {
+	e, ok := &entry{gen: n.Gen}, false
+	switch b := n.Attrs; {
+	case len(b) == 0:
+	case b[0] == entryFormat:
+		ok = json.Unmarshal(b[1:], e) == nil
+	case b[0] == firstFormat:
+		ok = e.decodeFirst(b)
+	default:
+		return nil, &store.Error{Op: "open key", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version made this key; upgrade this node"}
+	}
+	if !ok || e.State < Enabled || e.State > Deleted || e.State != Deleted && len(e.Versions) != len(e.Rotations)+1 {
+		return nil, store.Errorf(store.KindCorrupt, "open key", "%s does not decode", n.Name)
+	}
+	e.ID, e.Owner, e.Created = n.Name, n.Owner, n.Created
+	e.rules = new(rules)
+	return e, nil
+}
+
+func (e *entry) decodeFirst(b []byte) bool {
+	if len(b) < firstHead || (len(b)-firstHead)%versionSize != 0 {
+		return false
+	}
+	e.State, e.Deletion, e.RootKey = State(b[1]), store.Time(binary.BigEndian.Uint64(b[2:])), "cluster"
+	for b = b[firstHead:]; len(b) > 0; b = b[versionSize:] {
+		e.Versions = append(e.Versions, b[:versionSize:versionSize])
+	}
+	e.Rotations = make([]Rotation, max(len(e.Versions)-1, 0))
+	return true
+}

@@ -1,0 +1,58 @@
+// Package rootkey is the top of the hierarchy of S3's keys: what the keys of buckets are
+// wrapped under.
+//
+// A root [Key] is local (32 bytes from a file or the environment, or derived from the
+// cluster's key) or lies in an external service, which it never leaves ([Vault]). A [Ring] is
+// all that a node has: the first wraps, and each unwraps what it has wrapped. So a root key is
+// replaced by putting another before it, wrapping everything anew, and taking it out.
+//
+// Nothing here has state or starts a goroutine. No key stands in a name or an error.
+package rootkey
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Key wraps secrets. Its methods may be called concurrently.
+type Key interface {
+	// Name tells the key from others, is the same on every node, and is no secret. It has at
+	// most 255 bytes.
+	Name() string
+	// Wrap seals a secret. What is bound is not in the result, and must be the same to unwrap it.
+	// A service that does not answer is [store.KindUnavailable].
+	Wrap(ctx context.Context, secret, bound []byte) ([]byte, error)
+	// Unwrap undoes Wrap, or fails if anything differs.
+	Unwrap(ctx context.Context, wrapped, bound []byte) ([]byte, error)
+}
+
+// Ring is one root key or more.
+type Ring []Key
+
+// Wrapped is a secret under a root key.
+type Wrapped struct {
+	Root   string // the key's name
+	Sealed []byte
+}
+
+// Wrap seals a secret under the first key.
+func (r Ring) Wrap(ctx context.Context, secret, bound []byte) (Wrapped, error) {
+	sealed, err := r[0].Wrap(ctx, secret, bound)
+	return Wrapped{r[0].Name(), sealed}, err
+}
+
+// Unwrap opens a secret with the key that wrapped it; without that one the error is
+// [store.KindUnavailable].
+func (r Ring) Unwrap(ctx context.Context, w Wrapped, bound []byte) ([]byte, error) {
+	for _, k := range r {
+		if k.Name() == w.Root {
+			return k.Unwrap(ctx, w.Sealed, bound)
+		}
+	}
+	return nil, &store.Error{
+		Op: "unwrap key", Kind: store.KindUnavailable, Err: fmt.Errorf("this node has not the root key %q", w.Root),
+		Hint: "give every node the same settings under encryption",
+	}
+}

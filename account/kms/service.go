@@ -1,0 +1,203 @@
+package kms
+
+import (
+	"context"
+	"crypto/hkdf"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// pageSize is how many names are listed at a time.
+const pageSize = 500
+
+// Service manages and uses keys. Make one with [New].
+type Service struct {
+	names   store.Names
+	root    rootkey.Ring
+	cluster *xgcm.Key // seals the material of keys that have no envelope key
+	now     func() time.Time
+
+	// entries has the *entry of each key that was used, as the node's copy last had it.
+	entries sync.Map
+}
+
+// New returns a service over a cluster's names. Behind the given root keys comes that of the
+// cluster's key. Every node of the cluster must be given the same.
+func New(names store.Names, clusterKey [32]byte, root ...rootkey.Key) *Service {
+	own, err := hkdf.Key(sha256.New, clusterKey[:], nil, "cairn kms material v1", xgcm.KeySize)
+	if err != nil {
+		panic("kms: " + err.Error()) // only for a key that is too long
+	}
+	return &Service{
+		names: names, root: append(slices.Clone(root), rootkey.OfCluster(clusterKey)),
+		cluster: xgcm.New([xgcm.KeySize]byte(own)), now: clustertime.Now,
+	}
+}
+
+// Key is what can be told of a key. What it refers to must not be changed.
+type Key struct {
+	ID      string     `json:"-"`
+	Owner   string     `json:"-"` // the canonical id of its account; "": the cluster
+	Created store.Time `json:"-"`
+
+	State       State
+	Deletion    store.Time        `json:",omitempty"` // when a key that is [Deleting] goes
+	Description string            `json:",omitempty"`
+	Tags        map[string]string `json:",omitempty"`
+	// DefaultOf is the service whose default key this is in its account, such as [ViaS3].
+	DefaultOf string `json:",omitempty"`
+	// OwnPolicy is nil if the key has the default one; see [Key.PolicyText].
+	OwnPolicy *iam.ResourcePolicy `json:",omitempty"`
+	Grants    []Grant             `json:",omitempty"`
+
+	Rotations    []Rotation `json:",omitempty"` // one for each version but the first
+	RotationDays int        `json:",omitempty"` // 0: it is not rotated by itself
+	NextRotation store.Time `json:",omitempty"`
+
+	// RootKey names what its material is sealed under.
+	RootKey string `json:",omitempty"`
+
+	rules *rules
+}
+
+// clusterAccount stands for the account in the ARNs of the cluster's keys.
+const clusterAccount = "000000000000"
+
+// accountOf returns the number of an owner's account.
+func accountOf(owner string) string {
+	if owner == "" {
+		return clusterAccount
+	}
+	return iam.AccountID(owner)
+}
+
+// ARN returns the name that AWS gives a resource of an owner: "key/ID" or "alias/NAME".
+func ARN(region, owner, resource string) string {
+	return "arn:aws:kms:" + region + ":" + accountOf(owner) + ":" + resource
+}
+
+// ARN returns the key's name as AWS writes it.
+func (k *Key) ARN(region string) string { return ARN(region, k.Owner, "key/"+k.ID) }
+
+// ARN returns the ARN of a key, be it deleted. If that cannot be found out now it returns the
+// id, which names the key too.
+func (s *Service) ARN(ctx context.Context, region, id string) string {
+	n, err := s.names.Lookup(ctx, store.NameKey, id)
+	if err != nil {
+		return id
+	}
+	return ARN(region, n.Owner, "key/"+id)
+}
+
+// Get returns a key as this node's copy has it. Error: [ReasonKey].
+func (s *Service) Get(ctx context.Context, id string) (Key, error) {
+	e, err := s.lookup(ctx, id)
+	if err != nil {
+		return Key{}, err
+	}
+	return e.Key, nil
+}
+
+// Keys lists the keys of an owner ("": all) by id, but for deleted ones.
+func (s *Service) Keys(ctx context.Context, owner string) (keys []Key, err error) {
+	err = s.each(ctx, store.NameKey, owner, "", func(n store.Name) error {
+		e, err := decodeEntry(n)
+		if err == nil && e.State != Deleted {
+			keys = append(keys, e.Key)
+		}
+		return err
+	})
+	return keys, err
+}
+
+// lookup reads this node's copy of a key that is not deleted.
+func (s *Service) lookup(ctx context.Context, id string) (*entry, error) {
+	return s.entry(ctx, s.names.Lookup, id)
+}
+
+// entry returns a key that is not deleted. It is shared and must not be changed.
+func (s *Service) entry(ctx context.Context, read func(context.Context, store.NameKind, string) (store.Name, error), id string) (*entry, error) {
+	n, err := read(ctx, store.NameKey, id)
+	if store.Is(err, store.KindNotFound) {
+		return nil, noKey(id)
+	} else if err != nil {
+		return nil, err
+	}
+	cached, _ := s.entries.Load(id)
+	before, _ := cached.(*entry)
+	if before != nil && before.gen == n.Gen {
+		return before, nil
+	}
+	e, err := decodeEntry(n)
+	if err != nil {
+		return nil, err
+	}
+	if e.State == Deleted {
+		s.entries.Delete(id)
+		return nil, noKey(id)
+	}
+	if before != nil && slices.Equal(before.Envelope, e.Envelope) { // spares asking the root key
+		e.open.Store(before.open.Load())
+	}
+	s.entries.Store(id, e)
+	return e, nil
+}
+
+// each calls f for every name of a kind that an owner has ("": anyone) and that is longer than
+// prefix and begins with it.
+func (s *Service) each(ctx context.Context, kind store.NameKind, owner, prefix string, f func(store.Name) error) error {
+	after := prefix
+	for {
+		page, err := s.names.ListNames(ctx, kind, owner, after, pageSize)
+		if err != nil {
+			return err
+		}
+		for _, n := range page {
+			if !strings.HasPrefix(n.Name, prefix) {
+				return nil
+			}
+			if err := f(n); err != nil {
+				return err
+			}
+			after = n.Name
+		}
+		if len(page) < pageSize {
+			return nil
+		}
+	}
+}
+
+// newID returns a random UUID, as AWS's ids of keys are.
+func newID() string {
+	var b [idSize]byte
+	rand.Read(b[:]) // never fails
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	return formatID(b[:])
+}
+
+const idSize = 16
+
+func formatID(b []byte) string {
+	h := hex.EncodeToString(b)
+	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+}
+
+// parseID undoes formatID.
+func parseID(id string) (b []byte, ok bool) {
+	if len(id) != 36 {
+		return nil, false
+	}
+	b, err := hex.DecodeString(id[:8] + id[9:13] + id[14:18] + id[19:23] + id[24:])
+	return b, err == nil && formatID(b) == id
+}

@@ -1,0 +1,21 @@
+package testproc
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// Build compiles the product as it is shipped, without cgo, and returns the path
+// of the binary, which is in dir.
+func Build(ctx context.Context, dir string) (string, error) {
+	bin := filepath.Join(dir, "cairn")
+	cmd := exec.CommandContext(ctx, "go", "build", "-pgo=off", "-ldflags=-w", "-o", bin, "github.com/cairn-storage/cairn/cmd/cairn")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build cairn: %w\n%s", err, out)
+	}
+	return bin, nil
+}

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newAccountCommand(g *global) *cobra.Command {
+	c := group("account", "Manage tenants and their quotas")
+	c.Long = `An account owns buckets, volumes, filesystems and keys, and sees nothing of another.
+Its access keys are those of its root, who makes users and roles with ` + "`aws iam`."
+	c.Example = "  cairn account add acme && cairn iam key add acme\n  cairn account quota acme --bytes 10TiB"
+	c.AddCommand(newAccountAddCommand(g), newAccountListCommand(g), newAccountRemoveCommand(g), newAccountQuotaCommand(g), newAccountUsageCommand(g))
+	return c
+}
+
+func newAccountAddCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "add ACCOUNT", Short: "Add an account", Example: "  cairn account add alice && cairn iam key add alice", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var u admin.Account
+			if err := api.post(c.Context(), "/v1/iam/accounts", map[string]string{"name": args[0]}, &u); err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, u)
+			}
+			_, err = fmt.Fprintf(g.out, "added account %s; give it a key with `cairn iam key add %s`\n", u.Name, u.Name)
+			return err
+		},
+	}
+}
+
+func newAccountListCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List accounts", Example: "  cairn account list", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return list(g, c, "/v1/iam/accounts", "ACCOUNT\tCREATED\tNUMBER\tCANONICAL ID", func(u *admin.Account) string {
+				note := ""
+				if u.Removing {
+					note = " (being removed)"
+				}
+				return fmt.Sprintf("%s%s\t%s\t%s\t%s", u.Name, note, u.Created.Format(time.RFC3339), u.AccountID, u.CanonicalID)
+			})
+		},
+	}
+}
+
+func newAccountRemoveCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove ACCOUNT", Short: "Remove an account with its users, roles and access keys",
+		Long: `Remove an account with its users, roles and access keys. One that owns buckets, volumes,
+snapshots, filesystems, targets, or KMS keys that are not pending deletion stays. Its trails
+deliver what they have and end, its alarms and metrics go, and its default KMS keys are
+deleted after 30 days.`,
+		Example: "  cairn account remove alice", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return g.remove(c, accountPath(args[0]), "account "+args[0])
+		},
+	}
+}
+
+// remove deletes what path names.
+func (g *global) remove(c *cobra.Command, path, what string) error {
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	var ok admin.OK
+	if err := api.delete(c.Context(), path, &ok); err != nil {
+		return err
+	}
+	if g.json {
+		return writeJSON(g.out, ok)
+	}
+	_, err = fmt.Fprintf(g.out, "removed %s\n", what)
+	return err
+}
+
+// accountFlag adds --account to a set of flags, and its former name, which scripts have.
+func accountFlag(flags *pflag.FlagSet, account *string, usage string) {
+	flags.StringVar(account, "account", "", usage)
+	flags.StringVar(account, "user", "", usage)
+	flags.Lookup("user").Hidden = true
+}

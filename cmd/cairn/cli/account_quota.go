@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"fmt"
+	"math"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/account/iam"
+)
+
+// quotaLimit is one limit of an account, by the name of its flag.
+type quotaLimit struct {
+	name, help string
+	of         func(*iam.Quota) int64
+	bytes      bool
+	budget     bool // of requests: nothing is held
+}
+
+var quotaLimits = []quotaLimit{
+	{"bytes", "in all buckets, with old versions and unfinished uploads", func(q *iam.Quota) int64 { return q.Bytes }, true, false},
+	{"objects", "in all buckets, likewise", func(q *iam.Quota) int64 { return q.Objects }, false, false},
+	{"volumes", "how many", func(q *iam.Quota) int64 { return q.Volumes }, false, false},
+	{"volume-bytes", "the sum of their sizes", func(q *iam.Quota) int64 { return q.VolumeBytes }, true, false},
+	{"filesystems", "how many", func(q *iam.Quota) int64 { return q.Filesystems }, false, false},
+	{"file-bytes", "in all filesystems", func(q *iam.Quota) int64 { return q.FileBytes }, true, false},
+	{"requests", "a second, at each gateway", func(q *iam.Quota) int64 { return q.Requests }, false, true},
+	{"bandwidth", "bytes a second in and out, at each gateway", func(q *iam.Quota) int64 { return q.Bandwidth }, true, true},
+	{"concurrency", "requests at a time, at each gateway", func(q *iam.Quota) int64 { return q.Concurrency }, false, true},
+}
+
+func (l quotaLimit) words(n int64) string {
+	if l.bytes {
+		return size(uint64(n))
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+func (l quotaLimit) limitWords(q *iam.Quota) string {
+	if l.of(q) == 0 {
+		return "none"
+	}
+	return l.words(l.of(q))
+}
+
+func accountPath(name string) string { return "/v1/iam/accounts/" + url.PathEscape(name) }
+
+func newAccountQuotaCommand(g *global) *cobra.Command {
+	c := &cobra.Command{
+		Use: "quota ACCOUNT", Short: "Show or change what an account may hold and ask",
+		Long: `Show the limits of an account, or change those that flags name; 0 removes one. Amounts
+may end in K, M, G, T or P, which are powers of 1024 for bytes and of 1000 otherwise.
+What an account holds beyond a new limit stays, and can be read and deleted.`,
+		Example: "  cairn account quota acme --bytes 10TiB --volumes 50 --requests 2K\n  cairn account quota acme --bytes 0",
+		Args:    cobra.ExactArgs(1),
+		RunE:    func(c *cobra.Command, args []string) error { return runAccountQuota(g, c, args[0]) },
+	}
+	for _, l := range quotaLimits {
+		c.Flags().String(l.name, "", l.help)
+	}
+	return c
+}
+
+func runAccountQuota(g *global, c *cobra.Command, account string) error {
+	changes := map[string]int64{}
+	for _, l := range quotaLimits {
+		if f := c.Flags().Lookup(l.name); f.Changed {
+			n, err := parseAmount(f.Value.String(), l.bytes)
+			if err != nil {
+				return err
+			}
+			changes[strings.ReplaceAll(l.name, "-", "_")] = n
+		}
+	}
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	var q iam.Quota
+	if len(changes) == 0 {
+		err = api.get(c.Context(), accountPath(account)+"/quota", &q)
+	} else {
+		err = api.patch(c.Context(), accountPath(account)+"/quota", changes, &q)
+	}
+	if err != nil {
+		return err
+	}
+	return writeEither(g, q, limitTable("\tLIMIT\t", func(l quotaLimit) string { return l.name + "\t" + l.limitWords(&q) + "\t" + l.help }))
+}
+
+func newAccountUsageCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "usage ACCOUNT", Short: "Show what an account holds, beside its quota",
+		Long:    "Show what an account holds, beside its quota. It reads the metadata of every object of the account.",
+		Example: "  cairn account usage acme", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var r struct {
+				Used  iam.Quota `json:"used"`
+				Quota iam.Quota `json:"quota"`
+			}
+			if err := api.get(c.Context(), accountPath(args[0])+"/quota", &r.Quota); err != nil {
+				return err
+			}
+			api.http.Timeout = 0
+			done := showProgress(g.err, func() string { return "measuring " + args[0] })
+			err = api.get(c.Context(), accountPath(args[0])+"/usage", &r.Used)
+			if done(); err != nil {
+				return err
+			}
+			return writeEither(g, r, limitTable("\tUSED\tLIMIT", func(l quotaLimit) string {
+				if l.budget {
+					return ""
+				}
+				return l.name + "\t" + l.words(l.of(&r.Used)) + "\t" + l.limitWords(&r.Quota)
+			}))
+		},
+	}
+}
+
+// limitTable has a row for each limit, unless that is empty.
+func limitTable(head string, row func(quotaLimit) string) string {
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, head)
+	for _, l := range quotaLimits {
+		if r := row(l); r != "" {
+			fmt.Fprintln(w, r)
+		}
+	}
+	w.Flush()
+	return text.String()
+}
+
+var amountForm = regexp.MustCompile(`^(\d+)(?:([KMGTP])(?:iB)?)?$`)
+
+// parseAmount reads "500", "2K" or "10TiB".
+func parseAmount(s string, bytes bool) (int64, error) {
+	m := amountForm.FindStringSubmatch(s)
+	if m == nil {
+		return 0, usagef("%q is not an amount; write a whole number, as in 500, 2K or 10TiB", s)
+	}
+	base, power := int64(1000), 0
+	if bytes {
+		base = 1024
+	}
+	if m[2] != "" {
+		power = strings.Index("KMGTP", m[2]) + 1
+	}
+	n, err := strconv.ParseInt(m[1], 10, 64)
+	for ; power > 0 && n <= math.MaxInt64/base; power-- {
+		n *= base
+	}
+	if err != nil || power > 0 {
+		return 0, usagef("%s is too much; 0 is no limit", s)
+	}
+	return n, nil
+}

@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// backupStore is a bucket or a directory.
+type backupStore interface {
+	backup.Source
+	Put(ctx context.Context, key string, body []byte) error
+}
+
+// backupFlags say how backups of the metadata are reached.
+type backupFlags struct{ endpoint, keyFile string }
+
+func (f *backupFlags) addEndpoint(c *cobra.Command) {
+	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of the S3 store (default AWS_ENDPOINT_URL, then AWS)")
+}
+
+func (f *backupFlags) add(c *cobra.Command) {
+	f.addEndpoint(c)
+	c.Flags().StringVar(&f.keyFile, "key-file", "", "file with the cluster's key: cluster_key of any node.json (required)")
+}
+
+// locate takes s3://BUCKET/FOLDER or a directory.
+func (f *backupFlags) locate(ctx context.Context, url string) (s backupStore, folder string, err error) {
+	if !strings.Contains(url, "://") {
+		return offsite.Dir(url), "", nil
+	}
+	at, err := (&archiveFlags{endpoint: f.endpoint}).locate(ctx, url, func(string) bool { return false })
+	if err != nil {
+		return nil, "", err
+	}
+	return offsite.NewBucket(at.client, at.bucket), at.prefix, nil
+}
+
+// backedUp is the JSON of `cairn backup` and `cairn backup verify`.
+type backedUp struct {
+	URL string `json:"url"`
+	*backup.Manifest
+}
+
+func newBackupCommand(g *global) *cobra.Command {
+	var f backupFlags
+	c := &cobra.Command{
+		Use:   "backup {DIR | s3://BUCKET/PREFIX}",
+		Short: "Back up the cluster's metadata while it runs",
+		Long: `Write a snapshot of all metadata into a new folder, and print where it is. The
+data on the disks is not copied. The backup is sealed under the cluster's key and
+useless without it: keep that elsewhere. See docs/backup.md.`,
+		Example: "  cairn backup /mnt/backups\n  cairn backup s3://backups/cairn --endpoint https://s3.example.com",
+		Args:    cobra.ExactArgs(1),
+		RunE:    func(c *cobra.Command, args []string) error { return runBackup(c.Context(), g, &f, args[0]) },
+	}
+	f.addEndpoint(c)
+	c.AddCommand(newBackupVerifyCommand(g))
+	return c
+}
+
+func runBackup(ctx context.Context, g *global, f *backupFlags, url string) error {
+	to, folder, err := f.locate(ctx, url)
+	if err != nil {
+		return err
+	}
+	body, err := g.stream(ctx, "/v1/backup")
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	var done, groups, written atomic.Uint64
+	stop := showProgress(g.err, func() string {
+		return fmt.Sprintf("backup: %d of %d groups, %s written", done.Load(), groups.Load(), size(written.Load()))
+	})
+	m, err := receiveBackup(body, func(o *backup.Object) error {
+		groups.Store(uint64(o.Groups))
+		if err := to.Put(ctx, path.Join(folder, o.Name), o.Data); err != nil {
+			return err
+		}
+		done.Store(uint64(o.Done))
+		written.Add(uint64(len(o.Data)))
+		return nil
+	})
+	stop()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(g.err, "a restore needs the cluster's key: check your copy with `cairn backup verify`")
+	url = to.Where(path.Join(folder, m.ID))
+	return g.result(backedUp{url, m}, url)
+}
+
+func receiveBackup(r io.Reader, put func(*backup.Object) error) (*backup.Manifest, error) {
+	for lines := json.NewDecoder(r); ; {
+		var l admin.BackupLine
+		switch err := lines.Decode(&l); {
+		case err != nil:
+			return nil, &store.Error{Op: "receive backup", Kind: store.KindUnavailable, Err: err, Hint: "take another"}
+		case l.Error != nil:
+			return nil, &saidError{text: l.Error.Error, kind: store.ErrKind(l.Error.Kind)}
+		case l.Manifest != nil:
+			return l.Manifest, nil
+		case l.Object == nil || !strings.HasPrefix(path.Clean(l.Object.Name), backup.Prefix):
+			return nil, store.Errorf(store.KindCorrupt, "receive backup", "the answer is not a backup (is it the admin API?)")
+		}
+		if err := put(l.Object); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func newBackupVerifyCommand(g *global) *cobra.Command {
+	var f backupFlags
+	c := &cobra.Command{
+		Use:     "verify BACKUP --key-file FILE",
+		Short:   "Check that a backup is whole and that the key opens it",
+		Example: "  cairn backup verify /mnt/backups/meta-20261225-040000-K3QZ7TWA --key-file cluster.key",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			b, err := f.open(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			stop := followBackup(g.err, b)
+			err = b.Verify(c.Context())
+			stop()
+			if err != nil {
+				return err
+			}
+			return g.result(backedUp{args[0], &b.Manifest}, fmt.Sprintf("%s of cluster %s is whole", b.ID, b.Cluster))
+		},
+	}
+	f.add(c)
+	return c
+}
+
+// result writes v as JSON if that is asked for, else a line.
+func (g *global) result(v any, line string) error {
+	if g.json {
+		return writeJSON(g.out, v)
+	}
+	_, err := fmt.Fprintln(g.out, line)
+	return err
+}

@@ -1,0 +1,213 @@
+package cli
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+// benchReport is the JSON of `cairn bench objects`.
+type benchReport struct {
+	Version   string        `json:"version"`
+	CPUs      int           `json:"cpus"`
+	Processes int           `json:"server_processes"`
+	Rounds    int           `json:"rounds"`
+	Keys      int           `json:"keys_listed,omitempty"`
+	Results   []benchResult `json:"results"`
+}
+
+// benchResult is one figure with its budget.
+type benchResult struct {
+	Name     string  `json:"name"`
+	Unit     string  `json:"unit"`
+	Budget   float64 `json:"budget,omitempty"` // 0: none, for information
+	Measured float64 `json:"measured"`         // median of the rounds
+	Least    float64 `json:"least"`
+	Most     float64 `json:"most"`
+	Within   bool    `json:"within"`
+	// Beside has the medians of others that did the same in the same rounds.
+	Beside map[string]float64 `json:"beside,omitempty"`
+}
+
+// figure says how a sample becomes a number.
+type figure struct {
+	phase, name, unit string
+	one, many         float64 // budget in one process, in several
+	of                func(sample) float64
+}
+
+func (s sample) cpu() float64       { return s.after.CPUSeconds - s.before.CPUSeconds }
+func (s sample) per() float64       { return float64(max(s.ops, 1)) }
+func cpuPerGB(s sample) float64     { return s.cpu() / (float64(s.bytes) / 1e9) }
+func cpuMicros(s sample) float64    { return s.cpu() * 1e6 / s.per() }
+func cpuMillis(s sample) float64    { return s.cpu() * 1e3 / s.per() }
+func wallMillis(s sample) float64   { return float64(s.wall.Microseconds()) / 1e3 / s.per() }
+func perSecond(s sample) float64    { return s.per() / s.wall.Seconds() }
+func seconds(s sample) float64      { return s.wall.Seconds() }
+func megabytes(s sample) float64    { return float64(s.bytes) / 1e6 / s.wall.Seconds() }
+func callsPerOp(s sample) float64   { return float64(s.after.Calls-s.before.Calls) / s.per() }
+func rssAfter(s sample) float64     { return float64(s.after.RSS) / (1 << 20) }
+func cpuShare(s sample) float64     { return 100 * s.cpu() / s.wall.Seconds() }
+func fsyncsPerOp(s sample) float64  { return float64(s.fsyncs()) / s.per() }
+func writtenShare(s sample) float64 { return float64(s.written()) / float64(s.bytes) }
+
+func (s sample) fsyncs() uint64 {
+	sum := func(u *admin.Usage) uint64 { return u.DiskFsyncs + u.LogFsyncs + u.JournalFsyncs }
+	return sum(&s.after) - sum(&s.before)
+}
+
+func (s sample) written() uint64 {
+	sum := func(u *admin.Usage) uint64 { return u.DiskWritten + u.LogWritten + u.JournalWritten }
+	return sum(&s.after) - sum(&s.before)
+}
+
+// figures are the budgets of the fixed set (3 zones of 2 nodes, fully synced).
+var figures = []figure{
+	{"idle", "idle", "% of a core", 3, 0, cpuShare},
+	{"idle", "idle", "MiB resident", 400, 0, rssAfter},
+	{"put-8mib", "PUT 8 MiB", "cpu-s/GB", 4.5, 6.5, cpuPerGB},
+	{"put-8mib", "PUT 8 MiB", "MB/s", 0, 0, megabytes},
+	{"put-8mib", "PUT 8 MiB", "bytes written a byte", 0, 0, writtenShare},
+	{"put-8mib", "PUT 8 MiB", "fsyncs", 0, 0, fsyncsPerOp},
+	{"put-8mib", "PUT 8 MiB", "calls", 0, 0, callsPerOp},
+	{"get-8mib", "GET 8 MiB", "cpu-s/GB", 1.5, 2.5, cpuPerGB},
+	{"get-8mib", "GET 8 MiB", "MB/s", 0, 0, megabytes},
+	{"put-4kib", "PUT 4 KiB", "µs CPU", 250, 0, cpuMicros},
+	{"put-4kib", "PUT 4 KiB", "fsyncs", 0.2, 0.2, fsyncsPerOp},
+	{"put-4kib", "PUT 4 KiB", "objects/s", 0, 0, perSecond},
+	{"put-4kib", "PUT 4 KiB", "calls", 0, 0, callsPerOp},
+	{"get-4kib", "GET 4 KiB", "µs CPU", 120, 0, cpuMicros},
+	{"get-4kib", "GET 4 KiB", "objects/s", 0, 0, perSecond},
+	{"list-1000", "LIST 1,000", "ms", 8, 8, wallMillis},
+	{"list-1000", "LIST 1,000", "ms CPU", 0, 0, cpuMillis},
+	{"read-4kib", "read 4 KiB", "µs CPU", 60, 0, cpuMicros},
+	{"read-4kib", "read 4 KiB", "reads/s", 0, 0, perSecond},
+	{"write-4kib", "write 4 KiB", "µs CPU", 150, 0, cpuMicros},
+	{"write-4kib", "write 4 KiB", "writes/s", 0, 0, perSecond},
+	{"flush-4kib", "write 4 KiB, flushed", "µs CPU", 0, 0, cpuMicros},
+	{"flush-4kib", "write 4 KiB, flushed", "writes/s", 0, 0, perSecond},
+	{"read-1mib", "read 1 MiB", "ms CPU", 1, 0, cpuMillis},
+	{"read-1mib", "read 1 MiB", "MB/s", 0, 0, megabytes},
+	{"write-1mib", "write 1 MiB", "ms CPU", 2.5, 0, cpuMillis},
+	{"write-1mib", "write 1 MiB", "MB/s", 0, 0, megabytes},
+	{"create-empty", "create empty file", "µs CPU", 300, 0, cpuMicros},
+	{"create-empty", "create empty file", "fsyncs", 0, 0, fsyncsPerOp},
+	{"create-empty", "create empty file", "files/s", 0, 0, perSecond},
+	{"create-1kib", "create 1 KiB file", "µs CPU", 0, 0, cpuMicros},
+	{"create-1kib", "create 1 KiB file", "files/s", 0, 0, perSecond},
+	{"stat-1kib", "stat", "µs CPU", 0, 0, cpuMicros},
+	{"stat-1kib", "stat", "files/s", 0, 0, perSecond},
+	{"rename-1kib", "rename", "µs CPU", 0, 0, cpuMicros},
+	{"rename-1kib", "rename", "files/s", 0, 0, perSecond},
+	{"write-file", "write file", "cpu-s/GB", 5, 0, cpuPerGB},
+	{"write-file", "write file", "MB/s", 0, 0, megabytes},
+	{"read-file", "read file", "cpu-s/GB", 1.5, 0, cpuPerGB},
+	{"read-file", "read file", "MB/s", 0, 0, megabytes},
+	{"tree-make", "make the tree", "s", 0, 0, seconds},
+	{"tree-make", "make the tree", "s CPU", 0, 0, sample.cpu},
+	{"tree-find", "find", "s", 0, 0, seconds},
+	{"tree-find", "find", "s CPU", 0, 0, sample.cpu},
+	{"tree-list", "ls -l of a tenth", "s", 0, 0, seconds},
+	{"tree-list", "ls -l of a tenth", "s CPU", 0, 0, sample.cpu},
+	{"tree-usage", "du", "s", 0, 0, seconds},
+	{"tree-usage", "du", "s CPU", 0, 0, sample.cpu},
+	{"tree-remove", "rm -r", "s", 0, 0, seconds},
+	{"tree-remove", "rm -r", "s CPU", 0, 0, sample.cpu},
+}
+
+// results takes the medians.
+func (b *bench) results() benchReport {
+	r := benchReport{Version: node.Version, CPUs: runtime.NumCPU(), Rounds: b.o.rounds, Keys: b.made, Results: []benchResult{}}
+	for _, all := range b.samples {
+		r.Processes = len(all[0].after.Processes)
+	}
+	for _, f := range figures {
+		all := b.sorted(&f)
+		if len(all) == 0 {
+			continue // left out
+		}
+		budget := f.one
+		if r.Processes > 1 {
+			budget = f.many
+		}
+		m := all[len(all)/2]
+		r.Results = append(r.Results, benchResult{
+			Name: f.name, Unit: f.unit, Budget: budget, Measured: m, Least: all[0], Most: all[len(all)-1],
+			Within: budget == 0 || m <= budget, Beside: b.others(&f),
+		})
+	}
+	return r
+}
+
+// sorted returns a figure of all rounds, the least first.
+func (b *bench) sorted(f *figure) (all []float64) {
+	for _, s := range b.samples[f.phase] {
+		all = append(all, f.of(s))
+	}
+	slices.Sort(all)
+	return all
+}
+
+// others returns the medians of those beside us that have this figure: no process
+// answers for a disk, and only Cairn counts its fsyncs.
+func (b *bench) others(f *figure) map[string]float64 {
+	m := map[string]float64{}
+	for _, o := range b.beside {
+		if all := o.sorted(f); all[len(all)/2] > 0 {
+			m[o.name] = all[len(all)/2]
+		}
+	}
+	return m
+}
+
+func (b *bench) report() error {
+	r := b.results()
+	if b.g.json {
+		return writeJSON(b.g.out, r)
+	}
+	p := newPaint(b.g.out)
+	fmt.Fprintf(b.g.out, "cairn %s, %d server processes, %d CPUs, medians of %d rounds", r.Version, r.Processes, r.CPUs, r.Rounds)
+	if r.Keys > 0 {
+		fmt.Fprintf(b.g.out, ", %d keys listed", r.Keys)
+	}
+	fmt.Fprint(b.g.out, "\n\n")
+	printTable(b.g.out, func(w *tabwriter.Writer) {
+		fmt.Fprint(w, "WHAT\tMEASURED\tBUDGET\tRANGE\t")
+		for _, o := range b.beside {
+			fmt.Fprintf(w, "%s\t", strings.ToUpper(o.name))
+		}
+		fmt.Fprintln(w, "UNIT\t")
+		for _, x := range r.Results {
+			budget, verdict := "", ""
+			if x.Budget > 0 {
+				budget, verdict = short(x.Budget), p.green("within")
+				if !x.Within {
+					verdict = p.red("OVER")
+				}
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s - %s\t", x.Name, short(x.Measured), budget, short(x.Least), short(x.Most))
+			for _, o := range b.beside {
+				beside := ""
+				if m, ok := x.Beside[o.name]; ok {
+					beside = short(m)
+				}
+				fmt.Fprintf(w, "%s\t", beside)
+			}
+			fmt.Fprintf(w, "%s\t%s\n", x.Unit, verdict)
+		}
+	})
+	return nil
+}
+
+// short writes three digits, or all of a large number.
+func short(f float64) string {
+	if f >= 1000 {
+		return fmt.Sprintf("%.0f", f)
+	}
+	return fmt.Sprintf("%.3g", f)
+}

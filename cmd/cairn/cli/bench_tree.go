@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+// treeDir is how many files a directory of the tree has, but for one, which has a tenth of all.
+const treeDir = 1000
+
+// treeOptions are the flags of `cairn bench tree`.
+type treeOptions struct {
+	writeBehind bool
+	dir         string
+	files       int
+}
+
+func newBenchTreeCommand(g *global) *cobra.Command {
+	o := treeOptions{}
+	c := &cobra.Command{
+		Use:   "tree",
+		Short: "Measure a shared filesystem with very many files, beside a loopback and the disk",
+		Long: `Make a tree of empty files in a filesystem of its own, a thousand to a directory and a tenth
+of them in one, and then do with it what people do: find, ls -l of the large directory, du
+and rm -r. What takes space below a directory is "cairn fs du" in Cairn, which counts
+nothing. Each is done once; the filesystem is removed at the end.
+
+The same is done on the disk of --dir, by itself and through the loopback filesystem of
+go-fuse. CPU is that of the servers and of the process that answers for the mount. Needs
+root and /dev/fuse.`,
+		Example: "  cairn bench tree --files 1000000 --dir /var/tmp",
+		Args:    cobra.NoArgs,
+		RunE:    func(c *cobra.Command, _ []string) error { return runBenchTree(c.Context(), g, o) },
+	}
+	c.Flags().StringVar(&o.dir, "dir", ".", "directory for the mounts, on the disk to compare with")
+	c.Flags().IntVar(&o.files, "files", 100_000, "files in the tree")
+	c.Flags().BoolVar(&o.writeBehind, "write-behind", false, "mount the filesystem with --write-behind")
+	return c
+}
+
+func runBenchTree(ctx context.Context, g *global, o treeOptions) error {
+	if o.files < 10*fileThreads {
+		return usagef("there must be at least %d files", 10*fileThreads)
+	}
+	return inPlaces(ctx, g, o.dir, 1, o.writeBehind, func(places ...place) error {
+		for _, phase := range []struct {
+			name string
+			do   func(ctx context.Context, p *place) error
+		}{
+			{"tree-make", func(ctx context.Context, p *place) error { return p.makeTree(ctx, o.files) }},
+			{"tree-find", func(ctx context.Context, p *place) error { return p.run(ctx, "find", p.tree()) }},
+			{"tree-list", func(ctx context.Context, p *place) error { return p.run(ctx, "ls", "-l", p.treeDir(0)) }},
+			{"tree-usage", func(ctx context.Context, p *place) error { return p.treeUsage(ctx) }},
+			{"tree-remove", func(ctx context.Context, p *place) error { return p.run(ctx, "rm", "-r", p.tree()) }},
+		} {
+			for _, p := range places {
+				fmt.Fprintf(g.err, "%s: %s\n", phase.name, p.name)
+				if err := p.measure(ctx, phase.name, o.files, 0, func(ctx context.Context) error { return phase.do(ctx, &p) }); err != nil {
+					return fmt.Errorf("%s on %s: %w", phase.name, p.name, err)
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// tree is where the files are. Each place has its own, as the loopback shows the disk's.
+func (p *place) tree() string { return filepath.Join(p.dir, p.name+"-tree") }
+
+func (p *place) treeDir(i int) string { return filepath.Join(p.tree(), fmt.Sprintf("%06d", i)) }
+
+// makeTree makes the files, a directory at a time by each thread. The first has a tenth of them.
+func (p *place) makeTree(ctx context.Context, files int) error {
+	if err := os.Mkdir(p.tree(), 0o755); err != nil {
+		return err
+	}
+	large := files / 10
+	dirs := 1 + (files-large+treeDir-1)/treeDir
+	return parallel(ctx, fewThreads, dirs, func(ctx context.Context, dir int) error {
+		n := min(treeDir, files-large-(dir-1)*treeDir)
+		if dir == 0 {
+			n = large
+		}
+		if err := os.Mkdir(p.treeDir(dir), 0o755); err != nil {
+			return err
+		}
+		for i := 0; i < n && ctx.Err() == nil; i++ {
+			if err := os.WriteFile(filepath.Join(p.treeDir(dir), fmt.Sprintf("file-%06d", i)), nil, 0o644); err != nil {
+				return err
+			}
+		}
+		return ctx.Err()
+	})
+}
+
+// treeUsage asks what the tree takes.
+func (p *place) treeUsage(ctx context.Context) error {
+	if p.filesystem == "" {
+		return p.run(ctx, "du", "-s", p.tree())
+	}
+	api, err := p.g.client()
+	if err != nil {
+		return err
+	}
+	return api.get(ctx, fsPath(p.filesystem)+"/space?path=/"+filepath.Base(p.tree()), new(admin.Space))
+}
+
+// run runs a program. Nobody reads what it prints, but for its errors.
+func (p *place) run(ctx context.Context, name string, args ...string) error {
+	c := exec.CommandContext(ctx, name, args...)
+	c.Stderr = p.g.err
+	return c.Run()
+}

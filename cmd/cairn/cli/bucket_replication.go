@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/objectapi/replication"
+)
+
+func newBucketReplicationCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "replication BUCKET", Short: "Show how far each destination of a bucket is behind",
+		Long: `Show, for each destination that a bucket is replicated to, what waits for it and for how
+long, how much was completed and has failed, and why. The configuration itself is set
+with ` + "`aws s3api put-bucket-replication`.",
+		Example: "  cairn bucket replication photos\n  cairn bucket replication photos --json", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error { return runBucketReplication(c.Context(), g, args[0]) },
+	}
+}
+
+func runBucketReplication(ctx context.Context, g *global, name string) error {
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	var s replication.Status
+	if err := api.get(ctx, "/v1/buckets/"+url.PathEscape(name)+"/replication", &s); err != nil {
+		return err
+	}
+	return writeEither(g, &s, renderReplication(&s))
+}
+
+func renderReplication(s *replication.Status) string {
+	w := &textBuffer{}
+	printTable(w, func(tw *tabwriter.Writer) {
+		fmt.Fprintln(tw, "DESTINATION\tPENDING\tBYTES\tBEHIND\tCOMPLETED\tFAILED\tEXISTING")
+		for _, d := range s.Destinations {
+			fmt.Fprintf(tw, "%s\t%d\t%s\t%s\t%d\t%d\t%s\n", d.ARN, d.PendingOperations, size(uint64(d.PendingBytes)),
+				time.Duration(d.LatencySeconds)*time.Second, d.Completed, d.Failed, cmp.Or(d.Existing, "-"))
+		}
+	})
+	for _, d := range s.Destinations {
+		if d.Trouble != "" {
+			fmt.Fprintf(w, "\n%s is being tried again:\n  %s\n", d.ARN, d.Trouble)
+		}
+		if d.LastFailure != "" {
+			fmt.Fprintf(w, "\n%s has last refused:\n  %s\n  Once that is mended, a batch job with S3ReplicateObject sends it again.\n", d.ARN, d.LastFailure)
+		}
+	}
+	return w.String()
+}

@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"net/url"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newBucketSignerCommand(g *global) *cobra.Command {
+	c := group("signer", "Manage the public keys that may sign URLs as CloudFront's are")
+	c.AddCommand(newSignerAddCommand(g), newSignerListCommand(g), newSignerRemoveCommand(g))
+	return c
+}
+
+func signersPath(bucket string) string { return "/v1/bucket-signers/" + url.PathEscape(bucket) }
+
+func newSignerAddCommand(g *global) *cobra.Command {
+	var prefix string
+	c := &cobra.Command{
+		Use: "add BUCKET PUBLIC-KEY-FILE", Short: "Let a key sign URLs that read a bucket's objects",
+		Long: `Let a key sign URLs that read a bucket's objects, and print the Key-Pair-Id that
+they must name. The file is a public key in PEM: RSA, or ECDSA on P-256.`,
+		Example: "  cairn bucket signer add media public.pem --prefix videos/", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			key, err := os.ReadFile(args[1])
+			if err != nil {
+				return err
+			}
+			if bytes.Contains(key, []byte("PRIVATE KEY")) {
+				return usagef("%s has a private key, which should stay with you; `openssl pkey -in %[1]s -pubout` prints the public one", args[1])
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var s admin.Signer
+			if err := api.post(c.Context(), signersPath(args[0]), admin.SignerRequest{PublicKey: string(key), Prefix: prefix}, &s); err != nil {
+				return err
+			}
+			return g.result(s, s.ID)
+		},
+	}
+	c.Flags().StringVar(&prefix, "prefix", "", "only objects whose keys begin with this")
+	return c
+}
+
+func newSignerListCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "list BUCKET", Short: "List the signers of a bucket",
+		Example: "  cairn bucket signer list media", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return list(g, c, signersPath(args[0]), "KEY-PAIR-ID\tKIND\tPREFIX", func(s *admin.Signer) string {
+				return fmt.Sprintf("%s\t%s\t%q", s.ID, s.Kind, s.Prefix)
+			})
+		},
+	}
+}
+
+func newSignerRemoveCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove BUCKET KEY-PAIR-ID", Short: "Remove a signer, which ends all URLs that it has signed",
+		Example: "  cairn bucket signer remove media K2JCJMDEHXQW5F", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			return g.remove(c, signersPath(args[0])+"/"+url.PathEscape(args[1]), "signer "+args[1])
+		},
+	}
+}

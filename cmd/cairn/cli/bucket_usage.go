@@ -1,0 +1,128 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"sync/atomic"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/objectapi/usage"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// usageReport is the result of `cairn bucket usage`.
+type usageReport struct {
+	Buckets []bucketUsage     `json:"buckets"`
+	Total   usage.Usage       `json:"total"`
+	Notes   map[string]string `json:"notes"`
+}
+
+type bucketUsage struct {
+	Name    string      `json:"name"`
+	Classes usage.Usage `json:"classes"`
+}
+
+func newBucketUsageCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "usage [BUCKET]", Short: "Show bytes, overhead and safety by storage class",
+		Long: `Show what a bucket holds in each storage class, or all buckets together: versions and
+unfinished uploads, their bytes, the bytes that the minimums of the class make of them,
+what they take on the disks, and what they survive. It reads the metadata of every
+object, so a large bucket takes a while.`,
+		Example: "  cairn bucket usage\n  cairn bucket usage photos --json", Args: cobra.MaximumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error { return runBucketUsage(c.Context(), g, args) },
+	}
+}
+
+func runBucketUsage(ctx context.Context, g *global, names []string) error {
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	all := len(names) == 0
+	if all {
+		if err := api.get(ctx, "/v1/usage/buckets", &names); err != nil {
+			return err
+		}
+	}
+	r := &usageReport{Buckets: []bucketUsage{}, Total: usage.Usage{}, Notes: map[string]string{}}
+	for _, name := range names {
+		if err := r.measure(ctx, g, api, name); err != nil && !(all && store.Is(err, store.KindNotFound)) {
+			return err
+		}
+	}
+	return writeEither(g, r, r.render())
+}
+
+// measure adds a bucket. Progress is shown for one that takes more than a call.
+func (r *usageReport) measure(ctx context.Context, g *global, api *client, name string) error {
+	b := bucketUsage{Name: name, Classes: usage.Usage{}}
+	var seen atomic.Int64
+	for cursor := ""; ; {
+		var part admin.BucketUsage
+		if err := api.get(ctx, "/v1/usage/buckets/"+url.PathEscape(name)+"?cursor="+cursor, &part); err != nil {
+			return err
+		}
+		b.Classes.Add(part.Classes)
+		maps.Copy(r.Notes, part.Notes)
+		for _, c := range part.Classes {
+			seen.Add(c.Total().Objects)
+		}
+		if part.Cursor == "" {
+			break
+		}
+		if cursor == "" {
+			defer showProgress(g.err, func() string { return fmt.Sprintf("%s: %d objects counted", name, seen.Load()) })()
+		}
+		cursor = part.Cursor
+	}
+	r.Buckets = append(r.Buckets, b)
+	r.Total.Add(b.Classes)
+	return nil
+}
+
+func (r *usageReport) render() string {
+	if len(r.Total) == 0 {
+		return "Nothing is stored.\n"
+	}
+	w := &textBuffer{}
+	printTable(w, func(tw *tabwriter.Writer) {
+		fmt.Fprintln(tw, "CLASS\tOBJECTS\tNONCURRENT\tUPLOADS\tBYTES\tACCOUNTED\tON DISKS\tOVERHEAD")
+		for _, c := range r.Total {
+			overhead := "-"
+			if c.Overhead() > 0 {
+				overhead = fmt.Sprintf("%.2f", c.Overhead())
+			}
+			fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", c.Name, c.Current.Objects, c.Noncurrent.Objects, c.Uploads.Objects,
+				size(uint64(c.Total().Bytes)), size(uint64(c.Accounted)), size(uint64(c.OnDisks())), overhead)
+		}
+	})
+	for _, c := range r.Total {
+		fmt.Fprintf(w, "\n%s\n", c.Name)
+		renderClass(w, c)
+		if note := r.Notes[c.Name]; note != "" {
+			fmt.Fprintf(w, "  note: %s\n", note)
+		}
+	}
+	return w.String()
+}
+
+func renderClass(w *textBuffer, c *usage.Class) {
+	for _, k := range c.Kept {
+		fmt.Fprintf(w, "  %s in the %s class: %s\n", size(uint64(k.Bytes)), k.Placement, k.Label)
+	}
+	if c.Inline > 0 {
+		fmt.Fprintf(w, "  %s with the metadata\n", size(uint64(c.Inline)))
+	}
+	if c.Noncurrent.Objects+c.Uploads.Objects > 0 {
+		fmt.Fprintf(w, "  %s are noncurrent, %s in unfinished uploads\n", size(uint64(c.Noncurrent.Bytes)), size(uint64(c.Uploads.Bytes)))
+	}
+	if c.Young.Bytes > 0 {
+		fmt.Fprintf(w, "  %s are accounted for %.1f more days on average, even if deleted now\n", size(uint64(c.Young.Bytes)), c.Owed/float64(c.Young.Bytes))
+	}
+}

@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/chaos"
+	"github.com/cairn-storage/cairn/chaos/nemesis"
+	"github.com/cairn-storage/cairn/chaos/sandbox"
+	"github.com/cairn-storage/cairn/store"
+)
+
+func newChaosCommand(g *global) *cobra.Command {
+	var o chaos.Options
+	var names []string
+	c := &cobra.Command{
+		Use:   "chaos DIR",
+		Short: "Make a test cluster, break it under load, and check that nothing is lost",
+		Long: `Start six nodes in DIR, which must be new or empty, and let faults happen to them,
+their disks, clocks and mounts while S3, NBD and FUSE clients work. Then read
+everything back and check the histories. No other cluster is touched, nor the
+host's network or mounts. What the host cannot do (some of it needs root) is
+named as left out.
+
+The exit code is 1 if something was lost or wrong, status hid a fault, the cluster
+did not heal, or orphans were not collected.`,
+		Example: "  cairn chaos /var/tmp/chaos\n  cairn chaos /var/tmp/long --duration 1h --seed 7 --nemeses power-loss,cut",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if o.Nemeses, err = nemesis.Choose(names); err != nil {
+				return usageError{err}
+			}
+			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
+				return usagef("--nemeses must name one, --duration must not be below 0, --hold and --patience must be above 0")
+			}
+			if o.Binary, err = chaosBinary(o.Binary); err != nil {
+				return err
+			}
+			if o.Dir, err = emptyChaosDir(args[0]); err != nil {
+				return err
+			}
+			return runChaos(c.Context(), g, o)
+		},
+	}
+	f := c.Flags()
+	f.Uint64Var(&o.Seed, "seed", 0, "fixes the faults, their victims and lengths (default by chance)")
+	f.DurationVar(&o.Duration, "duration", 0, "how long new faults begin (default: each nemesis once)")
+	f.StringSliceVar(&names, "nemeses", nemesis.Names(), "kinds of faults")
+	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean length of a fault")
+	f.DurationVar(&o.Patience, "patience", 10*time.Minute, "how long the cluster may take to heal")
+	f.StringVar(&o.Binary, "binary", "", "run the nodes and mounts from this build of cairn (default: this one)")
+	return c
+}
+
+// chaosBinary returns the absolute path of the build to test.
+func chaosBinary(path string) (string, error) {
+	if path == "" {
+		return os.Executable()
+	}
+	path, err := filepath.Abs(path)
+	if err == nil {
+		_, err = exec.LookPath(path)
+	}
+	if err != nil {
+		return "", usagef("--binary must name a cairn executable: %v", err)
+	}
+	return path, nil
+}
+
+// emptyChaosDir makes sure of an empty directory, and returns its absolute path.
+func emptyChaosDir(dir string) (string, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", usageError{err}
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return "", err
+	}
+	if len(entries) > 0 {
+		return "", &store.Error{Op: "make a test cluster in", Kind: store.KindNotEmpty, Resource: dir, Hint: "name a new or empty directory"}
+	}
+	if dir, err = filepath.Abs(dir); err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(dir)
+}
+
+func runChaos(ctx context.Context, g *global, o chaos.Options) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	if sandbox.Possible(ctx) {
+		return sandbox.Run(ctx, self, g.args, g.out, g.err)
+	}
+	if o.Seed == 0 {
+		o.Seed = 1 + uint64(rand.Uint32())
+	}
+	o.Progress = g.err
+	report, err := chaos.Run(ctx, o)
+	if report != nil {
+		err = errors.Join(err, writeEither(g, report, report.String()))
+	}
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("interrupted, without a verdict; the logs are in %s: %w", o.Dir, ctx.Err())
+	case err != nil: // not wrapped: the exit code of a node or a tool is not ours
+		return fmt.Errorf("chaos with seed %d: %v", o.Seed, err)
+	case !report.Passed:
+		return silentError{exitFailed}
+	}
+	return nil
+}

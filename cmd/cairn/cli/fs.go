@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newFSCommand(g *global) *cobra.Command {
+	c := group("fs", "Make, list, show, snapshot and delete shared filesystems")
+	c.Example = "  cairn fs create home && cairn fs show home"
+	c.AddCommand(newFSCreateCommand(g), newFSListCommand(g), newFSShowCommand(g), newFSSessionsCommand(g), newFSDeleteCommand(g))
+	c.AddCommand(newFSDuCommand(g), newFSLimitCommand(g), newFSUsersCommand(g))
+	c.AddCommand(newFSSnapshotCommand(g), newFSSnapshotsCommand(g), newFSModifyCommand(g), newFSTrashCommand(g), newFSRestoreCommand(g))
+	c.AddCommand(newFSExposeCommand(g), newFSBucketsCommand(g), newFSUnexposeCommand(g))
+	c.AddCommand(newFSReplicateCommand(g), newFSExportCommand(g), newFSImportCommand(g), newFSExportsCommand(g))
+	c.AddCommand(newFSCloneCommand(g))
+	return c
+}
+
+func fsPath(nameOrID string) string { return "/v1/files/" + url.PathEscape(nameOrID) }
+
+// getFilesystem asks for one filesystem, with all that a mount needs beside an access key.
+func (g *global) getFilesystem(ctx context.Context, nameOrID string) (f admin.Filesystem, err error) {
+	api, err := g.client()
+	if err != nil {
+		return f, err
+	}
+	return f, api.get(ctx, fsPath(nameOrID), &f)
+}
+
+func newFSCreateCommand(g *global) *cobra.Command {
+	var q admin.FilesystemRequest
+	c := &cobra.Command{
+		Use: "create NAME", Short: "Make a shared filesystem",
+		Long: `Make a shared filesystem with an empty root directory that belongs to uid 0. It
+grows with what is in it. If the account has one of that name, nothing changes.
+
+With --encrypted, what files contain is encrypted before it leaves the machines that
+mount it. That cannot be changed later.`,
+		Example: "  cairn fs create home\n  cairn fs create web --account alice --encrypted\n  cairn fs create scratch --throughput 100", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			q.Name = args[0]
+			var f admin.Filesystem
+			if err := api.post(c.Context(), "/v1/files", &q, &f); err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, f)
+			}
+			_, err = fmt.Fprintf(g.out, "%s is there (%s), for %s\n", f.Name, f.ID, f.Account)
+			return err
+		},
+	}
+	addNewFilesystemFlags(c, &q)
+	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit it to so many MiB/s, or by its size: bursting (default elastic: no limit)")
+	return c
+}
+
+// addNewFilesystemFlags adds the flags for what cannot be changed later.
+func addNewFilesystemFlags(c *cobra.Command, q *admin.FilesystemRequest) {
+	accountFlag(c.Flags(), &q.Account, "the account that owns it (default root)")
+	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt it at rest")
+	c.Flags().StringVar(&q.Key, "key", "", "the key's alias or id (default alias/aws/elasticfilesystem)")
+}
+
+func newFSListCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List shared filesystems", Example: "  cairn fs list --json", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return list(g, c, "/v1/files", "NAME\tID\tDATA\tINODES\tSTATE\tACCOUNT", func(f *admin.Filesystem) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s", f.Name, f.ID, size(f.Bytes), f.Inodes, f.State, f.Account)
+			})
+		},
+	}
+}
+
+func newFSDeleteCommand(g *global) *cobra.Command {
+	force := false
+	c := &cobra.Command{
+		Use: "delete NAME[@SNAPSHOT]", Short: "Delete a shared filesystem with all that is in it, or one of its snapshots",
+		Long: `Delete a shared filesystem with all that is in it, its snapshots too, or one of these.
+Nobody can use it from then on; its name is free and its space given back a while
+later. A filesystem that is mounted, or an S3 bucket, is deleted only with --force.`,
+		Example: "  cairn fs delete home@before-upgrade", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if name, snapshot, ok := strings.Cut(args[0], "@"); ok {
+				return g.remove(c, fsSnapshotPath(name, snapshot), args[0])
+			}
+			return g.remove(c, fmt.Sprintf("%s?force=%t", fsPath(args[0]), force), args[0])
+		},
+	}
+	c.Flags().BoolVar(&force, "force", false, "delete it though it is in use; its mounts and requests to its buckets fail")
+	return c
+}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newFSExposeCommand(g *global) *cobra.Command {
+	var q admin.ExposeRequest
+	var uid, gid uint32
+	c := &cobra.Command{
+		Use: "expose NAME[:/PATH]", Short: "Make a directory of a shared filesystem an S3 bucket",
+		Long: `Make a directory of a shared filesystem an S3 bucket, to be read and written as files
+and as objects at the same time. The keys of the filesystem's account may use it, and
+root's. In the filesystem everything is done as --uid and --gid, or else as who owns
+the directory.`,
+		Example: "  cairn fs expose home:/photos --bucket photos && aws s3 ls s3://photos\n  cairn fs expose home --bucket home --uid 1000 --gid 1000",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if q.Bucket == "" || c.Flags().Changed("uid") != c.Flags().Changed("gid") {
+				return usagef("give --bucket, and --uid and --gid together or not at all (see `%s --help`)", c.CommandPath())
+			}
+			if c.Flags().Changed("uid") {
+				q.UID, q.GID = &uid, &gid
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			name, path, _ := strings.Cut(args[0], ":")
+			q.Path = path
+			var b admin.FilesystemBucket
+			if err := api.post(c.Context(), fsPath(name)+"/buckets", &q, &b); err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, b)
+			}
+			_, err = fmt.Fprintf(g.out, "s3://%s is %s:%s, as user %d and group %d\n", b.Bucket, name, plain(b.Path), b.UID, b.GID)
+			return err
+		},
+	}
+	c.Flags().StringVar(&q.Bucket, "bucket", "", "the bucket's name")
+	c.Flags().Uint32Var(&uid, "uid", 0, "the user who does what S3 clients ask (default the directory's)")
+	c.Flags().Uint32Var(&gid, "gid", 0, "his group")
+	return c
+}
+
+func newFSBucketsCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "buckets NAME", Short: "List the directories of a shared filesystem that are S3 buckets",
+		Example: "  cairn fs buckets home", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return list(g, c, fsPath(args[0])+"/buckets", "BUCKET\tUID\tGID\tDIRECTORY", func(b *admin.FilesystemBucket) string {
+				return fmt.Sprintf("%s\t%d\t%d\t%s", b.Bucket, b.UID, b.GID, plain(cmp.Or(b.Path, "(gone)")))
+			})
+		},
+	}
+}
+
+func newFSUnexposeCommand(g *global) *cobra.Command {
+	bucket := ""
+	c := &cobra.Command{
+		Use: "unexpose NAME", Short: "End an S3 bucket that is a directory of a shared filesystem; its files stay",
+		Example: "  cairn fs unexpose home --bucket photos", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if bucket == "" {
+				return usagef("give --bucket (see `%s --help`)", c.CommandPath())
+			}
+			return g.remove(c, fsPath(args[0])+"/buckets/"+url.PathEscape(bucket), "the bucket "+bucket+", and none of its files")
+		},
+	}
+	c.Flags().StringVar(&bucket, "bucket", "", "the bucket's name")
+	return c
+}

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newFSCloneCommand(g *global) *cobra.Command {
+	w := &treeWork{global: g}
+	c := &cobra.Command{
+		Use: "clone NAME[@SNAPSHOT]:/SRC /DST", Short: "Copy a file or a tree within a shared filesystem, without copying its data",
+		Long: `Copy a file or a tree within a shared filesystem, as it is now or as a snapshot has it,
+with owners, modes, times and attributes. The two share their data until one is changed.
+/DST is the name of the copy: it is not there yet, and appears when the copy is whole.`,
+		Example: "  cairn fs clone home:/images/base.img /images/vm1.img\n  cairn fs clone home@before-upgrade:/alice /alice.old", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			source, src, ok := strings.Cut(args[0], ":/")
+			if !ok || !strings.HasPrefix(args[1], "/") {
+				return usagef("write NAME:/SRC /DST, with both paths from the root of the one filesystem")
+			}
+			name, snapshot, _ := strings.Cut(source, "@")
+			return w.clone(c.Context(), name, snapshot, "/"+src, args[1])
+		},
+	}
+	w.add(c)
+	return c
+}
+
+func (w *treeWork) clone(ctx context.Context, name, snapshot, src, dst string) error {
+	f, err := w.getFilesystem(ctx, name)
+	if err == nil {
+		err = w.connect(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	err = w.session(ctx, &f, func(fs *mount.FS) error {
+		return w.atSnapshot(ctx, &f, snapshot, "clone", func(s *admin.FilesystemSnapshot) error {
+			defer w.follow("clone")()
+			return backup.Clone(ctx, fs, s.Name, src, dst, &w.progress)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	bytes, inodes := w.progress.Bytes.Load(), w.progress.Inodes.Load()
+	return w.done(map[string]uint64{"bytes": bytes, "inodes": inodes}, "cloned %s to %s: %s", plain(src), plain(dst), treeSize(bytes, inodes))
+}

@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/store"
+)
+
+func newFSExportCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	w, unsealed := &treeWork{global: g}, false
+	c := &cobra.Command{
+		Use: "export NAME[@SNAPSHOT] s3://BUCKET/PREFIX", Short: "Back up a shared filesystem to any S3 store",
+		Long: `Back up a shared filesystem to any S3 store, as it is now or as a snapshot has it.
+Every backup is a full one; "cairn fs import" restores it, in any cluster. Credentials
+of the store are those of AWS's tools: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
+AWS_PROFILE, ~/.aws.
+
+With --key-file the store gets sealed data and names only. Make a key with
+"openssl rand -hex 32 > FILE": without it nobody can read the backup.`,
+		Example: "  cairn fs export home s3://backups/home --key-file backup.key", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			name, snapshot, _ := strings.Cut(args[0], "@")
+			archive, id, err := f.openBackups(c.Context(), args[1])
+			if err != nil {
+				return err
+			}
+			if id != "" {
+				return usagef("a backup gets an id of its own: leave %s out", id)
+			}
+			from, err := g.getFilesystem(c.Context(), name)
+			if err != nil {
+				return err
+			}
+			if from.Key != "" && f.key == nil && !unsealed {
+				return usagef("%s is encrypted: seal its data with --key-file, or let the store have it as plain text with --plain", name)
+			}
+			return w.exportTree(c.Context(), &from, snapshot, archive)
+		},
+	}
+	f.add(c)
+	w.add(c)
+	c.Flags().BoolVar(&unsealed, "plain", false, "send the data of an encrypted filesystem as plain text")
+	return c
+}
+
+func (w *treeWork) exportTree(ctx context.Context, f *admin.Filesystem, snapshot string, to *backup.Archive) error {
+	if err := w.connect(ctx); err != nil {
+		return err
+	}
+	var b *backup.Backup
+	err := w.session(ctx, f, func(fs *mount.FS) error {
+		return w.atSnapshot(ctx, f, snapshot, "export", func(s *admin.FilesystemSnapshot) (err error) {
+			defer w.follow("export of " + size(s.Bytes))()
+			b, err = to.Export(ctx, fs, backup.Backup{Filesystem: f.Name, Snapshot: s.Name, Taken: s.Created, Encrypted: f.Key != ""}, &w.progress)
+			return err
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return w.done(b, "exported %s as %s: %s", f.Name, b.ID, treeSize(b.Bytes, b.Inodes))
+}
+
+func newFSImportCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	var q admin.FilesystemRequest
+	w := &treeWork{global: g}
+	c := &cobra.Command{
+		Use: "import s3://BUCKET/PREFIX[/BACKUP] NAME", Short: "Restore a backup in an S3 store as a new shared filesystem",
+		Long: `Restore a backup in an S3 store as a new shared filesystem: the one that is named, or
+the newest. What was encrypted at rest is so again. Until all is there, the root
+directory has a file IMPORT-INCOMPLETE-…, and only root can enter it.`,
+		Example: "  cairn fs import s3://backups/home home-restored --key-file backup.key", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			archive, b, err := f.findBackup(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			q.Name, q.Encrypted = args[1], q.Encrypted || b.Encrypted
+			return w.importTree(c.Context(), archive, b, &q)
+		},
+	}
+	f.add(c)
+	w.add(c)
+	addNewFilesystemFlags(c, &q)
+	return c
+}
+
+func (w *treeWork) importTree(ctx context.Context, from *backup.Archive, b *backup.Backup, q *admin.FilesystemRequest) error {
+	if err := w.connect(ctx); err != nil {
+		return err
+	}
+	f, err := w.getFilesystem(ctx, q.Name)
+	if err == nil {
+		err = &store.Error{Op: "make filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "a backup becomes a new one; choose another name"}
+	}
+	if !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	if err := w.api.post(ctx, "/v1/files", q, &f); err != nil {
+		return err
+	}
+	err = w.session(ctx, &f, func(fs *mount.FS) error {
+		defer w.follow("import of " + size(b.Bytes))()
+		return from.Import(ctx, b, fs, &w.progress)
+	})
+	if err != nil {
+		fmt.Fprintf(w.err, "%s is incomplete; `cairn fs delete %[1]s` deletes it\n", f.Name)
+		return err
+	}
+	f.Bytes, f.Inodes = b.Bytes, b.Inodes
+	return w.done(f, "imported %s as %s (%s): %s", b.ID, f.Name, f.ID, treeSize(f.Bytes, f.Inodes))
+}

@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newFSSessionsCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "sessions NAME", Short: "List the mounts of a shared filesystem, and how they do",
+		Long: `List the mounts of a shared filesystem: how many files each has open, has locked and
+waits to lock; what it has in memory of files that were read, and of what was written and is
+not committed; and how many requests of programs it has not answered for more than 10
+seconds. A mount that is not heard of for 20 seconds loses its locks to who wants them.`,
+		Example: "  cairn fs sessions home", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return list(g, c, fsPath(args[0])+"/sessions", "HOST\tVERSION\tSINCE\tHEARD\tOPEN\tLOCKED\tWAITING\tREAD\tUNWRITTEN\tSTALLED", func(s *admin.FilesystemSession) string {
+				stalled := "0"
+				if s.Stalled > 0 {
+					stalled = fmt.Sprintf("%d for up to %v", s.Stalled, time.Duration(s.Longest)*time.Second)
+				}
+				return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\t%s", plain(s.Host), plain(s.Version), s.Since.Format(time.RFC3339), s.Heard.Format(time.RFC3339),
+					s.Open, s.Locked, s.Waiting, size(s.Cached), size(s.Unwritten), stalled)
+			})
+		},
+	}
+}

@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/server/remote"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// treeWork is a command that reads or writes the files of a filesystem as a mount does, without a
+// kernel.
+type treeWork struct {
+	*global
+	profile  string
+	api      *client
+	key      remote.KeySource
+	progress backup.Progress
+}
+
+func (w *treeWork) add(c *cobra.Command) {
+	c.Flags().StringVar(&w.profile, "cluster-profile", "", "whose access key in ~/.aws/credentials opens the filesystem (default the key in the cluster's directory, then as for a mount)")
+}
+
+// connect finds the cluster and an access key of it. Unlike with a mount, the cluster's directory
+// comes before the environment, which may have the key of another S3 store.
+func (w *treeWork) connect(ctx context.Context) (err error) {
+	if w.api, err = w.client(); err != nil {
+		return err
+	}
+	if w.profile == "" && w.api.dir != "" {
+		c, err := gateway.ReadCredentials(filepath.Join(w.api.dir, "credentials"))
+		if w.key = (sigv4.AccessKey{ID: c.AccessKey, Secret: c.Secret}); !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+	}
+	w.key, _, err = (&mountFlags{profile: w.profile}).accessKey(ctx, "")
+	return err
+}
+
+// session runs do in a session with a filesystem.
+func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mount.FS) error) error {
+	ca, err := hex.DecodeString(f.Fingerprint)
+	if err != nil {
+		return err
+	}
+	signIn, cancel := context.WithTimeout(ctx, signInTime)
+	defer cancel()
+	m := &mounted{log: slog.New(slog.NewTextHandler(w.err, nil))}
+	m.terms.Caching.WriteBehind = true // imports and clones sync before they report success
+	m.cluster, err = remote.Open(signIn, remote.ClientConfig{Nodes: f.Addresses, CA: ca, Region: f.Region, Key: w.key, Filesystem: f.Name})
+	if store.Is(err, store.KindDenied) {
+		err = fmt.Errorf("%w; --cluster-profile chooses the access key", err)
+	}
+	if err != nil {
+		return err
+	}
+	if err := m.open(signIn); err != nil {
+		m.disconnect()
+		return err
+	}
+	defer func() { _ = m.close() }() // do has met any loss
+	if m.cluster.Grant().Squash {    // the attributes that only root sees would be left out unnoticed
+		return &store.Error{Op: "open filesystem", Kind: store.KindDenied, Resource: f.Name, Hint: "its policy must allow this access key ClientRootAccess"}
+	}
+	return do(m.fs)
+}
+
+// atSnapshot runs do with the snapshot of a name. Without a name it takes one, which is called after
+// its purpose and deleted afterwards.
+func (w *treeWork) atSnapshot(ctx context.Context, f *admin.Filesystem, name, purpose string, do func(*admin.FilesystemSnapshot) error) error {
+	url := fsPath(f.ID) + "/snapshots"
+	if name != "" {
+		var all []admin.FilesystemSnapshot
+		if err := w.api.get(ctx, url, &all); err != nil {
+			return err
+		}
+		i := slices.IndexFunc(all, func(s admin.FilesystemSnapshot) bool { return s.Name == name })
+		if i < 0 {
+			return &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: f.Name + "@" + name, Hint: "see `cairn fs snapshots " + f.Name + "`"}
+		}
+		return do(&all[i])
+	}
+	var s admin.FilesystemSnapshot
+	name = purpose + time.Now().UTC().Format("-20060102T150405.000000Z")
+	if err := w.api.post(ctx, url, &admin.FilesystemSnapshotRequest{Name: name}, &s); err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTime)
+		defer cancel()
+		if err := w.api.delete(ctx, fsSnapshotPath(f.ID, name), &admin.OK{}); err != nil {
+			fmt.Fprintf(w.err, "a snapshot may be left: %v; `cairn fs delete %s@%s` deletes it\n", err, f.Name, name)
+		}
+	}()
+	return do(&s)
+}
+
+// follow tells how far the work is, until the result is called.
+func (w *treeWork) follow(what string) (stop func()) {
+	return showProgress(w.err, func() string { return what + ": " + treeSize(w.progress.Bytes.Load(), w.progress.Inodes.Load()) })
+}
+
+func treeSize(bytes, inodes uint64) string {
+	return fmt.Sprintf("%s in %d inodes", size(bytes), inodes)
+}
+
+// done prints the result, as JSON or as a line.
+func (w *treeWork) done(result any, format string, args ...any) error {
+	if w.json {
+		return writeJSON(w.out, result)
+	}
+	_, err := fmt.Fprintf(w.out, format+"\n", args...)
+	return err
+}

@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"text/tabwriter"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/account/iam/analyzer"
+)
+
+func newAnalyzeCommand(g *global) *cobra.Command {
+	var account string
+	c := &cobra.Command{
+		Use: "analyze [ARN]", Short: "Show who outside an account can reach its resources",
+		Long: `Show who outside their accounts can reach buckets, snapshots of volumes,
+filesystems, keys and roles, and by which statement, ACL, share or grant.
+
+Exits with 1 if somebody can, and with 0 if nobody can or a setting blocks it.`,
+		Example: "  cairn iam analyze\n  cairn iam analyze --account alice\n  cairn iam analyze arn:aws:s3:::photos",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var r analyzer.Report
+			if err := api.get(c.Context(), "/v1/iam/findings?"+url.Values{"account": {account}, "arn": args}.Encode(), &r); err != nil {
+				return err
+			}
+			if g.json {
+				err = writeJSON(g.out, r)
+			} else {
+				printFindings(g.out, &r)
+			}
+			if err == nil && r.Open() {
+				return silentError{exitFailed}
+			}
+			return err
+		},
+	}
+	c.Flags().StringVar(&account, "account", "", "only the resources of this account, by its name or number")
+	return c
+}
+
+func printFindings(w io.Writer, r *analyzer.Report) {
+	for i, f := range r.Findings {
+		if i == 0 || r.Findings[i-1].Resource != f.Resource {
+			fmt.Fprintf(w, "%s (account %s)\n", f.Resource, f.Account)
+		}
+		who := f.Principal
+		switch {
+		case f.Public:
+			who = "PUBLIC"
+		case who == analyzer.Everyone:
+			who = "whoever meets the conditions"
+		}
+		fmt.Fprintf(w, "  %s, by %s\n", harmless(who), harmless(f.Via))
+		detail := func(name, between string, values ...string) {
+			if text := strings.Join(values, between); text != "" {
+				fmt.Fprintf(w, "    %-8s%s\n", name, harmless(text))
+			}
+		}
+		detail("may", ", ", f.Actions...)
+		detail("on", ", ", f.Resources...)
+		detail("if", "; ", f.Conditions...)
+		detail("unless", ", ", f.Denies...)
+		detail("blocked", "", f.Blocked)
+	}
+	for _, c := range r.Caveats {
+		fmt.Fprintf(w, "note: %s: %s\n", c.Resource, c.Text)
+	}
+	fmt.Fprintf(w, "resources examined: %d, findings: %d\n", r.Examined, len(r.Findings))
+}
+
+// harmless keeps what a tenant has written in a policy from steering the administrator's terminal.
+func harmless(s string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return unicode.ReplacementChar
+	}, s)
+}
+
+func newExplainCommand(g *global) *cobra.Command {
+	var q analyzer.Query
+	var keys []string
+	c := &cobra.Command{
+		Use: "explain --as ARN ACTION RESOURCE", Short: "Say why a request would be allowed or denied",
+		Long: `Say why a request would be allowed or denied, statement by statement. Nothing is done.
+
+The caller is a user, a role or one of its sessions, by its ARN; the root of an account, by its
+ARN, name or number; a service; or "anonymous". The request is taken to be made now, over TLS and
+from no address; --key sets that and any other condition key.
+
+Exits with 0 if it would be allowed, and with 6 if not.`,
+		Example: `  cairn iam explain --as arn:aws:iam::123456789012:user/ann s3:GetObject arn:aws:s3:::photos/cat.jpg
+  cairn iam explain --as anonymous s3:ListBucket arn:aws:s3:::photos --key aws:SourceIp=10.0.0.7 --key s3:prefix=pub/`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			if q.Action, q.Resource, q.Keys = args[0], args[1], map[string][]string{}; q.As == "" {
+				return usagef("say who asks with --as")
+			}
+			for _, k := range keys {
+				name, value, ok := strings.Cut(k, "=")
+				if !ok || !strings.Contains(name, ":") {
+					return usagef("--key %q is not SERVICE:NAME=VALUE", k)
+				}
+				q.Keys[name] = append(q.Keys[name], value)
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var e analyzer.Explanation
+			if err := api.post(c.Context(), "/v1/iam/explain", q, &e); err != nil {
+				return err
+			}
+			if g.json {
+				err = writeJSON(g.out, e)
+			} else {
+				printExplanation(g.out, &e)
+			}
+			if err == nil && !e.Allowed {
+				return silentError{exitDenied}
+			}
+			return err
+		},
+	}
+	c.Flags().StringVar(&q.As, "as", "", "who asks")
+	c.Flags().StringArrayVar(&keys, "key", nil, "a condition key of the request, as NAME=VALUE; repeat it for more keys or values")
+	return c
+}
+
+func printExplanation(w io.Writer, e *analyzer.Explanation) {
+	verdict := "denied"
+	if e.Allowed {
+		verdict = "allowed"
+	}
+	fmt.Fprintf(w, "%s: %s\n", verdict, harmless(e.Reason))
+	for _, note := range e.Notes {
+		fmt.Fprintln(w, "note:", note)
+	}
+	for _, p := range e.Policies {
+		fmt.Fprintf(w, "\n%s %s\n", p.Kind, harmless(p.Name))
+		printTable(w, func(tw *tabwriter.Writer) {
+			for _, s := range p.Statements {
+				mark := " "
+				if s.Applies {
+					mark = "*"
+				}
+				fmt.Fprintf(tw, "%s %d\t%s\t%s\t%s\n", mark, s.Number, harmless(s.Sid), s.Effect, harmless(s.Why))
+			}
+		})
+	}
+}

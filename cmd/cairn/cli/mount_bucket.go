@@ -1,0 +1,118 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/cairn-storage/cairn/fileapi/bucketfs"
+	"github.com/cairn-storage/cairn/fileapi/fusefs"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+)
+
+// bucketScheme begins the source of a mount that is a bucket.
+const bucketScheme = "s3://"
+
+// mountBucket mounts a bucket, or a directory in it, and answers until it is unmounted or ctx
+// ends. What has no owner in the bucket belongs to whom the directory belongs.
+func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir string, log *slog.Logger) error {
+	if f.fingerprint != "" || f.accessPoint != "" || f.reconnect || f.strict || f.writeBehind || f.cacheDir != "" || f.cacheSize != "" || len(f.servers) > 1 {
+		return usagef("--fingerprint, --accesspoint, --reconnect, --strict, --write-behind, a cache and several --server are for filesystems, and %s is a bucket", source)
+	}
+	client, err := g.bucketClient(ctx, f)
+	if err != nil {
+		return err
+	}
+	if err := fusefs.Vacate(dir); err != nil {
+		return err
+	}
+	cfg := bucketfs.Config{Client: client, Logger: log, UID: uint32(os.Geteuid()), GID: uint32(os.Getegid()), Mode: 0o755}
+	cfg.Bucket, cfg.Prefix, _ = strings.Cut(strings.TrimPrefix(source, bucketScheme), "/")
+	if i, err := os.Stat(dir); err == nil { // else the mount says what is wrong with it
+		s := i.Sys().(*syscall.Stat_t)
+		cfg.UID, cfg.GID, cfg.Mode = s.Uid, s.Gid, uint16(s.Mode&machine.ModePerm)
+	}
+	signIn, cancel := context.WithTimeout(ctx, signInTime)
+	defer cancel()
+	fs, err := bucketfs.Open(signIn, cfg)
+	if err != nil {
+		return err
+	}
+	defer fs.Close()
+	s, err := fusefs.Mount(dir, fs, fusefs.Options{Source: source, ReadOnly: f.readOnly, Flags: f.kernel, NotEmpty: f.nonempty, Logger: log})
+	if err != nil {
+		return err
+	}
+	_ = os.Chdir("/") // so that whatever we were started on can be unmounted
+	if err := g.sayMounted(&mountResult{Event: "mounted", Filesystem: source, Dir: s.Dir(), PID: os.Getpid()}); err != nil {
+		return errors.Join(err, s.Unmount())
+	}
+	return untilUnmounted(ctx, s, log)
+}
+
+// bucketClient finds S3 and the access key: --server and the settings of AWS's tools go before
+// the cluster's own address.
+func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, error) {
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(f.profile), config.WithHTTPClient(bucketHTTP()))
+	if err != nil {
+		return nil, usagef("read the settings of AWS's tools: %w", err)
+	}
+	endpoint, dir := aws.ToString(s3.NewFromConfig(cfg).Options().BaseEndpoint), ""
+	if len(f.servers) > 0 {
+		endpoint = f.servers[0]
+	}
+	if endpoint == "" {
+		api, err := g.client()
+		if err != nil {
+			return nil, usagef("the address of S3 is not known: give --server or set AWS_ENDPOINT_URL; or %w", err)
+		}
+		if api.s3 == "" {
+			return nil, usagef("the address of S3 is not known: give --server or set AWS_ENDPOINT_URL")
+		}
+		endpoint, dir = api.s3, api.dir
+	}
+	if !strings.Contains(endpoint, "://") {
+		endpoint = "http://" + endpoint
+	}
+	key, region, err := f.accessKey(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return s3.NewFromConfig(cfg, func(o *s3.Options) {
+		o.BaseEndpoint, o.Region, o.UsePathStyle = &endpoint, region, true
+		o.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+			k, err := key.Retrieve(ctx)
+			return aws.Credentials{AccessKeyID: k.ID, SecretAccessKey: k.Secret, SessionToken: k.Token}, err
+		})
+		o.RetryMaxAttempts = bucketTries
+		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired // there is none of a part
+	}), nil
+}
+
+const (
+	// bucketTries is how often a request is made before programs are told of an error: for a
+	// minute or so.
+	bucketTries = 8
+	// bucketSilence is how long a server may be silent before it is asked again, and
+	// bucketRequest how long a request may take in all.
+	bucketSilence = 30 * time.Second
+	bucketRequest = 10 * time.Minute
+)
+
+// bucketHTTP returns a client that waits for no server for ever: a program that uses the mount
+// cannot be stopped while it does.
+func bucketHTTP() *awshttp.BuildableClient {
+	return awshttp.NewBuildableClient().WithTimeout(bucketRequest).WithTransportOptions(func(t *http.Transport) {
+		t.ResponseHeaderTimeout, t.MaxIdleConnsPerHost = bucketSilence, t.MaxIdleConns
+	})
+}

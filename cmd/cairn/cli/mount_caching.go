@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/hex"
+	"path/filepath"
+
+	"github.com/cairn-storage/cairn/fileapi/diskcache"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/node"
+)
+
+const defaultCacheSize = "10GiB"
+
+// mountCaching is what a mount keeps on its machine.
+type mountCaching struct {
+	Strict      bool   // see mount.Config
+	WriteBehind bool   // likewise
+	Dir         string // of the cache on disk; empty: there is none
+	Bytes       int64  // its limit
+}
+
+// caching returns what the flags say of that.
+func (f *mountFlags) caching() (c mountCaching, err error) {
+	c.Strict, c.WriteBehind = f.strict, f.writeBehind
+	if f.cacheDir == "" {
+		if f.cacheSize != "" {
+			err = usagef("--cache-size is that of --cache-dir: name a directory, too")
+		}
+		return c, err
+	}
+	gib, err := parseSize(cmp.Or(f.cacheSize, defaultCacheSize))
+	if err != nil {
+		return c, err
+	}
+	c.Bytes = int64(gib) << 30
+	c.Dir, err = filepath.Abs(f.cacheDir)
+	return c, err
+}
+
+// over returns c, with what it leaves out as it was.
+func (c mountCaching) over(was mountCaching) mountCaching {
+	if !c.Strict && !c.WriteBehind {
+		c.Strict, c.WriteBehind = was.Strict, was.WriteBehind
+	}
+	return mountCaching{c.Strict, c.WriteBehind, cmp.Or(c.Dir, was.Dir), cmp.Or(c.Bytes, was.Bytes)}
+}
+
+// engine returns what the engine needs, and opens the cache for it. Each cluster has a directory of
+// its own there, as two may give a blob the same id.
+func (m *mounted) engine() (cfg mount.Config, err error) {
+	c := m.terms.Caching
+	cfg = mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: node.Version, Logger: m.log, Strict: c.Strict, WriteBehind: c.WriteBehind}
+	if c.Dir != "" {
+		m.cache, err = diskcache.Open(m.cluster, filepath.Join(c.Dir, hex.EncodeToString(m.terms.Cluster)), c.Bytes, m.log)
+		cfg.Store = m.cache
+	}
+	return cfg, err
+}

@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"context"
+	"encoding/hex"
+
+	"github.com/cairn-storage/cairn/server/remote"
+)
+
+// mountConfig finds the cluster and the access key.
+func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (cfg remote.ClientConfig, err error) {
+	dir := "" // of the cluster
+	cfg = remote.ClientConfig{Nodes: f.servers, Filesystem: name, AccessPoint: f.accessPoint}
+	fingerprint := f.fingerprint
+	if len(f.servers) == 0 {
+		api, err := g.client()
+		if err != nil {
+			return cfg, err
+		}
+		x, err := g.getFilesystem(ctx, name)
+		if err != nil {
+			return cfg, err
+		}
+		cfg.Nodes, cfg.Filesystem, f.region, fingerprint, dir = x.Addresses, x.Name, x.Region, x.Fingerprint, api.dir
+	}
+	if cfg.CA, err = hex.DecodeString(fingerprint); err != nil || len(cfg.CA) == 0 {
+		return cfg, usagef("%q is not a fingerprint: `cairn fs show %s` tells it", fingerprint, name)
+	}
+	cfg.Key, cfg.Region, err = f.accessKey(ctx, dir)
+	return cfg, err
+}

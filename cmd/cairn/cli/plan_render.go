@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/topology"
+)
+
+func renderPlan(p topology.Plan) string {
+	w := &textBuffer{}
+	renderPolicies(w, p)
+	if p.Slots == 0 {
+		fmt.Fprintln(w, "No slot has to move.")
+	} else {
+		fmt.Fprintf(w, "To move: %d slots, about %s, in %s at least\nIdeal:   %d slots, about %s%s\n",
+			p.Slots, size(uint64(p.Bytes)), p.AtLeast.Rough(), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
+	}
+	printTable(w, func(tw *tabwriter.Writer) {
+		for _, d := range p.Disks {
+			fmt.Fprintf(tw, "  %s\tdisk %d\tfrom %d\tto %d slots\n", d.Node, d.Disk, d.Before, d.After)
+		}
+	})
+	for _, v := range p.Votes {
+		fmt.Fprintf(w, "The vote of %s in group %s goes to %s.\n", v.From, v.Group, v.To)
+	}
+	return w.String()
+}
+
+func overIdeal(slots, ideal int) string {
+	if ideal == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (the plan: %+.1f %%)", 100*float64(slots-ideal)/float64(ideal))
+}
+
+func renderProgress(p topology.Progress, pt paint) string {
+	if p.Plan == 0 {
+		return "No plan was applied.\n"
+	}
+	w, state := &textBuffer{}, "under way"
+	if p.Complete {
+		state = "complete"
+	}
+	fmt.Fprintf(w, "Plan %d is %s: %d of %d slots moved, ideal %d%s\n", p.Plan, state, p.Done, p.Total, p.Ideal, overIdeal(p.Total, p.Ideal))
+	if p.Done < p.Total && p.Reencoding == nil {
+		fmt.Fprintf(w, "  %s%s\n", pt.bar(p.Done, p.Total), paceWords(p.Pace))
+	}
+	if r := p.Reencoding; r != nil {
+		renderReencoding(w, r, pt)
+		p.Waits = slices.DeleteFunc(slices.Clone(p.Waits), func(s string) bool { return slices.Contains(r.Waits, s) })
+	}
+	renderWaits(w, p.Waits)
+	for _, d := range p.Drains {
+		if d.Safe {
+			fmt.Fprintf(w, "  %s is safe to switch off: no data, vote or journal depends on it\n", d.Name)
+		} else {
+			fmt.Fprintf(w, "  %s must stay on: %s\n", d.Name, plain(strings.Join(d.Waits, "; ")))
+		}
+	}
+	return w.String()
+}
+
+func renderPolicies(w *textBuffer, p topology.Plan) {
+	if p.CanWiden {
+		fmt.Fprintln(w, "Other codes suit the cluster now: see `cairn plan --reencode`.")
+	}
+	for _, label := range p.Opens {
+		fmt.Fprintf(w, "New policy: %s\n", plain(label))
+	}
+	for _, r := range p.Reencode {
+		gain := "frees " + size(uint64(max(r.Bytes-r.NewBytes, 0)))
+		if r.NewBytes > r.Bytes {
+			gain = "takes " + size(uint64(r.NewBytes-r.Bytes)) + " more"
+		}
+		fmt.Fprintf(w, "To re-encode: %d placement groups, about %s on disk; that %s\n  from %s\n  to   %s\n",
+			r.Groups, size(uint64(r.Bytes)), gain, plain(r.From), plain(r.To))
+	}
+	if len(p.Reencode) > 0 {
+		fmt.Fprintln(w, "It cannot be undone. A backup does not find data that was re-encoded after it:\ntake backups while it runs, and one at the end.")
+	}
+}
+
+func renderReencoding(w *textBuffer, r *health.Reencoding, pt paint) {
+	if r != nil {
+		fmt.Fprintf(w, "policy   %d of %d placement groups are re-encoded\n         %s%s\n", r.Done, r.Total, pt.bar(r.Done, r.Total), paceWords(r.Pace))
+		renderWaits(w, r.Waits)
+	}
+}

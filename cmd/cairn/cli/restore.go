@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// restoreOptions are the flags of `cairn restore`.
+type restoreOptions struct {
+	serverOptions
+	backupFlags
+	era uint8
+}
+
+func newRestoreCommand(g *global) *cobra.Command {
+	o := restoreOptions{serverOptions: serverOptions{flags: map[string]string{}}}
+	c := &cobra.Command{
+		Use:   "restore BACKUP --key-file FILE",
+		Short: "Give a stopped node its metadata from a backup",
+		Long: `Set a cluster that has lost its metadata back to a backup. End all mounts and
+clients of volumes, stop all nodes, run this on each with the same backup, and
+start them. What was written since is lost, and so may be what was deleted or
+overwritten since. Read docs/backup.md first.
+
+A single node that lost its metadata needs no restore: the others fill it.`,
+		Example: "  cairn restore s3://backups/cairn/meta-20261225-040000-K3QZ7TWA --key-file cluster.key --config /etc/cairn/node.yaml",
+		Args:    cobra.ExactArgs(1),
+		RunE:    func(c *cobra.Command, args []string) error { return runRestore(c.Context(), g, &o, args[0]) },
+	}
+	o.bind(c)
+	o.add(c)
+	c.Flags().Uint8Var(&o.era, "era", 0, "number of this restore, the same on all nodes (default one more than the backup's)")
+	c.AddCommand(newRestoreCheckCommand(g), newRestoreAcceptCommand(g))
+	return c
+}
+
+func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) error {
+	cfg, err := o.load()
+	if err != nil {
+		return err
+	}
+	b, err := o.open(ctx, url)
+	if err != nil {
+		return err
+	}
+	lock, err := lockDir(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	stop := followBackup(g.err, b)
+	r, err := node.Restore(ctx, cfg, b, store.Era(o.era), node.Options{Machines: machines()})
+	stop()
+	if err := errors.Join(err, lock.release()); err != nil {
+		return err
+	}
+	return g.result(r, fmt.Sprintf("restored %s in era %d; %d of its %d disks survive; start it when all nodes are restored",
+		r.Node, r.Era, r.Disks, len(cfg.Disks)))
+}
+
+// open reads the key and a backup's manifest.
+func (f *backupFlags) open(ctx context.Context, url string) (*backup.Backup, error) {
+	text, err := os.ReadFile(f.keyFile)
+	if err != nil {
+		return nil, usagef("--key-file must name a file with the cluster's key: %w", err)
+	}
+	key, err := hex.DecodeString(strings.TrimSpace(string(text)))
+	if err != nil || len(key) != len(pki.ClusterKey{}) {
+		return nil, usagef("%s has not 64 hex digits: copy them from cluster_key in a node.json", f.keyFile)
+	}
+	from, folder, err := f.locate(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	return backup.Open(ctx, from, folder, pki.ClusterKey(key))
+}
+
+// followBackup tells how far a backup was read: once to check it, then to restore it.
+func followBackup(w io.Writer, b *backup.Backup) (stop func()) {
+	return showProgress(w, func() string {
+		read, all := b.Read.Load(), b.Rows()
+		if read > all {
+			return fmt.Sprintf("%d rows checked, %d restored", all, read-all)
+		}
+		return fmt.Sprintf("%d of %d rows checked", read, all)
+	})
+}
+
+func newRestoreAcceptCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use:   "accept",
+		Short: "Let a restored cluster delete data again",
+		Long: `A restored cluster deletes no shards, so that a newer backup can still be restored.
+This ends that: data that the restored metadata does not name is deleted for good.`,
+		Example: "  cairn restore accept",
+		Args:    cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return g.act(c, "/v1/restore/accept", "collection runs")
+		},
+	}
+}

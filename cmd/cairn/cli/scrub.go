@@ -1,0 +1,180 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newScrubCommand(g *global) *cobra.Command {
+	var wait bool
+	c := &cobra.Command{
+		Use:   "scrub",
+		Short: "Show how far disks and metadata have been checked, and what was found",
+		Long: `Every disk reads all it holds once in 14 days (scrub_interval), and compares its
+index with those of the other disks once a day. What is damaged or missing is
+rebuilt from good shards. Journals are verified and the replicas of the metadata
+are compared in the same interval. Nothing needs to be started for that.
+
+--json lists the disks; "cairn scrub metadata --json" lists the Raft groups.`,
+		Example: "  cairn scrub\n  cairn scrub --follow\n  cairn scrub --json | jq '.[].findings'",
+		Args:    cobra.NoArgs,
+		RunE:    func(c *cobra.Command, _ []string) error { return runScrub(c.Context(), g, nil, wait) },
+	}
+	start := &cobra.Command{
+		Use:   "start [DISK...]",
+		Short: "Check all disks and the metadata, or some disks, now and at full speed",
+		Long: `Begin a new pass over shards and journals at full speed, and a comparison of
+indexes. Without DISK, also compare the replicas of the metadata. It competes with
+clients for the disks until it is complete, or until "cairn scrub pace".`,
+		Example: "  cairn scrub start --follow\n  cairn scrub start 3 4",
+		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, true, wait) },
+	}
+	metadata := &cobra.Command{
+		Use:   "metadata",
+		Short: "Show when the replicas of each Raft group were compared, and what was found",
+		Long: `All replicas of a group hash their rows at the same log index. A replica that differs
+from the majority, or cannot read its rows, is replaced from a good one.`,
+		Example: "  cairn scrub metadata\n  cairn scrub metadata --json | jq '.[].replicas'",
+		Args:    cobra.NoArgs,
+		RunE:    func(c *cobra.Command, _ []string) error { return runMetadataScrub(c.Context(), g, wait) },
+	}
+	for _, c := range []*cobra.Command{c, start, metadata} {
+		c.Flags().BoolVar(&wait, "follow", false, "wait for passes at full speed and for repairs; exit code 1 if damage remains, 3 if a disk or replica was not checked")
+	}
+	c.AddCommand(start, metadata, &cobra.Command{
+		Use:     "pace [DISK...]",
+		Short:   "Have passes at full speed go on at the usual pace",
+		Example: "  cairn scrub pace",
+		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, false, false) },
+	})
+	return c
+}
+
+func runScrubSpeed(ctx context.Context, g *global, args []string, full, wait bool) error {
+	req := admin.ScrubSpeed{FullSpeed: full}
+	for _, arg := range args {
+		id, err := strconv.ParseUint(arg, 10, 32)
+		if err != nil {
+			return usagef("%q is not the number of a disk; `cairn scrub` lists them", arg)
+		}
+		req.Disks = append(req.Disks, placement.DiskID(id))
+	}
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	var answers []admin.ScrubAnswer
+	if err := api.post(ctx, "/v1/scrub", req, &answers); err != nil {
+		return err
+	}
+	var missed error
+	for _, a := range answers {
+		if a.Error != "" {
+			fmt.Fprintf(g.err, "cairn: disk %d is left out: %s\n", a.Disk, a.Error)
+			missed = silentError{exitUnavailable}
+		}
+	}
+	if err := runScrub(ctx, g, req.Disks, wait); err != nil {
+		return err
+	}
+	return missed
+}
+
+// runScrub shows some disks, or all and the metadata; with wait, once they have come to rest.
+func runScrub(ctx context.Context, g *global, disks []placement.DiskID, wait bool) error {
+	var all []health.Scrub
+	var groups []health.MetadataScrub
+	err := followScrub(ctx, g, wait, func(api *client) (progress string, err error) {
+		all, groups = nil, nil
+		if err := api.get(ctx, "/v1/scrub", &all); err != nil {
+			return "", err
+		}
+		all = slices.DeleteFunc(all, func(s health.Scrub) bool { return len(disks) > 0 && !slices.Contains(disks, s.Disk) })
+		if len(disks) == 0 {
+			err = api.get(ctx, "/v1/scrub/metadata", &groups)
+		}
+		switch {
+		case slices.ContainsFunc(all, scrubBusy):
+			return scrubProgress(all), err
+		case slices.ContainsFunc(groups, metadataScrubBusy):
+			return metadataScrubProgress(groups), err
+		}
+		return "", err
+	})
+	if err != nil {
+		return err
+	}
+	if now := time.Now(); g.json {
+		err = writeJSON(g.out, all)
+	} else if len(groups) == 0 {
+		_, err = io.WriteString(g.out, renderScrubs(all, now))
+	} else {
+		_, err = io.WriteString(g.out, renderScrubs(all, now)+"\n"+renderMetadataScrubs(groups, now))
+	}
+	if err != nil || !wait {
+		return err
+	}
+	ofDisks, ofGroups := scrubOutcome(all), metadataScrubOutcome(groups)
+	if ofDisks == nil || exitCode(ofGroups) == exitFailed {
+		return ofGroups
+	}
+	return ofDisks
+}
+
+// followScrub calls poll once or, with wait, until it reports no more work in progress. It
+// shows the progress: on a terminal in one line that changes, else in a line a minute.
+func followScrub(ctx context.Context, g *global, wait bool, poll func(*client) (progress string, err error)) error {
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	every, format := 60, "%s\n"
+	if wait && isTerminal(g.err) {
+		every, format = 1, "\r%s\x1b[K"
+		defer fmt.Fprintf(g.err, format, "")
+	}
+	for i := 0; ; i++ {
+		progress, err := poll(api)
+		if err != nil || !wait || progress == "" {
+			return err
+		}
+		if i%every == 0 {
+			fmt.Fprintf(g.err, format, progress)
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return fmt.Errorf("%w; the scrub goes on, and `cairn scrub pace` slows it down", ctx.Err())
+		}
+	}
+}
+
+func scrubBusy(s health.Scrub) bool {
+	if j := s.Journal; j != nil && (j.FullSpeed || j.Damaged > j.Unrepaired) {
+		return true
+	}
+	return s.State == health.ScrubFullSpeed || s.Comparison.Running || s.Bad > s.Unmended
+}
+
+// scrubOutcome is the exit code of a scrub that was followed.
+func scrubOutcome(all []health.Scrub) (err error) {
+	for _, s := range all {
+		switch {
+		case s.Bad > 0, s.Journal != nil && s.Journal.Damaged > 0:
+			return silentError{exitFailed}
+		case s.State == health.ScrubUnknown, s.State == health.ScrubBlocked, s.Comparison.Waits != "", s.Journal != nil && s.Journal.Waits != "":
+			err = silentError{exitUnavailable}
+		}
+	}
+	return err
+}

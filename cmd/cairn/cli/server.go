@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// serverOptions are the flags of `cairn server`.
+type serverOptions struct {
+	file  string
+	flags map[string]string // settings by their path in the file
+
+	testClock string
+}
+
+func newServerCommand(g *global) *cobra.Command {
+	o := serverOptions{flags: map[string]string{}}
+	c := &cobra.Command{
+		Use:   "server",
+		Short: "Run one node of a cluster",
+		Long: `Run one node of a cluster of machines. Settings come from the file, then from
+CAIRN_* environment variables, then from flags; docs/cli.md lists them.
+
+The first node is started with --found, the first time: it makes the cluster and
+prints an invitation, with which the others join (see "cairn join"). On a
+directory that holds a node already, --found changes nothing; but leave it away
+then, because on one that was lost it would begin another, empty cluster. It
+refuses to where it can tell.
+
+SIGHUP reads the certificates of S3 and NBD again. SIGTERM hands the node's
+Raft leaderships and volumes to other nodes, lets running requests finish, and
+stops.`,
+		Example: "  cairn server --config /etc/cairn/node.yaml --found\n  cairn server --config /etc/cairn/node.yaml",
+		Args:    cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			cfg, err := o.load()
+			if err != nil {
+				return err
+			}
+			return runServer(c.Context(), g, cfg, o.testClock)
+		},
+	}
+	o.bind(c)
+	return c
+}
+
+// bind adds --config and a flag for each setting.
+func (o *serverOptions) bind(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&o.file, "config", "", "the configuration file (YAML)")
+	f.StringVar(&o.testClock, testClockFlag, "", "")
+	f.Lookup(testClockFlag).Hidden = true
+	for _, k := range config.Keys() {
+		v := &settingFlag{path: k.Path, into: o.flags, isBool: k.Bool}
+		flag := f.VarPF(v, k.Flag, "", "setting "+k.Path+", or $"+k.Env)
+		if k.Bool {
+			flag.NoOptDefVal = "true"
+		}
+	}
+}
+
+// settingFlag is a flag that overrides a setting.
+type settingFlag struct {
+	path   string
+	into   map[string]string
+	isBool bool
+}
+
+func (v *settingFlag) String() string { return "" }
+
+func (v *settingFlag) Set(s string) error {
+	v.into[v.path] = s
+	return nil
+}
+
+func (v *settingFlag) Type() string {
+	if v.isBool {
+		return "bool"
+	}
+	return "value"
+}
+
+func (o *serverOptions) load() (*config.Config, error) {
+	cfg, err := config.Load(config.Source{File: o.file, Env: os.Environ(), Flags: o.flags})
+	if err != nil {
+		return nil, usageError{err}
+	}
+	return cfg, nil
+}
+
+// runServer runs the node of cfg.Dir, founding it first if that is asked for.
+func runServer(ctx context.Context, g *global, cfg *config.Config, testClock string) error {
+	founded, err := foundIfAsked(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	lock, err := lockDir(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	log, err := serverLog(g, cfg)
+	if err != nil {
+		return errors.Join(err, lock.release())
+	}
+	for ; ; founded = false {
+		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), testClock: testClock}
+		if err := p.run(ctx); !errors.Is(err, node.ErrRestart) {
+			return errors.Join(err, lock.release())
+		}
+		log.Warn("the node restarts to copy its metadata from the others")
+	}
+}
+
+// foundIfAsked makes a new cluster in an empty directory.
+func foundIfAsked(ctx context.Context, cfg *config.Config) (founded bool, err error) {
+	id, err := node.LoadIdentity(cfg.Dir)
+	switch {
+	case err == nil && (id.Name != cfg.Name || id.Zone != cfg.Zone):
+		return false, &store.Error{
+			Op: "start", Kind: store.KindConflict, Resource: cfg.Dir,
+			Err:  fmt.Errorf("it belongs to node %s in zone %s, not to %s in %s", id.Name, id.Zone, cfg.Name, cfg.Zone),
+			Hint: "a node keeps its name and zone; put them back, or join under the new ones with an empty directory",
+		}
+	case store.Is(err, store.KindNotFound) && cfg.Found:
+		if err := node.Unawaited(ctx, cfg); err != nil {
+			return false, err
+		}
+		return true, node.Found(cfg)
+	}
+	return false, err
+}
+
+func serverLog(g *global, cfg *config.Config) (*slog.Logger, error) {
+	level, err := logLevel(cfg.LogLevel)
+	if err != nil {
+		return nil, err
+	}
+	return slog.New(slog.NewTextHandler(g.err, &slog.HandlerOptions{Level: level})), nil
+}
+
+// serverEvent is a line of `cairn server --json`.
+type serverEvent struct {
+	Event       string     `json:"event"` // serving, invitation, ready
+	Node        string     `json:"node"`
+	Listen      string     `json:"listen,omitempty"`
+	Admin       string     `json:"admin,omitempty"`
+	S3          string     `json:"s3,omitempty"`
+	NBD         string     `json:"nbd,omitempty"`
+	Files       string     `json:"files,omitempty"`
+	Token       string     `json:"token,omitempty"`
+	Expires     *time.Time `json:"expires,omitempty"`
+	Credentials string     `json:"credentials,omitempty"` // the file with the root user's keys
+}
+
+func (p *process) credentialsFile() string { return filepath.Join(p.cfg.Dir, "credentials") }

@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/placement/simulator"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// simulateOptions are the flags of `cairn simulate`.
+type simulateOptions struct {
+	nodes     int
+	zones     int
+	disks     int
+	rack      int
+	svg       string
+	diskTB    float64
+	fill      float64
+	diskSpeed float64
+	nodeSpeed float64
+	seed      uint64
+}
+
+// simulation is the JSON of `cairn simulate`.
+type simulation struct {
+	Nodes   int      `json:"nodes"`
+	Zones   int      `json:"zones"`
+	Disks   int      `json:"disks_per_node"`
+	Seed    uint64   `json:"seed"`
+	Seconds float64  `json:"took_s"`
+	Report  []string `json:"report"`
+}
+
+func newSimulateCommand(g *global) *cobra.Command {
+	d := simulator.Default()
+	o := simulateOptions{}
+	c := &cobra.Command{
+		Use:   "simulate",
+		Short: "Play failures and growth on a large cluster, without one",
+		Long: `Build the placement of a cluster in memory, then lose a disk, a node, a rack and a zone,
+add nodes, drain one, and carry out every move. It reports balance, what moves
+against the least that could, how long rebuilding takes within the bandwidth
+limits, and how likely failures that come together lose data; and it fails if a rule
+of placement breaks. It needs no cluster and touches none.`,
+		Example: "  cairn simulate --nodes 300\n  cairn simulate --nodes 1000 --disks 12 --svg fill.svg",
+		Args:    cobra.NoArgs,
+		RunE:    func(*cobra.Command, []string) error { return runSimulate(g, o) },
+	}
+	f := c.Flags()
+	f.IntVar(&o.nodes, "nodes", d.Nodes, "nodes in all")
+	f.IntVar(&o.zones, "zones", d.Zones, "zones")
+	f.IntVar(&o.disks, "disks", d.Disks, "disks a node")
+	f.IntVar(&o.rack, "rack", d.Rack, "nodes a rack")
+	f.StringVar(&o.svg, "svg", "", "write a picture of how full each disk is after each event to this file")
+	f.Float64Var(&o.diskTB, "disk-tb", float64(d.DiskBytes)/1e12, "size of a disk in TB")
+	f.Float64Var(&o.fill, "fill", d.Fill, "share of the capacity in use")
+	f.Float64Var(&o.diskSpeed, "disk-mbps", d.Caps.DiskBytes/1e6, "MB/s of a disk that background work may use")
+	f.Float64Var(&o.nodeSpeed, "node-mbps", d.Caps.NodeBytes/1e6, "MB/s of a node that background work may use")
+	f.Uint64Var(&o.seed, "seed", 1, "picks what the failures hit")
+	return c
+}
+
+// maxSimulated bounds the disks: some minutes and some GiB.
+const maxSimulated = 40_000
+
+func (o simulateOptions) config() (simulator.Config, error) {
+	cfg := simulator.Default()
+	if o.zones < 1 || o.nodes < o.zones || o.rack < 1 || o.disks < 1 || o.nodes > maxSimulated/o.disks {
+		return cfg, &store.Error{
+			Op: "simulate", Kind: store.KindInvalid, Resource: fmt.Sprintf("%d nodes of %d disks in %d zones", o.nodes, o.disks, o.zones),
+			Hint: fmt.Sprintf("every zone and rack needs a node, every node a disk; at most %d disks in all", maxSimulated),
+		}
+	}
+	if o.diskTB <= 0 || o.fill <= 0 || o.fill > 1 || o.diskSpeed <= 0 || o.nodeSpeed <= 0 {
+		return cfg, usagef("--disk-tb, --disk-mbps and --node-mbps must be above 0, --fill above 0 and at most 1")
+	}
+	cfg.Zones, cfg.Nodes, cfg.Disks, cfg.Rack = o.zones, o.nodes, o.disks, o.rack
+	cfg.DiskBytes, cfg.Fill, cfg.Seed = int64(o.diskTB*1e12), o.fill, o.seed
+	cfg.Caps = simulator.Caps{DiskBytes: o.diskSpeed * 1e6, NodeBytes: o.nodeSpeed * 1e6}
+	return cfg, nil
+}
+
+func runSimulate(g *global, o simulateOptions) error {
+	cfg, err := o.config()
+	if err != nil {
+		return err
+	}
+	if !g.json {
+		return simulate(g.out, cfg, o.svg)
+	}
+	began := time.Now()
+	var b textBuffer
+	if err := simulate(&b, cfg, o.svg); err != nil {
+		return err
+	}
+	return writeJSON(g.out, simulation{
+		Nodes: o.nodes, Zones: o.zones, Disks: o.disks, Seed: o.seed, Seconds: time.Since(began).Seconds(),
+		Report: strings.Split(strings.TrimRight(b.String(), "\n"), "\n"),
+	})
+}
+
+// simulate prints the report and writes the picture, unless its path is empty.
+func simulate(w io.Writer, cfg simulator.Config, picture string) error {
+	fills, err := simulator.Run(w, cfg)
+	if err != nil || picture == "" {
+		return err
+	}
+	f, err := os.Create(picture)
+	if err != nil {
+		return fmt.Errorf("write the picture: %w", err)
+	}
+	return errors.Join(simulator.WriteSVG(f, fills), f.Close())
+}

@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+// targetAccount is the flag --account of the commands about targets.
+type targetAccount string
+
+func (u targetAccount) path(rest string) string {
+	return "/v1/targets" + rest + "?account=" + url.QueryEscape(string(u))
+}
+
+func newTargetCommand(g *global) *cobra.Command {
+	c := group("target", "Manage where S3 sends events and replicas")
+	c.Example = "  cairn target add thumbnails webhook https://example.com/s3-events && cairn target test thumbnails"
+	account := new(targetAccount)
+	accountFlag(c.PersistentFlags(), (*string)(account), "whose buckets may use the target (default root; for list, everybody)")
+	c.AddCommand(newTargetAddCommand(g, account), newTargetListCommand(g, account), newTargetTestCommand(g, account), newTargetRemoveCommand(g, account))
+	return c
+}
+
+func newTargetAddCommand(g *global, account *targetAccount) *cobra.Command {
+	var secrets, ca string
+	var req admin.TargetRequest
+	c := &cobra.Command{
+		Use: "add NAME KIND [URL]", Short: "Add a target",
+		Long: `Add a target. The kinds, their URLs and the secrets that they may have:
+
+  webhook      https://HOST/PATH                                token, hmac_key, user, password
+  sqs          https://HOST/ACCOUNT/QUEUE[?region=]             access_key, secret_key, session_token
+  sns          https://HOST?topic=ARN[&region=]                 access_key, secret_key, session_token
+  eventbridge  https://HOST[?bus=&source=&region=]              access_key, secret_key, session_token
+  kafka        kafka[s]://HOST/TOPIC[?brokers=&sasl=]           user, password
+  nats         nats[s]://HOST/SUBJECT[?jetstream=true]          user, password, token
+  amqp         amqp[s]://HOST[/VHOST]?routing_key=[&exchange=]  user, password
+  redis        redis[s]://HOST[/DB]?key=[&type=stream|list]     user, password
+  mqtt         mqtt[s]://HOST/TOPIC                             user, password
+  s3           https://HOST[?region=]                           access_key, secret_key, session_token
+
+Secrets are lines of NAME=VALUE in a file. A URL that is itself secret goes there too, as
+url=. An address that is not public must be allowed by the setting egress_allow.`,
+		Example: `  cairn target add thumbnails webhook https://example.com/s3-events
+  cairn target add orders kafka kafkas://kafka.example.com/orders --secrets kafka.secrets --account alice`,
+		Args: cobra.RangeArgs(2, 3),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Name, req.Kind, req.URL = args[0], targets.Kind(args[1]), strings.Join(args[2:], "")
+			if err := readTargetFiles(&req.Spec, g.in, secrets, ca); err != nil {
+				return err
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var t admin.Target
+			if err := api.post(c.Context(), account.path(""), &req, &t); err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, t)
+			}
+			_, err = fmt.Fprintf(g.out, "%s of %s: %s at %s\n", t.Name, t.Account, t.Kind, t.Address)
+			return err
+		},
+	}
+	c.Flags().StringVar(&secrets, "secrets", "", "the file with the secrets; - is standard input")
+	c.Flags().StringVar(&ca, "ca", "", "a PEM file with the authorities to trust instead of the system's")
+	c.Flags().BoolVar(&req.Replace, "replace", false, "replace a target of that name; what waits for it is kept")
+	return c
+}
+
+// maxSecrets bounds a file of secrets, in bytes.
+const maxSecrets = 16 << 10
+
+// readTargetFiles completes a spec from the files that are named.
+func readTargetFiles(s *targets.Spec, stdin io.Reader, secrets, ca string) (err error) {
+	var b []byte
+	if ca != "" {
+		if b, err = os.ReadFile(ca); err != nil {
+			return usageError{err}
+		}
+		s.CA = string(b)
+	}
+	switch secrets {
+	case "":
+		return nil
+	case "-":
+		b, err = io.ReadAll(io.LimitReader(stdin, maxSecrets+1))
+	default:
+		b, err = os.ReadFile(secrets)
+	}
+	if err != nil {
+		return usageError{err}
+	}
+	if len(b) > maxSecrets {
+		return usagef("the secrets have more than %d bytes; is it the right file?", maxSecrets)
+	}
+	return parseSecrets(s, string(b))
+}
+
+func parseSecrets(s *targets.Spec, text string) error {
+	s.Secrets = map[string]string{}
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		name, value, ok := strings.Cut(line, "=")
+		switch name, value = strings.TrimSpace(name), strings.TrimSpace(value); {
+		case !ok:
+			return usagef("line %d of the secrets is not NAME=VALUE", i+1)
+		case name != "url":
+			s.Secrets[name] = value
+		case s.URL != "":
+			return usagef("the URL is given twice")
+		default:
+			s.URL = value
+		}
+	}
+	return nil
+}
+
+func newTargetListCommand(g *global, account *targetAccount) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List targets, without their secrets", Example: "  cairn target list", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return list(g, c, account.path(""), "TARGET\tACCOUNT\tKIND\tADDRESS\tSECRETS", func(t *admin.Target) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%s\t%s", t.Name, orDash(t.Account), t.Kind, t.Address, orDash(strings.Join(t.Secrets, " ")))
+			})
+		},
+	}
+}
+
+func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {
+	return &cobra.Command{
+		Use: "test NAME", Short: "Try a target from the node that is asked",
+		Long:    "Try a target from the node that is asked. One for events is sent an s3:TestEvent.",
+		Example: "  cairn target test thumbnails", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return g.act(c, account.path("/"+url.PathEscape(args[0])+"/test"), args[0]+" works")
+		},
+	}
+}
+
+func newTargetRemoveCommand(g *global, account *targetAccount) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME", Short: "Remove a target",
+		Long:    "Remove a target. For buckets that still name it, it is like one that does not answer.",
+		Example: "  cairn target remove thumbnails", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			var ok admin.OK
+			if err := api.delete(c.Context(), account.path("/"+url.PathEscape(args[0])), &ok); err != nil || !g.json {
+				return err
+			}
+			return writeJSON(g.out, ok)
+		},
+	}
+}

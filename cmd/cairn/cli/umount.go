@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/fileapi/fusefs"
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newUmountCommand(g *global) *cobra.Command {
+	force := false
+	c := &cobra.Command{
+		Use: "umount DIR", Short: "Unmount a shared filesystem",
+		Long: `Unmount a shared filesystem. The command returns when all that was written is kept by
+the cluster and the mount's process has ended. While files are in use it is refused,
+and says by whom; with --force the directory is free at once, and who uses files may
+go on: the process ends behind the last of them.
+
+If the mount has lost changes without failing the calls that made them, as one with
+--write-behind can, the command unmounts, says so and exits with 1. If buffered changes
+cannot be committed within 30 seconds, it fails and leaves the filesystem mounted.`,
+		Example: "  cairn umount /srv/projects", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			m, err := fusefs.Find(args[0])
+			if err != nil {
+				return err
+			}
+			defer m.Close()
+			var lost error
+			if force {
+				lost = m.Lost(c.Context())
+			} else if lost, err = m.Drain(c.Context()); err != nil {
+				return err
+			}
+			if err := m.Unmount(force); err != nil {
+				return err
+			}
+			if !force {
+				if err := m.Wait(c.Context()); err != nil {
+					return err
+				}
+			}
+			if lost != nil {
+				return fmt.Errorf("%s is unmounted, but %v", m.Dir, lost) // not wrapped: the exit code is 1 whatever the cause
+			}
+			if g.json {
+				return writeJSON(g.out, admin.OK{OK: true})
+			}
+			_, err = fmt.Fprintf(g.out, "unmounted %s from %s\n", m.Source, m.Dir)
+			return err
+		},
+	}
+	c.Flags().BoolVar(&force, "force", false, "free the directory also while files are in use")
+	return c
+}

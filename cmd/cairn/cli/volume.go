@@ -1,0 +1,176 @@
+package cli
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newVolumeCommand(g *global) *cobra.Command {
+	c := group("volume", "Make, list, change and snapshot block volumes")
+	c.Example = "  cairn volume create db --size 10GiB && cairn volume attach db"
+	c.AddCommand(
+		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
+		newVolumeResizeCommand(g), newVolumeModifyCommand(g), newVolumeCloneCommand(g),
+		newVolumeSnapshotCommand(g), newVolumeSnapshotsCommand(g), newScheduleCommand(g),
+		newVolumeReserveCommand(g), newVolumeDisconnectCommand(g), newVolumeDeleteCommand(g), newVolumeRestoreCommand(g), newRetentionCommand(g),
+		newVolumeExportCommand(g), newVolumeImportCommand(g), newExportsCommand(g),
+	)
+	return c
+}
+
+// volumeFlags are the flags of what a volume can be.
+type volumeFlags struct {
+	admin.VolumeRequest
+	size string
+	tags []string
+}
+
+func (f *volumeFlags) performance(c *cobra.Command) {
+	c.Flags().StringVar(&f.Type, "type", "", "gp3, gp2, io2, io1, st1, sc1 or standard (default gp3)")
+	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "I/O operations a second, for gp3, io1 and io2")
+	c.Flags().Uint32Var(&f.Throughput, "throughput", 0, "MiB a second, for gp3")
+}
+
+func (f *volumeFlags) encryption(c *cobra.Command) {
+	c.Flags().BoolVar(&f.Encrypted, "encrypted", false, "encrypt it at rest")
+	c.Flags().StringVar(&f.Key, "key", "", "the key's alias or id (default: that of the source, or alias/aws/ebs)")
+}
+
+// complete reads size and tags.
+func (f *volumeFlags) complete() (err error) {
+	if f.SizeGiB, err = parseSize(f.size); err != nil {
+		return err
+	}
+	f.Tags, err = parseTags(f.tags)
+	return err
+}
+
+// parseSize reads a size in GiB or TiB: "10GiB", "10G", "10", "2TiB".
+func parseSize(s string) (uint32, error) {
+	if s == "" {
+		return 0, nil
+	}
+	digits, factor := strings.TrimSuffix(strings.TrimSuffix(s, "iB"), "i"), uint64(1)
+	if d, ok := strings.CutSuffix(digits, "T"); ok {
+		digits, factor = d, 1024
+	} else {
+		digits = strings.TrimSuffix(digits, "G")
+	}
+	n, err := strconv.ParseUint(digits, 10, 22)
+	if err != nil || n == 0 {
+		return 0, usagef("%q is not a size; write GiB or TiB, as in 10GiB", s)
+	}
+	return uint32(n * factor), nil
+}
+
+func parseTags(pairs []string) (map[string]string, error) {
+	var tags map[string]string
+	for _, p := range pairs {
+		k, v, ok := strings.Cut(p, "=")
+		if !ok || k == "" {
+			return nil, usagef("%q is not a tag; write KEY=VALUE", p)
+		}
+		if tags == nil {
+			tags = map[string]string{}
+		}
+		tags[k] = v
+	}
+	return tags, nil
+}
+
+func volumePath(nameOrID string) string { return "/v1/volumes/" + url.PathEscape(nameOrID) }
+
+func newVolumeCreateCommand(g *global) *cobra.Command {
+	var f volumeFlags
+	c := &cobra.Command{
+		Use: "create NAME --size SIZE", Short: "Make a volume",
+		Long: `Make a volume, empty or with --from of a snapshot or of another volume as it is
+now. It shares their data and can be read at once; its size is theirs unless a
+larger one is given.`,
+		Example: "  cairn volume create db --size 10GiB --type gp3 --iops 4000 --tag team=web\n  cairn volume create test --from db",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			f.Name = args[0]
+			return g.createVolume(c, &f)
+		},
+	}
+	c.Flags().StringVar(&f.size, "size", "", "size, as 10GiB or 2TiB")
+	c.Flags().StringVar(&f.From, "from", "", "a snapshot's id, or a volume's name or id")
+	c.Flags().StringArrayVar(&f.tags, "tag", nil, "a tag, KEY=VALUE; may be given again")
+	f.encryption(c)
+	c.Flags().BoolVar(&f.NewDataKey, "new-data-key", false, "copy what is encrypted under a data key of its own, instead of sharing it")
+	f.performance(c)
+	return c
+}
+
+func (g *global) createVolume(c *cobra.Command, f *volumeFlags) error {
+	if err := f.complete(); err != nil {
+		return err
+	}
+	if f.SizeGiB == 0 && f.From == "" {
+		return usagef("an empty volume needs a size (see `%s --help`)", c.CommandPath())
+	}
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	var v admin.Volume
+	if err := api.post(c.Context(), "/v1/volumes", &f.VolumeRequest, &v); err != nil {
+		return err
+	}
+	if g.json {
+		return writeJSON(g.out, v)
+	}
+	if v.State == "creating" {
+		_, err = fmt.Fprintf(g.out, "creating %s (%s), %d GiB: its data is copied; `cairn volume show %s` says how far that is\n", v.Name, v.ID, v.SizeGiB, v.Name)
+		return err
+	}
+	_, err = fmt.Fprintf(g.out, "created %s (%s), %d GiB; use it with `cairn volume attach %s`\n", v.Name, v.ID, v.SizeGiB, v.Name)
+	return err
+}
+
+func newVolumeCloneCommand(g *global) *cobra.Command {
+	var f volumeFlags
+	c := &cobra.Command{
+		Use: "clone SOURCE NAME", Short: "Make a volume of a snapshot, or of a volume as it is now",
+		Long:    "Make a volume of a snapshot, or of a volume as it is now: `create NAME --from SOURCE`.",
+		Example: "  cairn volume clone db test", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			f.From, f.Name = args[0], args[1]
+			return g.createVolume(c, &f)
+		},
+	}
+	return c
+}
+
+func newVolumeListCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List volumes", Example: "  cairn volume list --json", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return list(g, c, "/v1/volumes", "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT", func(v *admin.Volume) string {
+				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.Data)), v.Type, progress(v.State, v.Progress), v.Account)
+			})
+		},
+	}
+}
+
+// progress adds to a state how much is copied, if something is.
+func progress(state string, percent int) string {
+	if percent == 0 {
+		return state
+	}
+	return fmt.Sprintf("%s %d%%", state, percent)
+}
+
+func orDash(s string) string {
+	if s == "" {
+		return "-"
+	}
+	return s
+}

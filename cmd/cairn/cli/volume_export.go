@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/blockapi/transfer"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/store"
+)
+
+func newVolumeExportCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	plain := false
+	c := &cobra.Command{
+		Use: "export VOLUME@SNAPSHOT s3://BUCKET/PREFIX", Short: "Copy a snapshot to any S3 store",
+		Long: `Copy a snapshot to any S3 store. Of a volume that was exported there before, only
+what has changed is read and sent; an export that was broken off goes on when the
+command is run again. Credentials are those of AWS's tools: AWS_ACCESS_KEY_ID,
+AWS_SECRET_ACCESS_KEY, AWS_PROFILE, ~/.aws.
+
+With --key-file the store gets sealed data only. Make a key with
+"openssl rand -hex 32 > FILE": without it nobody can read the export.`,
+		Example: "  cairn volume export db@$(cairn volume snapshot db) s3://backups/cairn --key-file backup.key", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			volume, id, ok := strings.Cut(args[0], "@")
+			if !ok || !strings.HasPrefix(id, "snap-") {
+				return usagef("%q names no snapshot; write VOLUME@SNAPSHOT, as `cairn volume snapshots` lists them", args[0])
+			}
+			archive, more, err := f.open(c.Context(), args[1])
+			if err != nil {
+				return err
+			}
+			if more != "" {
+				return usagef("the name of a snapshot is its own: leave %s out", more)
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			src := &source{chunks: newChunks(api, id)}
+			snap, err := src.find(c.Context(), volume)
+			if err != nil {
+				return err
+			}
+			if snap.Encrypted && f.key == nil && !plain {
+				return usagef("%s is encrypted: seal its data with --key-file, or let the store have it as plain text with --plain", volume)
+			}
+			return g.export(c.Context(), archive, snap, src)
+		},
+	}
+	f.add(c)
+	c.Flags().BoolVar(&plain, "plain", false, "send the data of an encrypted volume as plain text")
+	return c
+}
+
+// exportResult is what is told of an export.
+type exportResult struct {
+	transfer.Snapshot
+	Read int64 `json:"read_bytes"`
+	Sent int64 `json:"sent_bytes"`
+}
+
+func (g *global) export(ctx context.Context, archive *transfer.Archive, snap *transfer.Snapshot, src *source) error {
+	var p transfer.Progress
+	stop := follow(g.err, "export "+snap.ID, snap.SizeGiB, &p)
+	err := archive.Export(ctx, *snap, src, &p)
+	stop()
+	if err != nil {
+		return err
+	}
+	if g.json {
+		return writeJSON(g.out, exportResult{*snap, p.Read.Load(), p.Sent.Load()})
+	}
+	_, err = fmt.Fprintf(g.out, "exported %s of %s: %s read, %s sent\n", snap.ID, cmp.Or(snap.Name, snap.Volume), size(uint64(p.Read.Load())), size(uint64(p.Sent.Load())))
+	return err
+}
+
+// find returns the snapshot, which must be one of a volume.
+func (s *source) find(ctx context.Context, volume string) (*transfer.Snapshot, error) {
+	if err := s.api.get(ctx, "/v1/snapshots", &s.snapshots); err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(s.snapshots, func(x admin.Snapshot) bool { return x.ID == s.id && (x.Name == volume || x.Volume == volume) })
+	if i < 0 {
+		return nil, &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: volume + "@" + s.id, Hint: "see `cairn volume snapshots`"}
+	}
+	if x := &s.snapshots[i]; x.State != "completed" {
+		return nil, &store.Error{Op: "export snapshot", Kind: store.KindConflict, Resource: s.id, Err: fmt.Errorf("it is %s", x.State), Hint: "a pending one can be exported in a moment"}
+	}
+	return exported(&s.snapshots[i]), nil
+}
+
+// exported is how an archive describes a snapshot.
+func exported(s *admin.Snapshot) *transfer.Snapshot {
+	return &transfer.Snapshot{
+		ID: s.ID, Volume: s.Volume, Name: s.Name, Taken: s.Created, SizeGiB: s.SizeGiB, Encrypted: s.Key != "", Description: s.Description,
+	}
+}

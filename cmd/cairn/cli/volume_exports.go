@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/blockapi/transfer"
+)
+
+func newExportsCommand(g *global) *cobra.Command {
+	c := group("exports", "List, verify and delete the snapshots in an S3 store")
+	c.Example = "  cairn volume exports list s3://backups/cairn"
+	c.AddCommand(newExportsListCommand(g), newExportsVerifyCommand(g), newExportsDeleteCommand(g), newExportsCleanCommand(g))
+	return c
+}
+
+func newExportsListCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	c := &cobra.Command{
+		Use: "list s3://BUCKET/PREFIX", Short: "List the snapshots in an S3 store", Args: cobra.ExactArgs(1),
+		Example: "  cairn volume exports list s3://backups/cairn --key-file backup.key",
+		RunE: func(c *cobra.Command, args []string) error {
+			archive, _, err := f.open(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			all, err := archive.List(c.Context())
+			if err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, all)
+			}
+			printTable(g.out, func(w *tabwriter.Writer) {
+				fmt.Fprintln(w, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION")
+				for _, x := range all {
+					fmt.Fprintf(w, "%s\t%s\t%s\t%d GiB\t%s\t%s\t%s\n", x.Export, cmp.Or(x.Name, x.Volume), x.Taken.Format(time.RFC3339), x.SizeGiB, size(uint64(x.Data)), x.State, x.Description)
+				}
+			})
+			return nil
+		},
+	}
+	f.add(c)
+	return c
+}
+
+// nowhere is a target of which only the checks are wanted.
+type nowhere struct{}
+
+func (nowhere) Has(int) bool                             { return false }
+func (nowhere) Write(context.Context, int, []byte) error { return nil }
+
+func newExportsVerifyCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	c := &cobra.Command{
+		Use: "verify s3://BUCKET/PREFIX[/SNAPSHOT]", Short: "Read all data of a snapshot in an S3 store and check it", Args: cobra.ExactArgs(1),
+		Example: "  cairn volume exports verify s3://backups/cairn --key-file backup.key",
+		RunE: func(c *cobra.Command, args []string) error {
+			archive, snapshot, err := f.open(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			x, err := archive.Find(c.Context(), snapshot)
+			if err != nil {
+				return err
+			}
+			var p transfer.Progress
+			stop := follow(g.err, "verify "+x.ID, x.SizeGiB, &p)
+			err = archive.Import(c.Context(), x, nowhere{}, &p)
+			stop()
+			if err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, x)
+			}
+			_, err = fmt.Fprintf(g.out, "%s is complete and undamaged\n", x.Export)
+			return err
+		},
+	}
+	f.add(c)
+	return c
+}
+
+func newExportsDeleteCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	c := &cobra.Command{
+		Use: "delete s3://BUCKET/PREFIX/SNAPSHOT", Short: "Delete a snapshot in an S3 store",
+		Long: `Delete a snapshot in an S3 store, and then the data that no other one there needs, as
+"cairn volume exports clean" does.`,
+		Example: "  cairn volume exports delete s3://backups/cairn/snap-00000000100000001", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			archive, snapshot, err := f.open(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if snapshot == "" {
+				return usagef("%s names no snapshot; see `cairn volume exports list`", args[0])
+			}
+			if err := archive.Delete(c.Context(), snapshot); err != nil {
+				return err
+			}
+			return g.clean(c.Context(), archive)
+		},
+	}
+	f.add(c)
+	return c
+}
+
+func newExportsCleanCommand(g *global) *cobra.Command {
+	var f archiveFlags
+	c := &cobra.Command{
+		Use: "clean s3://BUCKET/PREFIX", Short: "Delete the data in an S3 store that no snapshot there needs",
+		Long: `Delete the data in an S3 store that no snapshot there needs: what exports that were
+broken off have left, and what was too young when its snapshot was deleted. Data of
+the last two days stays, as an export that runs may need it.`,
+		Example: "  cairn volume exports clean s3://backups/cairn", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			archive, snapshot, err := f.open(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if snapshot != "" {
+				return usagef("leave %s out: all is looked through", snapshot)
+			}
+			return g.clean(c.Context(), archive)
+		},
+	}
+	f.add(c)
+	return c
+}
+
+func (g *global) clean(ctx context.Context, archive *transfer.Archive) error {
+	done, err := archive.Clean(ctx)
+	if err != nil {
+		return err
+	}
+	if g.json {
+		return writeJSON(g.out, done)
+	}
+	_, err = fmt.Fprintf(g.out, "deleted %d objects, %s\n", done.Objects, size(uint64(done.Bytes)))
+	return err
+}

@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/blockapi/transfer"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/store"
+)
+
+func newVolumeImportCommand(g *global) *cobra.Command {
+	var at archiveFlags
+	var f volumeFlags
+	c := &cobra.Command{
+		Use: "import s3://BUCKET/PREFIX[/SNAPSHOT] NAME", Short: "Make a volume of a snapshot in an S3 store",
+		Long: `Make a volume of a snapshot that "cairn volume export" has copied to an S3 store, from
+this cluster or another one. Without a SNAPSHOT it is the newest, if all there are of
+one volume. The volume is there when all its data is; an import that was broken off
+goes on when the command is run again within three days.
+
+What was encrypted is encrypted again, with the default key or --key.`,
+		Example: "  cairn volume import s3://backups/cairn db --key-file backup.key", Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			archive, snapshot, err := at.open(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			f.Name = args[1]
+			if err := api.get(c.Context(), volumePath(f.Name), nil); !store.Is(err, store.KindNotFound) {
+				if err == nil {
+					err = &store.Error{Op: "import volume", Kind: store.KindExists, Resource: f.Name, Hint: "choose another name"}
+				}
+				return err
+			}
+			x, err := archive.Find(c.Context(), snapshot)
+			if err != nil {
+				return err
+			}
+			return g.importVolume(c, api, archive, x, &f)
+		},
+	}
+	at.add(c)
+	f.encryption(c)
+	f.performance(c)
+	return c
+}
+
+// importVolume copies a snapshot, makes the volume of the copy, and drops that.
+func (g *global) importVolume(c *cobra.Command, api *client, archive *transfer.Archive, x *transfer.Entry, f *volumeFlags) error {
+	ctx := c.Context()
+	f.Encrypted = f.Encrypted || x.Encrypted
+	upload := admin.SnapshotUpload{SizeGiB: x.SizeGiB, Encrypted: f.Encrypted, Key: f.Key}
+	upload.Description = "import of " + x.Export
+	// The same import finds what it has done already.
+	upload.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "import %q %q %v %q", x.Export, f.Name, f.Encrypted, f.Key)))
+	var made admin.Snapshot
+	if err := api.post(ctx, "/v1/snapshots", &upload, &made); err != nil {
+		return err
+	}
+	if made.State != "completed" {
+		if err := g.fill(ctx, &target{chunks: newChunks(api, made.ID)}, archive, x); err != nil {
+			return err
+		}
+	}
+	f.From, f.Encrypted, f.Key = made.ID, false, "" // it is as the snapshot
+	if err := g.createVolume(c, f); err != nil {
+		return err
+	}
+	return api.delete(ctx, snapshotPath(made.ID), nil)
+}
+
+// fill copies what is missing, and completes the snapshot.
+func (g *global) fill(ctx context.Context, t *target, archive *transfer.Archive, x *transfer.Entry) error {
+	if err := t.resume(ctx); err != nil {
+		return err
+	}
+	var p transfer.Progress
+	stop := follow(g.err, "import "+x.ID, x.SizeGiB, &p)
+	err := archive.Import(ctx, x, t, &p)
+	stop()
+	if err != nil {
+		return err
+	}
+	return t.api.post(ctx, fmt.Sprintf("%s/complete?blocks=%d", snapshotPath(t.id), t.blocks.Load()), nil, nil)
+}

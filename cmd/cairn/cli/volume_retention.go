@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+func newRetentionCommand(g *global) *cobra.Command {
+	c := group("retention", "Have what is deleted stay in the recycle bin")
+	c.Example = "  cairn volume retention add important --tag important=yes --days 30"
+	c.AddCommand(newRetentionAddCommand(g), newRetentionListCommand(g), newRetentionRemoveCommand(g))
+	return c
+}
+
+func newRetentionAddCommand(g *global) *cobra.Command {
+	var x admin.Retention
+	var tag string
+	c := &cobra.Command{
+		Use: "add NAME --days N", Short: "Keep volumes and snapshots that are deleted for some days",
+		Long: `Keep volumes and snapshots that are deleted from now on in the recycle bin for some
+days, from which "cairn volume restore" takes them: those with a tag, or all. Of several
+rules that hold, and --keep of "cairn volume delete", the longest counts.`,
+		Example: "  cairn volume retention add important --tag important=yes --days 30", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if tag != "" {
+				var ok bool
+				if x.TagKey, x.TagValue, ok = strings.Cut(tag, "="); !ok {
+					return usagef("--tag %q is not KEY=VALUE", tag)
+				}
+			}
+			x.Name = args[0]
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			if err := api.post(c.Context(), "/v1/retentions", &x, nil); err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, x)
+			}
+			_, err = fmt.Fprintf(g.out, "added retention %s\n", x.Name)
+			return err
+		},
+	}
+	c.Flags().StringVar(&tag, "tag", "", "the tag of what is kept, KEY=VALUE (default: all)")
+	c.Flags().Uint32Var(&x.Days, "days", 0, "how long, 1 to 3650")
+	return c
+}
+
+func newRetentionListCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List the rules", Example: "  cairn volume retention list", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return list(g, c, "/v1/retentions", "RETENTION\tOF\tDAYS", func(x *admin.Retention) string {
+				of := "all"
+				if x.TagKey != "" {
+					of = x.TagKey + "=" + x.TagValue
+				}
+				return fmt.Sprintf("%s\t%s\t%d", x.Name, of, x.Days)
+			})
+		},
+	}
+}
+
+func newRetentionRemoveCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME", Short: "End a rule; what is in the recycle bin stays for its time", Example: "  cairn volume retention remove important", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return g.remove(c, "/v1/retentions/"+url.PathEscape(args[0]), "retention "+args[0])
+		},
+	}
+}

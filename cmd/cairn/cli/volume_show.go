@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/server/admin"
+)
+
+// getVolume asks for one volume.
+func (g *global) getVolume(c *cobra.Command, name string) (v admin.Volume, err error) {
+	api, err := g.client()
+	if err != nil {
+		return v, err
+	}
+	return v, api.get(c.Context(), volumePath(name), &v)
+}
+
+func newVolumeShowCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "show VOLUME", Short: "Show a volume, by its name or id", Example: "  cairn volume show db", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			v, err := g.getVolume(c, args[0])
+			if err != nil {
+				return err
+			}
+			if g.json {
+				return writeJSON(g.out, v)
+			}
+			printTable(g.out, func(w *tabwriter.Writer) {
+				for _, row := range volumeRows(&v) {
+					if row[1] != "" {
+						fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
+					}
+				}
+			})
+			return nil
+		},
+	}
+}
+
+func volumeRows(v *admin.Volume) [][2]string {
+	rows := [][2]string{
+		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
+		{"size", fmt.Sprintf("%d GiB, %s of data; %s kept with %d snapshots", v.SizeGiB, size(uint64(v.Data)), size(uint64(v.Stored)), v.Snapshots)},
+		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.Throughput)},
+		{"made of", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
+	}
+	if v.Impaired {
+		rows = append(rows, [2]string{"impaired", "its last writes may be lost; check it, then run `aws ec2 enable-volume-io --volume-id " + v.ID + "`"})
+	}
+	if v.Until != nil {
+		rows = append(rows, [2]string{"kept until", v.Until.Format(time.RFC3339)})
+	}
+	for _, x := range v.Clients {
+		who := x.Address
+		if !strings.HasPrefix(who, x.Host) {
+			who = x.Host + " at " + who
+		}
+		if x.User != "" {
+			who += " as " + x.User
+		}
+		rows = append(rows, [2]string{"used by", fmt.Sprintf("%s through %s, since %s", who, x.Node, x.Since.Format(time.RFC3339))})
+	}
+	for _, a := range v.Attachments {
+		rows = append(rows, [2]string{"attached to", plain(a.Host + " as " + a.Device)})
+	}
+	var tags []string
+	for k, value := range v.Tags {
+		tags = append(tags, plain(k+"="+value))
+	}
+	slices.Sort(tags)
+	return append(rows, [2]string{"tags", strings.Join(tags, " ")})
+}

@@ -1,0 +1,206 @@
+package s3api
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/cairn-storage/cairn/objectapi/authz"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	// maxDeletes is how many keys one DeleteObjects may name.
+	maxDeletes = 1000
+	// deleting is how many of them are deleted at a time.
+	deleting = 16
+)
+
+// deleteObject answers DeleteObject.
+func (q *request) deleteObject() (err error) {
+	e := &toDelete{key: q.key}
+	if e.Of, err = q.version(); err != nil {
+		return err
+	}
+	if e.Cond, err = deleteCondition(q.header("If-Match"), q.header("X-Amz-If-Match-Size"), q.header("X-Amz-If-Match-Last-Modified-Time")); err != nil {
+		return err
+	}
+	e.Bypass = q.bypassesGovernance(q.subject())
+	if e.byID() {
+		if err := q.guardVersions(); err != nil {
+			return err
+		}
+	}
+	if q.deleteEntry(e); e.err != nil {
+		return e.err
+	}
+	if e.done.Marker {
+		q.set(markerHeader, "true")
+		q.set(versionHeader, e.done.Version.String())
+	} else if e.byID() {
+		q.set(versionHeader, e.Of.String())
+	}
+	return q.reply(http.StatusNoContent)
+}
+
+// deleteCondition makes the condition of a delete of its printed forms; empty
+// ones do not count.
+func deleteCondition(etag, size, modified string) (c machine.Cond, err error) {
+	c.ETag = bareETag(etag)
+	if size != "" {
+		n, err := strconv.ParseInt(size, 10, 64)
+		if err != nil || n < 0 {
+			return c, invalidArgument("x-amz-if-match-size", size, "The size must be a number")
+		}
+		c.Size = &n
+	}
+	if modified != "" {
+		t, err := parseTime(modified)
+		if err != nil {
+			return c, invalidArgument("x-amz-if-match-last-modified-time", modified, "The time is not valid")
+		}
+		at := store.TimeOf(t)
+		c.Modified = &at
+	}
+	return c, nil
+}
+
+// parseTime reads a time in the form of HTTP or of ISO 8601.
+func parseTime(s string) (time.Time, error) {
+	if t, err := http.ParseTime(s); err == nil {
+		return t, nil
+	}
+	return time.Parse(time.RFC3339, s)
+}
+
+// toDelete is what a request wants deleted, and what became of it.
+type toDelete struct {
+	key     string
+	version string // as it was sent
+	machine.Removal
+	done machine.Deleted
+	err  error
+}
+
+func (e toDelete) byID() bool { return e.Of != machine.Current }
+
+// deleteObjects answers DeleteObjects.
+func (q *request) deleteObjects() error {
+	doc, err := q.readDocument(true)
+	if err != nil {
+		return err
+	}
+	entries, quiet, err := q.parseDelete(doc)
+	if err != nil {
+		return err
+	}
+	for i := range entries {
+		q.authorizeDelete(&entries[i])
+	}
+	if slices.ContainsFunc(entries, toDelete.byID) {
+		if err := q.guardVersions(); err != nil {
+			return err
+		}
+	}
+	q.deleteAll(entries)
+	w := s3xml.NewWriter("DeleteResult")
+	for i := range entries {
+		e := &entries[i]
+		q.deleteElement(w, e, quiet)
+		q.touch(touch{q.b, "BATCH.DELETE.OBJECT", e.key, e.version, e.err})
+	}
+	return q.replyXML(w)
+}
+
+func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err error) {
+	root, err := s3xml.Parse(doc)
+	if err != nil || root.Name != "Delete" {
+		return nil, false, s3err.New(s3err.MalformedXML).Because(err)
+	}
+	for _, n := range root.Children {
+		if n.Name != "Object" {
+			continue
+		}
+		e := toDelete{version: n.Trimmed("VersionId")}
+		var ok bool
+		if e.key, ok = n.Value("Key"); !ok || len(entries) == maxDeletes {
+			return nil, false, s3err.New(s3err.MalformedXML)
+		}
+		e.Cond, e.err = deleteCondition(n.Trimmed("ETag"), n.Trimmed("Size"), n.Trimmed("LastModifiedTime"))
+		if e.version != "" && e.err == nil {
+			if e.Of, err = q.parseVersion(e.version); err != nil {
+				e.err = s3err.New(s3err.NoSuchVersion)
+			}
+		}
+		entries = append(entries, e)
+	}
+	if len(entries) == 0 {
+		return nil, false, s3err.New(s3err.MalformedXML)
+	}
+	return entries, root.Trimmed("Quiet") == "true", nil
+}
+
+// authorizeDelete decides about an entry as if it were a request of its own.
+func (q *request) authorizeDelete(e *toDelete) {
+	s := q.subjectAt(e.key, e.version)
+	if err := s.require(authz.DeleteObject); err != nil {
+		e.err = err
+	}
+	e.Bypass = q.bypassesGovernance(s)
+}
+
+// deleteAll deletes all entries that have no error yet.
+func (q *request) deleteAll(entries []toDelete) {
+	work := make(chan *toDelete)
+	var workers sync.WaitGroup
+	for range min(deleting, len(entries)) {
+		workers.Add(1)
+		go func() {
+			defer workers.Done()
+			for e := range work {
+				q.deleteEntry(e)
+			}
+		}()
+	}
+	for i := range entries {
+		if entries[i].err == nil {
+			work <- &entries[i]
+		}
+	}
+	close(work)
+	workers.Wait()
+}
+
+func (q *request) deleteEntry(e *toDelete) {
+	e.Owner = q.writer()
+	if e.done, e.err = q.objects.Delete(q.ctx(), q.ns, e.key, e.Removal); e.done.Drain {
+		q.g.drainLater(q.ns, e.key)
+	}
+}
+
+func (q *request) deleteElement(w *s3xml.Writer, e *toDelete, quiet bool) {
+	switch {
+	case e.err != nil:
+		s := toS3(e.err)
+		w.Open("Error")
+		w.Text("Key", e.key)
+		w.TextIf("VersionId", e.version)
+		w.Text("Code", string(s.Code))
+		w.Text("Message", s.Message)
+		w.Close()
+	case !quiet:
+		w.Open("Deleted")
+		w.Text("Key", e.key)
+		w.TextIf("VersionId", e.version)
+		if e.done.Marker {
+			w.Bool("DeleteMarker", true)
+			w.Text("DeleteMarkerVersionId", e.done.Version.String())
+		}
+		w.Close()
+	}
+}

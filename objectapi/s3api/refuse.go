@@ -1,0 +1,41 @@
+package s3api
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+)
+
+// maxHeaders bounds a request's headers, names and values, as S3 does.
+// Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/UsingMetadata.html
+const maxHeaders = 8 << 10
+
+func checkHeaderSize(h http.Header) error {
+	n := 0
+	for name, values := range h {
+		for _, v := range values {
+			n += len(name) + len(v)
+		}
+	}
+	if n > maxHeaders {
+		return s3err.New(s3err.RequestHeaderSectionTooLarge)
+	}
+	return nil
+}
+
+// refuseUnoffered refuses headers that ask, of whichever operation, for what the
+// gateway does not do: to ignore them would be to promise it.
+func refuseUnoffered(method string, h http.Header) error {
+	for name := range h {
+		switch {
+		case !strings.HasPrefix(name, "X-Amz-"):
+		case (method == get || method == head) && sse.OfWrites(name):
+			return sse.ErrNotApplicable
+		case name == "X-Amz-If-Match-Initiated-Time":
+			return notImplemented("The condition x-amz-if-match-initiated-time")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,274 @@
+package s3api
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/hex"
+	"errors"
+	"io"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/cairn-storage/cairn/objectapi/checksum"
+	"github.com/cairn-storage/cairn/objectapi/frame"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	// placing is how many blobs of one body are placed at a time.
+	placing = 4
+	// hashStep is how much is read before it is handed to the hashes.
+	hashStep = 256 << 10
+
+	unknownSize = -1
+)
+
+// stored is a body that is durable, and what was learned while it passed.
+type stored struct {
+	machine.Body
+	size int64
+	sums *checksum.Sums
+	tag  [md5.Size]byte // its MD5, or what must stand for that
+}
+
+// etag returns the body's entity tag without quotes.
+func (s *stored) etag() string { return hex.EncodeToString(s.tag[:]) }
+
+// writer places one body.
+type writer struct {
+	g    *Gateway
+	to   destination
+	part int
+	hash *checksum.Stream
+
+	group  *errgroup.Group
+	ctx    context.Context // of the group
+	placed []*placedRun    // one a blob, filled in when it is placed
+}
+
+type placedRun struct {
+	receipt store.Placed
+	frame   frame.Frame
+}
+
+// storeBody reads body to its end, which must come after exactly size bytes
+// (or after at most maxBody, if size is unknownSize), and makes it durable for
+// the request's object, sealed under q.sealing. It computes MD5 and algs on the
+// way. Without an error the result is complete; otherwise blobs that were placed
+// are orphans, which the engine collects.
+func (q *request) storeBody(body io.Reader, size int64, class store.Class, algs []checksum.Algorithm) (*stored, error) {
+	body, err := q.withinQuota(body, size)
+	if err != nil {
+		return nil, err
+	}
+	estimate := size
+	if size == unknownSize {
+		estimate = frame.Max
+	}
+	w := &writer{
+		g: q.g, part: max(q.part, 1), hash: q.g.hasher.Start(estimate, algs...),
+		to: destination{owner: q.objectOwner(), class: class, compress: class == store.ClassArchive && q.home == nil, key: q.sealing.Key},
+	}
+	defer w.hash.Close()
+	s, err := w.store(q.ctx(), body, size)
+	if err != nil {
+		return nil, err
+	}
+	s.tag = q.sealing.Tag(s.sums.MD5)
+	return s, nil
+}
+
+func (w *writer) store(ctx context.Context, body io.Reader, size int64) (*stored, error) {
+	if size != unknownSize && size <= machine.MaxInline {
+		return w.inline(body, int(size))
+	}
+	w.group, w.ctx = errgroup.WithContext(ctx)
+	w.group.SetLimit(placing)
+	total, err := w.read(body, size)
+	// A failure to place ends the reading too; it is the cause to report. A body
+	// that failed to be read has its own: its connection's end cancels ctx.
+	if perr := w.group.Wait(); err == nil || errors.Is(err, context.Canceled) {
+		err = perr
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &stored{Body: w.body(), size: total, sums: w.hash.Sum()}, nil
+}
+
+// measured reads the start of a body of unknown size: one that ends there has a
+// size, and fits its row. The body it returns is the whole of it.
+func measured(body io.Reader) (whole io.Reader, size int64, err error) {
+	start := make([]byte, machine.MaxInline+1)
+	n, err := fill(body, start)
+	whole = io.MultiReader(bytes.NewReader(start[:n]), body)
+	switch {
+	case err == io.EOF:
+		return whole, int64(n), nil
+	case err != nil:
+		return nil, 0, bodyError(err)
+	}
+	return whole, unknownSize, nil
+}
+
+// inline reads a body that its row will hold.
+func (w *writer) inline(body io.Reader, size int) (*stored, error) {
+	b := make([]byte, size, frame.SealedLen(size))
+	if _, err := fill(body, b); err != nil {
+		return nil, bodyError(shortBody(err))
+	}
+	if err := expectEOF(body); err != nil {
+		return nil, err
+	}
+	w.hash.Write(b, nil)
+	s := &stored{Body: machine.Body{Inline: b}, size: int64(size), sums: w.hash.Sum()}
+	if w.to.key != nil && size > 0 {
+		s.Frames = []frame.Frame{{Size: uint32(size)}}
+		s.Inline = w.to.key.Seal(b[:0], b, &s.Frames[0], frame.Place{Part: w.part, Last: true})
+	}
+	return s, nil
+}
+
+// read cuts body into blobs and starts placing them.
+func (w *writer) read(body io.Reader, size int64) (total int64, err error) {
+	p := &pace{Reader: body}
+	head := heads.Get().(*[headSize]byte)
+	defer heads.Put(head)
+	n, _ := fill(p, head[:]) // an error comes again behind these bytes
+	body = io.MultiReader(bytes.NewReader(head[:n]), p)
+	end := size
+	var ahead *bufio.Reader // tells whether a body of unknown size goes on
+	if size == unknownSize {
+		end, ahead = maxBody+1, bufio.NewReaderSize(body, 1)
+		body = ahead
+	}
+	for at := (frame.Place{Part: w.part}); !at.Last; at.Offset = total {
+		b, n, err := w.readRun(body, p.blobSize(end-total, len(w.placed)))
+		if err == nil && ahead != nil {
+			_, err = ahead.Peek(1)
+		}
+		total += int64(n)
+		at.Last = total == size || ahead != nil && err == io.EOF
+		switch {
+		case err != nil && !(at.Last && err == io.EOF):
+			b.done()
+			return total, bodyError(shortBody(err))
+		case total > maxBody:
+			b.done()
+			return total, s3err.New(s3err.EntityTooLarge)
+		}
+		w.place(b, n, at)
+	}
+	if ahead != nil {
+		return total, nil
+	}
+	return total, expectEOF(body)
+}
+
+// readRun fills one buffer, with which the caller must be done, also after an
+// error. io.EOF means that the body ended before the buffer was full.
+func (w *writer) readRun(body io.Reader, want int) (b *buffer, n int, err error) {
+	if err := w.g.uploads.take(w.ctx, want); err != nil {
+		return nil, 0, err
+	}
+	b = &buffer{g: w.g, b: w.g.store.Buffer(want)}
+	b.users.Store(1)
+	for n < want && err == nil {
+		var step int
+		step, err = fill(body, b.b[n:min(n+hashStep, want)])
+		if step > 0 {
+			b.users.Add(1)
+			w.hash.Write(b.b[n:n+step], b.done)
+			n += step
+		}
+		if err == nil {
+			err = w.ctx.Err()
+		}
+	}
+	return b, n, err
+}
+
+// place puts the first n bytes of b as the body's next blob, and is then done
+// with b. While it is written the hashes may wait for company; then they give
+// the buffer back soon.
+func (w *writer) place(b *buffer, n int, at frame.Place) {
+	p := new(placedRun)
+	w.placed = append(w.placed, p)
+	w.group.Go(func() (err error) {
+		defer b.done()
+		p.receipt, p.frame, err = w.g.putRun(w.ctx, &w.to, at, b.b[:n])
+		w.hash.Flush()
+		return err
+	})
+}
+
+// body returns what the blobs' puts gave, in their order.
+func (w *writer) body() (b machine.Body) {
+	for _, p := range w.placed {
+		b.Placed = append(b.Placed, p.receipt)
+		if w.to.framed() {
+			b.Frames = append(b.Frames, p.frame)
+		}
+	}
+	return b
+}
+
+// buffer is a blob's buffer with the number of those who still read it.
+type buffer struct {
+	g     *Gateway
+	b     []byte
+	users atomic.Int32
+}
+
+// done ends one user's reading; the last gives the buffer back.
+func (b *buffer) done() {
+	if b != nil && b.users.Add(-1) == 0 {
+		n := len(b.b)
+		b.g.store.FreeBuffer(b.b)
+		b.g.uploads.give(n)
+	}
+}
+
+// fill reads until p is full. Unlike io.ReadFull it gives the reader's own error:
+// the end of a body must not be taken for its being cut short, nor the reverse.
+func fill(r io.Reader, p []byte) (n int, err error) {
+	for n < len(p) && err == nil {
+		var m int
+		m, err = r.Read(p[n:])
+		n += m
+	}
+	if n == len(p) {
+		err = nil
+	}
+	return n, err
+}
+
+// shortBody turns a body's early end into the error of a body's early end.
+func shortBody(err error) error {
+	if err == io.EOF {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
+// expectEOF reads the end of the body, which carries the last checks of a
+// chunked one.
+func expectEOF(body io.Reader) error {
+	var b [1]byte
+	for range 100 {
+		switch n, err := body.Read(b[:]); {
+		case n > 0:
+			return s3err.Msg(s3err.IncompleteBody, "The body is longer than its stated length.")
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return bodyError(err)
+		}
+	}
+	return io.ErrNoProgress
+}

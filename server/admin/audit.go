@@ -1,0 +1,94 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/api/cloudtrail"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/audit/history"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// ServeAudit has the API record what is changed through it, and offer the history. Both need a quorum.
+func (s *Server) ServeAudit(a *cloudtrail.Service) { s.audit.Store(a) }
+
+// recording is the answer to a call that may be recorded.
+type recording struct {
+	http.ResponseWriter
+	call audit.Call
+	body any // as readBody has decoded it
+}
+
+// Unwrap is for http.ResponseController.
+func (w *recording) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+type recordingKey struct{}
+
+// administrator is who has the token of a node's directory, or is on the machine of a dev cluster.
+var administrator = &audit.Caller{Type: "Administrator", UserName: "admin"}
+
+// audited guards the routes, and records each call that is refused or may change something, under its
+// method and route. Answers are not recorded: some are secrets. A client has not got the end of its
+// answer before the record is durable.
+func (s *Server) audited(routes *http.ServeMux) http.Handler {
+	guarded := s.guard(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.(*recording).call.Caller = administrator
+		routes.ServeHTTP(w, r)
+	}))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		rec := &recording{ResponseWriter: w}
+		r = r.WithContext(context.WithValue(r.Context(), recordingKey{}, rec))
+		guarded.ServeHTTP(rec, r)
+		a, c := s.audit.Load(), &rec.call
+		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead
+		if a == nil || c.Caller != nil && (c.ReadOnly || strings.HasSuffix(r.Pattern, "/{chunk}")) {
+			return
+		}
+		_, route := routes.Handler(r)
+		c.Service, c.Name = audit.Admin, strings.Replace(route, "{action}", cmp.Or(r.PathValue("action"), "{action}"), 1)
+		if c.Over(r); c.Caller != nil {
+			c.Input = map[string]any{"path": r.URL.Path, "query": r.URL.Query(), "body": rec.body}
+		}
+		a.Record(r.Context(), c)
+	})
+}
+
+// maxRecords bounds a page of the history.
+const maxRecords = 1000
+
+func (s *Server) searchAudit(r *http.Request) (any, error) {
+	a, q := s.audit.Load(), r.URL.Query()
+	if a == nil {
+		return nil, &store.Error{Op: "search the audit", Kind: store.KindUnavailable, Hint: "the node is still starting; see `cairn status`"}
+	}
+	// An account that was removed has its history still, under its number.
+	account := cmp.Or(q.Get("account"), iam.RootAccount)
+	if found, err := s.cfg.IAM.Find(r.Context(), account); err == nil {
+		account = iam.AccountID(found.CanonicalID)
+	} else if len(account) != 12 || strings.Trim(account, "0123456789") != "" || !store.Is(err, store.KindNotFound) {
+		return nil, err
+	}
+	f := history.Filter{
+		Name: q.Get("name"), Source: q.Get("source"), User: q.Get("user"), AccessKey: q.Get("access_key"),
+		Resource: q.Get("resource"), Failed: q.Get("errors") == "true",
+	}
+	if q.Get("changes") == "true" {
+		f.ReadOnly = new(false)
+	}
+	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), "50"))
+	for name, t := range map[string]*time.Time{"since": &f.Since, "until": &f.Until} {
+		if err == nil && q.Get(name) != "" {
+			*t, err = time.Parse(time.RFC3339, q.Get(name))
+		}
+	}
+	if err != nil || limit < 1 {
+		return nil, store.Errorf(store.KindInvalid, "search the audit", "limit must be a positive number, since and until times of RFC 3339")
+	}
+	return a.Search(r.Context(), account, f, q.Get("next"), min(limit, maxRecords))
+}

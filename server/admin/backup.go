@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+
+	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// BackupLine is a line of a backup's answer: objects to store in this order, and in the
+// end the manifest or an error. An answer that ends with neither broke off.
+type BackupLine struct {
+	Object   *backup.Object   `json:"object,omitempty"`
+	Manifest *backup.Manifest `json:"manifest,omitempty"`
+	Error    *ErrorBody       `json:"error,omitempty"`
+}
+
+func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
+	n, err := s.first()
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	lines := json.NewEncoder(w)
+	m, err := n.Backups().Take(r.Context(), func(o backup.Object) error {
+		return lines.Encode(BackupLine{Object: &o})
+	})
+	last := BackupLine{Manifest: m}
+	if err != nil {
+		last = BackupLine{Error: &ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}}
+	}
+	_ = lines.Encode(last) // the client is gone if this fails
+}
+
+// CheckLine is a line of a check's answer. The last one has all groups done, or an error.
+type CheckLine struct {
+	backup.Checked
+	Error *ErrorBody `json:"error,omitempty"`
+}
+
+func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
+	n, err := s.first()
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	send := func(l CheckLine) error {
+		return cmp.Or(json.NewEncoder(w).Encode(l), http.NewResponseController(w).Flush())
+	}
+	if err := n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{Checked: c}) }); err != nil {
+		_ = send(CheckLine{Error: &ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}}) // or the client is gone
+	}
+}
+
+func (s *Server) acceptRestore(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, n.Root().AcceptRestore(r.Context())
+}

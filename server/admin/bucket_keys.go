@@ -1,0 +1,73 @@
+package admin
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// BucketKey is the key that wraps those of a bucket's objects.
+type BucketKey struct {
+	Bucket     string   `json:"bucket"`
+	Version    uint32   `json:"version"`    // that wraps now; 0: it has none yet
+	Erased     uint32   `json:"erased"`     // versions up to this one are gone
+	Rewrapping bool     `json:"rewrapping"` // objects are being brought under version
+	Roots      []string `json:"root_keys"`  // that wrap its versions
+}
+
+func bucketKeyOf(b *bucket.Bucket, err error) (BucketKey, error) {
+	if err != nil {
+		return BucketKey{}, err
+	}
+	s, err := sse.StatusOf(b)
+	return BucketKey{b.Name, s.Version, s.Erased, s.Rewrapping, append([]string{}, s.Roots...)}, err
+}
+
+func (s *Server) bucketKeys(r *http.Request) (any, error) {
+	return s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return b, nil })
+}
+
+// rewrapBucketKeys brings all that root keys wrap under the first: the keys of KMS too.
+func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
+	all, err := s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(r.Context(), b) })
+	return all, errors.Join(err, s.cfg.Keys.Rewrap(r.Context()))
+}
+
+// eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.
+func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]BucketKey, error) {
+	all, errs := []BucketKey{}, []error(nil)
+	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), "", func(b *bucket.Bucket) error {
+		if b.Has(bucket.FieldDirectory) {
+			return nil
+		}
+		switch k, err := bucketKeyOf(f(b)); {
+		case err == nil:
+			all = append(all, k)
+		case !store.Is(err, store.KindNotFound):
+			errs = append(errs, fmt.Errorf("bucket %s: %w", b.Name, err))
+		}
+		return r.Context().Err()
+	})
+	return all, errors.Join(append(errs, err)...)
+}
+
+// bucketKeyAction changes the key of the bucket that the path names.
+func (s *Server) bucketKeyAction(r *http.Request) (any, error) {
+	keys := s.cfg.BucketKeys
+	b, err := keys.Buckets().Read(r.Context(), r.PathValue("bucket"))
+	if err != nil {
+		return nil, err
+	}
+	switch action := r.PathValue("action"); action {
+	case "rotate":
+		return bucketKeyOf(keys.Rotate(r.Context(), b))
+	case "erase":
+		return bucketKeyOf(keys.Erase(r.Context(), b))
+	default:
+		return nil, store.Errorf(store.KindInvalid, "change key", "%.40q is not rotate or erase", action)
+	}
+}

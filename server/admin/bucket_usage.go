@@ -1,0 +1,110 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/hex"
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/node/blob"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/class"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/usage"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// BucketUsage is what a stretch of a bucket holds.
+type BucketUsage struct {
+	Classes usage.Usage `json:"classes"`
+	// Notes tell of the classes that the cluster keeps otherwise than they are meant to be.
+	Notes map[string]string `json:"notes"`
+	// Cursor is where the next call goes on; empty: the bucket has ended.
+	Cursor string `json:"cursor,omitempty"`
+}
+
+// measureTime is how long one call goes on measuring.
+const measureTime = time.Second
+
+// measurableBuckets names the buckets that have objects of their own.
+func (s *Server) measurableBuckets(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	names := []string{}
+	err = bucket.NewRegistry(n.Store()).Each(r.Context(), "", func(b *bucket.Bucket) error {
+		if !b.Has(bucket.FieldDirectory) {
+			names = append(names, b.Name)
+		}
+		return nil
+	})
+	return names, err
+}
+
+func (s *Server) bucketUsage(r *http.Request) (any, error) {
+	const op = "measure bucket"
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	b, err := bucket.NewRegistry(n.Store()).Read(r.Context(), r.PathValue("bucket"))
+	if err != nil {
+		return nil, err
+	}
+	if b.Has(bucket.FieldDirectory) {
+		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: b.Name, Hint: "it is a directory of a filesystem; use `cairn fs du`"}
+	}
+	cursor, err := hex.DecodeString(r.URL.Query().Get("cursor"))
+	if err != nil {
+		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: "cursor", Err: err}
+	}
+	view, began := n.Root().View(), time.Now()
+	meter := usage.Meter{Objects: machine.NewClient(n.Store()), Locate: locator(view), Now: began, Day: cmp.Or(s.cfg.Day, 24*time.Hour)}
+	out := BucketUsage{Classes: usage.Usage{}}
+	for {
+		if cursor, err = meter.Page(r.Context(), b.NS(), cursor, &out.Classes); err != nil {
+			return nil, err
+		}
+		if cursor == nil || time.Since(began) > measureTime {
+			out.Cursor, out.Notes = hex.EncodeToString(cursor), classNotes(view.Policies(), out.Classes)
+			return out, nil
+		}
+	}
+}
+
+// locator tells of a blob by the policy of its placement group.
+func locator(view *root.View) func(store.Ref) (usage.Code, int64) {
+	return func(ref store.Ref) (usage.Code, int64) {
+		var p *placement.Policy
+		if pg := view.PG(placement.PGID(ref.Blob.PG())); pg != nil {
+			p = view.Policy(pg.Policy)
+		}
+		if p == nil { // the group is newer than this node's map
+			return usage.Code{Placement: "unknown"}, 0
+		}
+		return usage.Code{Placement: p.Class.String(), Label: p.Label}, int64(blob.StoredBytes(*p, int(ref.Len)))
+	}
+}
+
+// classNotes says which of the classes in use the cluster has no policy for, and what would give it one.
+func classNotes(policies []placement.Policy, used usage.Usage) map[string]string {
+	notes := map[string]string{}
+	for _, u := range used {
+		c, _ := class.Of(u.Name)
+		switch p, _ := placement.Select(policies, c.Placement, store.MaxBlob); {
+		case c.Placement == store.ClassOneZone && p.Class == c.Placement && p.Zone == "":
+			notes[c.Name] = "each blob is in one zone, but not all in the same: name one with `cairn apply --one-zone`"
+		case p.Class == c.Placement:
+		case c.Placement == store.ClassOneZone:
+			notes[c.Name] = "kept in all zones: name one with `cairn apply --one-zone`"
+		case c.Placement == store.ClassArchive:
+			notes[c.Name] = "kept on ordinary disks: add archive disks, then run `cairn apply --reencode`"
+		default:
+			notes[c.Name] = "kept as STANDARD is: there is no wider code that is as safe; `cairn plan` tells when the nodes allow one"
+		}
+	}
+	return notes
+}

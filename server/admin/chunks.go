@@ -1,0 +1,173 @@
+package admin
+
+import (
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net/http"
+	"strconv"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// ChunkSize is what the API reads and writes of a snapshot at once, in bytes.
+const ChunkSize = machine.ChunkSize
+
+// BlocksOfChunk is how many blocks a chunk has. Lists are of blocks.
+const BlocksOfChunk = machine.ChunkSize / machine.BlockSize
+
+// ChecksumHeader has the CRC-32C of a chunk, in hex.
+const ChecksumHeader = "X-Cairn-Crc32c"
+
+// Checksum returns what belongs into it.
+func Checksum(p []byte) string { return fmt.Sprintf("%08x", crc32.Checksum(p, castagnoli)) }
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Blocks is a page of blocks; ask for the next one from Next while More.
+type Blocks struct {
+	Blocks []uint32 `json:"blocks"`
+	Next   uint32   `json:"next,omitempty"`
+	More   bool     `json:"more,omitempty"`
+}
+
+// SnapshotUpload asks for a snapshot that chunks are put into. The same request returns the
+// same snapshot again. It goes after three days if it is not completed.
+type SnapshotUpload struct {
+	Token     string `json:"token"`
+	SizeGiB   uint32 `json:"size_gib"`
+	Encrypted bool   `json:"encrypted,omitempty"`
+	Key       string `json:"key,omitempty"`
+	SnapshotRequest
+}
+
+// snapshotBlocks lists the blocks of a snapshot that have data or, with since, that differ
+// from another one; of one that is put together, those that were put.
+func (s *Server) snapshotBlocks(r *http.Request) (any, error) {
+	c, id, err := s.findSnapshot(r)
+	if err != nil {
+		return nil, err
+	}
+	q := r.URL.Query()
+	from, err := number(q.Get("from"))
+	if err != nil {
+		return nil, err
+	}
+	var base catalog.SnapshotID
+	if since := q.Get("since"); since != "" {
+		if base, err = catalog.ParseSnapshotID(since); err != nil {
+			return nil, err
+		}
+	}
+	var p *machine.Blocks
+	if q.Has("put") {
+		p, err = c.PutBlocks(r.Context(), control.Operator, id, from, machine.MaxBlocks)
+	} else {
+		p, err = c.ChangedBlocks(r.Context(), control.Operator, base, id, from, machine.MaxBlocks)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out := Blocks{Blocks: make([]uint32, len(p.Blocks)), Next: p.Next, More: p.More}
+	for i, b := range p.Blocks {
+		out.Blocks[i] = b.Index
+	}
+	return out, nil
+}
+
+func number(s string) (uint32, error) {
+	if s == "" {
+		return 0, nil
+	}
+	n, err := strconv.ParseUint(s, 10, 28) // more than any volume has blocks
+	if err != nil {
+		return 0, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: err}
+	}
+	return uint32(n), nil
+}
+
+// readChunk answers with a chunk of a snapshot.
+func (s *Server) readChunk(w http.ResponseWriter, r *http.Request) {
+	c, id, err := s.findSnapshot(r)
+	chunk, nerr := number(r.PathValue("chunk"))
+	if err == nil {
+		err = nerr
+	}
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	p := c.ChunkBuffer()
+	defer c.FreeBlock(p)
+	if err := c.ReadBlock(r.Context(), control.Operator, id, chunk*BlocksOfChunk, p); err != nil {
+		writeError(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Length", strconv.Itoa(len(p)))
+	w.Header().Set(ChecksumHeader, Checksum(p))
+	_, _ = w.Write(p) // the client is gone if this fails
+}
+
+// putChunk stores a chunk of a snapshot that is put together.
+func (s *Server) putChunk(r *http.Request) (any, error) {
+	c, id, err := s.findSnapshot(r)
+	if err != nil {
+		return nil, err
+	}
+	chunk, err := number(r.PathValue("chunk"))
+	if err != nil {
+		return nil, err
+	}
+	p := c.ChunkBuffer()
+	defer c.FreeBlock(p)
+	if _, err := io.ReadFull(r.Body, p); err != nil {
+		return nil, store.Errorf(store.KindInvalid, "read chunk", "%w", err)
+	}
+	if Checksum(p) != r.Header.Get(ChecksumHeader) {
+		return nil, store.Errorf(store.KindInvalid, "read chunk", "the checksum is not that of what arrived")
+	}
+	return OK{true}, c.PutChunk(r.Context(), control.Operator, id, chunk, p)
+}
+
+// startSnapshot makes a snapshot of the root account's that chunks are put into.
+func (s *Server) startSnapshot(r *http.Request) (any, error) {
+	var body SnapshotUpload
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	c, err := s.volumes()
+	if err != nil {
+		return nil, err
+	}
+	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
+	if err != nil {
+		return nil, err
+	}
+	x, err := c.StartSnapshot(r.Context(), root.CanonicalID, catalog.SnapshotID{}, control.Encrypt{On: body.Encrypted, Key: body.Key}, &machine.StartSnapshot{
+		Token: body.Token, Size: body.SizeGiB,
+		SnapshotAttributes: machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return snapshotOf(x, nil, map[string]string{root.CanonicalID: root.Name}), nil
+}
+
+// completeSnapshot closes a snapshot that was put together, if it has so many blocks.
+func (s *Server) completeSnapshot(r *http.Request) (any, error) {
+	c, id, err := s.findSnapshot(r)
+	if err != nil {
+		return nil, err
+	}
+	blocks, err := number(r.URL.Query().Get("blocks"))
+	if err != nil {
+		return nil, err
+	}
+	_, err = c.CompleteSnapshot(r.Context(), control.Operator, id, int(blocks), nil)
+	return OK{true}, err
+}

@@ -1,0 +1,115 @@
+package admin
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// FilesystemChange says what is to be different with a filesystem. What is left out stays.
+type FilesystemChange struct {
+	TrashDays  *int   `json:"trash_days,omitempty"` // how long what is removed can be restored; 0: not at all
+	Throughput string `json:"throughput,omitempty"` // a mode, or MiB a second to provision
+	Lifecycle  string `json:"lifecycle,omitempty"`  // "none", or as "ia=30,archive=90,back"
+	Backup     *bool  `json:"backup,omitempty"`     // whether a snapshot is taken every day
+}
+
+// RemovedFile is something that was removed and can be restored.
+type RemovedFile struct {
+	Path    string    `json:"path"`
+	Type    string    `json:"type"`
+	Bytes   uint64    `json:"bytes"`
+	Removed time.Time `json:"removed"`
+}
+
+// RestoreRequest names what is to be restored.
+type RestoreRequest struct {
+	Path string `json:"path"`
+}
+
+// Restored tells how many files and directories were restored.
+type Restored struct {
+	Inodes int `json:"inodes"`
+}
+
+func (s *Server) changeFilesystem(r *http.Request) (any, error) {
+	var q FilesystemChange
+	if err := readBody(r, &q); err != nil {
+		return nil, err
+	}
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	const day, most = 24 * time.Hour, machine.MaxTrash / (24 * 3600_000)
+	switch {
+	case q == FilesystemChange{}:
+		return nil, store.Errorf(store.KindInvalid, "change filesystem", "say what to change: trash_days, throughput, lifecycle or backup")
+	case q.TrashDays != nil && (*q.TrashDays < 0 || *q.TrashDays > most):
+		return nil, store.Errorf(store.KindInvalid, "change filesystem", "trash_days is 0 to %d", most)
+	}
+	if q.Throughput != "" {
+		mode, rate := wantedThroughput(q.Throughput)
+		if err := c.SetThroughput(r.Context(), f, mode, rate, false); err != nil {
+			return nil, err
+		}
+	}
+	if q.Lifecycle != "" {
+		rules, err := wantedRules(q.Lifecycle)
+		if err == nil {
+			err = c.SetLifecycle(r.Context(), f, rules)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if q.Backup != nil {
+		if err := c.SetBackup(r.Context(), f, *q.Backup); err != nil {
+			return nil, err
+		}
+	}
+	if q.TrashDays != nil {
+		err = c.SetTrash(r.Context(), f, time.Duration(*q.TrashDays)*day)
+	}
+	return OK{true}, err
+}
+
+func (s *Server) filesystemTrash(r *http.Request) (any, error) {
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.Trash(r.Context(), f)
+	if err != nil {
+		return nil, err
+	}
+	out := []RemovedFile{}
+	for i := range all {
+		x := &all[i]
+		out = append(out, RemovedFile{x.Path, x.Attr.Type.String(), x.Attr.Mapped, x.Removed.Std()})
+	}
+	return out, nil
+}
+
+func (s *Server) emptyFilesystemTrash(r *http.Request) (any, error) {
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, c.EmptyTrash(r.Context(), f)
+}
+
+func (s *Server) restoreFile(r *http.Request) (any, error) {
+	var q RestoreRequest
+	if err := readBody(r, &q); err != nil {
+		return nil, err
+	}
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	n, err := c.Restore(r.Context(), f, q.Path)
+	return Restored{n}, err
+}

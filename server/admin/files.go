@@ -1,0 +1,214 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Filesystem is a shared filesystem. With its name, Addresses, Fingerprint and an access
+// key of its account it can be mounted.
+type Filesystem struct {
+	ID      string    `json:"id"`
+	Name    string    `json:"name"`
+	Account string    `json:"account"` // whose it is: a name, or a canonical id without an account
+	State   string    `json:"state"`   // available, or deleting: nobody can use it any more
+	Created time.Time `json:"created"`
+	Bytes   uint64    `json:"bytes"`         // of data; holes do not count
+	Inodes  uint64    `json:"inodes"`        // files, directories and all else that has a name
+	Key     string    `json:"key,omitempty"` // of its encryption at rest; empty: there is none
+	// Only one filesystem is told of the rest.
+
+	// Addresses are where mounts reach nodes that are up, that of the node which answers
+	// first.
+	Addresses   []string              `json:"addresses,omitempty"`
+	Fingerprint string                `json:"fingerprint,omitempty"` // of the cluster's CA: SHA-256, in hex
+	Region      string                `json:"region,omitempty"`      // that mounts sign for
+	Throughput  *FilesystemThroughput `json:"throughput,omitempty"`
+	Lifecycle   *FilesystemLifecycle  `json:"lifecycle,omitempty"` // nil: all files stay in the standard tier
+	Backup      *FilesystemBackup     `json:"backup,omitempty"`    // nil: it never had daily snapshots
+	// Replication is nil if the filesystem is neither replicated nor a replica.
+	Replication *FilesystemReplication `json:"replication,omitempty"`
+	Mounts      uint64                 `json:"mounts"` // how many there are
+}
+
+// FilesystemRequest asks for a filesystem.
+type FilesystemRequest struct {
+	Name    string `json:"name"`
+	Account string `json:"account,omitempty"` // whose it is to be; empty: root's
+
+	Encrypted bool   `json:"encrypted,omitempty"`
+	Key       string `json:"key,omitempty"` // an alias or id; empty: the default
+	// Throughput is a mode, or MiB a second to provision; empty: elastic.
+	Throughput string `json:"throughput,omitempty"`
+}
+
+// ServeFiles lets the API offer filesystems. They need a quorum, which the rest does not.
+func (s *Server) ServeFiles(f *gateway.Files) { s.files.Store(f) }
+
+// filesystems returns the service, or says that there is none.
+func (s *Server) filesystems() (*gateway.Files, error) {
+	if f := s.files.Load(); f != nil {
+		return f, nil
+	}
+	return nil, &store.Error{Op: "find filesystems", Kind: store.KindUnavailable, Hint: "the node is not ready; see `cairn status`"}
+}
+
+// findFilesystem returns the filesystem that the path names.
+func (s *Server) findFilesystem(r *http.Request) (*gateway.Files, *catalog.Filesystem, error) {
+	c, err := s.filesystems()
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := c.Find(r.Context(), r.PathValue("fs"))
+	return c, f, err
+}
+
+// viewFilesystem tells what there is of a filesystem, and how much of it.
+func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem, accounts map[string]string) (*Filesystem, error) {
+	x := &Filesystem{ID: f.ID(), Name: f.Name, Account: cmp.Or(accounts[f.Owner], f.Owner), State: "available", Created: f.Created.Std()}
+	settings, err := f.Settings()
+	if err != nil {
+		return nil, err
+	}
+	if e := settings.Encryption; e != nil {
+		x.Key = e.KeyID
+	}
+	if f.Deleting {
+		x.State = "deleting"
+		return x, nil
+	}
+	u, err := c.Space(ctx, f, "")
+	x.Bytes, x.Inodes = u.Used.Bytes, u.Used.Inodes
+	return x, err
+}
+
+func (s *Server) listFilesystems(r *http.Request) (any, error) {
+	c, err := s.filesystems()
+	if err != nil {
+		return nil, err
+	}
+	accounts, err := s.accountNames(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.List(r.Context(), "")
+	if err != nil {
+		return nil, err
+	}
+	out := []*Filesystem{}
+	for _, f := range all {
+		x, err := s.viewFilesystem(r.Context(), c, f, accounts)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, x)
+	}
+	return out, nil
+}
+
+func (s *Server) showFilesystem(r *http.Request) (any, error) {
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	x, err := s.describeFilesystem(r.Context(), c, f)
+	if err == nil && !f.Deleting {
+		x.Replication, err = replicationOf(r.Context(), c, f)
+	}
+	return x, err
+}
+
+// describeFilesystem tells all of a filesystem but its mounts.
+func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*Filesystem, error) {
+	accounts, err := s.accountNames(ctx)
+	if err != nil {
+		return nil, err
+	}
+	x, err := s.viewFilesystem(ctx, c, f, accounts)
+	if err != nil {
+		return nil, err
+	}
+	x.Addresses, x.Fingerprint, x.Region = c.Addresses(ctx), c.Fingerprint(), c.Region()
+	if f.Deleting {
+		return x, nil
+	}
+	l, err := c.Load(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	x.Mounts, x.Throughput = l.Mounts, throughputOf(l)
+	if x.Backup, err = backupOf(ctx, c, f); err != nil {
+		return nil, err
+	}
+	x.Lifecycle, err = lifecycleOf(ctx, c, f)
+	return x, err
+}
+
+// deleteFilesystem refuses one that is mounted, or a bucket, without ?force=true.
+func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	buckets, err := c.Buckets(r.Context(), f)
+	if err != nil {
+		return nil, err
+	}
+	force := r.URL.Query().Get("force") == "true"
+	if len(buckets) > 0 && !force {
+		return nil, &store.Error{
+			Op: "delete filesystem", Kind: store.KindConflict, Resource: f.Name,
+			Hint: fmt.Sprintf("it is the bucket %s; `cairn fs unexpose %s --bucket %[1]s` ends that", buckets[0].Name, f.Name),
+		}
+	}
+	if err := c.Delete(r.Context(), f, force); err != nil {
+		return nil, err
+	}
+	for _, b := range buckets {
+		if err := c.Unexpose(r.Context(), f, b.Name); err != nil && !store.Is(err, store.KindNotFound) {
+			return nil, err
+		}
+	}
+	return OK{true}, nil
+}
+
+func (s *Server) createFilesystem(r *http.Request) (any, error) {
+	var q FilesystemRequest
+	if err := readBody(r, &q); err != nil {
+		return nil, err
+	}
+	c, err := s.filesystems()
+	if err != nil {
+		return nil, err
+	}
+	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.Account, iam.RootAccount))
+	if err != nil {
+		return nil, err
+	}
+	limit, err := catalog.Throughput{}.With(wantedThroughput(q.Throughput))
+	if err != nil {
+		return nil, err
+	}
+	settings := &catalog.Settings{Throughput: limit}
+	if q.Encrypted {
+		settings.Encryption, err = catalog.NewEncryption(r.Context(), s.cfg.Keys, u.CanonicalID, q.Name, q.Key)
+	} else if q.Key != "" {
+		err = &store.Error{Op: "make filesystem", Kind: store.KindInvalid, Resource: q.Key, Hint: "a key goes with --encrypted"}
+	}
+	if err != nil {
+		return nil, err
+	}
+	f, _, err := c.Create(r.Context(), q.Name, u.CanonicalID, settings)
+	if err != nil {
+		return nil, err
+	}
+	return s.describeFilesystem(r.Context(), c, f)
+}

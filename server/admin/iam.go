@@ -1,0 +1,130 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Account is a tenant of the cluster.
+type Account struct {
+	Name        string    `json:"name"`
+	CanonicalID string    `json:"canonical_id"`
+	AccountID   string    `json:"account_id"` // as policies and S3 Control name it
+	Created     time.Time `json:"created"`
+	Removing    bool      `json:"removing"` // refused; a removal was begun and not finished
+}
+
+// Key is an access key. The secret is there only in the answer that makes it.
+type Key struct {
+	ID      string    `json:"access_key_id"`
+	Account string    `json:"account"`
+	Secret  string    `json:"secret_access_key,omitempty"`
+	Created time.Time `json:"created"`
+}
+
+func accountOf(u iam.Account) Account {
+	return Account{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
+}
+
+func keyOf(k iam.Key) Key {
+	return Key{ID: k.ID, Account: k.Account, Secret: k.Secret, Created: k.Created.Std()}
+}
+
+func (s *Server) accounts(r *http.Request) (any, error) {
+	list, err := s.cfg.IAM.Accounts(r.Context())
+	out := []Account{}
+	for _, u := range list {
+		out = append(out, accountOf(u))
+	}
+	return out, err
+}
+
+// nameBody is the request that names an account.
+type nameBody struct {
+	Name string `json:"name"`
+}
+
+func (s *Server) addAccount(r *http.Request) (any, error) {
+	var body nameBody
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	u, err := s.cfg.IAM.CreateAccount(r.Context(), body.Name)
+	return accountOf(u), err
+}
+
+func (s *Server) removeAccount(r *http.Request) (any, error) {
+	ctx, name := r.Context(), r.PathValue("name")
+	a, err := s.cfg.IAM.Find(ctx, name)
+	if err == nil {
+		err = s.ownsNoVolumes(ctx, a)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, s.cfg.Keys.RemoveOwner(ctx, a.CanonicalID, func() error { return s.cfg.IAM.RemoveAccount(ctx, name) })
+}
+
+// ownsNoVolumes refuses the removal of an account that owns volumes or snapshots: nobody
+// but the operator could use them any more.
+func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
+	c, err := s.volumes()
+	if err != nil {
+		return err
+	}
+	if some, err := c.OwnsSome(ctx, a.CanonicalID); err != nil || !some {
+		return err
+	}
+	return &store.Error{Op: "remove account", Kind: store.KindNotEmpty, Resource: a.Name, Hint: "delete the account's volumes and snapshots first"}
+}
+
+func (s *Server) keys(r *http.Request) (any, error) {
+	list, err := s.cfg.IAM.Keys(r.Context(), r.URL.Query().Get("account"))
+	out := []Key{}
+	for _, k := range list {
+		out = append(out, keyOf(k))
+	}
+	return out, err
+}
+
+// keyBody is the request for a new access key or MFA device.
+type keyBody struct {
+	Account string `json:"account"`
+}
+
+func (s *Server) addKey(r *http.Request) (any, error) {
+	var body keyBody
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	k, err := s.cfg.IAM.CreateKey(r.Context(), body.Account)
+	return keyOf(k), err
+}
+
+func (s *Server) removeKey(r *http.Request) (any, error) {
+	return OK{true}, s.cfg.IAM.RemoveKey(r.Context(), r.PathValue("id"))
+}
+
+// Device is an MFA device, in the answer that makes it.
+type Device struct {
+	Serial  string `json:"serial"`
+	Account string `json:"account"`
+	Seed    string `json:"seed"`
+}
+
+func (s *Server) addDevice(r *http.Request) (any, error) {
+	var body keyBody
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.Account)
+	return Device{Serial: d.Serial, Account: d.Account, Seed: d.Seed}, err
+}
+
+func (s *Server) removeDevice(r *http.Request) (any, error) {
+	return OK{true}, s.cfg.IAM.RemoveDevice(r.Context(), r.PathValue("account"))
+}

@@ -1,0 +1,70 @@
+package admin
+
+import (
+	"net/http"
+
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/signedurl"
+)
+
+// Signer is a public key that may sign URLs for the objects of a bucket.
+type Signer struct {
+	ID     string `json:"key_pair_id"`
+	Bucket string `json:"bucket"`
+	Prefix string `json:"prefix"`
+	Kind   string `json:"kind"`
+}
+
+// SignerRequest asks for a signer.
+type SignerRequest struct {
+	PublicKey string `json:"public_key"` // PEM
+	Prefix    string `json:"prefix"`
+}
+
+func signerOf(b *bucket.Bucket, e bucket.Entry[signedurl.Signer]) Signer {
+	return Signer{ID: e.ID, Bucket: b.Name, Prefix: e.Value.Prefix, Kind: e.Value.Kind()}
+}
+
+// signedBucket returns the bucket that the path names, and where it is changed.
+func (s *Server) signedBucket(r *http.Request) (*bucket.Registry, *bucket.Bucket, error) {
+	buckets := s.cfg.BucketKeys.Buckets()
+	b, err := buckets.Read(r.Context(), r.PathValue("bucket"))
+	return buckets, b, err
+}
+
+func (s *Server) signers(r *http.Request) (any, error) {
+	_, b, err := s.signedBucket(r)
+	if err != nil {
+		return nil, err
+	}
+	all, err := signedurl.Signers.Of(b)
+	out := []Signer{}
+	for _, e := range all {
+		out = append(out, signerOf(b, e))
+	}
+	return out, err
+}
+
+func (s *Server) addSigner(r *http.Request) (any, error) {
+	var body SignerRequest
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	buckets, b, err := s.signedBucket(r)
+	if err != nil {
+		return nil, err
+	}
+	e, err := signedurl.Add(r.Context(), buckets, b, []byte(body.PublicKey), body.Prefix)
+	if err != nil {
+		return nil, err
+	}
+	return signerOf(b, e), nil
+}
+
+func (s *Server) removeSigner(r *http.Request) (any, error) {
+	buckets, b, err := s.signedBucket(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, signedurl.Remove(r.Context(), buckets, b, r.PathValue("id"))
+}

@@ -1,0 +1,151 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+)
+
+// Snapshot is a volume at a moment.
+type Snapshot struct {
+	ID          string            `json:"id"`
+	Volume      string            `json:"volume"`         // the id of what it was taken of
+	Name        string            `json:"name,omitempty"` // that volume's name, if it has one
+	Account     string            `json:"account"`
+	State       string            `json:"state"`              // pending, completed, error, or recoverable: in the recycle bin
+	Progress    int               `json:"progress,omitempty"` // in percent, of one that is pending because it is copied
+	Problem     string            `json:"problem,omitempty"`  // why there is an error
+	SizeGiB     uint32            `json:"size_gib"`
+	Data        int64             `json:"data_bytes"`    // what is not zeroes
+	Key         string            `json:"key,omitempty"` // of its encryption at rest; empty: there is none
+	Description string            `json:"description,omitempty"`
+	Created     time.Time         `json:"created"`
+	Until       *time.Time        `json:"until,omitempty"` // when it leaves the recycle bin for good
+	Tags        map[string]string `json:"tags"`
+}
+
+// SnapshotRequest asks for a snapshot.
+type SnapshotRequest struct {
+	Description string            `json:"description,omitempty"`
+	Tags        map[string]string `json:"tags,omitempty"`
+}
+
+// snapshotStates are the names of the states.
+var snapshotStates = map[machine.SnapshotState]string{
+	machine.SnapshotPending: "pending", machine.SnapshotCompleted: "completed", machine.SnapshotRecoverable: "recoverable",
+	machine.SnapshotFailed: "error",
+}
+
+func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, accounts map[string]string) Snapshot {
+	out := Snapshot{
+		ID: x.ID.String(), Volume: x.Volume().String(), Name: names[x.Volume()], Account: cmp.Or(accounts[x.Owner], x.Owner),
+		State: snapshotStates[x.State], SizeGiB: x.Size, Data: x.FullSize(), Key: x.Encryption.KeyID, Description: x.Description,
+		Created: x.Started.Std(), Tags: tagMap(x.Tags),
+	}
+	if x.State == machine.SnapshotPending && x.Copy != nil {
+		out.Progress = x.Copy.Percent()
+		if out.Problem = x.Copy.Failed; out.Problem != "" {
+			out.State = "error"
+		}
+	}
+	if x.State == machine.SnapshotRecoverable {
+		until := x.Until.Std()
+		out.Until = &until
+	}
+	return out
+}
+
+// listSnapshots lists all snapshots, or those of the volume that the query names.
+func (s *Server) listSnapshots(r *http.Request) (any, error) {
+	c, err := s.volumes()
+	if err != nil {
+		return nil, err
+	}
+	var only *control.Volume
+	if name := r.URL.Query().Get("volume"); name != "" {
+		if only, err = c.Resolve(r.Context(), control.Operator, name); err != nil {
+			return nil, err
+		}
+	}
+	names, err := c.Names(r.Context(), control.Operator)
+	if err != nil {
+		return nil, err
+	}
+	accounts, err := s.accountNames(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	out := []Snapshot{}
+	for x, err := range c.Snapshots(r.Context(), control.Operator, false, catalog.SnapshotID{}) {
+		if err != nil {
+			return nil, err
+		}
+		if only == nil || x.Volume() == only.ID {
+			out = append(out, snapshotOf(x, names, accounts))
+		}
+	}
+	return out, nil
+}
+
+// snapshotTime is how long a call waits until its snapshot can be used.
+const snapshotTime = 20 * time.Second
+
+func (s *Server) takeSnapshot(r *http.Request) (any, error) {
+	var body SnapshotRequest
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	c, v, err := s.findVolume(r)
+	if err != nil {
+		return nil, err
+	}
+	names, err := c.Names(r.Context(), control.Operator)
+	if err != nil {
+		return nil, err
+	}
+	accounts, err := s.accountNames(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	x, err := c.TakeSnapshot(r.Context(), control.Operator, v.ID, "", machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)})
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), snapshotTime)
+	defer cancel()
+	return snapshotOf(c.Complete(ctx, control.Operator, x), names, accounts), nil
+}
+
+func (s *Server) deleteSnapshot(r *http.Request) (any, error) {
+	days, err := keepDays(r)
+	if err != nil {
+		return nil, err
+	}
+	c, id, err := s.findSnapshot(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, c.DeleteSnapshot(r.Context(), control.Operator, id, days)
+}
+
+func (s *Server) restoreSnapshot(r *http.Request) (any, error) {
+	c, id, err := s.findSnapshot(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, c.RestoreSnapshot(r.Context(), control.Operator, id)
+}
+
+func (s *Server) findSnapshot(r *http.Request) (*control.Service, catalog.SnapshotID, error) {
+	c, err := s.volumes()
+	if err != nil {
+		return nil, catalog.SnapshotID{}, err
+	}
+	id, err := catalog.ParseSnapshotID(r.PathValue("id"))
+	return c, id, err
+}

@@ -1,0 +1,125 @@
+package admin
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// createVolume makes a volume of the root account's.
+func (s *Server) createVolume(r *http.Request) (any, error) {
+	var body VolumeRequest
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	c, err := s.volumes()
+	if err != nil {
+		return nil, err
+	}
+	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
+	if err != nil {
+		return nil, err
+	}
+	x := &control.CreateVolume{Name: body.Name, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
+	x.User, x.Tags = root.CanonicalID, tagList(body.Tags)
+	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.Throughput}
+	if body.Type != "" {
+		if x.Type, err = machine.ParseType(body.Type); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case isSnapshot(body.From):
+		x.Snapshot, err = catalog.ParseSnapshotID(body.From)
+	case body.From != "":
+		var src *control.Volume
+		if src, err = c.Resolve(r.Context(), control.Operator, body.From); err == nil {
+			x.Volume, x.Alike = src.ID, body.Type == ""
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	v, err := c.Create(r.Context(), control.Operator, x)
+	if err != nil {
+		return nil, err
+	}
+	view, err := s.volumeView(r.Context(), c)
+	if err != nil {
+		return nil, err
+	}
+	return view(v), nil
+}
+
+func isSnapshot(id string) bool { return strings.HasPrefix(id, "snap-") }
+
+func (s *Server) modifyVolume(r *http.Request) (any, error) {
+	var body VolumeRequest
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	if body.Name != "" || body.From != "" || body.Tags != nil || body.Encrypted || body.Key != "" || body.NewDataKey {
+		return nil, store.Errorf(store.KindInvalid, "modify volume", "size, type and performance can be changed")
+	}
+	c, v, err := s.findVolume(r)
+	if err != nil {
+		return nil, err
+	}
+	x := &machine.Modify{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.Throughput, ChangeType: body.Type != ""}
+	if x.ChangeType {
+		if x.Type, err = machine.ParseType(body.Type); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := c.Modify(r.Context(), control.Operator, v.ID, x); err != nil {
+		return nil, err
+	}
+	return s.showVolume(r)
+}
+
+// keepDays reads how long what is deleted stays in the recycle bin.
+func keepDays(r *http.Request) (uint32, error) {
+	days := r.URL.Query().Get("keep_days")
+	if days == "" {
+		return 0, nil
+	}
+	n, err := strconv.ParseUint(days, 10, 32)
+	if err != nil {
+		return 0, store.Errorf(store.KindInvalid, "read request", "keep_days: %w", err)
+	}
+	return uint32(n), nil
+}
+
+func (s *Server) deleteVolume(r *http.Request) (any, error) {
+	days, err := keepDays(r)
+	if err != nil {
+		return nil, err
+	}
+	c, v, err := s.findVolume(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, c.Delete(r.Context(), control.Operator, v.ID, days, r.URL.Query().Get("force") == "true")
+}
+
+func (s *Server) disconnectVolume(r *http.Request) (any, error) {
+	c, v, err := s.findVolume(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, c.Disconnect(r.Context(), control.Operator, v.ID)
+}
+
+func (s *Server) restoreVolume(r *http.Request) (any, error) {
+	c, v, err := s.findVolume(r)
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, c.Restore(r.Context(), control.Operator, v.ID)
+}

@@ -1,0 +1,86 @@
+package gateway
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base32"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Credentials are an access key of the root user, kept in a file in the format
+// of AWS's shared credentials, so that AWS_SHARED_CREDENTIALS_FILE can name it.
+type Credentials struct {
+	AccessKey, Secret string
+}
+
+// RootKeys returns the keys of a file. If there is none, it makes an access key for the
+// root user and writes it there durably; fresh tells which.
+//
+// The file comes last. So a key that the file has and the cluster has not was removed, and
+// stays so: a restart does not bring back what somebody revoked.
+func RootKeys(ctx context.Context, users *iam.Service, path string) (c Credentials, fresh bool, err error) {
+	c, err = ReadCredentials(path)
+	if fresh = errors.Is(err, os.ErrNotExist); fresh {
+		c = Credentials{
+			AccessKey: "AKIA" + base32.StdEncoding.EncodeToString(random(10)),
+			Secret:    base64.StdEncoding.EncodeToString(random(30)),
+		}
+		if err = users.EnsureRoot(ctx, c.AccessKey, c.Secret); err == nil {
+			err = c.write(path)
+		}
+		return c, fresh, err
+	}
+	if err == nil {
+		if _, err = users.Find(ctx, iam.RootAccount); store.Is(err, store.KindNotFound) { // another cluster's file
+			err = users.EnsureRoot(ctx, c.AccessKey, c.Secret)
+		}
+	}
+	return c, fresh, err
+}
+
+func (c *Credentials) write(path string) error {
+	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", c.AccessKey, c.Secret)
+	return durable.WriteFile(path, []byte(text), 0o600)
+}
+
+// ReadCredentials reads the file.
+func ReadCredentials(path string) (Credentials, error) {
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return Credentials{}, err
+	}
+	return parseCredentials(path, string(b))
+}
+
+func parseCredentials(path, text string) (c Credentials, err error) {
+	for line := range strings.Lines(text) {
+		k, v, _ := strings.Cut(line, "=")
+		switch strings.TrimSpace(k) {
+		case "aws_access_key_id":
+			c.AccessKey = strings.TrimSpace(v)
+		case "aws_secret_access_key":
+			c.Secret = strings.TrimSpace(v)
+		}
+	}
+	if c.AccessKey == "" || c.Secret == "" {
+		return c, &store.Error{
+			Op: "read credentials", Kind: store.KindCorrupt, Resource: path,
+			Hint: "remove the file to have new root keys made at the next start",
+		}
+	}
+	return c, nil
+}
+
+func random(n int) []byte {
+	b := make([]byte, n)
+	rand.Read(b) // never fails
+	return b
+}

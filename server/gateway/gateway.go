@@ -1,0 +1,130 @@
+// Package gateway serves AWS's services of a process at one address: the listener,
+// its certificate, and the way to the service that a request is signed for. S3, to
+// which unsigned requests go too, is package objectapi; the others are given.
+//
+// [StartVolumes] serves volumes over NBD, at an address of their own, and makes the
+// services that are about them.
+//
+// [Start] returns when the address is taken and requests are answered. [Server.Close]
+// drains: running requests get their time, new connections are refused.
+package gateway
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/quota"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/objectapi/lifecycle"
+	"github.com/cairn-storage/cairn/objectapi/notify/sinks"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/server/filebucket"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Config is what a gateway needs.
+type Config struct {
+	Addr  string
+	Cert  *Certificate // nil: plain HTTP
+	Store store.Store
+	IAM   *iam.Service
+	Keys  *sse.Keys
+	Audit audit.Recorder // of all services at the address; nil: none
+	// Ready, if not nil, is given the way to S3 within the process before the first request comes.
+	Ready       func(func(*iam.Identity) http.RoundTripper)
+	Plain       bool // objects are encrypted only if that is asked for
+	Targets     *targets.Registry
+	Monitor     *Monitor // reports on buckets; may be nil
+	Region      string
+	Domains     []string
+	Day         time.Duration           // of rules that count days; 24 hours if zero
+	Classic     bool                    // new buckets have ACLs and no public access block
+	RestoreTime time.Duration           // see s3api.Config
+	Services    map[string]http.Handler // beside S3, by their names in a credential's scope
+	Logger      *slog.Logger
+	Registerer  prometheus.Registerer
+}
+
+// drainTime is what running requests get when the gateway closes.
+const drainTime = 15 * time.Second
+
+// Server is a running gateway.
+type Server struct {
+	gateway  *s3api.Gateway
+	server   *http.Server
+	listener net.Listener
+	scheme   string
+	served   chan error
+}
+
+// Start begins to serve.
+func Start(cfg Config) (*Server, error) {
+	l, err := net.Listen("tcp", cfg.Addr)
+	if err != nil {
+		return nil, fmt.Errorf("listen for S3: %w (is another cairn running? choose an address with --s3)", err)
+	}
+	files := quota.New(cfg.Store, cfg.IAM, clustertime.Now, cfg.Logger).Rows(s3api.Present(cfg.Store))
+	g, err := s3api.New(s3api.Config{
+		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
+		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
+		Day: cfg.Day, RestoreTime: cfg.RestoreTime,
+		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
+		Targets: cfg.Targets, Connect: sinks.Open,
+	})
+	if err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	if cfg.Monitor != nil {
+		cfg.Monitor.watch(g)
+	}
+	s := &Server{
+		gateway: g, server: s3api.NewServer(&router{g, cfg.Services}, cfg.Logger), listener: l,
+		scheme: "http", served: make(chan error, 1),
+	}
+	s.server.BaseContext = func(net.Listener) context.Context { return audit.With(context.Background(), cfg.Audit) }
+	if cfg.Ready != nil {
+		cfg.Ready(g.Transport)
+	}
+	l = sockio.Listener{Listener: l, Lenient: true}
+	if cfg.Cert != nil {
+		s.scheme = "https"
+		l = tls.NewListener(l, cfg.Cert.TLS())
+	}
+	go func() { s.served <- s.server.Serve(s3api.Guard(l)) }()
+	return s, nil
+}
+
+// URL returns where clients reach the gateway.
+func (s *Server) URL() string { return s.scheme + "://" + s.listener.Addr().String() }
+
+// Lifecycle returns the worker of the buckets' lifecycle.
+func (s *Server) Lifecycle() *lifecycle.Worker { return s.gateway.Lifecycle() }
+
+// Close drains and stops. No request is answered with an error because of it: one that has
+// been read is served, or loses its connection if it takes too long.
+func (s *Server) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
+	defer cancel()
+	err := s.server.Shutdown(ctx)
+	if errors.Is(err, context.DeadlineExceeded) { // a slow client does not make the stop a failure
+		err = s.server.Close()
+	}
+	s.gateway.Close()
+	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
+		err = errors.Join(err, serr)
+	}
+	return err
+}

@@ -1,0 +1,186 @@
+package gateway
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/ebs"
+	"github.com/cairn-storage/cairn/blockapi/ec2"
+	"github.com/cairn-storage/cairn/blockapi/host"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/nbdauth"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// VolumesConfig is what volumes need.
+type VolumesConfig struct {
+	Addr       string     // of NBD; empty: not served
+	Host       string     // that clients dial if Addr stands for all of the machine's
+	TLS        *ClientTLS // nil: whoever reaches Addr may use every volume
+	Store      store.Store
+	Keys       *kms.Service
+	Journals   store.Journals
+	Peers      store.Peers
+	IAM        *iam.Service
+	Key        [32]byte       // the cluster's
+	Audit      audit.Recorder // nil: connections are not recorded
+	Region     string
+	Zones      func() []string // of the cluster
+	Logger     *slog.Logger
+	Requests   *slog.Logger // gets a line for each request of the APIs
+	Registerer prometheus.Registerer
+}
+
+// Volumes are the volumes that a process serves, over NBD and to the APIs about them.
+type Volumes struct {
+	*control.Service
+	// APIs are those that [Config.Services] wants.
+	APIs map[string]http.Handler
+
+	host     *host.Host
+	name     string       // that clients dial, see VolumesConfig.Host
+	listener net.Listener // nil without NBD
+	server   *nbd.Server
+	end      context.CancelFunc
+	running  sync.WaitGroup
+	closers  []func()
+}
+
+// StartVolumes begins to serve volumes.
+func StartVolumes(cfg VolumesConfig) (_ *Volumes, err error) {
+	v := &Volumes{APIs: map[string]http.Handler{}, name: cfg.Host}
+	if cfg.Addr != "" {
+		if v.listener, err = net.Listen("tcp", cfg.Addr); err != nil {
+			return nil, fmt.Errorf("listen for NBD: %w (is another cairn running? choose an address with --nbd)", err)
+		}
+	}
+	var life context.Context
+	life, v.end = context.WithCancel(context.Background())
+	if err := v.start(life, &cfg); err != nil {
+		return nil, errors.Join(err, v.Close())
+	}
+	return v, nil
+}
+
+func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
+	v.host, err = host.New(host.Config{
+		Store: cfg.Store, Keys: cfg.Keys, Journals: cfg.Journals, Peers: cfg.Peers, Catalog: catalog.New(cfg.Store),
+		Address: v.Addr(), Logger: cfg.Logger, Registerer: cfg.Registerer,
+	})
+	if err != nil {
+		return err
+	}
+	v.Service = control.New(control.Config{
+		Store: cfg.Store, Keys: cfg.Keys, Host: v.host, Quota: cfg.quota, Logger: cfg.Logger, Registerer: cfg.Registerer,
+	})
+	v.running.Go(func() { v.Run(life) })
+	exports := &nbdauth.Exports{Host: v.host.Exports(), Catalog: catalog.New(cfg.Store), Volumes: v.Service, Region: cfg.Region, Audit: cfg.Audit}
+	if exports.Authority, err = nbdauth.NewAuthority(cfg.IAM, cfg.Key); err != nil {
+		return err
+	}
+	if err := v.serveAPIs(cfg, exports.Authority); err != nil || v.listener == nil {
+		return err
+	}
+	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Logger: cfg.Logger}); err != nil {
+		return err
+	}
+	v.running.Go(func() {
+		if err := v.server.Serve(v.listener); err != nil {
+			cfg.Logger.Error("volumes are not served over NBD any more", "err", err)
+		}
+	})
+	return nil
+}
+
+// quota returns that of an account. One that is gone has none.
+func (cfg *VolumesConfig) quota(ctx context.Context, owner string) (iam.Quota, error) {
+	s, err := cfg.IAM.Settings(ctx, owner)
+	if store.Is(err, store.KindNotFound) {
+		err = nil
+	}
+	return s.Quota, err
+}
+
+func (v *Volumes) serveAPIs(cfg *VolumesConfig, authority *nbdauth.Authority) error {
+	var secured *ec2.NBD
+	if cfg.TLS != nil && v.listener != nil {
+		secured = &ec2.NBD{Address: v.Addr(), Authority: authority, Roots: func() []*x509.Certificate { return cfg.TLS.roots(authority) }}
+	}
+	e, err := ec2.New(ec2.Config{
+		Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, NBD: secured, Logger: cfg.Requests, Registerer: cfg.Registerer,
+	})
+	if err != nil {
+		return err
+	}
+	v.closers = append(v.closers, e.Close)
+	b, err := ebs.New(ebs.Config{Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Requests, Registerer: cfg.Registerer})
+	if err != nil {
+		return err
+	}
+	v.closers = append(v.closers, b.Close)
+	v.APIs[ec2.Service], v.APIs[ebs.Service] = e, b
+	return nil
+}
+
+// Addr returns where clients reach volumes over NBD; empty if they do not.
+func (v *Volumes) Addr() string {
+	if v.listener == nil {
+		return ""
+	}
+	return dialable(v.listener.Addr().String(), v.name)
+}
+
+// handOverTime bounds each step of [Volumes.HandOver]; disks wait meanwhile.
+const handOverTime = 5 * time.Second
+
+// HandOver ends the NBD service and gives up the volumes that this process owns. The APIs
+// work until Close.
+func (v *Volumes) HandOver() {
+	v.end()
+	v.stopNBD()
+	ctx, cancel := context.WithTimeout(context.Background(), handOverTime)
+	defer cancel()
+	v.host.HandOver(ctx)
+}
+
+// stopNBD answers the requests in flight and closes the connections.
+func (v *Volumes) stopNBD() {
+	if v.server == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), handOverTime)
+	defer cancel()
+	_ = v.server.Shutdown(ctx) // what takes longer is dropped, and its client sends it again
+}
+
+// Close lets running requests finish, flushes the volumes and gives them up.
+func (v *Volumes) Close() error {
+	v.end()
+	v.stopNBD()
+	var errs []error
+	if v.server == nil && v.listener != nil {
+		errs = append(errs, v.listener.Close())
+	}
+	if v.host != nil {
+		errs = append(errs, v.host.Close())
+	}
+	for _, f := range v.closers {
+		f()
+	}
+	v.running.Wait()
+	return errors.Join(errs...)
+}

@@ -1,0 +1,201 @@
+package remote
+
+import (
+	"context"
+	"crypto/rand"
+	mrand "math/rand/v2"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/sync/singleflight"
+
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// ClientConfig says where the cluster is and who asks.
+type ClientConfig struct {
+	Nodes      []string // HOST:PORT of the nodes to use; others stand in while none of these serves
+	CA         []byte   // pki.Fingerprint of the cluster's CA
+	Region     string
+	Key        KeySource
+	Filesystem string // its name or id
+	// AccessPoint is the id of the one to mount through; empty: none.
+	AccessPoint string
+	// Secret is that of a client in another process, in whose place this one will be. Until it
+	// is, see [Client.Continue], it may only ask. nil: it is a client of its own.
+	Secret []byte
+}
+
+// KeySource gives the access key to sign in with. It is asked at each sign-in, every few minutes,
+// and calls wait for it. A [sigv4.AccessKey] gives itself.
+type KeySource interface {
+	Retrieve(context.Context) (sigv4.AccessKey, error)
+}
+
+// Client is the [store.Store] of a process that is not a node, confined to one
+// filesystem. Its methods may be called concurrently.
+type Client struct {
+	cfg   ClientConfig
+	http  *http.Transport
+	data  *http.Transport // for calls that may have to wait: see connections
+	nonce [nonceSize]byte
+	names *raftgroup.Session       // the node puts the client's number in
+	known atomic.Pointer[[]string] // see nodes
+	at    atomic.Uint64            // the node in use is nodes()[at % len]
+	entry entry
+	reads reads
+	room  *semaphore.Weighted // bytes of blobs on their way
+	grant *guard.Grant
+
+	knocks *http.Transport // see knock
+	asked  singleflight.Group
+
+	stop    context.CancelFunc
+	running sync.WaitGroup
+}
+
+var _ store.Store = (*Client)(nil)
+
+const (
+	connectTime = 3 * time.Second
+	// openTime is how long a node is looked for that lets the client in.
+	openTime = 5 * time.Minute
+	// maxConns bounds the connections to a node, and so the calls at a time, of each kind.
+	maxConns = 64
+	ioBuffer = 64 << 10
+	// maxInFlight bounds the bytes of blobs on their way, so that each has its share
+	// of a slow line.
+	maxInFlight = 4 * store.MaxBlob
+)
+
+// Open signs in. It tries until a node answers or ctx ends, 5 minutes at most.
+// Errors: [store.KindDenied] if the policies do not allow the mount, the key is no
+// good, or the server is of another cluster. Close the client.
+func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
+	if len(cfg.Nodes) == 0 {
+		return nil, store.Errorf(store.KindInvalid, "open filesystem", "no address of a node is given")
+	}
+	c := newClient(cfg, transport(cfg.CA))
+	if err := c.open(ctx); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func newClient(cfg ClientConfig, t *http.Transport) *Client {
+	c := &Client{cfg: cfg, http: t, data: t.Clone(), knocks: t.Clone(), names: raftgroup.NewSession(1), room: semaphore.NewWeighted(maxInFlight)}
+	c.entry.turn = make(chan struct{}, 1)
+	if copy(c.nonce[:], cfg.Secret) == 0 {
+		_, _ = rand.Read(c.nonce[:]) // never fails
+	}
+	c.known.Store(&cfg.Nodes)
+	c.at.Store(uint64(mrand.IntN(len(cfg.Nodes)))) // thousands of clients spread themselves
+	return c
+}
+
+func (c *Client) open(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, openTime)
+	defer cancel()
+	var row pb.NameRow
+	err := c.call(ctx, &request{path: pathName, head: &pb.RemoteName{}, reply: &row})
+	if err == nil {
+		c.cfg.Filesystem = row.Name // to find one by its id takes longer
+		c.grant, err = guard.Decode(root.NameOf(&row).Attrs)
+	}
+	if err != nil {
+		c.hangUp()
+		return err
+	}
+	life, stop := context.WithCancel(context.Background())
+	c.stop = stop
+	c.running.Go(func() { c.announce(life) })
+	c.running.Go(func() { c.keepNear(life) })
+	return nil
+}
+
+// transport makes connections to nodes of the cluster whose CA has the fingerprint.
+func transport(ca []byte) *http.Transport {
+	trust := pki.TrustCA(ca)
+	trust.NextProtos = []string{"http/1.1"}
+	dialer := net.Dialer{Timeout: connectTime, KeepAliveConfig: net.KeepAliveConfig{
+		Enable: true, Idle: 4 * time.Second, Interval: 2 * time.Second, Count: 3, // a machine that is gone says nothing
+	}}
+	return &http.Transport{
+		DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := dialer.DialContext(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			return sockio.Wrap(conn), nil
+		},
+		TLSClientConfig: trust, TLSHandshakeTimeout: connectTime, DisableCompression: true,
+		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime / 2,
+		WriteBufferSize: ioBuffer, ReadBufferSize: ioBuffer,
+	}
+}
+
+// Close ends the client. No call may run.
+func (c *Client) Close() {
+	c.stop()
+	c.running.Wait()
+	c.hangUp()
+}
+
+func (c *Client) hangUp() {
+	for _, t := range []*http.Transport{c.http, c.data, c.knocks} {
+		t.CloseIdleConnections()
+	}
+}
+
+// Secret returns what makes the cluster take another client of the same account for this one.
+func (c *Client) Secret() []byte { return c.nonce[:] }
+
+// Beyond returns how another process can name commands when it goes on in the place of this
+// client: see Continue.
+func (c *Client) Beyond() uint64 { return c.names.Beyond() }
+
+// Continue begins to be the client that another process was, which returned beyond and waits for
+// no command any more.
+func (c *Client) Continue(beyond uint64) { c.names.Continue(beyond) }
+
+// NS returns the filesystem's namespace.
+func (c *Client) NS() store.NS { return c.entry.namespace() }
+
+// DataKey returns what the bytes of the filesystem's files are to be encrypted with; nil: they
+// are not.
+func (c *Client) DataKey() *xgcm.Key {
+	c.entry.mu.Lock()
+	defer c.entry.mu.Unlock()
+	if len(c.entry.key) == 0 {
+		return nil
+	}
+	return xgcm.New([xgcm.KeySize]byte(c.entry.key))
+}
+
+// Grant returns what the client was allowed when it was opened.
+func (c *Client) Grant() *guard.Grant { return c.grant }
+
+// mine refuses what the client was not let in for. The server would not do it
+// either: a call names no namespace.
+func (c *Client) mine(op string, ns store.NS) error {
+	if ns != c.NS() {
+		return denied(op)
+	}
+	return nil
+}
+
+func denied(op string) error {
+	return &store.Error{Op: op, Kind: store.KindDenied, Hint: "a mount reaches its own filesystem only"}
+}

@@ -1,0 +1,109 @@
+package remote
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/internal/xgcm"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// entry is what a client was let in with.
+type entry struct {
+	turn chan struct{} // who signs in holds it; others wait for what he gets
+
+	mu    sync.Mutex
+	token string // "": none
+	renew time.Time
+	ns    store.NS
+	key   []byte // see DataKey
+}
+
+func (e *entry) namespace() store.NS {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.ns
+}
+
+// current returns the token, or "" if it is time for another.
+func (e *entry) current() string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if time.Now().After(e.renew) {
+		return ""
+	}
+	return e.token
+}
+
+// last returns the token, also if it is time for another.
+func (e *entry) last() string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.token
+}
+
+// drop forgets a token that may not be good any more.
+func (e *entry) drop(token string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.token == token {
+		e.token = ""
+	}
+}
+
+// token returns a token that holds, signing in at node if there is none. One does
+// it for all who wait.
+func (c *Client) token(ctx context.Context, node string) (string, error) {
+	if t := c.entry.current(); t != "" {
+		return t, nil
+	}
+	select {
+	case c.entry.turn <- struct{}{}:
+		defer func() { <-c.entry.turn }()
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+	if t := c.entry.current(); t != "" {
+		return t, nil
+	}
+	return c.signIn(ctx, node)
+}
+
+// signIn signs in. The nonce is always the same, so that commands keep their names.
+func (c *Client) signIn(ctx context.Context, node string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, transferTime(0))
+	defer cancel()
+	key, err := c.cfg.Key.Retrieve(ctx)
+	if err != nil {
+		return "", err
+	}
+	began := time.Now()
+	query := uri.Query{{Name: "client", Value: hex.EncodeToString(c.nonce[:])}, {Name: "filesystem", Value: c.cfg.Filesystem}}
+	if c.cfg.AccessPoint != "" {
+		query = append(query, uri.Param{Name: "accesspoint", Value: c.cfg.AccessPoint})
+	}
+	signed := &sigv4.Request{Method: http.MethodPost, Path: pathSession, Query: query, Host: node, Header: http.Header{}}
+	key.Sign(signed, c.cfg.Region, service, began)
+	var s pb.RemoteSession
+	path := pathSession + "?" + string(query.AppendCanonical(nil, ""))
+	if err := c.exchange(ctx, node, signed.Header, &request{path: path, reply: &s}); err != nil {
+		return "", err
+	}
+	if n := len(s.DataKey); n != 0 && n != xgcm.KeySize {
+		return "", &store.Error{Op: "sign in", Kind: store.KindUnknownFormat, Resource: c.cfg.Filesystem, Hint: "a newer version encrypted it; upgrade this machine"}
+	}
+	c.entry.mu.Lock()
+	defer c.entry.mu.Unlock()
+	if c.entry.ns != 0 && c.entry.ns != store.NS(s.Ns) {
+		return "", &store.Error{Op: "sign in", Kind: store.KindNotFound, Resource: c.cfg.Filesystem, Hint: "it was deleted, and another one has its name; mount that"}
+	}
+	c.entry.token, c.entry.ns, c.entry.key = s.Token, store.NS(s.Ns), s.DataKey
+	c.entry.renew = began.Add(time.Duration(s.LifeMs) * time.Millisecond * 2 / 3)
+	return c.entry.token, nil
+}

@@ -1,0 +1,268 @@
+package remote
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/textproto"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// request is one call of a client. Another attempt of it writes reply and got anew.
+type request struct {
+	path  string
+	head  proto.Message // nil: there is no body
+	tail  []byte
+	reply proto.Message
+	into  []byte       // for the answer's tail, which must be that long; nil: any length
+	got   []byte       // the answer's tail
+	crc   uint32       // of got
+	check func() error // tells whether the reply is whole; may be nil
+}
+
+const (
+	// patience is how long a call is repeated, if its context does not end before: half
+	// as long as groups remember a command, so that it never runs a second time.
+	patience = store.CommandMemory / 2
+
+	firstPause = 20 * time.Millisecond
+	maxPause   = time.Second
+)
+
+// call sends q to one node after the other until one answers. What a node says is
+// returned as it is, but for errors that another node may not have. At the end of
+// patience the error is [store.KindTimeout] if q may have had an effect, else
+// [store.KindUnavailable].
+func (c *Client) call(ctx context.Context, q *request) error {
+	patient, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	unknown, pause := false, firstPause
+	for tried := uint64(1); ; tried++ {
+		all, at := c.nodes(), c.at.Load()
+		nodes := uint64(len(all))
+		err := c.attempt(patient, all[at%nodes], q)
+		if err == nil || !elsewhere(err, tried <= nodes) {
+			return err
+		}
+		if !badToken(err) {
+			c.at.CompareAndSwap(at, (at+1)%nodes)
+		}
+		unknown = unknown || !store.Is(err, store.KindUnavailable) && !badToken(err)
+		if tried%nodes == 0 && !sleep(patient, pause/2+rand.N(pause)) || patient.Err() != nil {
+			return gaveUp(ctx, unknown, err)
+		}
+		pause = min(2*pause, maxPause)
+	}
+}
+
+// elsewhere reports whether another node may do what one did not. Damage is worth
+// one try of each.
+func elsewhere(err error, firstRound bool) bool {
+	switch store.KindOf(err) {
+	case store.KindUnavailable, store.KindTimeout, store.KindCanceled, store.KindMoved:
+		return true
+	case store.KindCorrupt:
+		return firstRound
+	}
+	return badToken(err)
+}
+
+func gaveUp(ctx context.Context, unknown bool, last error) error {
+	kind := store.KindUnavailable
+	if unknown {
+		kind = store.KindTimeout
+	}
+	if ctx.Err() != nil {
+		kind = store.KindOf(ctx.Err())
+	}
+	return &store.Error{Op: "call", Kind: kind, Err: last, Hint: "no node answers as it should; see `cairn status`"}
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// attempt sends q to one node. After a call that broke off, the next one signs in
+// first: that is small, and shows whether the node serves before much is sent.
+func (c *Client) attempt(ctx context.Context, node string, q *request) error {
+	ctx, cancel := whileTold(ctx, transferTime(len(q.tail)+len(q.into)))
+	defer cancel()
+	defer time.AfterFunc(quiet, func() { c.watch(ctx, cancel, node) }).Stop()
+	token, err := c.token(ctx, node)
+	if err != nil {
+		return err
+	}
+	err = c.exchange(ctx, node, http.Header{"Authorization": {token}}, q)
+	if err == nil && q.check != nil {
+		err = q.check()
+	}
+	if errors.As(err, new(*brokenError)) || badToken(err) {
+		c.entry.drop(token)
+	}
+	return err
+}
+
+// whileTold returns a context that ends after a time, which begins anew when a node tells that the
+// call waits for throughput.
+func whileTold(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	end := time.AfterFunc(d, cancel)
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(int, textproto.MIMEHeader) error {
+		end.Reset(d)
+		return nil
+	}})
+	return ctx, func() { end.Stop(); cancel() }
+}
+
+// brokenError is the cause of an error that no node has returned.
+type brokenError struct{ error }
+
+// broken returns the error of a call that got no answer.
+func broken(node string, err error) error {
+	var known *store.Error
+	if errors.As(err, &known) {
+		return known // of another cluster
+	}
+	kind := store.KindTimeout
+	var op *net.OpError
+	if errors.As(err, &op) && op.Op == "dial" {
+		kind = store.KindUnavailable
+	}
+	return &store.Error{Op: "call", Kind: kind, Resource: node, Err: &brokenError{err}}
+}
+
+// exchange is one request and its answer. The transport reads q.tail no more when
+// it returns.
+func (c *Client) exchange(ctx context.Context, node string, header http.Header, q *request) error {
+	b := &body{}
+	if q.head != nil {
+		head, err := encodeHead(q.head)
+		if err != nil {
+			return err
+		}
+		b.parts = [2][]byte{head, q.tail}
+	}
+	defer b.open.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+node+q.path, nil)
+	if err != nil {
+		return store.Errorf(store.KindInvalid, "call", "%w", err)
+	}
+	req.Header = header
+	// A connection that the node closed while it was idle is no failure: the
+	// transport tries another. This header is not sent.
+	req.Header["X-Idempotency-Key"] = nil
+	if n := len(b.parts[0]) + len(b.parts[1]); n > 0 {
+		req.ContentLength, req.GetBody = int64(n), b.reader
+		req.Body, _ = b.reader()
+	}
+	resp, err := c.connections(q).RoundTrip(req)
+	if err != nil {
+		return broken(node, err)
+	}
+	defer resp.Body.Close()
+	return q.read(node, resp)
+}
+
+// connections returns those for a call. Calls that move data may wait long for the filesystem's
+// throughput. All others have their own, as they keep the session.
+func (c *Client) connections(q *request) *http.Transport {
+	if q.path == pathPut || q.path == pathGet || q.path == pathDo && machine.MovesData(q.tail) {
+		return c.data
+	}
+	return c.http
+}
+
+// read takes an answer apart.
+func (q *request) read(node string, resp *http.Response) error {
+	n := resp.ContentLength
+	if n < 0 || n > maxAnswer {
+		return broken(node, errors.New("an answer without a length, or too long"))
+	}
+	if resp.StatusCode != http.StatusOK {
+		b, err := io.ReadAll(io.LimitReader(resp.Body, maxHead))
+		if err != nil || resp.StatusCode != statusFailed {
+			return broken(node, errors.Join(errors.New(resp.Status), err))
+		}
+		return store.DecodeError(b)
+	}
+	var prefix [headPrefix]byte
+	if _, err := io.ReadFull(resp.Body, prefix[:]); err != nil {
+		return broken(node, err)
+	}
+	size := int64(binary.BigEndian.Uint32(prefix[:]))
+	tail := n - headPrefix - size
+	if size > maxHead || tail < 0 || q.into != nil && tail != int64(len(q.into)) {
+		return broken(node, errors.New("an answer of another length"))
+	}
+	head := make([]byte, size)
+	if _, err := io.ReadFull(resp.Body, head); err != nil {
+		return broken(node, err)
+	}
+	if err := proto.Unmarshal(head, q.reply); err != nil {
+		return broken(node, err)
+	}
+	if q.got = q.into; q.got == nil {
+		q.got = make([]byte, tail)
+	}
+	q.crc = 0
+	if _, err := io.ReadFull(&summing{resp.Body, &q.crc}, q.got); err != nil {
+		return broken(node, err)
+	}
+	return nil
+}
+
+// summing adds what is read to a crc32c, while it is in the processor's cache.
+type summing struct {
+	io.Reader
+	crc *uint32
+}
+
+func (s *summing) Read(p []byte) (int, error) {
+	n, err := s.Reader.Read(p)
+	*s.crc = crc32.Update(*s.crc, castagnoli, p[:n])
+	return n, err
+}
+
+// body is what a request sends. The transport may still read it when it has
+// returned, until it closes it.
+type body struct {
+	parts [2][]byte
+	open  sync.WaitGroup
+}
+
+type bodyReader struct {
+	io.Reader
+	close func()
+}
+
+func (r *bodyReader) Close() error {
+	r.close()
+	return nil
+}
+
+func (b *body) reader() (io.ReadCloser, error) {
+	b.open.Add(1)
+	return &bodyReader{io.MultiReader(bytes.NewReader(b.parts[0]), bytes.NewReader(b.parts[1])), sync.OnceFunc(b.open.Done)}, nil
+}

@@ -1,0 +1,75 @@
+package remote
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+)
+
+const (
+	// leastMetered is what the smallest call counts, as with Amazon EFS; those that read count a
+	// third of what they move.
+	leastMetered = 4 << 10
+	readsCount   = 3
+	// smallCall is the size up to which the bytes of a blob do not wait for larger ones.
+	smallCall = 64 << 10
+	// stillEvery is how often a client is told that its call waits.
+	stillEvery = 3 * time.Second
+)
+
+// metered returns what n bytes count of which one in so many does.
+func metered(n, oneIn int64) uint64 { return uint64(max(n, leastMetered) / oneIn) }
+
+// pace returns when the filesystem's throughput allows a call of so many metered bytes. The call has
+// all of its time still before it then, in the context that is returned; end that. It is to take no
+// memory of the node before. The client is told that it waits, and so does not give the node up.
+func (s *Server) pace(ctx context.Context, c *call, v *session, bytes uint64, small bool) (context.Context, context.CancelFunc, error) {
+	turn := s.limits.Enter(ctx, v.FS, v.Filesystem, bytes, small)
+	if turn == nil {
+		return ctx, func() {}, nil
+	}
+	life := c.request.Context()
+	still := time.NewTicker(stillEvery)
+	defer still.Stop()
+	for {
+		select {
+		case err := <-turn.Come():
+			if err != nil {
+				return nil, nil, err
+			}
+			c.still()
+			ctx, cancel := context.WithTimeout(life, callTime)
+			return ctx, cancel, nil
+		case <-still.C:
+			c.still()
+		case <-life.Done():
+			turn.Leave()
+			return nil, nil, life.Err()
+		}
+	}
+}
+
+// paceCommand is pace for a command, if it moves data. It counts as small: groups remember what a
+// client did behind a command that waits.
+func (s *Server) paceCommand(ctx context.Context, c *call, v *session) (context.Context, context.CancelFunc, error) {
+	if c.left < machine.Prefix || !s.limits.Limited(ctx, v.FS, v.Filesystem) {
+		return ctx, func() {}, nil
+	}
+	first, err := c.peek(machine.Prefix)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !machine.MovesData(first) {
+		return ctx, func() {}, nil
+	}
+	return s.pace(ctx, c, v, metered(c.left, 1), true)
+}
+
+// still tells the client that its call goes on. If it has gone, the request's context ends.
+func (c *call) still() {
+	if c.conn.SetWriteDeadline(time.Now().Add(transferTime(0))) == nil {
+		c.w.WriteHeader(http.StatusProcessing)
+	}
+}

@@ -1,0 +1,88 @@
+package remote
+
+import (
+	"context"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+const (
+	// returnEvery is how often a client at a standby tries the nodes that it was given.
+	returnEvery = 30 * time.Second
+	// learnEvery is how often it asks for standbys.
+	learnEvery = 10 * time.Minute
+	// maxStandbys bounds how many a client keeps.
+	maxStandbys = 16
+)
+
+// standbys answers with nodes at which the client can go on if this one dies.
+func (s *Server) standbys(ctx context.Context, c *call, _ *session) error {
+	var reply pb.RemoteStandbys
+	if s.cfg.Standbys != nil {
+		reply.Addresses = s.cfg.Standbys(ctx)
+	}
+	return c.reply(&reply)
+}
+
+// nodes returns the addresses that the client was given, and behind them its standbys.
+func (c *Client) nodes() []string { return *c.known.Load() }
+
+// keepNear knows standbys, and leaves them as soon as it can.
+func (c *Client) keepNear(life context.Context) {
+	var learned time.Time
+	for again := true; again; again = sleep(life, returnEvery) {
+		if at := c.at.Load(); at >= uint64(len(c.cfg.Nodes)) {
+			if back := c.serving(life, c.cfg.Nodes); len(back) > 0 {
+				c.at.CompareAndSwap(at, uint64(slices.Index(c.cfg.Nodes, back[rand.N(len(back))])))
+			}
+		}
+		if time.Since(learned) >= learnEvery && c.learn(life) {
+			learned = time.Now()
+		}
+	}
+}
+
+// learn asks for standbys, and reports whether it got an answer. It takes those that it can reach:
+// behind a firewall or a load balancer the others would make each failover longer.
+func (c *Client) learn(ctx context.Context) bool {
+	nodes := c.nodes()
+	node := nodes[c.at.Load()%uint64(len(nodes))]
+	var reply pb.RemoteStandbys
+	if !c.probe(ctx, node, &request{path: pathStandbys, reply: &reply}) {
+		return false
+	}
+	offered := append([]string{node}, reply.Addresses[:min(len(reply.Addresses), maxStandbys)]...)
+	offered = slices.DeleteFunc(offered, func(a string) bool { return slices.Contains(c.cfg.Nodes, a) })
+	if reached := c.serving(ctx, offered); len(reached) > 0 {
+		c.known.Store(new(slices.Concat(c.cfg.Nodes, reached)))
+	}
+	return true
+}
+
+// serving returns those of some nodes that answer and reach a quorum, in their order.
+func (c *Client) serving(ctx context.Context, nodes []string) []string {
+	nodes = slices.Clone(nodes)
+	var probes sync.WaitGroup
+	for i, node := range nodes {
+		probes.Go(func() {
+			if !c.probe(ctx, node, &request{path: pathName, head: &pb.RemoteName{Linear: true}, reply: &pb.NameRow{}}) {
+				nodes[i] = ""
+			}
+		})
+	}
+	probes.Wait()
+	return slices.DeleteFunc(nodes, func(node string) bool { return node == "" })
+}
+
+// probe reports whether a node answers a call. It neither signs in nor drops the token, for which
+// other calls would have to wait.
+func (c *Client) probe(ctx context.Context, node string, q *request) bool {
+	ctx, cancel := context.WithTimeout(ctx, transferTime(0))
+	defer cancel()
+	return c.exchange(ctx, node, http.Header{"Authorization": {c.entry.last()}}, q) == nil
+}
