@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The fixed set of `make bench`: S3, volumes and files on six nodes in one process, then
 # S3 and volumes on six processes, each a fresh cluster on this disk; then other servers
-# of block devices, by the same client. Writes bench/RESULTS.md.
+# of block devices, by the same client. Writes docs/performance.md.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source bench/cells.sh
@@ -41,7 +41,7 @@ others() {
 	other "qemu-nbd" qemu-nbd --bind 127.0.0.1 --port 17800 --persistent --shared 0 --format raw --cache writeback "$work/disk"
 }
 
-results=bench/RESULTS.md
+results=docs/performance.md
 {
 	echo "# Measured"
 	echo

@@ -71,7 +71,7 @@ down_out: 10m
 scrub_interval: 336h
 
 # Objects are encrypted under keys of their buckets, and those under a root key: without this
-# section, one that is derived from the cluster's key in node.json. See docs/s3/encryption.md.
+# section, one that is derived from the cluster's key in node.json. See docs/objects/encryption.md.
 # encryption:
 #   key_file: /etc/cairn/root.key
 
@@ -80,5 +80,5 @@ scrub_interval: 336h
 lifecycle_day: 24h
 
 # How long a Standard restore from GLACIER takes; the other tiers are in AWS's proportion to it.
-# Nothing is copied, so it may be as short as 1ms. See docs/s3/archive.md.
+# Nothing is copied, so it may be as short as 1ms. See docs/objects/archive.md.
 restore_time: 3h

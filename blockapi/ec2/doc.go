@@ -13,7 +13,7 @@
 //
 // What a cluster has no use for is answered with what is so: every volume is fast at
 // once, there is one region, and instances are the hosts that volumes are attached
-// to. docs/compat-ec2.md lists the operations and where they differ.
+// to. docs/reference/compat-ec2.md lists the operations and where they differ.
 //
 // Owners are the numbers of accounts, as STS tells them.
 //

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDocumented holds docs/compat-ec2.md to the actions that there are.
+// TestDocumented holds docs/reference/compat-ec2.md to the actions that there are.
 func TestDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/compat-ec2.md")
+	doc, err := os.ReadFile("../../docs/reference/compat-ec2.md")
 	require.NoError(t, err)
 	for action := range operations {
 		require.Regexp(t, `(?m)^\|[^|]*\b`+regexp.QuoteMeta(action)+`\b[^|]*\|`, string(doc))

@@ -1,6 +1,6 @@
 package ec2
 
-// operations are the actions that there are, in the order of docs/compat-ec2.md.
+// operations are the actions that there are, in the order of docs/reference/compat-ec2.md.
 var operations = map[string]func(*request) (result, error){
 	"CreateVolume":                 createVolume,
 	"CopyVolumes":                  copyVolumes,

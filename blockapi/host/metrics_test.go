@@ -13,7 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
-// TestMetrics wants the metrics of docs/metrics.md, of volumes that this process serves
+// TestMetrics wants the metrics of docs/reference/metrics.md, of volumes that this process serves
 // and of no others.
 func TestMetrics(t *testing.T) {
 	w := newWorld(t, 1)
@@ -33,7 +33,7 @@ func TestMetrics(t *testing.T) {
 	defer e.Close()
 	fill(t, e, 0, 4096, 1)
 
-	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "metrics.md"))
+	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "metrics.md"))
 	require.NoError(t, err)
 	want := map[string]string{}
 	for _, m := range regexp.MustCompile("(?m)^\\| `(cairn_volumes?_\\w+)` \\| (\\w+) ").FindAllStringSubmatch(string(doc), -1) {

@@ -12,7 +12,7 @@
 // What is kept is in the filesystem's entry (see catalog.Settings), in one change for each
 // request: a request that fails has changed nothing. A parameter that an operation does not
 // know is refused, and so is a value that promises what a filesystem does not do.
-// docs/compat-efs.md lists the operations and where they differ.
+// docs/reference/compat-efs.md lists the operations and where they differ.
 //
 // Sources: https://docs.aws.amazon.com/efs/latest/ug/api-reference.html and the service
 // model that AWS's clients are made of.

@@ -12,7 +12,7 @@ type operation struct {
 	run    func(*request) (any, error)
 }
 
-// operations are those that there are, in the order of docs/compat-efs.md.
+// operations are those that there are, in the order of docs/reference/compat-efs.md.
 var operations = []operation{
 	{"CreateFileSystem", http.MethodPost, "file-systems", nil, 201, createFileSystem},
 	{"DescribeFileSystems", http.MethodGet, "file-systems", []string{"MaxItems", "Marker", "CreationToken", "FileSystemId"}, 200, describeFileSystems},

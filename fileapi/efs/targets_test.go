@@ -58,9 +58,9 @@ func TestPreferences(t *testing.T) {
 	require.Equal(t, set, e.do(200, "GET account-preferences", ""))
 }
 
-// TestDocumented holds docs/compat-efs.md to the operations that there are.
+// TestDocumented holds docs/reference/compat-efs.md to the operations that there are.
 func TestDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/compat-efs.md")
+	doc, err := os.ReadFile("../../docs/reference/compat-efs.md")
 	require.NoError(t, err)
 	for _, op := range operations {
 		require.Regexp(t, `(?m)^\|[^|]*\b`+op.name+`\b[^|]*\|`, string(doc))

@@ -1,7 +1,7 @@
 // Package killpoint names the steps of a protocol at which tests cut a node's power or
 // hold it up. A part of a node has a [Hook] called Killpoint, and a point is one line
 // that calls At with a literal "protocol/step". TestBubble in test/cluster finds those
-// lines, and fails if it does not reach one; see docs/testing.md.
+// lines, and fails if it does not reach one; see docs/internals/testing.md.
 //
 // Outside of tests the hook is nil, and a point costs one comparison.
 package killpoint

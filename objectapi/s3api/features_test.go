@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestFeatures holds docs/features.md to the tests: every row has one, which names the row.
+// TestFeatures holds docs/reference/features.md to the tests: every row has one, which names the row.
 func TestFeatures(t *testing.T) {
-	const docs = "../../docs"
+	const docs = "../../docs/reference"
 	doc, err := os.ReadFile(filepath.Join(docs, "features.md"))
 	require.NoError(t, err)
 	rows := regexp.MustCompile(`(?m)^\| (S3-\d\d) .*$`).FindAllSubmatch(doc, -1)

@@ -26,7 +26,7 @@ var (
 const pointsVariable = "CAIRN_TEST_KILLPOINTS"
 
 // TestBubble runs a cluster of nine nodes in a synctest bubble for each seed; see
-// docs/testing.md. Each has a process of its own: channels that a sync.Pool keeps must
+// docs/internals/testing.md. Each has a process of its own: channels that a sync.Pool keeps must
 // not pass from one bubble to another, and a panic or a hang is told with its seed.
 func TestBubble(t *testing.T) {
 	if points := strings.Fields(os.Getenv(pointsVariable)); len(points) > 0 {

@@ -18,7 +18,7 @@ func TestRulesApply(t *testing.T) {
 	rules, err := load("rules.txt")
 	require.NoError(t, err)
 	require.NotEmpty(t, rules)
-	table, err := os.ReadFile(root + "/docs/design/invariants.md")
+	table, err := os.ReadFile(root + "/docs/internals/invariants.md")
 	require.NoError(t, err)
 	seen := map[string]bool{}
 	for _, r := range rules {
@@ -28,10 +28,10 @@ func TestRulesApply(t *testing.T) {
 		require.NoError(t, err, r.name)
 		require.NoError(t, exec.Command("grep", "-rqE", `^func `+r.test+`\(`, root+"/"+r.pkg, "--include=*_test.go").Run(),
 			"%s: %s has no %s", r.name, r.pkg, r.test)
-		require.Contains(t, string(table), "`"+r.name+"`", "docs/design/invariants.md does not name the sabotage")
+		require.Contains(t, string(table), "`"+r.name+"`", "docs/internals/invariants.md does not name the sabotage")
 	}
 	for _, name := range regexp.MustCompile("sabotage `([a-z-]+)`").FindAllStringSubmatch(string(table), -1) {
-		require.True(t, seen[name[1]], "docs/design/invariants.md names %s, which is not in rules.txt", name[1])
+		require.True(t, seen[name[1]], "docs/internals/invariants.md names %s, which is not in rules.txt", name[1])
 	}
 }
 

@@ -60,7 +60,7 @@ func newBackupCommand(g *global) *cobra.Command {
 		Short: "Back up the cluster's metadata while it runs",
 		Long: `Write a snapshot of all metadata into a new folder, and print where it is. The
 data on the disks is not copied. The backup is sealed under the cluster's key and
-useless without it: keep that elsewhere. See docs/backup.md.`,
+useless without it: keep that elsewhere. See docs/operate/backup.md.`,
 		Example: "  cairn backup /mnt/backups\n  cairn backup s3://backups/cairn --endpoint https://s3.example.com",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(c *cobra.Command, args []string) error { return runBackup(c.Context(), g, &f, args[0]) },

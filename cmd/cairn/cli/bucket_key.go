@@ -61,7 +61,7 @@ they stay listed until they are deleted. Later objects get a new key. Objects th
 were stored plain stay readable, and a bucket with Object Lock is refused.
 
 Backups and the nodes' logs of metadata hold the old key, wrapped under the root key,
-until they are gone or that root key is: see docs/s3/encryption.md.`,
+until they are gone or that root key is: see docs/objects/encryption.md.`,
 		Example: "  cairn bucket key erase customer-42 --yes", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if !yes {

@@ -14,14 +14,14 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 )
 
-// TestDocumented holds docs/cli.md to the commands, the exit codes, the settings
+// TestDocumented holds docs/reference/cli.md to the commands, the exit codes, the settings
 // and the conditions that there are.
 func TestDocumented(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "cli.md"))
+	b, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "cli.md"))
 	require.NoError(t, err)
 	doc := string(b)
 	eachCommand(newRootCommand(&global{}), func(c *cobra.Command) {
-		require.Contains(t, doc, "`"+c.CommandPath(), "the command is missing in docs/cli.md")
+		require.Contains(t, doc, "`"+c.CommandPath(), "the command is missing in docs/reference/cli.md")
 		require.NotEmpty(t, c.Example, "%s has no example", c.CommandPath())
 		require.NotEmpty(t, c.Short, "%s has no summary", c.CommandPath())
 	})
@@ -57,16 +57,16 @@ func TestHelp(t *testing.T) {
 	})
 }
 
-// TestAuditDocumented holds docs/metrics.md to the fields that the gateway logs.
+// TestAuditDocumented holds docs/reference/metrics.md to the fields that the gateway logs.
 func TestAuditDocumented(t *testing.T) {
 	code, err := os.ReadFile(filepath.Join("..", "..", "..", "objectapi", "s3api", "observe.go"))
 	require.NoError(t, err)
-	doc, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "metrics.md"))
+	doc, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "metrics.md"))
 	require.NoError(t, err)
 	fields := regexp.MustCompile(`slog\.[A-Z]\w+\("(\w+)"`).FindAllStringSubmatch(string(code), -1)
 	require.Greater(t, len(fields), 10)
 	for _, m := range fields {
-		require.Regexp(t, "(?m)^\\|.*`"+m[1]+"`.*\\|", string(doc), "the field is missing in docs/metrics.md")
+		require.Regexp(t, "(?m)^\\|.*`"+m[1]+"`.*\\|", string(doc), "the field is missing in docs/reference/metrics.md")
 	}
 }
 

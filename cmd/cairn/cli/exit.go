@@ -26,7 +26,7 @@ const (
 	exitInterrupted = 130
 )
 
-// exitTable is what `cairn help exit-codes` prints and docs/cli.md repeats.
+// exitTable is what `cairn help exit-codes` prints and docs/reference/cli.md repeats.
 var exitTable = []struct {
 	Code    int    `json:"code"`
 	Meaning string `json:"meaning"`

@@ -21,7 +21,7 @@ of MiB/s; or bursting: 50 MiB/s for each TiB of data, and more for a while. What
 read counts a third. It holds at once.
 
 The lifecycle says after how many days without use files move to tiers that take less
-space, and whether they move back when they are used; see docs/files.md.
+space, and whether they move back when they are used; see docs/files/mount.md.
 
 With --backup on, a snapshot is taken every day and kept for 35. These are in the cluster
 and go with the filesystem; "cairn fs export" makes a backup that outlives both.`,

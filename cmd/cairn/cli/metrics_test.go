@@ -36,12 +36,12 @@ func scrape() {
 }
 
 // documented is a command for scripts: the metrics in a scraped file must be
-// those of docs/metrics.md, with the same types and labels.
+// those of docs/reference/metrics.md, with the same types and labels.
 func documented(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: documented FILE")
 	}
-	doc, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "metrics.md"))
+	doc, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "metrics.md"))
 	ts.Check(err)
 	want, got := documentedMetrics(string(doc)), scrapedMetrics(ts.ReadFile(args[0]))
 	for _, name := range slices.Sorted(maps.Keys(want)) {
@@ -51,7 +51,7 @@ func documented(ts *testscript.TestScript, neg bool, args []string) {
 		delete(got, name)
 	}
 	if len(got) > 0 {
-		ts.Fatalf("not in docs/metrics.md: %v", slices.Sorted(maps.Keys(got)))
+		ts.Fatalf("not in docs/reference/metrics.md: %v", slices.Sorted(maps.Keys(got)))
 	}
 }
 

@@ -45,12 +45,12 @@ as the mount lasts: with AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, or role_a
 credential_process in the profile. Roles are assumed at AWS_ENDPOINT_URL.
 
 close, fsync and every change of a name return when the cluster has committed them, as on
-NFS. With --write-behind only fsync does: see docs/files.md.
+NFS. With --write-behind only fsync does: see docs/files/mount.md.
 
 A bucket needs only S3 and an access key. Its address is that of --server, as in
 https://s3.example.com, of AWS_ENDPOINT_URL, of the profile, or else of the cluster. What is
 written is in the bucket when the file is closed; what a bucket is not able to do as a
-filesystem is in docs/files.md.
+filesystem is in docs/files/mount.md.
 
 To upgrade the mount of a filesystem, run the same command with --reconnect: a new process
 takes the place of the old one, and open files, locks and running reads and writes go on. If

@@ -32,7 +32,7 @@ func newRestoreCommand(g *global) *cobra.Command {
 		Long: `Set a cluster that has lost its metadata back to a backup. End all mounts and
 clients of volumes, stop all nodes, run this on each with the same backup, and
 start them. What was written since is lost, and so may be what was deleted or
-overwritten since. Read docs/backup.md first.
+overwritten since. Read docs/operate/backup.md first.
 
 A single node that lost its metadata needs no restore: the others fill it.`,
 		Example: "  cairn restore s3://backups/cairn/meta-20261225-040000-K3QZ7TWA --key-file cluster.key --config /etc/cairn/node.yaml",

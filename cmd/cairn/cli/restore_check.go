@@ -95,5 +95,5 @@ func renderCheck(c *backup.Checked) string {
 		}
 		fmt.Fprintln(&b, plain(d.In+", "+d.What+": "+state))
 	}
-	return b.String() + "delete or overwrite what is gone, or restore a newer backup; see docs/backup.md"
+	return b.String() + "delete or overwrite what is gone, or restore a newer backup; see docs/operate/backup.md"
 }

@@ -30,7 +30,7 @@ func newServerCommand(g *global) *cobra.Command {
 		Use:   "server",
 		Short: "Run one node of a cluster",
 		Long: `Run one node of a cluster of machines. Settings come from the file, then from
-CAIRN_* environment variables, then from flags; docs/cli.md lists them.
+CAIRN_* environment variables, then from flags; docs/reference/cli.md lists them.
 
 The first node is started with --found, the first time: it makes the cluster and
 prints an invitation, with which the others join (see "cairn join"). On a
