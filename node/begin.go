@@ -84,7 +84,7 @@ func (n *Node) openClients(writer uint32) {
 	n.onClose(func() error { n.filler.Close(); return nil })
 	n.scrubber = scrub.Start(scrub.Config{
 		Interval: n.cfg.ScrubInterval, Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root,
-		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.holders, Logs: n.logs, Needs: n.journalNeeds,
+		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.holders, Logs: n.logs, Needs: n.segmentNeeds,
 		Host: n.host, Groups: n.Groups, Clock: n.opts.Clock,
 	})
 	n.scrubber.Serve(n.fabric)

@@ -12,26 +12,23 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// auditLog is an [audit.Recorder] that keeps the names of failed calls.
+// auditLog keeps the actions of rejected attempts.
 type auditLog struct {
 	mu     sync.Mutex
 	failed []string
 }
 
-func (l *auditLog) Watches(string) bool { return false }
-
-func (l *auditLog) Record(_ context.Context, c *audit.Call) {
+func (l *auditLog) record(_ context.Context, r Rejection) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.ErrorCode != "" {
-		l.failed = append(l.failed, c.Name)
+	if r.Err != nil {
+		l.failed = append(l.failed, r.Action)
 	}
 }
 
@@ -73,7 +70,7 @@ func startProcesses(t *testing.T, names ...string) *processes {
 
 func (c *processes) start(i int) {
 	c.nodes[i], _, c.stops[i] = serve(c.t, c.cfgs[i], time.Now)
-	c.nodes[i].AuditTo(c.t.Context(), &c.audit)
+	c.nodes[i].AuditTo(c.t.Context(), c.audit.record)
 }
 
 func (c *processes) settle() {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -23,19 +22,19 @@ const maxUnaudited = 64
 // rejections passes rejections on to the audit.
 type rejections struct {
 	mu       sync.Mutex
-	recorder audit.Recorder
+	recorder func(context.Context, Rejection)
 	waiting  []Rejection
 }
 
-// AuditTo records the attempts that this node rejects, including those since it started.
-func (n *Node) AuditTo(ctx context.Context, recorder audit.Recorder) {
+// AuditTo calls recorder with each attempt that this node rejects, including those since it started.
+func (n *Node) AuditTo(ctx context.Context, recorder func(context.Context, Rejection)) {
 	q := &n.rejections
 	q.mu.Lock()
 	waiting := q.waiting
 	q.recorder, q.waiting = recorder, nil
 	q.mu.Unlock()
 	for _, r := range waiting {
-		r.record(ctx, recorder)
+		recorder(ctx, r)
 	}
 }
 
@@ -50,17 +49,8 @@ func (n *Node) reject(ctx context.Context, r Rejection) {
 	}
 	q.mu.Unlock()
 	if recorder != nil {
-		r.record(ctx, recorder)
+		recorder(ctx, r)
 	}
-}
-
-func (r Rejection) record(ctx context.Context, recorder audit.Recorder) {
-	c := &audit.Call{
-		Service: audit.Admin, Name: r.Action, Caller: &audit.Caller{Type: "Node", UserName: r.Node}, Remote: r.Addr,
-		Input: map[string]any{"node": r.Node, "address": r.Addr, "path": r.Path},
-	}
-	c.Fail(r.Err)
-	recorder.Record(ctx, c)
 }
 
 func conflict(op string, why error, hint string) error {

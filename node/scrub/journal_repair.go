@@ -11,17 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Needs is what the metadata says about a segment of a journal.
-type Needs struct {
-	Volume  string   // its name, for people
-	Holders []uint32 // none if the segment was trimmed, or its volume deleted
-	// The records from LSN From up to, but not including, To are not flushed: a recovery
-	// of the volume would read them.
-	From, To uint64
-}
-
 // NeedsFunc looks a segment up, linearizably.
-type NeedsFunc func(ctx context.Context, l store.Log, segment uint32) (Needs, error)
+type NeedsFunc func(ctx context.Context, l store.Log, segment uint32) (store.SegmentNeeds, error)
 
 const (
 	journalCallTime = 10 * time.Second
@@ -61,7 +52,7 @@ func (j *journalScrub) repair(ctx context.Context, r holder.Range, silent map[ui
 	return lost, fmt.Errorf("%s, LSN %d to %d: %w", needs.Volume, r.From, r.To-1, err)
 }
 
-func (j *journalScrub) needs(ctx context.Context, r holder.Range) (Needs, error) {
+func (j *journalScrub) needs(ctx context.Context, r holder.Range) (store.SegmentNeeds, error) {
 	ctx, cancel := context.WithTimeout(ctx, journalCallTime)
 	defer cancel()
 	return j.cfg.Needs(ctx, r.Log, r.Segment)

@@ -194,7 +194,7 @@ func (p *process) startServices(ctx context.Context) error {
 	if err := p.service.startAudit(cloudtrail.Config{Store: p.node.Store(), Region: p.cfg.Region, Logger: p.log, Requests: p.log}); err != nil {
 		return err
 	}
-	p.node.AuditTo(ctx, p.service.audit)
+	p.node.AuditTo(ctx, p.service.auditRejection)
 	if err := p.startVolumes(ctx); err != nil {
 		return err
 	}
