@@ -31,54 +31,24 @@ type rule struct {
 	From, To, Why string
 }
 
-// Prefixes are paths in the module; "" is everything of ours.
+// The rules add to the floors. Prefixes are paths in the module.
 var rules = []rule{
-	{"store", "", "store is the waist: it knows only the standard library"},
 	{"objectapi", "node", "front ends see the engine only through store"},
 	{"blockapi", "node", "front ends see the engine only through store"},
 	{"fileapi", "node", "front ends see the engine only through store"},
 	{"objectapi", "placement", "front ends do not know where shards are"},
 	{"blockapi", "placement", "front ends do not know where shards are"},
 	{"fileapi", "placement", "front ends do not know where shards are"},
+	{"account", "placement", "front ends do not know where shards are"},
 	{"objectapi", "proto", "front ends speak to the engine in Go, not in messages"},
 	{"blockapi", "proto", "front ends speak to the engine in Go, not in messages"},
 	{"fileapi", "proto", "front ends speak to the engine in Go, not in messages"},
-	{"objectapi", "blockapi", "services do not know each other"},
-	{"objectapi", "fileapi", "services do not know each other"},
-	{"blockapi", "objectapi", "services do not know each other"},
-	{"fileapi", "objectapi", "services do not know each other"},
-	{"fileapi", "blockapi", "services do not know each other"},
-	{"blockapi", "fileapi", "services do not know each other"},
-	{"objectapi", "filebucket", "services do not know what joins them"},
-	{"fileapi", "filebucket", "services do not know what joins them"},
-	{"filebucket", "node", "front ends see the engine only through store"},
-	{"filebucket", "placement", "front ends do not know where shards are"},
-	{"filebucket", "proto", "front ends speak to the engine in Go, not in messages"},
-	{"objectapi", "bucketfs", "services do not know what joins them"},
-	{"fileapi", "bucketfs", "services do not know what joins them"},
-	{"bucketfs", "node", "a mounted bucket needs S3 and a key, and nothing else"},
-	{"bucketfs", "objectapi", "a mounted bucket needs S3 and a key, and nothing else"},
-	{"iam", "node", "identities live in the registry of names, behind store"},
-	{"iam", "objectapi", "services use identities, not the other way round"},
-	{"iam", "blockapi", "services use identities, not the other way round"},
-	{"iam", "fileapi", "services use identities, not the other way round"},
-	{"kms", "node", "keys live in the registry of names, behind store"},
-	{"kms", "objectapi", "services use keys, not the other way round"},
-	{"kms", "blockapi", "services use keys, not the other way round"},
-	{"kms", "fileapi", "services use keys, not the other way round"},
+	{"account", "proto", "front ends speak to the engine in Go, not in messages"},
 	{"objectapi", "objectapi/notify/sinks", "the brokers' libraries are large: only the program links them"},
-	{"audit", "node", "the audit sees the engine only through store"},
-	{"audit", "blockapi", "services tell the audit, not the other way round"},
-	{"audit", "fileapi", "services tell the audit, not the other way round"},
-	{"monitor", "node", "front ends see the engine only through store"},
-	{"objectapi", "monitor", "services count, and do not know who reads it"},
-	{"blockapi", "monitor", "services count, and do not know who reads it"},
-	{"fileapi", "monitor", "services count, and do not know who reads it"},
 	{"chaos", "node", "a chaos run sees a cluster from outside"},
-	{"placement", "node", "placement is pure"},
 	{"placement", "proto", "placement is pure"},
-	{"proto", "node", "messages know nobody"},
-	{"node", "internal/cli", "the engine does not know its command line"},
+	{"internal", "proto", "utilities import store at most"},
+	{"client", "proto", "the public client imports store at most"},
 	{"node/raftgroup", "node/root", "Raft groups do not know their state machines"},
 	{"node/raftgroup", "node/meta", "Raft groups do not know their state machines"},
 	{"node/root", "node/meta", "the root does not know the groups' contents"},
@@ -89,17 +59,8 @@ var rules = []rule{
 	{"node/fabric", "node/root", "the fabric carries, and does not read"},
 }
 
-// exceptions are allowed although a rule above covers them.
-var exceptions = map[[2]string]bool{
-	{"store/bells", "store"}:              true,
-	{"store/memstore", "store"}:           true,
-	{"store/memstore", "store/bells"}:     true,
-	{"store/storetest", "store"}:          true,
-	{"store/storetest", "store/memstore"}: true,
-}
-
 func below(path, prefix string) bool {
-	return prefix == "" || path == prefix || strings.HasPrefix(path, prefix+"/")
+	return path == prefix || strings.HasPrefix(path, prefix+"/")
 }
 
 func list(t *testing.T) []pkg {
@@ -126,7 +87,7 @@ func TestImportsGoOneWay(t *testing.T) {
 		for _, imp := range p.Imports {
 			to, ours := strings.CutPrefix(imp, module)
 			for _, r := range rules {
-				if ours && below(from, r.From) && below(to, r.To) && !exceptions[[2]string{from, to}] {
+				if ours && below(from, r.From) && below(to, r.To) {
 					t.Errorf("%s imports %s: %s", from, to, r.Why)
 				}
 			}
