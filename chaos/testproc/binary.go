@@ -9,8 +9,12 @@ import (
 )
 
 // Build compiles the product as it is shipped, without cgo, and returns the path
-// of the binary, which is in dir.
+// of the binary, which is in dir. If $CAIRN_TEST_BINARY is set, it returns that path instead,
+// so that several test processes share one build.
 func Build(ctx context.Context, dir string) (string, error) {
+	if bin := os.Getenv("CAIRN_TEST_BINARY"); bin != "" {
+		return bin, nil
+	}
 	bin := filepath.Join(dir, "cairn")
 	cmd := exec.CommandContext(ctx, "go", "build", "-pgo=off", "-ldflags=-w", "-o", bin, "github.com/cairn-storage/cairn/cmd/cairn")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
