@@ -39,7 +39,7 @@ did not heal, or orphans were not collected.`,
 				return usageError{err}
 			}
 			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
-				return usagef("--nemeses must name one, --duration must not be below 0, --hold and --patience must be above 0")
+				return usagef("--nemeses must name one, --duration must not be below 0, --hold and --heal-timeout must be above 0")
 			}
 			if o.Binary, err = chaosBinary(o.Binary); err != nil {
 				return err
@@ -55,7 +55,8 @@ did not heal, or orphans were not collected.`,
 	f.DurationVar(&o.Duration, "duration", 0, "how long new faults begin (default: each nemesis once)")
 	f.StringSliceVar(&names, "nemeses", nemesis.Names(), "kinds of faults")
 	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean length of a fault")
-	f.DurationVar(&o.Patience, "patience", 10*time.Minute, "how long the cluster may take to heal")
+	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "how long the cluster may take to heal")
+	keepOldFlag(f, "heal-timeout", "patience")
 	f.StringVar(&o.Binary, "binary", "", "run the nodes and mounts from this build of cairn (default: this one)")
 	return c
 }

@@ -41,7 +41,8 @@ A single node that lost its metadata needs no restore: the others fill it.`,
 	}
 	o.bind(c)
 	o.add(c)
-	c.Flags().Uint8Var(&o.era, "era", 0, "number of this restore, the same on all nodes (default one more than the backup's)")
+	c.Flags().Uint8Var(&o.era, "generation", 0, "number of this restore, the same on all nodes (default one more than the backup's)")
+	keepOldFlag(c.Flags(), "generation", "era")
 	c.AddCommand(newRestoreCheckCommand(g), newRestoreAcceptCommand(g))
 	return c
 }

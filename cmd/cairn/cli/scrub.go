@@ -35,7 +35,7 @@ are compared in the same interval. Nothing needs to be started for that.
 		Short: "Check all disks and the metadata, or some disks, now and at full speed",
 		Long: `Begin a new pass over shards and journals at full speed, and a comparison of
 indexes. Without DISK, also compare the replicas of the metadata. It competes with
-clients for the disks until it is complete, or until "cairn scrub pace".`,
+clients for the disks until it is complete, or until "cairn scrub throttle".`,
 		Example: "  cairn scrub start --follow\n  cairn scrub start 3 4",
 		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, true, wait) },
 	}
@@ -52,9 +52,10 @@ from the majority, or cannot read its rows, is replaced from a good one.`,
 		c.Flags().BoolVar(&wait, "follow", false, "wait for passes at full speed and for repairs; exit code 1 if damage remains, 3 if a disk or replica was not checked")
 	}
 	c.AddCommand(start, metadata, &cobra.Command{
-		Use:     "pace [DISK...]",
+		Use:     "throttle [DISK...]",
+		Aliases: []string{"pace"},
 		Short:   "Have passes at full speed go on at the usual pace",
-		Example: "  cairn scrub pace",
+		Example: "  cairn scrub throttle",
 		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, false, false) },
 	})
 	return c
@@ -154,7 +155,7 @@ func followScrub(ctx context.Context, g *global, wait bool, poll func(*client) (
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():
-			return fmt.Errorf("%w; the scrub goes on, and `cairn scrub pace` slows it down", ctx.Err())
+			return fmt.Errorf("%w; the scrub goes on, and `cairn scrub throttle` slows it down", ctx.Err())
 		}
 	}
 }

@@ -60,7 +60,8 @@ of placement breaks. It needs no cluster and touches none.`,
 	f.IntVar(&o.rack, "rack", d.Rack, "nodes a rack")
 	f.StringVar(&o.svg, "svg", "", "write a picture of how full each disk is after each event to this file")
 	f.Float64Var(&o.diskTB, "disk-tb", float64(d.DiskBytes)/1e12, "size of a disk in TB")
-	f.Float64Var(&o.fill, "fill", d.Fill, "share of the capacity in use")
+	f.Float64Var(&o.fill, "utilization", d.Fill, "share of the capacity in use")
+	keepOldFlag(f, "utilization", "fill")
 	f.Float64Var(&o.diskSpeed, "disk-mbps", d.Caps.DiskBytes/1e6, "MB/s of a disk that background work may use")
 	f.Float64Var(&o.nodeSpeed, "node-mbps", d.Caps.NodeBytes/1e6, "MB/s of a node that background work may use")
 	f.Uint64Var(&o.seed, "seed", 1, "picks what the failures hit")
@@ -79,7 +80,7 @@ func (o simulateOptions) config() (simulator.Config, error) {
 		}
 	}
 	if o.diskTB <= 0 || o.fill <= 0 || o.fill > 1 || o.diskSpeed <= 0 || o.nodeSpeed <= 0 {
-		return cfg, usagef("--disk-tb, --disk-mbps and --node-mbps must be above 0, --fill above 0 and at most 1")
+		return cfg, usagef("--disk-tb, --disk-mbps and --node-mbps must be above 0, --utilization above 0 and at most 1")
 	}
 	cfg.Zones, cfg.Nodes, cfg.Disks, cfg.Rack = o.zones, o.nodes, o.disks, o.rack
 	cfg.DiskBytes, cfg.Fill, cfg.Seed = int64(o.diskTB*1e12), o.fill, o.seed
