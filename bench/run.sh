@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The fixed set of `make bench`: S3, volumes and files on six nodes in one process, then
 # S3 and volumes on six processes, each a fresh cluster on this disk; then other servers
-# of block devices, by the same client. Writes docs/performance.md.
+# of block devices, by the same client. Writes bench/out/results.md, from which the tables
+# of docs/performance.md are updated.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source bench/cells.sh
@@ -41,7 +42,8 @@ others() {
 	other "qemu-nbd" qemu-nbd --bind 127.0.0.1 --port 17800 --persistent --shared 0 --format raw --cache writeback "$work/disk"
 }
 
-results=docs/performance.md
+results=bench/out/results.md
+mkdir -p bench/out
 {
 	echo "# Measured"
 	echo
