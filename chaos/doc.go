@@ -15,4 +15,15 @@
 // All processes die with this one. Mounts, loop devices and networks are made only in a
 // sandbox (package sandbox), and end with it; outside of one, what needs them is left out
 // and named in the [Report].
+//
+// # Map of the folder
+//
+// The folder is on floor 5 (see docs/architecture.md) and never imports node. Start with run.go;
+// docs/internals/chaos.md describes the command.
+//
+//	nemesis   the faults
+//	workload  the S3, NBD and FUSE clients
+//	history   records operations and checks that they are linearizable
+//	sandbox   runs the program in its own mount and network namespaces
+//	testproc  starts and controls a cluster of real processes; test/e2e uses it too
 package chaos

@@ -81,4 +81,47 @@
 //
 // After a crash before 4 the incarnation has never spoken, so all may be done again. From
 // 4 on the era is spent on this node.
+//
+// # Map of the folder
+//
+// The folder is the storage engine, on floor 3 (see docs/architecture.md). It implements the store
+// interfaces and imports no service. Start with blob for data and with meta for metadata;
+// docs/internals/blobs.md and docs/internals/metadata.md give the reasons for the design.
+//
+// Metadata:
+//
+//	raftlog         the Raft log that all groups of a node share
+//	raftgroup       many Raft groups on one log and one Pebble database
+//	leader          finds and calls the leader of a group
+//	root            the root group: cluster map, name registry, liveness and the planner
+//	meta            the metadata groups, which run the services' state machines
+//	backup          takes and reads metadata backups
+//
+// Data:
+//
+//	blob            erasure coding, and the writing and reading of shards
+//	data            serves the shards of a node's disks
+//	data/disk       the segments and the index of one disk
+//	journal         serves the volume journals of a node's disks
+//	journal/holder  the journal files of one disk
+//
+// Background work:
+//
+//	fill            backfill: repair, drain, rebalancing and re-encoding
+//	worker          garbage collection and the repair backlog
+//	scrub           finds damage in shards, journals and metadata
+//	space           measures writable capacity
+//	topology        checks and tracks an operator's plans
+//	health          computes status and diagnoses
+//	progress        measures how far background work has come
+//
+// Process:
+//
+//	config          the settings of a node
+//	pki             the cluster CA, node certificates and join tokens
+//	fabric          the RPC transport between nodes
+//	peers           calls between service instances, over that transport
+//	clock           cluster time
+//	local           all nodes in one process, for `cairn dev`
+//	testcluster     in-process clusters for tests
 package node

@@ -8,7 +8,7 @@ import (
 // Rendezvous hashing, or drawing by weight, leaves the fullest disk about half
 // fuller than the mean, and the fullest disk decides what a cluster can hold: a
 // third of it would never be used. Moving a few slots afterwards brings all disks
-// close to their share. Only explicit rows make that possible (docs/design).
+// close to their share. Only explicit rows make that possible (docs/internals/placement.md).
 
 // balance moves slots from disks above their target to disks of the same zone
 // below theirs, and calls moved for each. It never makes a row's spread worse.

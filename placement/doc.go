@@ -46,4 +46,12 @@
 //
 // [Widen] chooses policies anew. [PG.Targeted] names the disks of a group's second
 // [Encoding], and [PG.Switched] makes it the only one.
+//
+// # Map of the folder
+//
+// The folder is on floor 2 (see docs/architecture.md). Start with pg.go and ack.go;
+// docs/internals/placement.md gives the reasons for the design.
+//
+//	durability  the model behind the yearly probability of data loss
+//	simulator   plays failures and topology changes against placement groups
 package placement

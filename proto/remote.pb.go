@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: remote.proto
 
-// Calls of processes that are not nodes, over HTTP: see package node/remote.
+// Calls of processes that are not nodes, over HTTP: see package server/remote.
 
 package proto
 

@@ -30,4 +30,12 @@
 //
 // A caller therefore puts blobs first, then commits the row that refers to
 // them; a crash between the two leaves an orphan, never a dangling row.
+//
+// # Map of the folder
+//
+// The folder is on floor 1 (see docs/architecture.md). Start with store.go and machine.go.
+//
+//	memstore   an in-memory implementation, on which the services' tests run
+//	storetest  the conformance suites that every implementation passes
+//	bells      long polling: wakes a waiting query when a command concerns it
 package store

@@ -49,7 +49,7 @@
 // the engine collects after a day, and the journal from the flushed LSN on. One
 // that dies after Flush and before Trim leaves segments that the next owner
 // trims. [Claim] answers with all that a takeover needs. Step by step this is in
-// docs/design/2026-11-volumes.md.
+// docs/internals/volumes.md.
 //
 // Whoever runs Sweep, Flatten or Compact may die at any time and two may run at
 // once: each step begins with the rows as they are and leaves them true.

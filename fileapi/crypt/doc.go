@@ -13,5 +13,5 @@
 // AES-GCM breaks if a nonce is used for two messages. Here each is drawn when something is
 // sealed, by who seals it, and nothing is sealed by being moved, merged, copied or sent again.
 // Why the mount does this, and what that costs, is in
-// docs/design/2026-12-file-encryption.md.
+// docs/internals/encryption.md.
 package crypt

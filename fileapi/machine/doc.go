@@ -54,7 +54,7 @@
 // engine collects after a day. One that dies with locks and open files leaves a
 // silent session. Whoever calls Reap may die at any time and several may call it:
 // each step begins with the rows as they are and leaves them true. Step by step this
-// is in docs/design/2026-12-files.md.
+// is in docs/internals/files.md.
 //
 // # Formats
 //

@@ -1,7 +1,7 @@
 // Package backup copies the rows of all Raft groups out of a running cluster ([Cluster.Take]), and
 // reads such a copy ([Open]). Package node makes a node of it again, and
 // [Cluster.Check] then finds the rows whose blobs were deleted meanwhile. The reasons are in
-// docs/design/2026-12-backup.md.
+// docs/internals/backup.md.
 //
 // # What is consistent
 //

@@ -45,7 +45,7 @@
 // writes each listed blob to the target, behind a cursor and within that disk's budget, and
 // switches the row by compare-and-swap. Until then the old encoding alone is read and
 // repaired; afterwards its shards are strays. A crash repeats writes of the same bytes. See
-// docs/design/2026-12-reencoding.md.
+// docs/internals/placement.md.
 //
 // # Damage
 //

@@ -1,6 +1,6 @@
 // Package filebucket lets a directory of a shared filesystem be an S3 bucket: one tree of
 // files that mounts and S3 clients read and write at the same time. It is what the gateway
-// (package objectapi) takes for the objects of such a bucket, and does nothing but name for
+// (package s3api) takes for the objects of such a bucket, and does nothing but name for
 // each request the command of the filesystem that does it.
 //
 // # Contract

@@ -12,7 +12,7 @@
 //
 // The node shows a certificate of the cluster's CA, whose
 // fingerprint the client was given, before the client sends anything. With the token comes the data
-// key of an encrypted filesystem; see docs/design/2026-12-file-encryption.md.
+// key of an encrypted filesystem; see docs/internals/encryption.md.
 //
 // No call names a namespace: it is the one in the token. So there are no words for
 // what belongs to others, but for blobs, whose ids can be guessed:

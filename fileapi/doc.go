@@ -1,0 +1,35 @@
+// Package fileapi is the folder of the file service: shared POSIX filesystems, mounted
+// through FUSE and managed through the EFS API. It has no code of its own.
+//
+// It is on floor 4 (see docs/architecture.md): its packages import account, internal and
+// store, and reach the engine only through the store interfaces. A mount runs on a client
+// host, where package server/remote implements those interfaces over HTTPS.
+//
+// A write passes through fusefs, mount and machine, in that order. Start with machine/doc.go,
+// then mount/doc.go. docs/internals/files.md gives the reasons for the design.
+//
+// # In the mount process
+//
+//	fusefs      translates between the kernel's FUSE protocol and a filesystem
+//	mount       the client of a shared filesystem: caches, leases, locks and write buffers
+//	crypt       encryption of file contents
+//	diskcache   a read cache of blobs on a local disk
+//	bucketfs    an S3 bucket as a filesystem, the other user of fusefs
+//
+// # On the nodes
+//
+//	machine     the state machine of inodes, sessions and snapshots, and its typed client
+//	catalog     ids, names and settings of filesystems in the name registry
+//	efs         the EFS API
+//	guard       authorizes mounts and confines them to their access points
+//	qos         throughput limits
+//	quota       account quotas across filesystems
+//	traffic     byte counts for metrics
+//
+// # Background work and backup
+//
+//	compaction  rewrites blobs that have lost many of their bytes
+//	lifecycle   moves idle files between storage tiers
+//	replica     copies a filesystem to its replica
+//	backup      export of a snapshot to any S3 store, and import from it
+package fileapi

@@ -1,0 +1,46 @@
+// Package internal is the folder of utilities that several parts of Cairn share. It has no
+// code of its own.
+//
+// It is on floor 2 (see docs/architecture.md): its packages import store at most, and know
+// neither the engine nor a service. Each can be read alone. Read arena before working on a
+// data path, and wire before adding a stored format.
+//
+// # Memory, disks and the host
+//
+//	arena        pooled buffers for bulk data
+//	diskfs       the file operations of storage engines; memfs simulates crashes in memory
+//	durable      atomic, synced writes of small files
+//	bootid       the kernel's boot id, which tells a reboot from a process restart
+//	handover     passes a file descriptor and state to a successor process
+//
+// # Formats and cryptography
+//
+//	wire         the encoding of rows, commands and queries; wiretest checks golden files
+//	pages        the layout of encrypted pages in a blob
+//	xgcm         XAES-256-GCM on the standard library's AES-GCM
+//	md5lanes     MD5 of several streams at once
+//	offsite      the bucket access, compression and encryption of exports
+//	tally        statistic sets that can be merged
+//
+// # Network
+//
+//	httpguard    rejects ambiguous HTTP framing and bounds idle connections
+//	egress       outbound connections to user-supplied addresses, with an allow list
+//	sockio       socket reads and writes that bypass the scheduler's system call handoff
+//	s3client     a minimal S3 client for background workers
+//	uri          splits S3 request targets without normalizing them
+//	awsconfig    reads the configuration files of the AWS tools
+//	obs          OpenTelemetry tracing
+//
+// # Time, space and coordination
+//
+//	clustertime  the time that the cluster agrees on
+//	capacity     the optional free-space interfaces of a store
+//	retry        cancellable sleep and exponential backoff
+//	rounds       lets concurrent callers share one call
+//
+// # Testing
+//
+//	killpoint    named protocol steps at which tests crash or delay a node
+//	testsdk      sets up the AWS SDK
+package internal
