@@ -138,22 +138,36 @@ func (g *Guard) directory(ctx context.Context, f *catalog.Filesystem, p *catalog
 	return at, nil
 }
 
+// creationLease is the lease of makeDirectory's session, in milliseconds. It outlasts the lease
+// of a dead mount, which the session may have to wait for.
+const creationLease = 30_000
+
 // makeDirectory makes a directory that belongs to an owner, unless somebody is faster.
+// It waits for other mounts to return the leases that are in its way.
 func makeDirectory(ctx context.Context, rows *machine.Client, dir machine.Ino, name string, o *catalog.Owner) (*machine.Attr, error) {
-	s, err := rows.OpenSession(ctx, &machine.OpenSession{Host: "access point", Lease: machine.MinLease})
+	s, err := rows.OpenSession(ctx, &machine.OpenSession{Host: "access point", Lease: creationLease})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = rows.CloseSession(ctx, &machine.CloseSession{Session: s.Session}) }() // or it ends by itself
 	super := machine.Caller{Session: s.Session}
-	m, err := rows.Make(ctx, &machine.Make{Caller: super, Dir: dir, Name: name, Type: machine.TypeDir, Exclusive: true})
+	var m *machine.Made
+	err = machine.Insist(ctx, func() (err error) {
+		m, err = rows.Make(ctx, &machine.Make{Caller: super, Dir: dir, Name: name, Type: machine.TypeDir, Exclusive: true})
+		return err
+	})
 	if store.ReasonOf(err) == machine.ReasonExists {
 		return rows.Lookup(ctx, &super, dir, name)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return rows.SetAttr(ctx, &machine.SetAttr{
-		Caller: super, Ino: m.Ino, Set: machine.SetUID | machine.SetGID | machine.SetMode, UID: o.UID, GID: o.GID, Mode: o.Mode,
+	var a *machine.Attr
+	err = machine.Insist(ctx, func() (err error) {
+		a, err = rows.SetAttr(ctx, &machine.SetAttr{
+			Caller: super, Ino: m.Ino, Set: machine.SetUID | machine.SetGID | machine.SetMode, UID: o.UID, GID: o.GID, Mode: o.Mode,
+		})
+		return err
 	})
+	return a, err
 }
