@@ -9,18 +9,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/internal/egress"
-	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/local"
-	"github.com/cairn-storage/cairn/server/admin"
-	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/server"
 )
 
 // devOptions are the flags of `cairn dev`.
@@ -39,7 +35,6 @@ type devOptions struct {
 	command     []string
 
 	egressAllow []string
-	guard       *egress.Guard // made of that
 }
 
 // devRegion is the region that a dev cell's clients sign for.
@@ -93,7 +88,7 @@ func runDev(ctx context.Context, g *global, o devOptions) (err error) {
 	if err := o.layout.Validate(); err != nil {
 		return err
 	}
-	if o.guard, err = egress.New(o.egressAllow); err != nil {
+	if _, err := egress.New(o.egressAllow); err != nil {
 		return usagef("--egress-allow: %w", err)
 	}
 	if err := o.encryption.Validate(); err != nil {
@@ -122,7 +117,7 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 		fmt.Fprintf(g.err, "starting %d nodes in %d zones in %s …\n", o.layout.Zones*o.layout.Nodes, o.layout.Zones, o.dir)
 	}
 	cell, err := local.Open(ctx, local.Config{
-		Dir: o.dir, Layout: o.layout, Machines: machines(), Logger: log, DownOut: o.downOut,
+		Dir: o.dir, Layout: o.layout, Machines: server.StateMachines(), Logger: log, DownOut: o.downOut,
 	})
 	if err != nil {
 		return err
@@ -131,11 +126,23 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 	if err := cell.WaitReady(ctx); err != nil {
 		return err
 	}
-	s, run, err := startDevServices(ctx, cell, o, log)
-	if err != nil {
+	s, err := server.Start(ctx, o.serverConfig(cell, log))
+	if errors.Is(err, server.ErrNoNode) {
+		return fmt.Errorf("%w; see %s for the reasons", err, filepath.Join(o.dir, devLogFile))
+	} else if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	// The key is shown only when it is created, so create it after every port is open.
+	keys, created, err := s.RootCredentials(ctx)
+	if err != nil {
+		return err
+	}
+	at := s.Addresses()
+	run := &devRun{Dir: o.dir, Layout: o.layout, Region: devRegion, S3: at.S3, NBD: at.NBD, Files: at.Files, Admin: at.Admin, keys: keys}
+	if created {
+		run.AccessKey, run.Secret = keys.AccessKey, keys.Secret
+	}
 	if quiet {
 		return runCommand(ctx, g, o.command, run)
 	}
@@ -149,77 +156,26 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 	return nil
 }
 
-func startDevServices(ctx context.Context, cell *local.Cell, o devOptions, log *slog.Logger) (*services, *devRun, error) {
-	nodes := cell.Live()
-	if len(nodes) == 0 {
-		return nil, nil, fmt.Errorf("no node runs; the reasons are in %s", filepath.Join(o.dir, devLogFile))
+// serverConfig describes the services of the dev cluster.
+func (o *devOptions) serverConfig(cell *local.Cell, log *slog.Logger) server.Config {
+	cfg := server.Config{
+		Settings: config.Config{
+			// A dev cluster always serves S3 and the admin API: an empty address means any port.
+			S3: cmp.Or(o.s3, ":0"), Admin: cmp.Or(o.admin, ":0"), NBD: o.nbd, Files: o.files,
+			Dir: o.dir, Region: devRegion, NBDTLS: config.ClientTLS{Auto: o.nbdTLS},
+			EgressAllow: o.egressAllow, Encryption: o.encryption, RestoreTime: o.restoreTime,
+		},
+		Engine: cell, Names: cell.Store(), Nodes: cell.Live, Dev: cell, Zones: devZones(o.layout),
+		Logger: log, RequestLogger: requestLog(log, o.logLevel),
 	}
-	st := cell.Store()
-	s := newServices(o.dir, st, nodes[0].ClusterKey(), o.guard)
-	err := s.startAdmin(admin.Config{Addr: o.admin, Nodes: cell.Live, Cell: cell, Logger: log})
-	if err == nil {
-		err = s.startAudit(cloudtrail.Config{Store: st, Region: devRegion, Logger: log, Requests: requestLog(log, o.logLevel)})
+	// The fallbacks let a second dev cluster run beside the first.
+	if o.nbd == "" {
+		cfg.Settings.NBD, cfg.NBDFallback = "127.0.0.1:10809", "127.0.0.1:0"
 	}
-	if err == nil {
-		err = s.startDevVolumes(cell, o, log)
+	if o.files == "" {
+		cfg.Settings.Files, cfg.FilesFallback = "127.0.0.1:9002", "127.0.0.1:0"
 	}
-	if err == nil {
-		err = s.startDevFiles(cell, nodes[0], o, log)
-	}
-	if err == nil {
-		err = s.startMonitor(gateway.MonitorConfig{Store: st, Region: devRegion, Logger: log, Requests: requestLog(log, o.logLevel)})
-	}
-	if err == nil {
-		err = s.startS3(gateway.Config{Addr: o.s3, Plain: o.encryption.Plain(), RestoreTime: o.restoreTime, Store: st, Region: devRegion, Logger: requestLog(log, o.logLevel)})
-	}
-	if err != nil {
-		return nil, nil, errors.Join(err, s.Close())
-	}
-	keys, fresh, err := s.rootKeys(ctx)
-	if err != nil {
-		return nil, nil, errors.Join(err, s.Close())
-	}
-	run := &devRun{
-		Dir: o.dir, Layout: o.layout, Region: devRegion, S3: s.gateway.URL(), NBD: s.volumes.Addr(), Files: s.files.Addr(), Admin: s.admin.URL(), keys: keys,
-	}
-	if fresh {
-		run.AccessKey, run.Secret = keys.AccessKey, keys.Secret
-	}
-	return s, run, nil
-}
-
-func (s *services) startDevVolumes(cell *local.Cell, o devOptions, log *slog.Logger) error {
-	cfg := gateway.VolumesConfig{
-		Store: cell.Store(), Journals: cell.Journals(), Peers: cell.Peers(), Region: devRegion,
-		Zones: func() []string { return devZones(o.layout) }, Logger: log, Requests: requestLog(log, o.logLevel),
-	}
-	if o.nbdTLS {
-		cfg.TLS = &gateway.ClientTLS{}
-	}
-	return listenDev(o.nbd, "127.0.0.1:10809", func(addr string) error {
-		cfg.Addr = addr
-		return s.startVolumes(cfg)
-	})
-}
-
-func (s *services) startDevFiles(cell *local.Cell, n *node.Node, o devOptions, log *slog.Logger) error {
-	cfg := gateway.FilesConfig{
-		Store: cell.Store(), Peers: cell.Peers(), Region: devRegion, Logger: log, Requests: requestLog(log, o.logLevel),
-	}
-	return listenDev(o.files, "127.0.0.1:9002", func(addr string) error {
-		cfg.Addr = addr
-		return s.startFiles(cfg, n)
-	})
-}
-
-// listenDev starts a service where it is asked for. Else that is at the usual port unless
-// another program has it: a second cell must be able to run beside the first.
-func listenDev(asked, usual string, start func(addr string) error) error {
-	err := start(cmp.Or(asked, usual))
-	if asked == "" && errors.Is(err, syscall.EADDRINUSE) {
-		err = start("127.0.0.1:0")
-	}
-	return err
+	return cfg
 }
 
 // devZones are a, b and so on.

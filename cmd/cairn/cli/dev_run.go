@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/node/local"
+	"github.com/cairn-storage/cairn/server"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
 
@@ -62,7 +63,7 @@ func (r *devRun) tree() string {
 	return b.String() + "\n"
 }
 
-func (r *devRun) credentials() string { return filepath.Join(r.Dir, "credentials") }
+func (r *devRun) credentials() string { return filepath.Join(r.Dir, server.CredentialsFile) }
 
 // paste is what a fresh shell needs to store a first object. Releases of the AWS
 // command line before 2.13 do not read AWS_ENDPOINT_URL by themselves.

@@ -9,21 +9,19 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
 
-	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/internal/bootid"
 	"github.com/cairn-storage/cairn/internal/clustertime"
-	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/obs"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
-	"github.com/cairn-storage/cairn/server/admin"
-	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/server"
 )
 
 // process is one node in its own process.
@@ -40,11 +38,17 @@ type process struct {
 	fabric  *fabric.GRPC
 	stops   []func() error // in the order of starting
 	running sync.WaitGroup
-	service *services
+	founder bool // this node bootstrapped the cluster, now or earlier
 }
 
 // inviteLife is how long the invitation lives that a new cluster prints.
 const inviteLife = 24 * time.Hour
+
+// errStoppedEarly reports that the process was told to stop before its node was ready.
+var errStoppedEarly = errors.New("stopped before the node was ready")
+
+// machines is server.StateMachines, until restore.go calls that itself.
+var machines = server.StateMachines
 
 // run starts everything, waits for the end, and stops in the opposite order.
 func (p *process) run(ctx context.Context) (err error) {
@@ -57,17 +61,9 @@ func (p *process) run(ctx context.Context) (err error) {
 	if err := p.startNode(ctx); err != nil {
 		return err
 	}
-	if err := p.announce(); err != nil {
-		return err
-	}
-	select {
-	case <-p.node.Ready():
-	case err := <-p.fatal:
-		return err
-	case <-ctx.Done():
+	if err := p.startServices(ctx); errors.Is(err, errStoppedEarly) {
 		return nil
-	}
-	if err := p.startServices(ctx); err != nil {
+	} else if err != nil {
 		return err
 	}
 	select {
@@ -90,13 +86,13 @@ func (p *process) stop() error {
 
 func (p *process) onStop(f func() error) { p.stops = append(p.stops, f) }
 
-// startNode connects the node, starts it, and serves the admin API, which must
-// answer also while there is no quorum.
+// startNode opens the node and serves the other nodes.
 func (p *process) startNode(ctx context.Context) error {
 	id, err := node.LoadIdentity(p.cfg.Dir)
 	if err != nil {
 		return err
 	}
+	p.founder = id.Founder
 	tracing, err := obs.StartTracing(ctx, p.cfg.OTLP, p.cfg.Name, node.Version)
 	if err != nil {
 		return err
@@ -112,7 +108,7 @@ func (p *process) startNode(ctx context.Context) error {
 	}
 	p.fabric = fabric.NewGRPC(id.Node, creds.TLS())
 	p.node, err = node.Open(p.cfg, node.Options{
-		Fabric: p.fabric, Logger: p.log, Machines: machines(), OnFatal: p.giveUp,
+		Fabric: p.fabric, Logger: p.log, Machines: server.StateMachines(), OnFatal: p.giveUp,
 		Credentials: creds, Clock: p.clock(ctx),
 	})
 	if err != nil {
@@ -134,22 +130,42 @@ func (p *process) startNode(ctx context.Context) error {
 			p.giveUp(fmt.Errorf("serve other nodes: %w", err))
 		}
 	})
-	guard, err := egress.New(p.cfg.EgressAllow)
+	return nil
+}
+
+// startServices returns when the node is ready and all its services accept requests.
+func (p *process) startServices(ctx context.Context) error {
+	rootKeys, err := rootKeysOf(p.cfg.Encryption)
 	if err != nil {
 		return err
 	}
-	root, err := rootKeysOf(p.cfg.Encryption)
-	if err != nil {
-		return err
+	hup := make(chan os.Signal, 1)
+	if p.cfg.S3TLS.Cert != "" || p.cfg.NBDTLS.Cert != "" {
+		signal.Notify(hup, syscall.SIGHUP)
+		p.onStop(func() error { signal.Stop(hup); return nil })
 	}
-	p.service = newServices(p.cfg.Dir, p.node.Root(), p.node.ClusterKey(), guard, root...)
-	p.onStop(p.service.Close)
-	if p.cfg.Admin == "" {
-		return nil
-	}
-	return p.service.startAdmin(admin.Config{
-		Addr: p.cfg.Admin, Day: p.cfg.LifecycleDay, Logger: p.log, Nodes: func() []*node.Node { return []*node.Node{p.node} },
+	s, err := server.Start(ctx, server.Config{
+		Settings: *p.cfg, RootKeys: rootKeys, Founder: p.founder,
+		Engine: p.node, Names: p.node.Root(), Nodes: func() []*node.Node { return []*node.Node{p.node} },
+		WaitReady: p.waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log,
 	})
+	if err != nil {
+		return err
+	}
+	p.onStop(s.Close)
+	p.running.Go(func() { p.reload(ctx, hup, s) })
+	return nil
+}
+
+func (p *process) waitReady(ctx context.Context) error {
+	select {
+	case <-p.node.Ready():
+		return nil
+	case err := <-p.fatal:
+		return err
+	case <-ctx.Done():
+		return errStoppedEarly
+	}
 }
 
 // giveUp ends the process; the first reason counts.
@@ -160,12 +176,20 @@ func (p *process) giveUp(err error) {
 	}
 }
 
-// announce tells where the node is, and, the first time, how others join.
-func (p *process) announce() error {
-	e := serverEvent{Event: "serving", Node: p.cfg.Name, Listen: p.cfg.Listen}
-	if p.service.admin != nil {
-		e.Admin = p.service.admin.URL()
+// report prints the progress of the start.
+func (p *process) report(e server.Event, at server.Addresses) error {
+	switch e {
+	case server.AdminStarted:
+		return p.announce(at)
+	case server.Ready:
+		return p.announceReady(at)
 	}
+	return nil
+}
+
+// announce prints the node's address and, after a bootstrap, how other nodes join.
+func (p *process) announce(at server.Addresses) error {
+	e := serverEvent{Event: "serving", Node: p.cfg.Name, Listen: p.cfg.Listen, Admin: at.Admin}
 	if err := p.say(e, "node %s serves other nodes at %s\n", p.cfg.Name, p.cfg.Listen); err != nil || !p.founded {
 		return err
 	}
@@ -178,49 +202,10 @@ func (p *process) announce() error {
 		"the cluster waits for %d nodes in all; on each other one run, within 24 hours:\n\n  cairn join %s --config node.yaml\n\n", p.cfg.Expect, token)
 }
 
-// startServices opens the gateways. The founder keeps the root user's keys.
-func (p *process) startServices(ctx context.Context) error {
-	ready := serverEvent{Event: "ready", Node: p.cfg.Name}
-	id, err := node.LoadIdentity(p.cfg.Dir)
-	if err != nil {
-		return err
-	}
-	if id.Founder {
-		if _, _, err := p.service.rootKeys(ctx); err != nil {
-			return fmt.Errorf("keys of the root user: %w", err)
-		}
-		ready.Credentials = p.credentialsFile()
-	}
-	if err := p.service.startAudit(cloudtrail.Config{Store: p.node.Store(), Region: p.cfg.Region, Logger: p.log, Requests: p.log}); err != nil {
-		return err
-	}
-	p.node.AuditTo(ctx, p.service.auditRejection)
-	if err := p.startVolumes(ctx); err != nil {
-		return err
-	}
-	ready.NBD = p.service.volumes.Addr()
-	if err := p.startFiles(); err != nil {
-		return err
-	}
-	ready.Files = p.service.files.Addr()
-	if err := p.service.startMonitor(gateway.MonitorConfig{Store: p.node.Store(), Region: p.cfg.Region, Logger: p.log, Requests: p.log}); err != nil {
-		return err
-	}
-	if p.cfg.S3 != "" {
-		cert, err := p.certificate(ctx, p.cfg.S3TLS)
-		if err != nil {
-			return err
-		}
-		err = p.service.startS3(gateway.Config{
-			Plain: p.cfg.Encryption.Plain(),
-			Addr:  p.cfg.S3, Cert: cert, Store: p.node.Store(), Region: p.cfg.Region, Domains: p.cfg.Domains, Day: p.cfg.LifecycleDay, Logger: p.log,
-			RestoreTime: p.cfg.RestoreTime,
-			Classic:     p.cfg.NewBuckets == "classic",
-		})
-		if err != nil {
-			return err
-		}
-		ready.S3 = p.service.gateway.URL()
+func (p *process) announceReady(at server.Addresses) error {
+	ready := serverEvent{Event: "ready", Node: p.cfg.Name, S3: at.S3, NBD: at.NBD, Files: at.Files}
+	if p.founder {
+		ready.Credentials = filepath.Join(p.cfg.Dir, server.CredentialsFile)
 	}
 	text := "node %s is ready"
 	args := []any{p.cfg.Name}
@@ -239,62 +224,15 @@ func (p *process) startServices(ctx context.Context) error {
 	return p.say(ready, text+"\n", args...)
 }
 
-func (p *process) startVolumes(ctx context.Context) error {
-	name, _, err := net.SplitHostPort(p.cfg.Advertise)
-	if err != nil {
-		return err
-	}
-	cert, err := p.certificate(ctx, config.TLS{Cert: p.cfg.NBDTLS.Cert, Key: p.cfg.NBDTLS.Key})
-	if err != nil {
-		return err
-	}
-	var tls *gateway.ClientTLS
-	if p.cfg.NBDTLS != (config.ClientTLS{}) {
-		if tls, err = gateway.LoadClientTLS(cert, p.cfg.NBDTLS.Clients); err != nil {
-			return err
-		}
-	}
-	return p.service.startVolumes(gateway.VolumesConfig{
-		Addr: p.cfg.NBD, Host: name, TLS: tls, Store: p.node.Store(), Journals: p.node.Journals(), Peers: p.node.Peers(), Region: p.cfg.Region,
-		Zones: func() []string { return zonesOf(p.node) }, Logger: p.log, Requests: p.log,
-	})
-}
-
-func (p *process) startFiles() error {
-	name, _, err := net.SplitHostPort(p.cfg.Advertise)
-	if err != nil {
-		return err
-	}
-	return p.service.startFiles(gateway.FilesConfig{
-		Addr: p.cfg.Files, Host: name, Store: p.node.Store(), Peers: p.node.Peers(), Region: p.cfg.Region, Logger: p.log, Requests: p.log,
-		Zone: p.cfg.Zone, Day: p.cfg.LifecycleDay,
-	}, p.node)
-}
-
-// certificate loads a certificate, if one is named, and reads it again at each SIGHUP.
-func (p *process) certificate(ctx context.Context, files config.TLS) (*gateway.Certificate, error) {
-	if files.Cert == "" {
-		return nil, nil
-	}
-	cert, err := gateway.LoadCertificate(files.Cert, files.Key)
-	if err != nil {
-		return nil, err
-	}
-	hup := make(chan os.Signal, 1)
-	signal.Notify(hup, syscall.SIGHUP)
-	p.running.Go(func() { p.reload(ctx, hup, cert) })
-	return cert, nil
-}
-
-func (p *process) reload(ctx context.Context, hup chan os.Signal, cert *gateway.Certificate) {
-	defer signal.Stop(hup)
+// reload reads the TLS certificates again at each signal.
+func (p *process) reload(ctx context.Context, hup <-chan os.Signal, s *server.Server) {
 	for {
 		select {
 		case <-hup:
-			if err := cert.Reload(); err != nil {
-				p.log.Error("a certificate stays the old one", "err", err)
+			if err := s.ReloadCertificates(); err != nil {
+				p.log.Error("cannot reload a TLS certificate; the old one stays in use", "err", err)
 			} else {
-				p.log.Info("a certificate was read again")
+				p.log.Info("reloaded the TLS certificates")
 			}
 		case <-ctx.Done():
 			return

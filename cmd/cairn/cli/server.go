@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -162,5 +161,3 @@ type serverEvent struct {
 	Expires     *time.Time `json:"expires,omitempty"`
 	Credentials string     `json:"credentials,omitempty"` // the file with the root user's keys
 }
-
-func (p *process) credentialsFile() string { return filepath.Join(p.cfg.Dir, "credentials") }

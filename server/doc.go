@@ -1,0 +1,24 @@
+// Package server assembles the services of one Cairn process on top of the storage
+// engine. [Start] is the only place that wires them: `cairn server` calls it with one
+// node, and `cairn dev` with a whole in-process cluster.
+//
+// The caller owns the engine. It opens the nodes with [StateMachines] before Start, and
+// closes them after [Server.Close]. This package parses no flags, handles no signals and
+// prints nothing; it reports progress through [Config.OnEvent].
+//
+// # Start and stop order
+//
+// The admin API starts first and needs no quorum, so that an operator can inspect a
+// cluster that is still forming or is unavailable. Once the engine is ready, Start opens
+// the audit log, volumes, filesystems, monitoring, and finally the S3 listener, which also
+// carries the other AWS APIs. Close hands volumes over to other nodes before it drains
+// S3, and stops the audit log last.
+//
+// # Folder map
+//
+//	admin       the admin API over HTTP: status, operations, Prometheus metrics
+//	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
+//	remote      the mount protocol: the store interfaces over the network, both ends
+//	filebucket  a filesystem directory served as an S3 bucket
+//	sources     CloudWatch metrics from the counters of S3, volumes and filesystems
+package server

@@ -1,0 +1,178 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cairn-storage/cairn/account/api/cloudtrail"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/server/gateway"
+)
+
+// CredentialsFile is the file in the node's directory that holds the root account's
+// access key, in the format of AWS's shared credentials file.
+const CredentialsFile = "credentials"
+
+// ErrNoNode is returned by [Start] if [Config.Nodes] returns no node.
+var ErrNoNode = errors.New("no node is running")
+
+// Server is the running services of one process. Its fields do not change after [Start].
+type Server struct {
+	cfg  Config
+	node *node.Node
+
+	// Shared by the services; nothing to stop.
+	guard      *egress.Guard
+	iam        *iam.Service
+	kms        *kms.Service
+	bucketKeys *sse.Keys
+	targets    *targets.Registry
+	metrics    *prometheus.Registry
+	certs      []*gateway.Certificate
+
+	// In start order; nil if disabled or not started.
+	admin    *admin.Server
+	audit    *cloudtrail.Service
+	volumes  *gateway.Volumes
+	files    *gateway.Files
+	monitor  *gateway.Monitor
+	identity *gateway.Identity
+	s3       *gateway.Server
+}
+
+// Start starts all services and returns when they accept requests. ctx bounds only the
+// start: the services run until [Server.Close]. If Start fails, it has stopped everything
+// that it started.
+func Start(ctx context.Context, cfg Config) (*Server, error) {
+	nodes := cfg.Nodes()
+	if len(nodes) == 0 {
+		return nil, ErrNoNode
+	}
+	guard, err := egress.New(cfg.Settings.EgressAllow)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{cfg: cfg, node: nodes[0], guard: guard, metrics: prometheus.NewRegistry()}
+	key := s.node.ClusterKey()
+	s.iam = iam.New(cfg.Names, key)
+	s.kms = kms.New(cfg.Names, key, cfg.RootKeys...)
+	s.bucketKeys = sse.New(cfg.Names, key, cfg.RootKeys...)
+	s.targets = targets.New(cfg.Names, s.kms, guard)
+	if err := s.start(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (s *Server) start(ctx context.Context) error {
+	if err := s.startAdmin(); err != nil {
+		return err
+	}
+	if err := s.emit(AdminStarted); err != nil {
+		return err
+	}
+	if s.cfg.WaitReady != nil {
+		if err := s.cfg.WaitReady(ctx); err != nil {
+			return err
+		}
+	}
+	if s.cfg.Founder {
+		if _, _, err := s.RootCredentials(ctx); err != nil {
+			return fmt.Errorf("access key of the root account: %w", err)
+		}
+	}
+	// The audit log precedes everything that it records, monitoring follows the services
+	// that it reports on, and the S3 listener carries the APIs of all the others.
+	if err := s.startAudit(ctx); err != nil {
+		return err
+	}
+	for _, start := range []func() error{s.startVolumes, s.startFiles, s.startMonitor, s.startS3} {
+		if err := start(); err != nil {
+			return err
+		}
+	}
+	return s.emit(Ready)
+}
+
+func (s *Server) emit(e Event) error {
+	if s.cfg.OnEvent == nil {
+		return nil
+	}
+	return s.cfg.OnEvent(e, s.Addresses())
+}
+
+// Addresses returns where the services listen.
+func (s *Server) Addresses() (a Addresses) {
+	if s.admin != nil {
+		a.Admin = s.admin.URL()
+	}
+	if s.volumes != nil {
+		a.NBD = s.volumes.Addr()
+	}
+	if s.files != nil {
+		a.Files = s.files.Addr()
+	}
+	if s.s3 != nil {
+		a.S3 = s.s3.URL()
+	}
+	return a
+}
+
+// RootCredentials returns the access key in [CredentialsFile]. If the file does not exist,
+// it creates a key for the root account, writes the file durably and reports created.
+func (s *Server) RootCredentials(ctx context.Context) (c gateway.Credentials, created bool, err error) {
+	return gateway.RootKeys(ctx, s.iam, filepath.Join(s.cfg.Settings.Dir, CredentialsFile))
+}
+
+// ReloadCertificates reads the S3 and NBD certificates from their files again. A
+// certificate that fails to load stays as it was, and does not hold up the other.
+func (s *Server) ReloadCertificates() error {
+	var errs []error
+	for _, cert := range s.certs {
+		errs = append(errs, cert.Reload())
+	}
+	return errors.Join(errs...)
+}
+
+// Close hands the volumes over to other nodes, lets running requests finish and stops all
+// services. Call it once, while the engine is still running.
+func (s *Server) Close() error {
+	var errs []error
+	if s.volumes != nil {
+		s.volumes.HandOver() // first, because draining S3 can take long
+	}
+	if s.audit != nil {
+		// Log delivery uses S3 and must stop now; recording goes on until the end.
+		s.audit.StopWork()
+		defer s.audit.Close()
+	}
+	if s.s3 != nil {
+		errs = append(errs, s.s3.Close())
+	}
+	if s.identity != nil {
+		s.identity.Close()
+	}
+	if s.files != nil {
+		errs = append(errs, s.files.Close())
+	}
+	if s.volumes != nil {
+		errs = append(errs, s.volumes.Close())
+	}
+	if s.monitor != nil {
+		s.monitor.Close()
+	}
+	if s.admin != nil {
+		errs = append(errs, s.admin.Close())
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,204 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"syscall"
+
+	"github.com/cairn-storage/cairn/account/api/cloudtrail"
+	"github.com/cairn-storage/cairn/account/api/cloudwatch"
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/fileapi/efs"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/server/gateway"
+)
+
+func (s *Server) startAdmin() (err error) {
+	set := &s.cfg.Settings
+	if set.Admin == "" {
+		return nil
+	}
+	s.admin, err = admin.Start(admin.Config{
+		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
+		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Targets: s.targets, Probe: gateway.Probe,
+		Gatherer: s.metrics, Logger: s.cfg.Logger,
+	})
+	return err
+}
+
+func (s *Server) startAudit(ctx context.Context) (err error) {
+	s.audit, err = cloudtrail.Start(cloudtrail.Config{
+		Store: s.cfg.Engine.Store(), Region: s.cfg.Settings.Region, IAM: s.iam, Keys: s.kms,
+		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
+	})
+	if err != nil {
+		return err
+	}
+	if s.admin != nil {
+		s.admin.ServeAudit(s.audit)
+	}
+	if s.cfg.Dev == nil { // no other process can reach the nodes of a dev cluster
+		s.node.AuditTo(ctx, s.auditRejection)
+	}
+	return nil
+}
+
+// auditRejection records a failed attempt to take the name, identity or disk of a node.
+func (s *Server) auditRejection(ctx context.Context, r node.Rejection) {
+	c := &audit.Call{
+		Service: audit.Admin, Name: r.Action, Caller: &audit.Caller{Type: "Node", UserName: r.Node}, Remote: r.Addr,
+		Input: map[string]any{"node": r.Node, "address": r.Addr, "path": r.Path},
+	}
+	c.Fail(r.Err)
+	s.audit.Record(ctx, c)
+}
+
+func (s *Server) startVolumes() error {
+	set, engine := &s.cfg.Settings, s.cfg.Engine
+	cfg := gateway.VolumesConfig{
+		Host: s.advertisedHost(), Region: set.Region, Zones: s.zones,
+		Store: engine.Store(), Journals: engine.Journals(), Peers: engine.Peers(),
+		IAM: s.iam, Keys: s.kms, Key: s.node.ClusterKey(), Audit: s.audit,
+		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
+	}
+	if set.NBDTLS != (config.ClientTLS{}) {
+		cert, err := s.loadCertificate(set.NBDTLS.Cert, set.NBDTLS.Key)
+		if err != nil {
+			return err
+		}
+		if cfg.TLS, err = gateway.LoadClientTLS(cert, set.NBDTLS.Clients); err != nil {
+			return err
+		}
+	}
+	err := listenWithFallback(set.NBD, s.cfg.NBDFallback, func(addr string) (err error) {
+		cfg.Addr = addr
+		s.volumes, err = gateway.StartVolumes(cfg)
+		return err
+	})
+	if err != nil || s.admin == nil {
+		return err
+	}
+	s.admin.ServeVolumes(s.volumes.Service, s.volumes.Addr(), cfg.TLS != nil)
+	return s.admin.Announce("")
+}
+
+func (s *Server) startFiles() error {
+	creds, err := s.node.Credentials()
+	if err != nil {
+		return err
+	}
+	set, engine := &s.cfg.Settings, s.cfg.Engine
+	cfg := gateway.FilesConfig{
+		Host: s.advertisedHost(), Zone: set.Zone, Region: set.Region, Day: set.LifecycleDay, Hosts: s.hostsByZone,
+		Store: engine.Store(), Peers: engine.Peers(), Credentials: creds,
+		IAM: s.iam, Keys: s.kms, Key: s.node.ClusterKey(), Audit: s.audit,
+		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
+	}
+	err = listenWithFallback(set.Files, s.cfg.FilesFallback, func(addr string) (err error) {
+		cfg.Addr = addr
+		s.files, err = gateway.StartFiles(cfg)
+		return err
+	})
+	if err == nil && s.admin != nil {
+		s.admin.ServeFiles(s.files)
+	}
+	return err
+}
+
+func (s *Server) startMonitor() (err error) {
+	s.monitor, err = gateway.StartMonitor(gateway.MonitorConfig{
+		Store: s.cfg.Engine.Store(), Region: s.cfg.Settings.Region,
+		IAM: s.iam, Targets: s.targets, Volumes: s.volumes, Files: s.files,
+		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
+	})
+	return err
+}
+
+func (s *Server) startS3() error {
+	set := &s.cfg.Settings
+	if set.S3 == "" {
+		return nil
+	}
+	cert, err := s.loadCertificate(set.S3TLS.Cert, set.S3TLS.Key)
+	if err != nil {
+		return err
+	}
+	cfg := gateway.Config{
+		Addr: set.S3, Cert: cert, Region: set.Region, Domains: set.Domains,
+		Plain: set.Encryption.Plain(), Classic: set.NewBuckets == "classic", Day: set.LifecycleDay, RestoreTime: set.RestoreTime,
+		Store: s.cfg.Engine.Store(), IAM: s.iam, Keys: s.bucketKeys, Targets: s.targets, Monitor: s.monitor,
+		Audit: s.audit, Ready: s.audit.DeliverBy, Services: maps.Clone(s.volumes.APIs),
+		Logger: s.cfg.RequestLogger, Registerer: s.metrics,
+	}
+	cfg.Services[efs.Service] = s.files.API
+	cfg.Services[cloudwatch.Service] = s.monitor.API
+	cfg.Services[cloudtrail.Name] = s.audit.Handler()
+	if s.identity, err = gateway.StartIdentity(&cfg, s.kms, s.guard); err != nil {
+		return err
+	}
+	maps.Copy(cfg.Services, s.identity.APIs)
+	if s.s3, err = gateway.Start(cfg); err != nil || s.admin == nil {
+		return err
+	}
+	s.admin.ServeLifecycle(s.s3.Lifecycle())
+	s.admin.ServeAnalyzer(gateway.NewAnalyzer(set.Region, s.iam, s.kms, s.s3, s.volumes, s.files))
+	return s.admin.Announce(s.s3.URL())
+}
+
+// loadCertificate loads a certificate and registers it for [Server.ReloadCertificates]. It
+// returns nil if no file is named.
+func (s *Server) loadCertificate(certFile, keyFile string) (*gateway.Certificate, error) {
+	if certFile == "" {
+		return nil, nil
+	}
+	cert, err := gateway.LoadCertificate(certFile, keyFile)
+	if err != nil {
+		return nil, err
+	}
+	s.certs = append(s.certs, cert)
+	return cert, nil
+}
+
+// listenWithFallback calls start with addr, and again with fallback if addr is in use.
+func listenWithFallback(addr, fallback string, start func(addr string) error) error {
+	err := start(addr)
+	if fallback != "" && errors.Is(err, syscall.EADDRINUSE) {
+		return start(fallback)
+	}
+	return err
+}
+
+// advertisedHost is the host that clients dial when a listener is bound to all
+// interfaces. It is empty in a dev cluster, which advertises no address.
+func (s *Server) advertisedHost() string {
+	host, _, _ := net.SplitHostPort(s.cfg.Settings.Advertise)
+	return host
+}
+
+// zones returns the sorted names of the cluster's zones.
+func (s *Server) zones() (zones []string) {
+	if s.cfg.Zones != nil {
+		return slices.Clone(s.cfg.Zones)
+	}
+	for _, n := range s.node.Root().View().Nodes() {
+		zones = append(zones, n.Zone)
+	}
+	slices.Sort(zones)
+	return slices.Compact(zones)
+}
+
+// hostsByZone returns the advertised host of every node in the cluster map.
+func (s *Server) hostsByZone() map[string][]string {
+	hosts := map[string][]string{}
+	for _, n := range s.node.Root().View().Nodes() {
+		if host, _, err := net.SplitHostPort(n.Addr); err == nil {
+			hosts[n.Zone] = append(hosts[n.Zone], host)
+		}
+	}
+	return hosts
+}
