@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // census is a node's answer to GET /v1/census.
@@ -48,10 +50,7 @@ func (r *run) collect(ctx context.Context) error {
 func (r *run) awaitCollector(ctx context.Context, rest time.Duration) (queued int, err error) {
 	o := r.report.Orphans
 	for before := math.MaxInt; ; before = o.After + queued {
-		select {
-		case <-time.After(rest):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, rest)
 		var left int
 		if left, queued, err = r.count(ctx); err != nil {
 			return 0, err

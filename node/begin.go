@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fill"
@@ -50,7 +51,7 @@ func (n *Node) beginOnce(ctx context.Context) error {
 		if ctx.Err() != nil || !retryable(err) {
 			return err
 		}
-		sleep(ctx, time.Second)
+		retry.Sleep(ctx, time.Second)
 	}
 	if err := n.clock.Wait(ctx); err != nil {
 		return err
@@ -132,7 +133,7 @@ func (n *Node) initCluster(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil || !retryable(err) {
 			return err
 		}
-		sleep(ctx, 200*time.Millisecond)
+		retry.Sleep(ctx, 200*time.Millisecond)
 	}
 }
 
@@ -149,13 +150,7 @@ func (n *Node) followMap(ctx context.Context) {
 		if !n.reconcile(ctx) {
 			again = learnerInterval
 		}
-		tick := time.NewTimer(again)
-		select {
-		case <-changed:
-		case <-tick.C:
-		case <-ctx.Done():
-		}
-		tick.Stop()
+		retry.SleepOrWake(ctx, again, changed)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -24,7 +25,7 @@ var ErrRestart = errors.New("the node was started from an old image; start it ag
 func (n *Node) checkpoints(ctx context.Context) {
 	var logged uint64
 	var announcing sync.Map // the peers with a handshake under way
-	for failing := false; ctx.Err() == nil; sleep(ctx, checkpointInterval) {
+	for failing := false; ctx.Err() == nil; retry.Sleep(ctx, checkpointInterval) {
 		if outdated, duplicate := n.witness.standing(n.incarnation); duplicate {
 			return
 		} else if outdated {
@@ -115,7 +116,7 @@ func (n *Node) retireImage(ctx context.Context) {
 			n.log.Warn("the old image waits until its groups have leaders: start the other nodes. If the whole cluster was rolled back, " +
 				"stop all nodes and delete " + witnessFile + " in the directory of each")
 		}
-		sleep(ctx, time.Second)
+		retry.Sleep(ctx, time.Second)
 	}
 	if ctx.Err() != nil {
 		return

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
@@ -290,7 +291,7 @@ func (n *Node) rejectDisk(ctx context.Context, p *diskPath, why error) {
 
 // watchPaths closes disks that are no longer at their paths, and opens those that appear.
 func (n *Node) watchPaths(ctx context.Context) {
-	for sleep(ctx, pathInterval); n.paths.lock(ctx) == nil; sleep(ctx, pathInterval) {
+	for retry.Sleep(ctx, pathInterval); n.paths.lock(ctx) == nil; retry.Sleep(ctx, pathInterval) {
 		err := n.checkPaths(ctx)
 		n.paths.unlock()
 		if ctx.Err() != nil {

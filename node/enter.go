@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -43,7 +44,7 @@ func (n *Node) enter(ctx context.Context) error {
 			return ctx.Err()
 		}
 		n.log.Info("waiting for the root group", "err", err)
-		sleep(ctx, 200*time.Millisecond)
+		retry.Sleep(ctx, 200*time.Millisecond)
 	}
 	if n.id.Founder {
 		if err := n.initCluster(ctx); err != nil {
@@ -165,7 +166,7 @@ func (n *Node) watchRow(ctx context.Context) {
 		row := v.Node(n.id.Node)
 		return row != nil && (row.Addr != n.cfg.Advertise || !bytes.Equal(row.Incarnation, n.id.Incarnation[:]))
 	}
-	for ; n.root.Wait(ctx, taken) == nil && ctx.Err() == nil; sleep(ctx, time.Second) {
+	for ; n.root.Wait(ctx, taken) == nil && ctx.Err() == nil; retry.Sleep(ctx, time.Second) {
 		if n.root.Sync(ctx) == nil && taken(n.root.View()) {
 			n.witness.setDuplicate()
 			n.fatal(conflict("run node", fmt.Errorf("another process has become node %s, at %s, while this one counted as down",

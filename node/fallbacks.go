@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -18,7 +19,7 @@ func (n *Node) watchFallbacks(ctx context.Context) {
 	for ctx.Err() == nil {
 		used := n.usedFallbacks(ctx)
 		n.fallbacks.Store(&used)
-		sleep(ctx, fallbackInterval)
+		retry.Sleep(ctx, fallbackInterval)
 	}
 }
 

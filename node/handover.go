@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -58,7 +59,7 @@ func (n *Node) Resign() {
 // awaitLeader waits until a replica has heard from a leader: the successor may need its vote.
 func awaitLeader(ctx context.Context, g *raftgroup.Group) {
 	for _, known := g.Leader(); !known && ctx.Err() == nil; _, known = g.Leader() {
-		sleep(ctx, 5*time.Millisecond)
+		retry.Sleep(ctx, 5*time.Millisecond)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -200,7 +201,7 @@ func (n *Node) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
 // checkNameFree rejects the name of a node that is up. One that has only just fallen silent is
 // waited for until it counts as down.
 func (n *Node) checkNameFree(ctx context.Context, old *pb.NodeRow) error {
-	for deadline := time.Now().Add(silenceTimeout); old != nil; sleep(ctx, 200*time.Millisecond) {
+	for deadline := time.Now().Add(silenceTimeout); old != nil; retry.Sleep(ctx, 200*time.Millisecond) {
 		answer, maybeUp := n.presence(ctx, nodeID(old))
 		switch {
 		case ctx.Err() != nil:

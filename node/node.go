@@ -14,6 +14,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/clock"
@@ -305,19 +306,10 @@ func (n *Node) register(ctx context.Context) (*pb.RegisterReply, error) {
 			return reply, err
 		}
 		n.log.Info("waiting for the root group", "err", err)
-		sleep(ctx, time.Second)
+		retry.Sleep(ctx, time.Second)
 	}
 }
 
 func retryable(err error) bool {
 	return store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout) || store.Is(err, store.KindMoved)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/placement"
@@ -37,7 +38,7 @@ func (n *Node) renewCertificates(ctx context.Context) {
 				wait = renewPause
 			}
 		}
-		sleep(ctx, wait)
+		retry.Sleep(ctx, wait)
 	}
 }
 

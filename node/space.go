@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/space"
 )
@@ -25,7 +26,7 @@ func (n *Node) openSpace(ctx context.Context) {
 	n.running.Go(func() {
 		var compactions sync.WaitGroup
 		defer compactions.Wait()
-		for sleep(ctx, reclaimInterval); ctx.Err() == nil; sleep(ctx, reclaimInterval) {
+		for retry.Sleep(ctx, reclaimInterval); ctx.Err() == nil; retry.Sleep(ctx, reclaimInterval) {
 			n.protectMetadata(metaFS)
 			for _, d := range n.data.Disks() {
 				if d.Space().Compactable > 0 {

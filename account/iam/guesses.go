@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -57,9 +58,6 @@ func (s *Service) Attempt(ctx context.Context, who *Identity, verify func() erro
 func (g *guessing) delay(ctx context.Context) {
 	defer g.delayed.Add(-1)
 	if g.delayed.Add(1) <= maxDelayed {
-		select {
-		case <-time.After(guessDelay):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, guessDelay)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/monitor/alarm"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/account/table"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -103,17 +104,7 @@ func (s *Service) await(ctx context.Context, past time.Duration) bool {
 	now := s.cfg.Now()
 	// A timer may fire a little early by the wall clock: that is the same minute, not the next.
 	next := now.Add(time.Second/2 - past).Truncate(time.Minute).Add(time.Minute + past)
-	return sleep(ctx, next.Sub(now))
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
+	return retry.Sleep(ctx, next.Sub(now)) == nil
 }
 
 func (s *Service) deliver(ctx context.Context) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/table"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -112,7 +113,7 @@ func (s *Service) holding(ctx context.Context, t *turn, f func(context.Context) 
 	go func() {
 		defer cancel()
 		var err error
-		for err == nil && sleep(running, lease/3) {
+		for err == nil && retry.Sleep(running, lease/3) == nil {
 			err = s.hold(ctx, t, lease) // not cut off by f's end, or its outcome would be unknown
 		}
 		renewed <- err

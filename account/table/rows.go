@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -74,7 +75,7 @@ func Retry(ctx context.Context, f func() error) (err error) {
 		if err = f(); !store.Is(err, store.KindConflict) || ctx.Err() != nil {
 			break
 		}
-		time.Sleep(rand.N(time.Duration(try+1) * time.Millisecond))
+		retry.Sleep(ctx, rand.N(time.Duration(try+1)*time.Millisecond))
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -30,9 +31,7 @@ func (c *Catalog) Lease(ctx context.Context, owner, name string, length time.Dur
 		if l != nil || err != nil {
 			return l, err
 		}
-		select {
-		case <-time.After(leasePoll/2 + rand.N(leasePoll)):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, leasePoll/2+rand.N(leasePoll)) != nil {
 			return nil, ctx.Err()
 		}
 	}

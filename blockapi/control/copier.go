@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/crypt"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -73,11 +74,7 @@ func (s *Service) copyAll(ctx context.Context) {
 		}
 		begun := time.Now()
 		more, err := s.copyBlob(ctx, to)
-		rest := time.NewTimer(time.Since(begun))
-		select {
-		case <-rest.C:
-		case <-ctx.Done():
-			rest.Stop()
+		if retry.Sleep(ctx, time.Since(begun)) != nil {
 			return
 		}
 		if err != nil {

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // tidyEvery is how often one of all processes tidies.
@@ -24,12 +26,8 @@ func (s *Service) Run(ctx context.Context) {
 	copier.Go(func() { s.runCopies(ctx) })
 	defer copier.Wait()
 	for {
-		wait := time.NewTimer(tidyEvery/2 + rand.N(tidyEvery/2))
-		select {
-		case <-ctx.Done():
-			wait.Stop()
+		if retry.Sleep(ctx, tidyEvery/2+rand.N(tidyEvery/2)) != nil {
 			return
-		case <-wait.C:
 		}
 		if mine, err := s.catalog.Turn(ctx, "tidied", tidyEvery, s.now()); err != nil || !mine {
 			continue // the root has no leader, or another process did it

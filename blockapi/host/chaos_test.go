@@ -13,6 +13,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // act is a read or a write of a block by a client.
@@ -142,7 +143,7 @@ func chaos(t *testing.T, seed uint64) {
 	var cut atomic.Pointer[string] // who is alone
 	w.net.BeforeCall = func(ctx context.Context, from, to string) error {
 		if alone := cut.Load(); alone != nil && from != to && (from == *alone || to == *alone) {
-			sleep(ctx, 14*time.Second) // then the connection is given up
+			retry.Sleep(ctx, 14*time.Second) // then the connection is given up
 			return context.DeadlineExceeded
 		}
 		return nil

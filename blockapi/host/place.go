@@ -76,7 +76,7 @@ func (p *place) send(ctx context.Context, s *site, q *request) error {
 // changes, and returns when it is, when the volume refuses it, or when ctx ends.
 func (p *place) do(ctx context.Context, q *request) error {
 	moved, late := false, false
-	for pause := (backoff{}); ; {
+	for pause := newBackoff(); ; {
 		if !late && q.op.changes() && p.site.Load() == nil {
 			late = true
 			defer nbd.Late(ctx)()
@@ -91,7 +91,7 @@ func (p *place) do(ctx context.Context, q *request) error {
 			return nil
 		case err == errElsewhere:
 			if moved {
-				pause.wait(ctx)
+				pause.Wait(ctx)
 			}
 			moved = true
 			// Also if ctx has ended: what others send from now on must not be
@@ -102,7 +102,7 @@ func (p *place) do(ctx context.Context, q *request) error {
 		case !q.repeats(err):
 			return err
 		default:
-			pause.wait(ctx)
+			pause.Wait(ctx)
 		}
 		if err := ctx.Err(); err != nil {
 			return err

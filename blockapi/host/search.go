@@ -2,11 +2,11 @@ package host
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/qos"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -22,11 +22,11 @@ const (
 // nobody waits any more. An opening that has begun is brought to its end whoever
 // waits.
 func (p *place) search(t *task) {
-	for pause := (backoff{}); ; {
+	for pause := newBackoff(); ; {
 		s, err := p.look(t)
 		if err != nil && passes(err) && p.host.life.Err() == nil {
 			if !p.deserted(t) {
-				pause.wait(p.host.life)
+				pause.Wait(p.host.life)
 				continue
 			}
 			err = nil // whoever comes just now searches himself
@@ -136,20 +136,6 @@ func (p *place) limiter(s *machine.Spec) *qos.Limiter {
 	return p.mu.limit
 }
 
-// backoff grows from a few milliseconds to a second. Its jitter keeps processes
+// newBackoff grows from a few milliseconds to a second. Its jitter keeps processes
 // that lost the same owner from going on in step.
-type backoff struct{ last time.Duration }
-
-func (b *backoff) wait(ctx context.Context) {
-	b.last = min(max(2*b.last, 10*time.Millisecond), time.Second)
-	sleep(ctx, b.last/2+rand.N(b.last))
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-}
+func newBackoff() retry.Backoff { return retry.Jittered(10*time.Millisecond, time.Second, 0.5) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -96,17 +97,13 @@ func (l *Limiter) waitLocked(ctx context.Context, ios, bytes int64) error {
 	if wait < tolerance {
 		return nil
 	}
-	t := time.NewTimer(wait)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
+	err := retry.Sleep(ctx, wait)
+	if err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.takeLocked(-float64(ios), -float64(bytes))
-		return ctx.Err()
 	}
+	return err
 }
 
 // takeLocked charges an I/O and returns how long it must wait.

@@ -9,6 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/crypt"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -41,7 +42,7 @@ func (v *Volume) compactor() {
 			if err := v.compactForSpace(v.ctx); err != nil && v.ctx.Err() == nil {
 				v.cfg.Logger.Info("compaction for space stopped", "family", v.family.ID(), "volume", v.branch, "err", err)
 			}
-			rest(v.ctx, spaceRetry)
+			retry.Sleep(v.ctx, spaceRetry)
 			continue
 		case <-v.ctx.Done():
 			return
@@ -214,7 +215,7 @@ func (c *copier) finish(ctx context.Context) error {
 		return err
 	}
 	took := time.Since(began)
-	defer rest(ctx, copyRest*took)
+	defer retry.Sleep(ctx, copyRest*took)
 	order := func(a, b machine.Move) int {
 		return int(a.Chunk)*machine.ChunkPages + a.Page - int(b.Chunk)*machine.ChunkPages - b.Page
 	}
@@ -236,15 +237,6 @@ func (c *copier) finish(ctx context.Context) error {
 		c.forgetLocked(m.Chunk)
 	}
 	return nil
-}
-
-func rest(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }
 
 func (c *copier) copy(ctx context.Context) (store.Placed, error) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -29,14 +30,15 @@ const (
 
 // flusher moves layers into the rows, one after the other.
 func (v *Volume) flusher() {
-	for delay := flushDelay; v.ctx.Err() == nil; {
+	backoff := retry.Exponential(flushDelay, maxDelay)
+	for v.ctx.Err() == nil {
 		l, wait := v.due()
 		wake := v.wake
 		if l != nil {
 			err := v.flushLayer(v.ctx, l)
 			v.report(err)
 			if v.flushFailed(err) {
-				delay = min(delay, fullDelay)
+				backoff.LimitNext(fullDelay)
 				if !v.punchAhead(v.ctx) {
 					v.log.Reject(err)
 				}
@@ -45,19 +47,12 @@ func (v *Volume) flusher() {
 				if v.short(v.ctx) {
 					v.wakeCompactor()
 				}
-				delay = flushDelay
+				backoff.Reset()
 				continue
 			}
-			wait, wake = delay, nil
-			delay = min(2*delay, maxDelay)
+			wait, wake = backoff.Next(), nil
 		}
-		t := time.NewTimer(wait)
-		select {
-		case <-t.C:
-		case <-wake:
-		case <-v.ctx.Done():
-		}
-		t.Stop()
+		retry.SleepOrWake(v.ctx, wait, wake)
 	}
 }
 

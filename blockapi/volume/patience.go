@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -22,11 +23,7 @@ func patiently(ctx context.Context, f func() error) error {
 		if !store.Is(err, store.KindUnavailable) || time.Since(began) > patience {
 			return err
 		}
-		t := time.NewTimer(retryDelay)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if retry.Sleep(ctx, retryDelay) != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -135,7 +136,7 @@ func (v *Volume) discardIfUnused(ctx context.Context, blob store.Placed) {
 		if store.ReasonOf(err) != machine.ReasonGap { // another flush came between
 			return
 		}
-		rest(ctx, spaceRetry)
+		retry.Sleep(ctx, spaceRetry)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // Resource is the name of the bucket, the volume and the filesystem of the workloads.
@@ -83,7 +84,7 @@ func (f *Fault) mountCut(ctx context.Context) error {
 		eventually(ctx, fmt.Sprintf("list %s on the mount that has its network", dir), func(ctx context.Context) error {
 			return f.Clients.Probe.List(ctx, other.Dir, dir)
 		}),
-		sleep(ctx, leaseTime+f.Hold-time.Since(began)),
+		retry.Sleep(ctx, leaseTime+f.Hold-time.Since(began)),
 		cut.Process.Mend(),
 	)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -43,11 +44,11 @@ func (f *Fault) clockStep(ctx context.Context) error {
 	}
 	for _, step := range []time.Duration{clockStepSize, -clockStepSize} {
 		f.Say("the clock of %s is off by %v for %v", f.Victim.Name, step, f.Hold)
-		err := errors.Join(f.Victim.SetClockAhead(step), sleep(ctx, time.Second), f.hold(ctx), together(retained...))
+		err := errors.Join(f.Victim.SetClockAhead(step), retry.Sleep(ctx, time.Second), f.hold(ctx), together(retained...))
 		if err == nil {
 			err = errors.Join(writes.write(ctx, "while a clock is wrong"), f.expectStatus(ctx, "status must report the skew", f.showsSkew))
 		}
-		if err := errors.Join(err, f.Victim.SetClockAhead(0), sleep(ctx, time.Second)); err != nil {
+		if err := errors.Join(err, f.Victim.SetClockAhead(0), retry.Sleep(ctx, time.Second)); err != nil {
 			return err
 		}
 		if err := errors.Join(writes.write(ctx, "after the clock is right again"), together(retained...)); err != nil {

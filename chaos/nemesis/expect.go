@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -30,7 +31,7 @@ func eventually(ctx context.Context, what string, try func(context.Context) erro
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		if sleep(ctx, retryPause) != nil {
+		if retry.Sleep(ctx, retryPause) != nil {
 			return fmt.Errorf("%s: %w", what, last)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // fullStages are the bytes left free on each node: first too few for shards, which leave 5 %
@@ -117,7 +118,7 @@ func (f *Fault) keepFull(ctx context.Context, free uint64, during func() error) 
 	return together(
 		func() error { defer cancel(); return during() },
 		func() (err error) {
-			for err == nil && sleep(ctx, 200*time.Millisecond) == nil {
+			for err == nil && retry.Sleep(ctx, 200*time.Millisecond) == nil {
 				err = take()
 			}
 			return err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // clone starts a copy of the running victim at another address, as a cloned virtual machine.
@@ -94,7 +95,7 @@ func (f *Fault) staleNode(ctx context.Context) error {
 	if err := replaceDir(ctx, victim.Dir, image); err != nil {
 		return err
 	}
-	if err := errors.Join(victim.Start(), lagging.start(), sleep(ctx, leaseTime+f.Hold), rest.start()); err != nil {
+	if err := errors.Join(victim.Start(), lagging.start(), retry.Sleep(ctx, leaseTime+f.Hold), rest.start()); err != nil {
 		return err
 	}
 	if err := written.readAndRemove(ctx, "that was acknowledged after the image was taken"); err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const spareSuffix = "-spare"
@@ -43,9 +44,7 @@ func (f *Fault) replace(ctx context.Context, old, with string, flags ...string) 
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, time.Second) != nil {
 			return err
 		}
 	}

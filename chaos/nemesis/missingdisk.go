@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // DownOut is the cluster's setting down_out: how long a disk is waited for until it is marked out.
@@ -46,7 +47,7 @@ func (f *Fault) missingDisk(ctx context.Context) error {
 	if err := check(); err != nil {
 		return err
 	}
-	if err := errors.Join(f.hold(ctx), sleep(ctx, longer), check()); err != nil {
+	if err := errors.Join(f.hold(ctx), retry.Sleep(ctx, longer), check()); err != nil {
 		return err
 	}
 	bringBack := func() error {

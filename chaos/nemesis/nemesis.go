@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // Need is something that not every host has.
@@ -121,15 +122,7 @@ func (f *Fault) hold(ctx context.Context) error {
 		f.meanwhile = nil
 		return second(ctx)
 	}
-	return sleep(ctx, f.Hold)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
+	return retry.Sleep(ctx, f.Hold)
 }
 
 func (f *Fault) zone() nodes {

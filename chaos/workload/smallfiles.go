@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // SmallFilesName is the name of [SmallFiles] in reports.
@@ -193,10 +194,7 @@ func (w *writer) run(ctx context.Context, rng *rand.Rand) {
 			default:
 			}
 		}
-		select {
-		case <-time.After(time.Duration(rng.Int64N(int64(2 * burstRest)))):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, time.Duration(rng.Int64N(int64(2*burstRest))))
 	}
 }
 

@@ -48,15 +48,5 @@ func (c *Catalog) Attend(ctx context.Context, what string, wants func(*Settings)
 	}
 }
 
-// Rest waits, at most until ctx ends.
-type Rest func(ctx context.Context, d time.Duration)
-
-// Sleep is a [Rest].
-func Sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-}
+// Rest waits like [retry.Sleep]. Tests replace it.
+type Rest func(ctx context.Context, d time.Duration) error

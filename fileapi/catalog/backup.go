@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -66,7 +67,7 @@ func (c *Catalog) RunBackups(ctx context.Context) {
 			done.Store(f.NS, this)
 		}
 		return err
-	}, Sleep)
+	}, retry.Sleep)
 }
 
 // rotate takes the recovery point of a day if it is missing, and deletes those that have had their

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -17,13 +18,7 @@ const tidyEvery = 5 * time.Minute
 // Run tidies now and then, and at once when something was deleted here, until ctx ends.
 func (c *Catalog) Run(ctx context.Context) {
 	for {
-		wait := time.NewTimer(tidyEvery/2 + rand.N(tidyEvery/2))
-		select {
-		case <-c.due:
-		case <-wait.C:
-		case <-ctx.Done():
-		}
-		if wait.Stop(); ctx.Err() != nil {
+		if retry.SleepOrWake(ctx, tidyEvery/2+rand.N(tidyEvery/2), c.due) != nil {
 			return
 		}
 		if err := c.Tidy(ctx); err != nil && ctx.Err() == nil {

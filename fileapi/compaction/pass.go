@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/crypt"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -65,7 +66,7 @@ func (p *pass) yield(ctx context.Context) error {
 	if p.busy {
 		rest *= busyRest
 	}
-	catalog.Sleep(ctx, min(rest, renewEvery))
+	retry.Sleep(ctx, min(rest, renewEvery))
 	if p.rested = time.Now(); time.Since(p.claimed) >= renewEvery {
 		return p.claim(ctx, 0)
 	}
@@ -93,7 +94,7 @@ func (p *pass) run(ctx context.Context, backlog *machine.Backlog) error {
 	}
 	// Whatever changes from here on has this round or a later one, and is left to the next pass.
 	began := p.round
-	catalog.Sleep(ctx, quietTime)
+	retry.Sleep(ctx, quietTime)
 	if err := p.claim(ctx, 0); err != nil {
 		return err
 	}

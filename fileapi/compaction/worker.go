@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -38,7 +39,7 @@ type Worker struct {
 type pending struct {
 	round   uint64    // last seen under another worker's claim
 	since   time.Time // when it was first seen
-	backoff time.Duration
+	backoff retry.Backoff
 	retry   time.Time // no pass begins before it
 }
 
@@ -54,27 +55,26 @@ func (w *Worker) Run(ctx context.Context) {
 		polled.Add(1)
 		return true
 	}
-	w.files.Attend(ctx, "compaction", all, w.Pass, func(ctx context.Context, usual time.Duration) {
-		catalog.Sleep(ctx, max(usual/2, time.Duration(polled.Swap(0))*pollGap))
+	w.files.Attend(ctx, "compaction", all, w.Pass, func(ctx context.Context, usual time.Duration) error {
+		return retry.Sleep(ctx, max(usual/2, time.Duration(polled.Swap(0))*pollGap))
 	})
 }
 
 // Pass works off the backlog of a filesystem, unless another worker is at it or the last pass
 // failed a short while ago.
 func (w *Worker) Pass(ctx context.Context, f *catalog.Filesystem) error {
-	v, _ := w.pending.LoadOrStore(f.NS, &pending{})
+	v, _ := w.pending.LoadOrStore(f.NS, &pending{backoff: retry.Exponential(minBackoff, maxBackoff)})
 	state := v.(*pending)
 	if time.Now().Before(state.retry) {
 		return nil
 	}
 	switch err := w.tryPass(ctx, f, state); {
 	case err == nil, errors.Is(err, errClaimed):
-		state.backoff = 0
+		state.backoff.Reset()
 	case store.ReasonOf(err) == machine.ReasonDeleted:
 		w.pending.Delete(f.NS)
 	default:
-		state.backoff = min(max(2*state.backoff, minBackoff), maxBackoff)
-		state.retry = time.Now().Add(state.backoff)
+		state.retry = time.Now().Add(state.backoff.Next())
 		return err
 	}
 	return nil
@@ -107,7 +107,7 @@ func (w *Worker) tryPass(ctx context.Context, f *catalog.Filesystem, state *pend
 		return err
 	}
 	if err = p.run(ctx, backlog); p.progress {
-		state.backoff = 0
+		state.backoff.Reset()
 	}
 	// A claim that is not released stalls, and is taken over.
 	_, _ = rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: w.id, Release: true})

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -18,8 +19,9 @@ import (
 // closed a moment ago for open, so a refusal counts after some attempts only.
 func unmount(dir string, lazily bool) error {
 	err := detach(dir, lazily)
-	for pause := 5 * time.Millisecond; err != nil && pause < 100*time.Millisecond; pause *= 2 {
-		time.Sleep(pause)
+	backoff := retry.Exponential(5*time.Millisecond, 80*time.Millisecond)
+	for retries := 0; err != nil && retries < 5; retries++ {
+		time.Sleep(backoff.Next())
 		err = detach(dir, lazily)
 	}
 	if err == nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -23,7 +24,7 @@ type Worker struct {
 
 // New returns a worker. It starts nothing.
 func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Worker {
-	return &Worker{files: files, blobs: blobs, keys: keys, id: rand.Uint64(), rest: catalog.Sleep}
+	return &Worker{files: files, blobs: blobs, keys: keys, id: rand.Uint64(), rest: retry.Sleep}
 }
 
 // Run moves files until ctx ends.

@@ -84,7 +84,7 @@ func (w *world) worker(calls int) *Worker {
 		BeforeGet: func(context.Context, store.Ref, int, int) error { return call() },
 	}
 	r := New(catalog.New(st, slog.New(slog.DiscardHandler)), st, w.keys)
-	r.rest = func(context.Context, time.Duration) {}
+	r.rest = func(context.Context, time.Duration) error { return nil }
 	return r
 }
 

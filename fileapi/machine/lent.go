@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -131,15 +132,13 @@ const (
 // Insist gives a command until no lease is in its way. That takes no longer than the lease of who
 // has it.
 func Insist(ctx context.Context, f func() error) error {
-	for pause := firstPause; ; pause = min(2*pause, mostPause) {
+	for backoff := retry.Exponential(firstPause, mostPause); ; {
 		err := f()
 		if store.ReasonOf(err) != ReasonRecall {
 			return err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := backoff.Wait(ctx); err != nil {
+			return err
 		}
 	}
 }

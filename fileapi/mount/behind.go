@@ -181,13 +181,13 @@ func unknown(err error) bool {
 
 // run commits until the queue is empty.
 func (b *behind) run() {
-	for p := pause(0); b.due(); {
+	for p := newBackoff(); b.due(); {
 		if b.step() {
-			p = 0
+			p.Reset()
 			continue
 		}
-		p = min(p, recallPause)
-		p.wait(b.fs.ctx)
+		p.LimitNext(recallPause)
+		p.Wait(b.fs.ctx)
 	}
 }
 

@@ -5,34 +5,19 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
 	firstPause = 3 * time.Millisecond
 	maxPause   = 500 * time.Millisecond
-	// recallPause is half of what is waited at most for another mount that is to give a lease
-	// back.
-	recallPause = pause(50 * time.Millisecond)
+	// recallPause is the longest delay while another mount is being asked to return a lease.
+	recallPause = 100 * time.Millisecond
 )
 
-// pause is the time between two attempts. It grows.
-type pause time.Duration
-
-func (p *pause) grow() { *p = min(max(2**p, pause(firstPause)), pause(maxPause)) }
-
-// wait waits, and reports whether to go on.
-func (p *pause) wait(ctx context.Context) bool {
-	p.grow()
-	t := time.NewTimer(time.Duration(*p))
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
-}
+// newBackoff returns the delays between the attempts of a call.
+func newBackoff() retry.Backoff { return retry.Exponential(firstPause, maxPause) }
 
 // absent reports whether an error says no more than that somebody cannot be reached.
 func absent(err error) bool {
@@ -41,12 +26,12 @@ func absent(err error) bool {
 
 // ask asks until there is an answer or ctx ends.
 func ask[T any](ctx context.Context, f func(context.Context) (T, error)) (T, error) {
-	for p := pause(0); ; {
+	for p := newBackoff(); ; {
 		v, err := f(ctx)
 		if err == nil || !absent(err) && !store.Is(err, store.KindTimeout) {
 			return v, err
 		}
-		if !p.wait(ctx) {
+		if p.Wait(ctx) != nil {
 			return v, ctx.Err()
 		}
 	}
@@ -79,7 +64,7 @@ func do[T any](ctx context.Context, fs *FS, again bool, f func(context.Context, 
 
 // give is do for a command that changes no file, once the commit queue has been waited for.
 func give[T any](ctx context.Context, fs *FS, again bool, f func(context.Context, machine.SessionID) (T, error)) (T, error) {
-	for p := pause(0); ; {
+	for p := newBackoff(); ; {
 		s := fs.session.id()
 		v, err := f(fs.ctx, s)
 		if store.Is(err, store.KindTimeout) {
@@ -94,14 +79,14 @@ func give[T any](ctx context.Context, fs *FS, again bool, f func(context.Context
 			}
 			continue
 		case store.ReasonOf(err) == machine.ReasonRecall:
-			p = min(p, recallPause)
+			p.LimitNext(recallPause)
 		case absent(err):
 		case again && store.Is(err, store.KindTimeout):
 			ctx = fs.ctx // it may have been done: nobody may give up before that is known
 		default:
 			return v, err
 		}
-		if !p.wait(ctx) || fs.ctx.Err() != nil {
+		if p.Wait(ctx) != nil || fs.ctx.Err() != nil {
 			return v, err
 		}
 	}

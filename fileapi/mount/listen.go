@@ -15,9 +15,9 @@ const (
 	batchEvery = time.Second
 	// sweepEvery is how long a lease is kept that nobody uses; at most twice that.
 	sweepEvery = time.Minute
-	// deafPause is half of what lies at most between two questions, if there is nothing new in what
+	// deafPause is the longest delay between two questions, if there is nothing new in what
 	// nodes answer at once: those of older versions do not wait.
-	deafPause = pause(125 * time.Millisecond)
+	deafPause = 250 * time.Millisecond
 )
 
 // listener hears what the mount is to be told, gives leases back, and asks for others. It does
@@ -49,7 +49,7 @@ func (l *listener) wake() {
 // any more.
 func (l *listener) hear(life context.Context) {
 	waits := false // the last answer came just now
-	for p := pause(0); life.Err() == nil; {
+	for p := newBackoff(); life.Err() == nil; {
 		if !l.fs.locks.waits() && !l.fs.leases.any() {
 			select {
 			case <-l.needed:
@@ -62,10 +62,10 @@ func (l *listener) hear(life context.Context) {
 		news, err := l.look(life, l.fs.session.id(), waits)
 		waits = err == nil
 		if waits && news || time.Since(began) > store.Patience/2 {
-			p = 0
+			p.Reset()
 		}
-		p = min(p, deafPause)
-		p.wait(life)
+		p.LimitNext(deafPause)
+		p.Wait(life)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -137,15 +138,8 @@ func (s *session) sure(ctx context.Context) error {
 func (s *session) run(life context.Context) {
 	ctx, refused := s.fs.ctx, false
 	s.fs.report(ctx, s.id())
-	for p, wait, last := pause(0), s.fs.cfg.Lease/3, false; !last; {
-		t := time.NewTimer(wait)
-		select {
-		case <-t.C:
-		case <-s.replaced: // it has announced nothing yet
-		case <-life.Done():
-		}
-		t.Stop()
-		last = life.Err() != nil
+	for p, wait, last := newBackoff(), s.fs.cfg.Lease/3, false; !last; {
+		last = retry.SleepOrWake(life, wait, s.replaced) != nil // a new session has announced nothing yet
 		old := s.id()
 		err := s.renew(ctx, old)
 		if store.ReasonOf(err) == machine.ReasonSession {
@@ -157,11 +151,10 @@ func (s *session) run(life context.Context) {
 			}
 		}
 		if wait = s.fs.cfg.Lease / 3; err != nil {
-			p.grow()
-			wait = time.Duration(p)
+			wait = p.Next()
 			continue
 		}
-		if p = 0; !last {
+		if p.Reset(); !last {
 			s.fs.report(ctx, s.id())
 		}
 	}

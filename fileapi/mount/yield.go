@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // A directory whose leases were recalled gets none for a while, and for longer each time.
@@ -15,8 +16,9 @@ const (
 
 // rest is when a directory may have leases again, and how long it could not.
 type rest struct {
-	until time.Time
-	pause time.Duration
+	until   time.Time
+	pause   time.Duration
+	backoff retry.Backoff
 }
 
 func (l *leases) restsLocked(n machine.Ino) bool {
@@ -27,10 +29,10 @@ func (l *leases) restsLocked(n machine.Ino) bool {
 func (l *leases) restLocked(home machine.Ino) {
 	r := l.rests[home]
 	if r == nil {
-		r = &rest{}
+		r = &rest{backoff: retry.Exponential(firstRest, maxRest)}
 		l.rests[home] = r
 	}
-	r.pause = min(max(2*r.pause, firstRest), maxRest)
+	r.pause = r.backoff.Next()
 	r.until = time.Now().Add(r.pause)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -126,13 +127,7 @@ func (x *limiter) dueLocked() bool {
 // run says what is moved, until nothing is.
 func (x *limiter) run() {
 	for x.step() {
-		t := time.NewTimer(x.rest())
-		select {
-		case <-x.woken:
-		case <-t.C:
-		case <-x.limits.life.Done():
-		}
-		t.Stop()
+		retry.SleepOrWake(x.limits.life, x.rest(), x.woken)
 	}
 }
 

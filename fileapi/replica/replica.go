@@ -9,6 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -26,7 +27,7 @@ type Replicator struct {
 
 // New returns a worker. It starts nothing.
 func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Replicator {
-	return &Replicator{files: files, blobs: blobs, keys: keys, id: rand.Uint64(), rest: catalog.Sleep}
+	return &Replicator{files: files, blobs: blobs, keys: keys, id: rand.Uint64(), rest: retry.Sleep}
 }
 
 // Run copies until ctx ends.

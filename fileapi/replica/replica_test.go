@@ -109,7 +109,7 @@ func (w *world) session(rows *machine.Client) machine.Caller {
 func (w *world) process(calls int) *Replicator {
 	st := &dying{w.st, calls}
 	r := New(catalog.New(st, slog.New(slog.DiscardHandler)), st, w.keys)
-	r.rest = func(context.Context, time.Duration) {}
+	r.rest = func(context.Context, time.Duration) error { return nil }
 	return r
 }
 
@@ -200,10 +200,11 @@ func TestManyFilesystems(t *testing.T) {
 		copies = append(copies, to)
 	}
 	r, looks := New(w.files, w.st, w.keys), 0
-	r.rest = func(ctx context.Context, _ time.Duration) {
+	r.rest = func(ctx context.Context, _ time.Duration) error {
 		if looks++; looks > 1 {
 			<-ctx.Done()
 		}
+		return ctx.Err()
 	}
 	running, end := context.WithCancel(ctx)
 	done := make(chan struct{})

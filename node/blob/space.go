@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -62,9 +63,7 @@ func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, 
 		if now.Sub(reclaimed) > heartbeatLag || now.Sub(began) > maxSpaceWait {
 			return placed, err
 		}
-		select {
-		case <-time.After(spaceRetry):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, spaceRetry) != nil {
 			return placed, &store.Error{Op: "put blob", Kind: store.KindOf(ctx.Err()), Err: err}
 		}
 	}

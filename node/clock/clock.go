@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -122,10 +123,8 @@ func (c *Clock) Confirm(ctx context.Context) (now time.Time, ok bool) {
 // Wait returns when the node has a cluster time from a round that began after the call.
 func (c *Clock) Wait(ctx context.Context) error {
 	for !c.awaitRound(ctx, 2*pollTimeout) || c.state.Load().trust == unknown {
-		select {
-		case <-time.After(doubtInterval):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := retry.Sleep(ctx, doubtInterval); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -197,13 +196,7 @@ func (c *Clock) Run(ctx context.Context) {
 		if s.trust != agreed || s.offset().Abs() > tolerance {
 			interval = doubtInterval
 		}
-		pause := time.NewTimer(interval)
-		select {
-		case <-pause.C:
-		case <-c.wake:
-		case <-ctx.Done():
-		}
-		pause.Stop()
+		retry.SleepOrWake(ctx, interval, c.wake)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -128,7 +129,7 @@ func (f *Inproc) Call(ctx context.Context, to placement.NodeID, m Method, req *M
 	if peer == nil {
 		return nil, unreachable(to, refused)
 	}
-	if err := sleep(ctx, fault.Delay); err != nil {
+	if err := retry.Sleep(ctx, fault.Delay); err != nil {
 		return nil, callEnded(to, err)
 	}
 	if fault.DropRequest {
@@ -144,7 +145,7 @@ func (f *Inproc) Call(ctx context.Context, to placement.NodeID, m Method, req *M
 
 // silence is the end of a call that no answer comes to.
 func silence(ctx context.Context, to placement.NodeID) error {
-	err := sleep(ctx, keepaliveTime+keepaliveTimeout)
+	err := retry.Sleep(ctx, keepaliveTime+keepaliveTimeout)
 	if err == nil {
 		err = context.DeadlineExceeded
 	}
@@ -185,18 +186,4 @@ func (f *Inproc) serve(ctx context.Context, from Peer, m Method, req *Message) (
 		return nil, store.DecodeError(store.AppendError(nil, err))
 	}
 	return reply, nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -68,11 +69,7 @@ func (p *pacer) wait(ctx context.Context, d *pb.DiskRow, n int, urgent bool) err
 	p.mu.Lock()
 	p.held = now
 	p.mu.Unlock()
-	select {
-	case <-time.After(delay):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
+	return retry.Sleep(ctx, delay)
 }
 
 // disk returns the token bucket of a disk, at the present share.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -51,9 +52,7 @@ func (f *Filler) verified(p *Progress) error {
 // verify scans the metadata whenever slots wait for that. One scan serves all of them.
 func (f *Filler) verify(ctx context.Context) {
 	for pause := verifyInterval; ; {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pause) != nil {
 			return
 		}
 		began := time.Now()

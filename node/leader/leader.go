@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
@@ -59,7 +60,7 @@ func (f *Finder) Call(ctx context.Context,
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	unknown := false
-	pause := firstPause
+	backoff := retry.Exponential(firstPause, maxPause)
 	for attempt := 0; ; attempt++ {
 		t, err := locate(ctx)
 		if err != nil && unknown {
@@ -85,10 +86,9 @@ func (f *Finder) Call(ctx context.Context,
 		if hinted && attempt == 0 {
 			continue
 		}
-		if !sleep(ctx, pause) {
+		if backoff.Wait(ctx) != nil {
 			return outOfTime(ctx, unknown, err)
 		}
-		pause = min(2*pause, maxPause)
 	}
 }
 
@@ -139,16 +139,5 @@ func outOfTime(ctx context.Context, unknown bool, last error) error {
 	return &store.Error{
 		Op: "metadata", Kind: kind, Err: last,
 		Hint: "no majority of a metadata group answers; see `cairn status`",
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
 )
@@ -49,7 +50,7 @@ func (f *Finder) successor(ctx context.Context, t Target, but placement.NodeID) 
 		if node := f.whoLeads(ctx, t, but); node != 0 {
 			return node
 		}
-		if !sleep(ctx, askPause) {
+		if retry.Sleep(ctx, askPause) != nil {
 			return 0
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -116,7 +117,8 @@ func (g *Group) awaitHash(ctx context.Context, m Member, index uint64) hashReply
 	beat := g.h.opts.HeartbeatTimeout
 	var applied, read uint64
 	moved := time.Now()
-	for delay := beat / 100; ; delay = min(2*delay, beat/2) {
+	backoff := retry.Exponential(beat/100, beat/2)
+	for {
 		var r hashReply
 		err := g.callMember(ctx, stalledAfter*beat, m, methodHash, &hashRequest{index, g.scrub.fullSpeed.Load()}, &r, nil)
 		switch {
@@ -132,9 +134,10 @@ func (g *Group) awaitHash(ctx context.Context, m Member, index uint64) hashReply
 			if r.state != hashRunning {
 				return r
 			}
-			read, moved, delay = r.progress, time.Now(), beat/100
+			read, moved = r.progress, time.Now()
+			backoff.Reset()
 		}
-		if !pause(ctx, delay) {
+		if backoff.Wait(ctx) != nil {
 			return hashReply{state: hashMissed}
 		}
 	}

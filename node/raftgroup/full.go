@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -77,9 +78,6 @@ func (g *Group) yieldIfFull() {
 		err := g.TransferLeadership(g.ctx, to)
 		g.log.Warn("the metadata disk is full: handing over", "to", to, "err", err)
 		// Raft takes no command during a transfer: between two, deletes get their turn.
-		select {
-		case <-time.After(g.h.opts.HeartbeatTimeout):
-		case <-g.ctx.Done():
-		}
+		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
 	})
 }

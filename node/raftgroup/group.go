@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -192,11 +193,7 @@ func (g *Group) bootstrap(conf *raft.Config, members []Member, snaps *snapshotSt
 // pause in which the others are opened. If they are not, the usual timeouts find
 // a leader.
 func (g *Group) campaign(after time.Duration) {
-	pause := time.NewTimer(after)
-	defer pause.Stop()
-	select {
-	case <-pause.C:
-	case <-g.ctx.Done():
+	if retry.Sleep(g.ctx, after) != nil {
 		return
 	}
 	if _, led := g.Leader(); led {

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -52,20 +53,11 @@ func (p *pacer) Write(b []byte) (int, error) {
 	p.c.read.Add(uint64(len(b)))
 	if p.owed += len(b); p.owed >= hashRate/8 {
 		if !p.c.fullSpeed.Load() {
-			pause(p.ctx, time.Duration(p.owed)*time.Second/hashRate)
+			retry.Sleep(p.ctx, time.Duration(p.owed)*time.Second/hashRate)
 		}
 		p.owed = 0
 	}
 	return len(b), p.ctx.Err()
-}
-
-// pause sleeps, and reports whether ctx is still live.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // verifyTables reads the tables that overlap a group from the device and verifies their

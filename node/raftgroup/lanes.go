@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 )
 
@@ -84,12 +85,7 @@ func (l *lane) submit(b beat, done chan<- laneResult) {
 func (l *lane) run() {
 	for {
 		if l.window > 0 {
-			t := time.NewTimer(l.window)
-			select {
-			case <-t.C:
-			case <-l.h.ctx.Done():
-				t.Stop()
-			}
+			retry.Sleep(l.h.ctx, l.window)
 		}
 		l.mu.Lock()
 		n := min(len(l.queue), maxBeats)

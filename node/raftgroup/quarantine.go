@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -52,7 +53,7 @@ func (g *Group) yieldWhileQuarantined() {
 			err := g.await(g.raft.LeadershipTransferToServer(id, raft.ServerAddress(id)))
 			g.log.Warn("a damaged replica hands the leadership over", "to", id, "err", err)
 		}
-		if !pause(g.ctx, g.h.opts.HeartbeatTimeout/2) {
+		if retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout/2) != nil {
 			return
 		}
 	}

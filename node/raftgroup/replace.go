@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -28,18 +29,18 @@ const firstReplacementTable = 1 << 24
 // is none. All replicas are handled together because one damaged table may span several.
 func (h *Host) replaceQuarantined() {
 	beat := h.opts.HeartbeatTimeout
-	var retry <-chan time.Time
-	for delay := beat / 4; ; {
+	backoff := retry.Exponential(beat/4, 300*beat)
+	var again <-chan time.Time
+	for {
 		select {
 		case <-h.ctx.Done():
 			return
 		case <-h.scrub.quarantined:
-			delay = beat / 4
-		case <-retry:
-			delay = min(2*delay, 300*beat)
+			backoff.Reset()
+		case <-again:
 		}
-		if retry = nil; !h.tryReplacements() {
-			retry = time.After(delay)
+		if again = nil; !h.tryReplacements() {
+			again = time.After(backoff.Next())
 		}
 	}
 }
@@ -163,7 +164,7 @@ func (g *Group) awaitSwap(pos position) error {
 		case g.scrub.readers.Load() > 0:
 			err = errors.New("the old rows are still being read")
 		}
-		if err == nil || time.Now().After(deadline) || !pause(g.ctx, beat/50) {
+		if err == nil || time.Now().After(deadline) || retry.Sleep(g.ctx, beat/50) != nil {
 			return err
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // lead is what this replica knows of its own leadership.
@@ -104,10 +106,7 @@ func (g *Group) barrier() (term uint64, ok bool) {
 		if err := g.await(g.raft.Barrier(g.h.opts.WriteTimeout)); err == nil && g.raft.CurrentTerm() == term {
 			return term, true
 		}
-		select {
-		case <-time.After(g.h.opts.HeartbeatTimeout / 10):
-		case <-g.ctx.Done():
-		}
+		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout/10)
 	}
 	return 0, false
 }

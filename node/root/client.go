@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -175,7 +176,7 @@ func (c *Client) follow(ctx context.Context) {
 		if err := c.watchOnce(ctx, at); err != nil {
 			c.log.Debug("map watch", "node", at, "err", err)
 			try++
-			pause(ctx, 200*time.Millisecond)
+			retry.Sleep(ctx, 200*time.Millisecond)
 			continue
 		}
 		try = 0
@@ -220,7 +221,7 @@ func (c *Client) beat(ctx context.Context, next func() *pb.HeartbeatRequest) {
 			c.beatOnce(ctx, req)
 			c.prober.probe(ctx, c.view, c.live)
 		}
-		pause(ctx, wait-time.Since(began))
+		retry.Sleep(ctx, wait-time.Since(began))
 	}
 }
 
@@ -239,13 +240,4 @@ func (c *Client) beatOnce(ctx context.Context, req *pb.HeartbeatRequest) {
 	c.live.Set(&reply, time.Now())
 	epoch, _ := c.view.Epoch()
 	c.lag.beat(epoch, reply.Epoch)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }

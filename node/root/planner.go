@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -63,7 +64,7 @@ func (p *Planner) run(ctx context.Context) {
 		if !p.client.view.Cluster().Formed {
 			next = formInterval
 		}
-		pause(ctx, next)
+		retry.Sleep(ctx, next)
 		if !p.server.leads() {
 			clear(p.lostSince)
 			p.outliers = outliers{}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -30,7 +31,7 @@ func (removedReplica) Call(ctx context.Context, to placement.NodeID, m fabric.Me
 		}
 		if reply = (&pb.WatchReply{Epoch: 5}); to == 1 || watch.Epoch == 5 {
 			reply = &pb.WatchReply{Epoch: watch.Epoch}
-			if pause(ctx, watchTime); ctx.Err() != nil {
+			if retry.Sleep(ctx, watchTime) != nil {
 				return nil, ctx.Err()
 			}
 		}

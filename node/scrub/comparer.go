@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -56,7 +57,8 @@ func (c *comparer) ask() {
 }
 
 func (c *comparer) run(ctx context.Context) {
-	for rest := firstLook; c.wake.sleep(ctx, rest); {
+	backoff := retry.Exponential(firstLook, lookInterval)
+	for retry.SleepOrWake(ctx, backoff.Next(), c.wake) == nil {
 		c.locked(func() {
 			if c.asked {
 				clear(c.compared)
@@ -64,8 +66,8 @@ func (c *comparer) run(ctx context.Context) {
 			c.asked, c.running = false, true
 		})
 		oldest, err := c.round(ctx)
-		if rest = min(2*rest, lookInterval); err == nil {
-			rest = lookInterval
+		if err == nil {
+			backoff = retry.Exponential(lookInterval, lookInterval) // the short delays apply only until a round has succeeded
 		}
 		c.locked(func() {
 			if c.running, c.err = false, err; err == nil {

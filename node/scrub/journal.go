@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/journal/holder"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -59,7 +60,7 @@ func newJournalScrub(cfg Config, disk placement.DiskID) *journalScrub {
 
 func (j *journalScrub) run(ctx context.Context) {
 	next := time.Now().Add(min(firstJournalPass, j.cfg.Interval))
-	for wait := time.Until(next); j.wake.sleep(ctx, wait); {
+	for wait := time.Until(next); retry.SleepOrWake(ctx, wait, j.wake) == nil; {
 		if j.begin(!time.Now().Before(next)) {
 			next = time.Now().Add(j.cfg.Interval)
 			if j.pass(ctx) != nil {
@@ -108,7 +109,7 @@ func (j *journalScrub) pass(ctx context.Context) (err error) {
 		j.mu.Unlock()
 		if owed += n; owed >= journalRate/8 {
 			if paced {
-				alarm(nil).sleep(ctx, time.Duration(owed)*time.Second/journalRate)
+				retry.Sleep(ctx, time.Duration(owed)*time.Second/journalRate)
 			}
 			owed = 0
 		}

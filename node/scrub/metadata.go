@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
@@ -30,11 +31,17 @@ const (
 type metadataScrub struct {
 	cfg     Config
 	started time.Time
-	retries map[raftgroup.GroupID]time.Duration // the delay of the next repetition
+	retries map[raftgroup.GroupID]repetition
+}
+
+// repetition schedules the next comparison of a group whose last one was not clean.
+type repetition struct {
+	delay   time.Duration
+	backoff retry.Backoff
 }
 
 func newMetadataScrub(cfg Config) *metadataScrub {
-	return &metadataScrub{cfg: cfg, started: time.Now(), retries: map[raftgroup.GroupID]time.Duration{}}
+	return &metadataScrub{cfg: cfg, started: time.Now(), retries: map[raftgroup.GroupID]repetition{}}
 }
 
 func (m *metadataScrub) run(ctx context.Context) {
@@ -49,10 +56,7 @@ func (m *metadataScrub) run(ctx context.Context) {
 				wait = min(wait, requestPoll)
 			}
 		}
-		select {
-		case <-time.After(wait):
-		case <-m.cfg.Host.ComparisonRequests():
-		case <-ctx.Done():
+		if retry.SleepOrWake(ctx, wait, m.cfg.Host.ComparisonRequests()) != nil {
 			return
 		}
 	}
@@ -70,7 +74,7 @@ func (m *metadataScrub) due(g *raftgroup.Group) bool {
 		return true
 	}
 	// While a replica is away, repeating it would only read the others again.
-	return !st.Last.Clean() && age >= max(m.retries[g.ID()], retryAfter) && g.AllAnswer()
+	return !st.Last.Clean() && age >= max(m.retries[g.ID()].delay, retryAfter) && g.AllAnswer()
 }
 
 func (m *metadataScrub) compare(ctx context.Context, g *raftgroup.Group) {
@@ -81,7 +85,12 @@ func (m *metadataScrub) compare(ctx context.Context, g *raftgroup.Group) {
 	case c.Clean():
 		delete(m.retries, g.ID())
 	default:
-		m.retries[g.ID()] = min(max(2*m.retries[g.ID()], retryAfter), maxRetry)
+		r, ok := m.retries[g.ID()]
+		if !ok {
+			r.backoff = retry.Exponential(retryAfter, maxRetry)
+		}
+		r.delay = r.backoff.Next()
+		m.retries[g.ID()] = r
 	}
 	for _, r := range c.Replicas {
 		if r.Finding != raftgroup.Equal && r.Finding != raftgroup.NotCompared {

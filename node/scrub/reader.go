@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -49,7 +50,7 @@ func (r *reader) run(ctx context.Context) {
 		r.mu.Lock()
 		r.resumes, r.err = time.Now().Add(wait), err
 		r.mu.Unlock()
-		if !r.wake.sleep(ctx, wait) {
+		if retry.SleepOrWake(ctx, wait, r.wake) != nil {
 			return
 		}
 	}

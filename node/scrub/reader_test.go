@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 )
 
@@ -48,7 +49,7 @@ func (d *slowDisk) BeginPass(full bool) error {
 }
 
 func (d *slowDisk) Scrub(ctx context.Context) (int64, error) {
-	if !alarm(nil).sleep(ctx, time.Second) || time.Now().Before(d.awayUntil) {
+	if retry.Sleep(ctx, time.Second) != nil || time.Now().Before(d.awayUntil) {
 		return 0, errors.New("away")
 	}
 	return 1, d.set(func(p *disk.Pass) {

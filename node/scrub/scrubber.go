@@ -185,16 +185,6 @@ func (a alarm) ring() {
 	}
 }
 
-// sleep reports whether work is to go on.
-func (a alarm) sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-a:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
-
 // millis returns a time for a report, where 0 is never.
 func millis(t time.Time) int64 { return max(t.UnixMilli(), 0) }
 

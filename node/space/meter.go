@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -147,10 +148,7 @@ func (m *Meter) start() *run {
 func (m *Meter) survey() {
 	last := m.last.Load()
 	if wait := last.maxAge/surveysPerAge - time.Since(last.began); wait > 0 {
-		select {
-		case <-time.After(wait):
-		case <-m.life.Done():
-		}
+		retry.Sleep(m.life, wait)
 	}
 	nodes := m.nodes()
 	s := &survey{began: time.Now(), put: m.put.Load(), maxAge: max(maxAge, agePerNode*time.Duration(len(nodes)))}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
@@ -18,10 +19,10 @@ const (
 	maxRetry = time.Minute
 )
 
-// retry is when a disk is asked again.
-type retry struct {
-	at    time.Time
-	delay time.Duration
+// nextTry is when a disk is asked again.
+type nextTry struct {
+	at      time.Time
+	backoff retry.Backoff
 }
 
 // heldKey names what a group holds on to for a disk.
@@ -108,6 +109,10 @@ func (w *Worker) tried(k heldKey, ok bool) {
 		delete(w.retries, k)
 		return
 	}
-	delay := min(max(2*w.retries[k].delay, minRetry), maxRetry)
-	w.retries[k] = retry{time.Now().Add(delay), delay}
+	next, failedBefore := w.retries[k]
+	if !failedBefore {
+		next.backoff = retry.Exponential(minRetry, maxRetry)
+	}
+	next.at = time.Now().Add(next.backoff.Next())
+	w.retries[k] = next
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -58,7 +59,7 @@ type Worker struct {
 	stats map[raftgroup.GroupID]*GroupStats
 	scans map[placement.PGID]time.Time // when the last scan for orphans began
 
-	retries map[heldKey]retry
+	retries map[heldKey]nextTry
 	counts  map[raftgroup.GroupID]queueCount
 	early   map[raftgroup.GroupID]reclaiming
 }
@@ -86,7 +87,7 @@ func Start(cfg Config) *Worker {
 	w := &Worker{
 		cfg: cfg, cancel: cancel, stats: map[raftgroup.GroupID]*GroupStats{},
 		sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{},
-		retries: map[heldKey]retry{}, counts: map[raftgroup.GroupID]queueCount{},
+		retries: map[heldKey]nextTry{}, counts: map[raftgroup.GroupID]queueCount{},
 		early: map[raftgroup.GroupID]reclaiming{},
 	}
 	w.done.Go(func() { w.every(ctx, w.leaderPass) })
@@ -127,14 +128,15 @@ func (w *Worker) every(ctx context.Context, pass func(context.Context)) {
 
 // paced lets pass run each diskInterval of the node's clock, and sooner after a failure.
 func (w *Worker) paced(pass func(context.Context) (complete bool)) func(context.Context) {
-	due, backoff := w.cfg.Clock().Add(diskInterval), diskRetry
+	due, backoff := w.cfg.Clock().Add(diskInterval), retry.Exponential(diskRetry, diskInterval)
 	return func(ctx context.Context) {
 		switch now := w.cfg.Clock(); {
 		case now.Before(due):
 		case pass(ctx):
-			due, backoff = now.Add(diskInterval), diskRetry
+			due = now.Add(diskInterval)
+			backoff.Reset()
 		default:
-			due, backoff = now.Add(backoff), min(2*backoff, diskInterval)
+			due = now.Add(backoff.Next())
 		}
 	}
 }

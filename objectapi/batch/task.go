@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/s3client"
 )
 
@@ -46,16 +47,14 @@ func (t *turn) runTasks(ctx context.Context, op *Operation, tasks []task) []resu
 
 // runTask waits as long as the cluster says that it is busy: that is no fault of the object.
 func (t *turn) runTask(ctx context.Context, a action, k task) result {
+	backoff := retry.Exponential(100*time.Millisecond, 6400*time.Millisecond)
 	for try := 1; t.wanted.Err() == nil; try++ {
 		_, err := t.client.Do(ctx, a.request(k), nil)
 		status := s3client.Status(err)
 		if !s3client.Temporary(err) || try >= tries && status != http.StatusServiceUnavailable && status != http.StatusInsufficientStorage {
 			return result{k, true, err}
 		}
-		select {
-		case <-t.wanted.Done():
-		case <-time.After(50 * time.Millisecond << min(try, 7)):
-		}
+		backoff.Wait(t.wanted)
 	}
 	return result{}
 }

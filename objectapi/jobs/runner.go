@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 )
@@ -92,7 +93,7 @@ func (r *Runner) Close() {
 }
 
 func (r *Runner) scan() {
-	for pause := time.Second; sleep(r.life, pause, nil); {
+	for pause := time.Second; retry.Sleep(r.life, pause) == nil; {
 		began := time.Now()
 		err := r.Buckets.Each(r.life, "", func(b *bucket.Bucket) error {
 			r.Notice(b)
@@ -148,6 +149,7 @@ func (r *Runner) taskLocked(k *kind, b *bucket.Bucket) *task {
 	t := r.tasks[key]
 	if t == nil && r.life.Err() == nil && k.Wants(b) {
 		t = &task{r: r, kind: k, key: key, name: b.Name, gen: b.Gen, changed: make(chan struct{}, 1), nudged: make(chan struct{}, 1)}
+		t.backoff = retry.Exponential(time.Second, longestPause)
 		r.tasks[key] = t
 		r.running.Go(t.tend)
 	}
@@ -170,16 +172,4 @@ func signal(c chan struct{}) {
 	case c <- struct{}{}:
 	default:
 	}
-}
-
-// sleep waits for d or a signal, and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	case <-signal:
-	}
-	return ctx.Err() == nil
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -34,8 +35,8 @@ type task struct {
 	changed, nudged chan struct{}
 	gen             uint64 // the bucket's newest that was noticed; r.mu guards it
 
-	failures int  // in a row; tend owns it
-	ran      bool // the job has had a turn here; tend owns it
+	backoff retry.Backoff // after failures in a row; tend owns it
+	ran     bool          // the job has had a turn here; tend owns it
 }
 
 // tend runs the job whenever it is due and nobody else does, until the bucket is gone or does
@@ -72,8 +73,7 @@ func (t *task) failed(err error) (pause time.Duration) {
 	if t.r.life.Err() == nil && store.ReasonOf(err) != machine.ReasonBucket {
 		t.r.Logger.Warn("background work of a bucket failed; it is tried again", "job", t.Name, "bucket", t.name, "cause", err)
 	}
-	t.failures++
-	return min(time.Second<<min(t.failures-1, 6), longestPause)
+	return t.backoff.Next()
 }
 
 // wait reports whether it was ended by a nudge. Those are not heard while one waits for the turn,
@@ -150,20 +150,20 @@ func (t *task) run(life context.Context, b *bucket.Bucket, turn *Turn) error {
 	if err != nil {
 		again = t.failed(err)
 	} else {
-		t.failures = 0
+		t.backoff.Reset()
 	}
 	last, done := context.WithTimeout(context.WithoutCancel(life), releaseTime)
 	defer done()
 	if rerr := turn.move(last, &machine.Move{Step: machine.Release, For: again}); rerr != nil || err == nil {
 		return rerr
 	}
-	sleep(life, again, t.changed)
+	retry.SleepOrWake(life, again, t.changed)
 	return nil
 }
 
 // watch renews the turn, and returns when it is lost or the bucket has changed.
 func (t *task) watch(ctx context.Context, b *bucket.Bucket, turn *Turn) {
-	for renewed := time.Now(); sleep(ctx, watchEvery, t.changed); {
+	for renewed := time.Now(); retry.SleepOrWake(ctx, watchEvery, t.changed) == nil; {
 		now, err := t.r.Buckets.Lookup(ctx, t.name)
 		if store.Is(err, store.KindNotFound) || err == nil && (now.ID != b.ID || now.Gen > b.Gen) {
 			return

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/jobs"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -86,10 +87,7 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 			}
 		}
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(restShare * reading):
-	}
+	retry.Sleep(ctx, restShare*reading)
 	return next.Std().Sub(turn.Now()), failed
 }
 

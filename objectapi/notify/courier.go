@@ -3,9 +3,9 @@ package notify
 import (
 	"cmp"
 	"context"
-	"math/rand/v2"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
@@ -33,7 +33,11 @@ type courier struct {
 	// which is always refused does not have its neighbours sent again and again.
 	size     int
 	failures int // in a row
+	backoff  retry.Backoff
 }
+
+// newBackoff returns delays between half and all of a pause that doubles.
+func newBackoff() retry.Backoff { return retry.Jittered(firstPause*3/4, longestPause*3/4, 1.0/3) }
 
 func (c *courier) wake() {
 	select {
@@ -48,9 +52,9 @@ func (c *courier) work(ctx context.Context) {
 		switch busy, err := c.sendPage(ctx); {
 		case ctx.Err() != nil:
 		case err != nil:
-			sleep(ctx, c.failed(err), nil)
+			retry.Sleep(ctx, c.failed(err))
 		case !busy:
-			sleep(ctx, longestPause, c.woken)
+			retry.SleepOrWake(ctx, longestPause, c.woken)
 		}
 	}
 }
@@ -61,12 +65,11 @@ func (c *courier) failed(err error) time.Duration {
 	c.size = 1
 	c.failures++
 	c.Metrics.failed.Inc()
-	pause := min(firstPause<<min(c.failures-1, 16), longestPause)
 	if n := c.failures; n&(n-1) == 0 || n%64 == 0 { // ever more rarely, and then about hourly
 		c.Logger.Warn("events could not be delivered; they are kept and tried again",
 			"bucket", c.bucket.Name, "target", c.name, "attempts", n, "cause", err)
 	}
-	return pause/2 + rand.N(pause/2)
+	return c.backoff.Next()
 }
 
 // sendPage delivers the oldest notices of the feed, and reports whether there were any.
@@ -101,7 +104,7 @@ func (c *courier) sendPage(ctx context.Context) (busy bool, err error) {
 func lasting(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
-		sleep(longer, d, nil)
+		retry.Sleep(longer, d)
 		cancel()
 	})
 	return longer, func() { stop(); cancel() }
@@ -142,6 +145,7 @@ func (c *courier) sendBatch(ctx context.Context, notices []machine.Notice) (int,
 		c.Logger.Info("events are delivered again", "bucket", c.bucket.Name, "target", c.name)
 	}
 	c.failures = 0
+	c.backoff.Reset()
 	c.Metrics.delivered.Add(float64(len(batch)))
 	return len(batch), nil
 }

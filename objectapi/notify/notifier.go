@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/jobs"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -69,7 +70,7 @@ func (n *Notifier) Settle(ctx context.Context, b *bucket.Bucket) {
 			return
 		}
 		feeds, err := n.Rows.Feeds(ctx, b.NS())
-		if err != nil || len(rows) == 0 && !slices.ContainsFunc(feeds, recent) || !sleep(ctx, settleStep, nil) {
+		if err != nil || len(rows) == 0 && !slices.ContainsFunc(feeds, recent) || retry.Sleep(ctx, settleStep) != nil {
 			return
 		}
 	}
@@ -81,16 +82,4 @@ func (n *Notifier) dropped(b *bucket.Bucket, target, reason string, count int) {
 		n.Metrics.dropped.WithLabelValues(reason).Add(float64(count))
 		n.Logger.Warn("events were dropped undelivered", "bucket", b.Name, "target", target, "reason", reason, "events", count)
 	}
-}
-
-// sleep waits for d or a signal, and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	case <-signal:
-	}
-	return ctx.Err() == nil
 }

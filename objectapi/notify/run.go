@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/jobs"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -89,7 +90,7 @@ func (r *run) deliver(ctx context.Context) error {
 		default:
 			return nil
 		}
-		if !sleep(ctx, pause, r.turn.Nudged()) {
+		if retry.SleepOrWake(ctx, pause, r.turn.Nudged()) != nil {
 			return ctx.Err()
 		}
 	}
@@ -208,7 +209,7 @@ func (r *run) dropFeed(ctx context.Context, f *machine.Feed) error {
 func (r *run) courier(ctx context.Context, name string) *courier {
 	c := r.couriers[name]
 	if c == nil {
-		c = &courier{run: r, name: name, woken: make(chan struct{}, 1), size: firstBatch}
+		c = &courier{run: r, name: name, woken: make(chan struct{}, 1), size: firstBatch, backoff: newBackoff()}
 		r.couriers[name] = c
 		r.running.Go(func() { c.work(ctx) })
 	}

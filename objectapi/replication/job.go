@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/jobs"
@@ -151,7 +152,7 @@ func (r *run) wake() {
 // change of the bucket may have mended what was wrong.
 func (r *run) lane(id machine.Destination) *lane {
 	if r.lanes[id] == nil {
-		r.lanes[id] = &lane{run: r, id: id, laneState: r.state.Lanes[id], keys: map[string]keyState{}}
+		r.lanes[id] = &lane{run: r, id: id, laneState: r.state.Lanes[id], keys: map[string]keyState{}, backoff: retry.Exponential(minBackoff, maxBackoff)}
 	}
 	return r.lanes[id]
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 )
 
@@ -36,7 +37,7 @@ type lane struct {
 	mu sync.Mutex
 	laneState
 	down     bool // the trouble is with all keys
-	backoff  time.Duration
+	backoff  retry.Backoff
 	retry    time.Time // before which no sweep begins
 	queue    []string
 	keys     map[string]keyState // of those that are queued or being sent
@@ -121,8 +122,7 @@ func (l *lane) ended(ctx context.Context, key string, err error) {
 // failedLocked puts the next sweep off, and all work if the destination is down.
 func (l *lane) failedLocked(key string, err error) {
 	if now := l.Now(); !now.Before(l.retry) {
-		l.backoff = min(max(2*l.backoff, minBackoff), maxBackoff)
-		l.retry = now.Add(l.backoff)
+		l.retry = now.Add(l.backoff.Next())
 	}
 	l.failures++
 	_, unreachable := err.(unreachable)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -85,6 +86,6 @@ func (t *transfer) uploadPart(ctx context.Context, id string, n int, off int64, 
 		if !s3client.Temporary(err) || try == partTries || ctx.Err() != nil {
 			return h.Get("ETag"), err
 		}
-		pause(ctx, time.Duration(try)*50*time.Millisecond)
+		retry.Sleep(ctx, time.Duration(try)*50*time.Millisecond)
 	}
 }

@@ -82,7 +82,8 @@ func (l *lane) surveyed(lag machine.Lag) {
 	defer l.mu.Unlock()
 	now := l.Now()
 	if l.Lag = lag; lag.Operations == 0 || now.Sub(l.retry) > troubleLasts {
-		l.Trouble, l.down, l.backoff, l.retry = "", false, 0, time.Time{}
+		l.Trouble, l.down, l.retry = "", false, time.Time{}
+		l.backoff.Reset()
 	}
 	if lag.Operations > 0 && l.sweep == nil && !now.Before(l.retry) && (l.workers == 0 || now.Sub(l.swept) >= time.Second) {
 		l.sweep, l.swept, l.Resume, l.failures = &machine.Position{Key: l.Resume}, now, nil, 0

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
@@ -130,12 +129,4 @@ func (t *transfer) stream(ctx context.Context, r s3client.Request, off, n int64)
 	}
 	r.Stream, r.Size = source, n
 	return t.to.client.Do(ctx, r, nil)
-}
-
-// pause waits, unless ctx ends first.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

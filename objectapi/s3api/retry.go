@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -16,19 +17,14 @@ const blobTries = 4
 // patiently runs f, and again while it gives [store.KindUnavailable], waiting
 // longer each time.
 func (g *Gateway) patiently(ctx context.Context, f func() error) error {
-	delay := g.retryAfter
+	backoff := retry.Exponential(g.retryAfter, time.Minute)
 	for try := 1; ; try++ {
 		err := f()
 		if !store.Is(err, store.KindUnavailable) || try == blobTries {
 			return err
 		}
-		timer := time.NewTimer(delay)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if backoff.Wait(ctx) != nil {
 			return err
-		case <-timer.C:
 		}
-		delay *= 2
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"hash/crc32"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -18,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -49,7 +49,7 @@ const (
 func (c *Client) call(ctx context.Context, q *request) error {
 	patient, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	unknown, pause := false, firstPause
+	unknown, backoff := false, retry.Jittered(firstPause, maxPause, 0.5)
 	for tried := uint64(1); ; tried++ {
 		all, at := c.nodes(), c.at.Load()
 		nodes := uint64(len(all))
@@ -61,10 +61,10 @@ func (c *Client) call(ctx context.Context, q *request) error {
 			c.at.CompareAndSwap(at, (at+1)%nodes)
 		}
 		unknown = unknown || !store.Is(err, store.KindUnavailable) && !badToken(err)
-		if tried%nodes == 0 && !sleep(patient, pause/2+rand.N(pause)) || patient.Err() != nil {
+		pause := backoff.Next() // grows with every attempt, but is slept only once a round
+		if tried%nodes == 0 && retry.Sleep(patient, pause) != nil || patient.Err() != nil {
 			return gaveUp(ctx, unknown, err)
 		}
-		pause = min(2*pause, maxPause)
 	}
 }
 
@@ -89,17 +89,6 @@ func gaveUp(ctx context.Context, unknown bool, last error) error {
 		kind = store.KindOf(ctx.Err())
 	}
 	return &store.Error{Op: "call", Kind: kind, Err: last, Hint: "no node answers as it should; see `cairn status`"}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // attempt sends q to one node. After a call that broke off, the next one signs in

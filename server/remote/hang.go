@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // quiet is how long a call, and then its node, may say nothing before more is asked.
@@ -13,7 +15,7 @@ const quiet = time.Second
 // connections, and a call that lasts may only be waiting for a quorum.
 func (c *Client) watch(ctx context.Context, end context.CancelFunc, node string) {
 	for !c.hangs(ctx, node) {
-		if !sleep(ctx, quiet) {
+		if retry.Sleep(ctx, quiet) != nil {
 			return
 		}
 	}

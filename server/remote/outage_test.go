@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -32,7 +33,7 @@ func (q *quorumless) DoNamed(ctx context.Context, name store.CommandName, ns sto
 		}
 	}
 	if time.Now().Before(q.back) {
-		if sleep(ctx, 9*time.Second) {
+		if retry.Sleep(ctx, 9*time.Second) == nil {
 			return nil, store.Errorf(store.KindTimeout, "metadata", "no majority")
 		}
 		return nil, ctx.Err()

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -45,7 +46,7 @@ func (r *reads) oldest() (ago time.Duration) {
 // announce tells two nodes of the oldest read again and again, so that one of them
 // may die. What fails is tried again the next time, long before it matters.
 func (c *Client) announce(life context.Context) {
-	for sleep(life, announceEvery) {
+	for retry.Sleep(life, announceEvery) == nil {
 		if ago := c.reads.oldest(); ago > 0 {
 			c.tell(life, ago)
 		}

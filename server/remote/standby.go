@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -35,7 +36,7 @@ func (c *Client) nodes() []string { return *c.known.Load() }
 // keepNear knows standbys, and leaves them as soon as it can.
 func (c *Client) keepNear(life context.Context) {
 	var learned time.Time
-	for again := true; again; again = sleep(life, returnEvery) {
+	for again := true; again; again = retry.Sleep(life, returnEvery) == nil {
 		if at := c.at.Load(); at >= uint64(len(c.cfg.Nodes)) {
 			if back := c.serving(life, c.cfg.Nodes); len(back) > 0 {
 				c.at.CompareAndSwap(at, uint64(slices.Index(c.cfg.Nodes, back[rand.N(len(back))])))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/audit/history"
 	"github.com/cairn-storage/cairn/account/audit/trail"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -32,7 +33,7 @@ type visit struct {
 func (s *Service) work(ctx context.Context) {
 	s.running.Go(func() { s.expire(ctx) })
 	visits, places, failing := map[string]*visit{}, make(chan struct{}, maxVisits), false
-	for sleep(ctx, time.Second) {
+	for retry.Sleep(ctx, time.Second) == nil {
 		round, cancel := context.WithTimeout(ctx, startTime)
 		err := s.trails.Refresh(round)
 		if cancel(); !failing {
@@ -88,7 +89,7 @@ func (s *Service) deleteIfOrphan(ctx context.Context, t *trail.Trail) error {
 }
 
 func (s *Service) expire(ctx context.Context) {
-	for pause := firstExpiry; sleep(ctx, pause); pause = expireEvery {
+	for pause := firstExpiry; retry.Sleep(ctx, pause) == nil; pause = expireEvery {
 		s.warn(ctx, "old audit records could not be deleted; it is tried again in an hour", history.Expire(ctx, s.table, s.cfg.Now()))
 	}
 }
@@ -96,15 +97,5 @@ func (s *Service) expire(ctx context.Context) {
 func (s *Service) warn(ctx context.Context, message string, err error) {
 	if err != nil && ctx.Err() == nil {
 		s.cfg.Logger.Warn(message, "cause", err)
-	}
-}
-
-// sleep reports whether ctx has lasted.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

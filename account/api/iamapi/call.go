@@ -1,15 +1,14 @@
 package iamapi
 
 import (
-	"context"
 	"iter"
-	"math/rand/v2"
 	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/api/access/query"
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -63,21 +62,15 @@ func writes[In, Out any](a *API, run func(*call, *In) (*Out, error)) query.Opera
 		case <-r.Context().Done():
 			return nil, r.Context().Err()
 		}
+		backoff := retry.Jittered(time.Millisecond, 128*time.Millisecond, 1)
 		for try := 1; ; try++ {
 			out, err := attempt(a, r, in, run)
 			if !store.Is(err, store.KindConflict) || try == attempts {
 				return out, err
 			}
-			pause(r.Context(), rand.N(time.Millisecond<<min(try, 8)))
+			backoff.Wait(r.Context())
 		}
 	})
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }
 
 func attempt[In, Out any](a *API, r *access.Request, in *In, run func(*call, *In) (*Out, error)) (*Out, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/table"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -174,10 +175,7 @@ func (w *Writer) write(account string, b *batch) bool {
 			return err == nil
 		}
 		w.setAway(err)
-		select {
-		case <-time.After(retryTime):
-		case <-w.life.Done():
-		}
+		retry.Sleep(w.life, retryTime)
 	}
 }
 

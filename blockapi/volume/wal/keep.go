@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -34,7 +35,7 @@ func (l *Log) keep() {
 				continue
 			}
 		}
-		for l.chore(l.ctx) != nil && l.pause(rowsDelay) {
+		for l.chore(l.ctx) != nil && retry.Sleep(l.ctx, rowsDelay) == nil {
 		}
 	}
 }

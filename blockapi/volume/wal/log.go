@@ -240,15 +240,3 @@ func (l *Log) wakeLocked() {
 	default:
 	}
 }
-
-// pause waits, and reports whether the log goes on.
-func (l *Log) pause(d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-l.ctx.Done():
-		return false
-	}
-}

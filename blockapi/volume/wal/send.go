@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -82,7 +83,7 @@ func (l *Log) send(h *holder) {
 			h.wire = append(h.wire, x.stored())
 		}
 		err := l.cfg.Journals.Append(ctx, h.id, r.segment.Segment, l.cfg.Epoch, h.wire)
-		if !l.sent(h, r, err) && !l.pause(retryDelay) {
+		if !l.sent(h, r, err) && retry.Sleep(l.ctx, retryDelay) != nil {
 			return
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -108,9 +109,7 @@ func (s *survey) ask(ctx context.Context, id uint32, replies chan<- reply) {
 			}
 			return
 		}
-		select {
-		case <-time.After(askAgain):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, askAgain) != nil {
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -73,7 +74,7 @@ func (l *Log) sync(h *holder) {
 			h.life = life
 		}
 		again = l.afterSync(h, doubt, held, err)
-		if err != nil && !l.pause(retryDelay) {
+		if err != nil && retry.Sleep(l.ctx, retryDelay) != nil {
 			return
 		}
 	}

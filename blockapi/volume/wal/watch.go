@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -36,7 +37,7 @@ func (l *Log) watchLocked() {
 // watch looks after holders that are slow or do not answer, as long as there is
 // something to wait for.
 func (l *Log) watch() {
-	for l.pause(watchEvery) {
+	for retry.Sleep(l.ctx, watchEvery) == nil {
 		if !l.look() {
 			return
 		}
