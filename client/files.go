@@ -1,0 +1,148 @@
+package client
+
+import (
+	"context"
+	"time"
+)
+
+// PathUsage returns the space that a path in a filesystem uses, and its limits.
+func (c *Client) PathUsage(ctx context.Context, fs, path string) (*PathUsage, error) {
+	return fetch[PathUsage](ctx, c, newRequest("GET /v1/files/{fs}/space", fs).param("path", path))
+}
+
+// ListUserUsage returns the space that each user's files use, and the users' limits.
+func (c *Client) ListUserUsage(ctx context.Context, fs string) ([]UserUsage, error) {
+	return list[UserUsage](ctx, c, newRequest("GET /v1/files/{fs}/users", fs))
+}
+
+// UpdateFileLimits changes the quota of a directory or a user.
+func (c *Client) UpdateFileLimits(ctx context.Context, fs string, update FileLimitsUpdate) error {
+	return c.exec(ctx, newRequest("PATCH /v1/files/{fs}/limits", fs).json(update))
+}
+
+// ListTrash returns the removed files of a filesystem that can be restored.
+func (c *Client) ListTrash(ctx context.Context, fs string) ([]TrashEntry, error) {
+	return list[TrashEntry](ctx, c, newRequest("GET /v1/files/{fs}/trash", fs))
+}
+
+// EmptyTrash permanently deletes the files in a filesystem's trash.
+func (c *Client) EmptyTrash(ctx context.Context, fs string) error {
+	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/trash", fs))
+}
+
+// RestoreFile restores a file or directory from the trash.
+func (c *Client) RestoreFile(ctx context.Context, fs string, req RestoreFileRequest) (*RestoredFiles, error) {
+	return fetch[RestoredFiles](ctx, c, newRequest("POST /v1/files/{fs}/restore", fs).json(req))
+}
+
+// ListFilesystemSnapshots returns the snapshots of a filesystem.
+func (c *Client) ListFilesystemSnapshots(ctx context.Context, fs string) ([]FilesystemSnapshot, error) {
+	return list[FilesystemSnapshot](ctx, c, newRequest("GET /v1/files/{fs}/snapshots", fs))
+}
+
+// CreateFilesystemSnapshot takes a snapshot of a filesystem.
+func (c *Client) CreateFilesystemSnapshot(ctx context.Context, fs string, req CreateFilesystemSnapshotRequest) (*FilesystemSnapshot, error) {
+	return fetch[FilesystemSnapshot](ctx, c, newRequest("POST /v1/files/{fs}/snapshots", fs).json(req))
+}
+
+// DeleteFilesystemSnapshot deletes a snapshot of a filesystem.
+func (c *Client) DeleteFilesystemSnapshot(ctx context.Context, fs, snapshot string) error {
+	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/snapshots/{snapshot}", fs, snapshot))
+}
+
+// ListFilesystemBuckets returns the directories that are exposed as S3 buckets.
+func (c *Client) ListFilesystemBuckets(ctx context.Context, fs string) ([]FilesystemBucket, error) {
+	return list[FilesystemBucket](ctx, c, newRequest("GET /v1/files/{fs}/buckets", fs))
+}
+
+// CreateFilesystemBucket exposes a directory as an S3 bucket.
+func (c *Client) CreateFilesystemBucket(ctx context.Context, fs string, req CreateFilesystemBucketRequest) (*FilesystemBucket, error) {
+	return fetch[FilesystemBucket](ctx, c, newRequest("POST /v1/files/{fs}/buckets", fs).json(req))
+}
+
+// DeleteFilesystemBucket removes such a bucket and keeps its files.
+func (c *Client) DeleteFilesystemBucket(ctx context.Context, fs, bucket string) error {
+	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/buckets/{bucket}", fs, bucket))
+}
+
+// FileLimits is the quota of a directory or a user. Zero means no limit.
+type FileLimits struct {
+	MaxBytes  uint64 `json:"max_bytes,omitempty"`
+	MaxInodes uint64 `json:"max_inodes,omitempty"`
+}
+
+// PathUsage is the space that a path and everything below it use.
+type PathUsage struct {
+	Path   string `json:"path"`
+	Bytes  uint64 `json:"bytes"`
+	Inodes uint64 `json:"inodes"`
+	FileLimits
+}
+
+// UserUsage is the space that the files of one owner use.
+type UserUsage struct {
+	UID    uint32 `json:"uid"`
+	Bytes  uint64 `json:"bytes"`
+	Inodes uint64 `json:"inodes"`
+	FileLimits
+}
+
+// FileLimitsUpdate changes the limits of the directory Path or of the user UID, but
+// not both. A nil limit is not changed, and zero removes a limit.
+type FileLimitsUpdate struct {
+	Path      string  `json:"path,omitempty"`
+	UID       *uint32 `json:"uid,omitempty"`
+	MaxBytes  *uint64 `json:"max_bytes,omitempty"`
+	MaxInodes *uint64 `json:"max_inodes,omitempty"`
+}
+
+// TrashEntry is a removed file or directory that can be restored.
+type TrashEntry struct {
+	Path    string    `json:"path"`
+	Type    string    `json:"type"`
+	Bytes   uint64    `json:"bytes"`
+	Removed time.Time `json:"removed"`
+}
+
+// RestoreFileRequest selects what to restore from the trash.
+type RestoreFileRequest struct {
+	Path string `json:"path"`
+}
+
+// RestoredFiles counts the files and directories that were restored.
+type RestoredFiles struct {
+	Inodes int `json:"inodes"`
+}
+
+// FilesystemSnapshot is a point-in-time copy of a filesystem. Bytes and Inodes are
+// the filesystem's at that time; the snapshot shares unchanged data with it.
+type FilesystemSnapshot struct {
+	Name    string    `json:"name"` // of its directory in .snapshots
+	Created time.Time `json:"created"`
+	Bytes   uint64    `json:"bytes"`
+	Inodes  uint64    `json:"inodes"`
+}
+
+// CreateFilesystemSnapshotRequest describes a new snapshot of a filesystem.
+type CreateFilesystemSnapshotRequest struct {
+	Name string `json:"name,omitempty"` // empty means the current time
+}
+
+// FilesystemBucket is a directory that is exposed as an S3 bucket. S3 requests act
+// on the files as UID and GID.
+type FilesystemBucket struct {
+	Bucket  string    `json:"bucket"`
+	Path    string    `json:"path"` // empty if the directory was removed
+	UID     uint32    `json:"uid"`
+	GID     uint32    `json:"gid"`
+	Created time.Time `json:"created"`
+}
+
+// CreateFilesystemBucketRequest describes a new [FilesystemBucket]. Set both UID and
+// GID, or neither to use those of the directory.
+type CreateFilesystemBucketRequest struct {
+	Bucket string  `json:"bucket"`
+	Path   string  `json:"path"`
+	UID    *uint32 `json:"uid,omitempty"`
+	GID    *uint32 `json:"gid,omitempty"`
+}

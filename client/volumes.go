@@ -1,0 +1,161 @@
+package client
+
+import (
+	"context"
+	"time"
+)
+
+// ListVolumes returns all volumes, including those in the recycle bin.
+func (c *Client) ListVolumes(ctx context.Context) ([]Volume, error) {
+	return list[Volume](ctx, c, newRequest("GET /v1/volumes"))
+}
+
+// CreateVolume creates a volume in the root account.
+func (c *Client) CreateVolume(ctx context.Context, req CreateVolumeRequest) (*Volume, error) {
+	return fetch[Volume](ctx, c, newRequest("POST /v1/volumes").json(req))
+}
+
+// GetVolume returns a volume with its connections. Here and in the other calls on
+// volumes, volume is a name or an ID.
+func (c *Client) GetVolume(ctx context.Context, volume string) (*Volume, error) {
+	return fetch[Volume](ctx, c, newRequest("GET /v1/volumes/{volume}", volume))
+}
+
+// UpdateVolume changes the size, type or performance of a volume.
+func (c *Client) UpdateVolume(ctx context.Context, volume string, update VolumeUpdate) (*Volume, error) {
+	return fetch[Volume](ctx, c, newRequest("PATCH /v1/volumes/{volume}", volume).json(update))
+}
+
+// DeleteVolume deletes a volume or moves it to the recycle bin.
+func (c *Client) DeleteVolume(ctx context.Context, volume string, opts DeleteVolumeOptions) error {
+	return c.exec(ctx, newRequest("DELETE /v1/volumes/{volume}", volume).param("keep_days", opts.KeepDays).param("force", opts.Force))
+}
+
+// RestoreVolume takes a volume out of the recycle bin.
+func (c *Client) RestoreVolume(ctx context.Context, volume string) error {
+	return c.exec(ctx, newRequest("POST /v1/volumes/{volume}/restore", volume))
+}
+
+// DisconnectVolume closes the connections of all clients of a volume.
+func (c *Client) DisconnectVolume(ctx context.Context, volume string) error {
+	return c.exec(ctx, newRequest("POST /v1/volumes/{volume}/disconnect", volume))
+}
+
+// GetReservations returns the persistent reservations of a volume.
+func (c *Client) GetReservations(ctx context.Context, volume string) (*Reservations, error) {
+	return fetch[Reservations](ctx, c, newRequest("GET /v1/volumes/{volume}/reservations", volume))
+}
+
+// UpdateReservations performs a reservation action on behalf of a host.
+func (c *Client) UpdateReservations(ctx context.Context, volume string, req ReservationRequest) (*Reservations, error) {
+	return fetch[Reservations](ctx, c, newRequest("POST /v1/volumes/{volume}/reservations", volume).json(req))
+}
+
+// Volume is a block device.
+type Volume struct {
+	ID       string `json:"id"`
+	Name     string `json:"name,omitempty"`
+	Account  string `json:"account"`            // the owner's name, or its canonical ID if the account is gone
+	State    string `json:"state"`              // available, in-use, creating, error or recoverable (in the recycle bin)
+	Progress int    `json:"progress,omitempty"` // percent copied, in state creating
+	Problem  string `json:"problem,omitempty"`  // the cause of state error
+	// Impaired means that recent writes may have been lost. It stays set until an
+	// operator confirms that the volume was checked.
+	Impaired bool `json:"impaired"`
+
+	SizeGiB       uint32     `json:"size_gib"`
+	Type          string     `json:"type"`
+	IOPS          uint64     `json:"iops"`
+	ThroughputMiB uint64     `json:"throughput_mib"` // per second
+	DataBytes     int64      `json:"data_bytes"`     // excluding zero ranges
+	StoredBytes   int64      `json:"stored_bytes"`   // for the volume and its snapshots
+	Snapshots     uint32     `json:"snapshots"`
+	Source        string     `json:"source,omitempty"` // the snapshot that it was created from
+	Zone          string     `json:"zone,omitempty"`
+	Key           string     `json:"key,omitempty"` // the KMS key; empty if not encrypted
+	Created       time.Time  `json:"created"`
+	Until         *time.Time `json:"until,omitempty"`        // when the recycle bin deletes it
+	ServingNode   string     `json:"serving_node,omitempty"` // set while it is in use
+
+	// JournalNodes hold the replicas of its journal. Only GetVolume and UpdateVolume
+	// set JournalNodes, Connections and NBDHosts.
+	JournalNodes []string           `json:"journal_nodes,omitempty"`
+	Connections  []VolumeConnection `json:"clients,omitempty"`
+	Attachments  []VolumeAttachment `json:"attachments"`
+	Tags         map[string]string  `json:"tags"`
+	NBD          string             `json:"nbd,omitempty"` // its NBD URL on the responding node
+	// NBDHosts lists one host per zone that serves it on the same port, starting with
+	// the host in NBD.
+	NBDHosts []string `json:"nbd_hosts,omitempty"`
+}
+
+// VolumeConnection is an NBD connection to a volume.
+type VolumeConnection struct {
+	Host    string    `json:"host"` // the client's name in reservations
+	Address string    `json:"address"`
+	User    string    `json:"user,omitempty"` // from the client's certificate
+	Node    string    `json:"node"`           // the node that it is connected to
+	Since   time.Time `json:"since"`
+}
+
+// VolumeAttachment records that a volume is attached to a host.
+type VolumeAttachment struct {
+	Host   string    `json:"host"`
+	Device string    `json:"device"`
+	Since  time.Time `json:"since"`
+}
+
+// CreateVolumeRequest describes a new volume. Zero fields take their values from the
+// source or from the volume type.
+type CreateVolumeRequest struct {
+	Name          string            `json:"name,omitempty"`
+	SizeGiB       uint32            `json:"size_gib,omitempty"`
+	Type          string            `json:"type,omitempty"` // an EBS volume type, such as gp3
+	IOPS          uint32            `json:"iops,omitempty"`
+	ThroughputMiB uint32            `json:"throughput_mib,omitempty"` // per second
+	From          string            `json:"from,omitempty"`           // a snapshot or volume to clone
+	Encrypted     bool              `json:"encrypted,omitempty"`
+	Key           string            `json:"key,omitempty"`          // a KMS key's alias or ID; empty means the default key
+	NewDataKey    bool              `json:"new_data_key,omitempty"` // copy the source's data instead of sharing it
+	Tags          map[string]string `json:"tags,omitempty"`
+}
+
+// VolumeUpdate changes a volume. Zero fields are not changed.
+type VolumeUpdate struct {
+	SizeGiB       uint32 `json:"size_gib,omitempty"`
+	Type          string `json:"type,omitempty"`
+	IOPS          uint32 `json:"iops,omitempty"`
+	ThroughputMiB uint32 `json:"throughput_mib,omitempty"` // per second
+}
+
+// DeleteVolumeOptions are the options of [Client.DeleteVolume].
+type DeleteVolumeOptions struct {
+	KeepDays uint32 // days in the recycle bin; retention rules also apply
+	Force    bool   // delete it even if clients are connected; it must still be detached
+}
+
+// Reservations is the state that controls which hosts may use a shared volume.
+type Reservations struct {
+	Generation uint32       `json:"generation"`     // counts changes of the registrations
+	Type       string       `json:"type,omitempty"` // empty if the volume is not reserved
+	Hosts      []Registrant `json:"hosts"`
+}
+
+// Registrant is a host that has registered a reservation key.
+type Registrant struct {
+	Host  string `json:"host"`
+	Key   string `json:"key"`   // hexadecimal, with the prefix 0x
+	Holds bool   `json:"holds"` // it holds the reservation
+}
+
+// ReservationRequest is a reservation action. Keys are 64-bit numbers, in decimal or
+// with the prefix 0x.
+type ReservationRequest struct {
+	Action   string `json:"step"` // register, unregister, replace, acquire, preempt, release or clear
+	Host     string `json:"host"`
+	Key      string `json:"key"`
+	OtherKey string `json:"other,omitempty"` // the new key for replace, or the key to preempt
+	// Type is write-exclusive or exclusive-access, optionally followed by
+	// -registrants-only or -all-registrants.
+	Type string `json:"type,omitempty"`
+}
