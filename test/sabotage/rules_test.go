@@ -30,7 +30,7 @@ func TestRulesApply(t *testing.T) {
 			"%s: %s has no %s", r.name, r.pkg, r.test)
 		require.Contains(t, string(table), "`"+r.name+"`", "docs/internals/invariants.md does not name the sabotage")
 	}
-	for _, name := range regexp.MustCompile("sabotage `([a-z-]+)`").FindAllStringSubmatch(string(table), -1) {
+	for _, name := range regexp.MustCompile("`([a-z]+-[a-z-]+)`").FindAllStringSubmatch(string(table), -1) {
 		require.True(t, seen[name[1]], "docs/internals/invariants.md names %s, which is not in rules.txt", name[1])
 	}
 }
