@@ -48,7 +48,7 @@ func New(key [KeySize]byte) *Key {
 // Derive returns what seals messages whose nonces begin like this one. It takes the
 // second half of a nonce, and the AEAD may be used for many of them.
 func (k *Key) Derive(nonce []byte) cipher.AEAD {
-	derived := k.DeriveKey(nonce)
+	derived := k.deriveKey(nonce)
 	aead, err := cipher.NewGCM(newBlock(derived[:]))
 	if err != nil {
 		panic("xgcm: " + err.Error()) // only for another size of block
@@ -56,8 +56,8 @@ func (k *Key) Derive(nonce []byte) cipher.AEAD {
 	return aead
 }
 
-// DeriveKey returns the key of the AES-256-GCM that [Key.Derive] returns.
-func (k *Key) DeriveKey(nonce []byte) (derived [KeySize]byte) {
+// deriveKey returns the key of the AES-256-GCM that [Key.Derive] returns.
+func (k *Key) deriveKey(nonce []byte) (derived [KeySize]byte) {
 	for i := range 2 {
 		b := derived[i*aes.BlockSize:][:aes.BlockSize]
 		b[1], b[2] = byte(i+1), 'X'

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 
-	"github.com/cairn-storage/cairn/internal/widegcm"
 	"github.com/cairn-storage/cairn/internal/xgcm"
 )
 
@@ -23,12 +22,7 @@ type chunks struct {
 }
 
 func (k *Key) chunks(f Frame, at Place) chunks {
-	var c chunks
-	if f.Size < Chunk { // too little to pay for the tables of the faster one
-		c.aead = k.x.Derive(f.Salt[:])
-	} else {
-		c.aead = widegcm.New(k.x.DeriveKey(f.Salt[:]))
-	}
+	c := chunks{aead: k.x.Derive(f.Salt[:])}
 	binary.BigEndian.PutUint16(c.bound[0:], uint16(at.Part))
 	binary.BigEndian.PutUint64(c.bound[2:], uint64(at.Offset))
 	c.bound[10] = flag(at.Last)
