@@ -1,104 +1,56 @@
 package ebs
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
 
 	"github.com/cairn-storage/cairn/account/api/access"
-	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// apiError is an error in the API's words.
-type apiError struct {
-	status    int
-	exception string
-	reason    string // may be empty
-	message   string
-}
-
-func (e *apiError) Error() string { return e.exception + ": " + e.message }
-
 const validation = "ValidationException"
 
 func invalid(reason, format string, args ...any) error {
-	return &apiError{http.StatusBadRequest, validation, reason, fmt.Sprintf(format, args...)}
+	return &access.Error{Status: http.StatusBadRequest, Code: validation, Message: fmt.Sprintf(format, args...), Detail: reason}
 }
 
-// rule maps one kind and reason of a store.Error to an exception with its reason. The
-// first that fits counts; an empty reason fits all.
-type rule struct {
-	kind      store.ErrKind
-	reason    string
-	status    int
-	exception string
-	why       string
-}
-
-// rules is the one table from errors to the API's. What it does not have is
-// InternalServerException.
-var rules = []rule{
-	{store.KindNotFound, kms.ReasonKey, 400, validation, "INVALID_CUSTOMER_KEY"},
-	{store.KindDenied, kms.ReasonKeyState, 400, validation, "INVALID_CUSTOMER_KEY"},
-	{store.KindNotFound, "", 404, "ResourceNotFoundException", "SNAPSHOT_NOT_FOUND"},
-	{store.KindDenied, "", 403, "AccessDeniedException", "UNAUTHORIZED_ACCOUNT"},
-	{store.KindConflict, machine.ReasonToken, 409, "ConflictException", ""},
-	{store.KindConflict, machine.ReasonState, 400, validation, "INVALID_SNAPSHOT_ID"},
-	{store.KindConflict, machine.ReasonArchived, 400, validation, "INVALID_SNAPSHOT_ID"},
-	{store.KindConflict, "", 409, "ConflictException", ""},
-	{store.KindInvalid, machine.ReasonUnrelated, 400, validation, "UNRELATED_SNAPSHOTS"},
-	{store.KindInvalid, machine.ReasonSize, 400, validation, "INVALID_VOLUME_SIZE"},
-	{store.KindInvalid, machine.ReasonRuns, 400, validation, "INVALID_BLOCK"},
-	{store.KindInvalid, machine.ReasonTags, 400, validation, "INVALID_TAG"},
-	{store.KindInvalid, machine.ReasonEncryption, 400, validation, "INVALID_CUSTOMER_KEY"},
-	{store.KindInvalid, "", 400, validation, "INVALID_PARAMETER_VALUE"},
-	{store.KindTooLarge, machine.ReasonTags, 400, validation, "INVALID_TAG"},
-	{store.KindTooLarge, machine.ReasonLimit, 402, "ServiceQuotaExceededException", "DEPENDENCY_SERVICE_QUOTA_EXCEEDED"},
-	{store.KindTooLarge, "", 400, validation, "INVALID_PARAMETER_VALUE"},
-	{store.KindNoSpace, "", 402, "ServiceQuotaExceededException", "DEPENDENCY_SERVICE_QUOTA_EXCEEDED"},
-}
-
-func toEBS(err error) *apiError {
-	var e *apiError
-	if errors.As(err, &e) {
-		return e
-	}
-	var refused *sigv4.Error
-	if errors.As(err, &refused) {
-		return ofSignature(refused)
-	}
-	kind, reason := store.KindOf(err), store.ReasonOf(err)
-	for _, r := range rules {
-		if r.kind == kind && (r.reason == reason || r.reason == "") {
-			return &apiError{r.status, r.exception, r.why, err.Error()}
-		}
-	}
-	return &apiError{http.StatusInternalServerError, "InternalServerException", "", "An internal error has occurred. Try again."}
-}
-
-func ofSignature(e *sigv4.Error) *apiError {
-	exception := "InvalidSignatureException"
-	switch e.Code {
-	case sigv4.InvalidAccessKeyID, sigv4.InvalidToken, sigv4.ExpiredToken:
-		exception = "UnrecognizedClientException"
-	case sigv4.AccessDenied:
-		exception = "MissingAuthenticationTokenException"
-	}
-	return &apiError{http.StatusForbidden, exception, "", e.Error()}
+// errorMap is the one table from errors to the API's exceptions. The detail is their Reason.
+var errorMap = access.ErrorMap{
+	Rules: []access.Rule{
+		access.On(store.KindNotFound, kms.ReasonKey, 400, validation).WithDetail("INVALID_CUSTOMER_KEY"),
+		access.On(store.KindDenied, kms.ReasonKeyState, 400, validation).WithDetail("INVALID_CUSTOMER_KEY"),
+		access.On(store.KindNotFound, "", 404, "ResourceNotFoundException").WithDetail("SNAPSHOT_NOT_FOUND"),
+		access.On(store.KindDenied, "", 403, "AccessDeniedException").WithDetail("UNAUTHORIZED_ACCOUNT"),
+		access.On(store.KindConflict, machine.ReasonToken, 409, "ConflictException"),
+		access.On(store.KindConflict, machine.ReasonState, 400, validation).WithDetail("INVALID_SNAPSHOT_ID"),
+		access.On(store.KindConflict, machine.ReasonArchived, 400, validation).WithDetail("INVALID_SNAPSHOT_ID"),
+		access.On(store.KindConflict, "", 409, "ConflictException"),
+		access.On(store.KindInvalid, machine.ReasonUnrelated, 400, validation).WithDetail("UNRELATED_SNAPSHOTS"),
+		access.On(store.KindInvalid, machine.ReasonSize, 400, validation).WithDetail("INVALID_VOLUME_SIZE"),
+		access.On(store.KindInvalid, machine.ReasonRuns, 400, validation).WithDetail("INVALID_BLOCK"),
+		access.On(store.KindInvalid, machine.ReasonTags, 400, validation).WithDetail("INVALID_TAG"),
+		access.On(store.KindInvalid, machine.ReasonEncryption, 400, validation).WithDetail("INVALID_CUSTOMER_KEY"),
+		access.On(store.KindInvalid, "", 400, validation).WithDetail("INVALID_PARAMETER_VALUE"),
+		access.On(store.KindTooLarge, machine.ReasonTags, 400, validation).WithDetail("INVALID_TAG"),
+		access.On(store.KindTooLarge, machine.ReasonLimit, 402, "ServiceQuotaExceededException").WithDetail("DEPENDENCY_SERVICE_QUOTA_EXCEEDED"),
+		access.On(store.KindTooLarge, "", 400, validation).WithDetail("INVALID_PARAMETER_VALUE"),
+		access.On(store.KindNoSpace, "", 402, "ServiceQuotaExceededException").WithDetail("DEPENDENCY_SERVICE_QUOTA_EXCEEDED"),
+	},
+	Internal:  access.Error{Status: http.StatusInternalServerError, Code: "InternalServerException", Message: "An internal error has occurred. Try again."},
+	Signature: access.RESTSignatureErrors("UnrecognizedClientException"),
 }
 
 // refusal answers an error.
 func refusal(name string, err error) *access.Reply {
-	e := toEBS(err)
-	a := document(e.status, struct {
+	e := errorMap.Translate(err)
+	a := document(e.Status, struct {
 		Message string
 		Reason  string `json:",omitempty"`
-	}{e.message, e.reason})
-	a.Header["x-amzn-errortype"] = e.exception
+	}{e.Message, e.Detail})
+	a.Header["x-amzn-errortype"] = e.Code
 	a.Operation, a.Err = name, err
 	return a
 }

@@ -31,7 +31,7 @@ func (q *request) ready(needs ...need) error {
 		}
 	}
 	if dry {
-		return &apiError{"DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
+		return apiError("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
 	}
 	return nil
 }

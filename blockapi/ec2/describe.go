@@ -67,7 +67,7 @@ func (q *request) askedVolumes() (iter.Seq2[*control.Volume, error], page) {
 		for _, id := range ids {
 			v, err := q.volumes.Volume(q.ctx, q.who, id)
 			if err == nil && v.State == machine.VolumeRecoverable {
-				err = &apiError{"InvalidVolume.NotFound", "The volume '" + id.String() + "' does not exist."}
+				err = apiError("InvalidVolume.NotFound", "The volume '"+id.String()+"' does not exist.")
 			}
 			if !yield(v, err) || err != nil {
 				return

@@ -1,6 +1,7 @@
 package ec2
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strings"
@@ -13,52 +14,54 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// apiError is an error in EC2's words.
-type apiError struct{ code, message string }
-
-func (e *apiError) Error() string { return e.code + ": " + e.message }
-
-// rule maps one kind and reason of a store.Error to EC2's code. The first that fits
-// counts; an empty reason fits all.
-type rule struct {
-	kind   store.ErrKind
-	reason string
-	code   string
+// apiError returns the error of a code, with that code's status.
+func apiError(code, message string) *access.Error {
+	return &access.Error{Status: statusOf(code), Code: code, Message: message}
 }
 
-// rules is the one table from errors to EC2's codes. What it does not have is
-// InternalError.
+func rule(kind store.ErrKind, reason, code string) access.Rule {
+	return access.On(kind, reason, statusOf(code), code)
+}
+
+// errorMap is the one table from errors to EC2's codes.
 // Source: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
-var rules = []rule{
-	{store.KindNotFound, machine.ReasonVolume, "InvalidVolume.NotFound"},
-	{store.KindNotFound, machine.ReasonSnapshot, "InvalidSnapshot.NotFound"},
-	{store.KindNotFound, machine.ReasonAttachment, "IncorrectState"},
-	{store.KindNotFound, machine.ReasonLock, "SnapshotLockNotFound"},
-	{store.KindNotFound, kms.ReasonKey, "InvalidParameterValue"},
-	{store.KindExists, machine.ReasonAttached, "VolumeInUse"},
-	{store.KindConflict, machine.ReasonInUse, "VolumeInUse"},
-	{store.KindConflict, machine.ReasonOwned, "VolumeInUse"},
-	{store.KindConflict, machine.ReasonToken, "IdempotentParameterMismatch"},
-	{store.KindConflict, machine.ReasonModifying, "IncorrectModificationState"},
-	{store.KindConflict, machine.ReasonRate, "VolumeModificationRateExceeded"},
-	{store.KindConflict, machine.ReasonLocked, "SnapshotLocked"},
-	{store.KindConflict, "", "IncorrectState"},
-	{store.KindInvalid, machine.ReasonZone, "InvalidVolume.ZoneMismatch"},
-	{store.KindInvalid, machine.ReasonMultiAttach, "InvalidParameterCombination"},
-	{store.KindInvalid, machine.ReasonEncryption, "UnsupportedOperation"},
-	{store.KindInvalid, "", "InvalidParameterValue"},
-	{store.KindTooLarge, machine.ReasonTags, "TagLimitExceeded"},
-	{store.KindTooLarge, machine.ReasonQuota, "VolumeLimitExceeded"},
-	{store.KindTooLarge, machine.ReasonLimit, "ResourceLimitExceeded"},
-	{store.KindTooLarge, "", "InvalidParameterValue"},
-	{store.KindDenied, kms.ReasonKeyState, "IncorrectState"},
-	{store.KindDenied, machine.ReasonShared, "OperationNotPermitted"},
-	{store.KindDenied, "", "UnauthorizedOperation"},
-	{store.KindUnavailable, "", "Unavailable"},
-	{store.KindTimeout, "", "Unavailable"},
-	{store.KindCanceled, "", "Unavailable"},
-	{store.KindNoSpace, "", "InsufficientVolumeCapacity"},
+var errorMap = access.ErrorMap{
+	Rules: []access.Rule{
+		rule(store.KindNotFound, machine.ReasonVolume, "InvalidVolume.NotFound"),
+		rule(store.KindNotFound, machine.ReasonSnapshot, "InvalidSnapshot.NotFound"),
+		rule(store.KindNotFound, machine.ReasonAttachment, "IncorrectState"),
+		rule(store.KindNotFound, machine.ReasonLock, "SnapshotLockNotFound"),
+		rule(store.KindNotFound, kms.ReasonKey, "InvalidParameterValue"),
+		rule(store.KindExists, machine.ReasonAttached, "VolumeInUse"),
+		rule(store.KindConflict, machine.ReasonInUse, "VolumeInUse"),
+		rule(store.KindConflict, machine.ReasonOwned, "VolumeInUse"),
+		rule(store.KindConflict, machine.ReasonToken, "IdempotentParameterMismatch"),
+		rule(store.KindConflict, machine.ReasonModifying, "IncorrectModificationState"),
+		rule(store.KindConflict, machine.ReasonRate, "VolumeModificationRateExceeded"),
+		rule(store.KindConflict, machine.ReasonLocked, "SnapshotLocked"),
+		rule(store.KindConflict, "", "IncorrectState"),
+		rule(store.KindInvalid, machine.ReasonZone, "InvalidVolume.ZoneMismatch"),
+		rule(store.KindInvalid, machine.ReasonMultiAttach, "InvalidParameterCombination"),
+		rule(store.KindInvalid, machine.ReasonEncryption, "UnsupportedOperation"),
+		rule(store.KindInvalid, "", "InvalidParameterValue"),
+		rule(store.KindTooLarge, machine.ReasonTags, "TagLimitExceeded"),
+		rule(store.KindTooLarge, machine.ReasonQuota, "VolumeLimitExceeded"),
+		rule(store.KindTooLarge, machine.ReasonLimit, "ResourceLimitExceeded"),
+		rule(store.KindTooLarge, "", "InvalidParameterValue"),
+		rule(store.KindDenied, kms.ReasonKeyState, "IncorrectState"),
+		rule(store.KindDenied, machine.ReasonShared, "OperationNotPermitted"),
+		rule(store.KindDenied, "", "UnauthorizedOperation"),
+		rule(store.KindUnavailable, "", "Unavailable"),
+		rule(store.KindTimeout, "", "Unavailable"),
+		rule(store.KindCanceled, "", "Unavailable"),
+		rule(store.KindNoSpace, "", "InsufficientVolumeCapacity"),
+	},
+	Internal:  *apiError("InternalError", tryAgain),
+	Signature: ofSignature,
+	Message:   message,
 }
+
+const tryAgain = "The request cannot be carried out at the moment. Try again."
 
 // statuses are the HTTP statuses that are not 400.
 var statuses = map[string]int{
@@ -70,30 +73,13 @@ var statuses = map[string]int{
 	"Unavailable":                http.StatusServiceUnavailable,
 }
 
-// toEC2 returns the EC2 form of any error.
-func toEC2(err error) *apiError {
-	var e *apiError
-	if errors.As(err, &e) {
-		return e
-	}
-	var refused *sigv4.Error
-	if errors.As(err, &refused) {
-		return ofSignature(refused)
-	}
-	kind, reason := store.KindOf(err), store.ReasonOf(err)
-	for _, r := range rules {
-		if r.kind == kind && (r.reason == reason || r.reason == "") {
-			return &apiError{r.code, message(r.code, err)}
-		}
-	}
-	return &apiError{"InternalError", message("InternalError", err)}
-}
+func statusOf(code string) int { return cmp.Or(statuses[code], http.StatusBadRequest) }
 
 // message words what scripts look for as EC2 does. What is wrong with the cluster, with the
 // names and addresses of its nodes, is for its log.
 func message(code string, err error) string {
 	if statuses[code] >= http.StatusInternalServerError {
-		return "The request cannot be carried out at the moment. Try again."
+		return tryAgain
 	}
 	var e *store.Error
 	if errors.As(err, &e) && e.Reason == iam.ReasonUnauthorized {
@@ -105,27 +91,23 @@ func message(code string, err error) string {
 	return err.Error()
 }
 
-func ofSignature(e *sigv4.Error) *apiError {
+func ofSignature(e *sigv4.Error) *access.Error {
 	switch e.Code {
 	case sigv4.RequestTimeTooSkewed, sigv4.ExpiredToken:
-		return &apiError{"RequestExpired", "Request has expired."}
+		return apiError("RequestExpired", "Request has expired.")
 	case sigv4.SignatureDoesNotMatch, sigv4.InvalidAccessKeyID, sigv4.InvalidToken:
-		return &apiError{"AuthFailure", "AWS was not able to validate the provided access credentials"}
+		return apiError("AuthFailure", "AWS was not able to validate the provided access credentials")
 	}
-	return &apiError{"AuthFailure", e.Error()}
+	return apiError("AuthFailure", e.Error())
 }
 
 // refusal answers an error.
 func refusal(r *access.Request, action string, err error) *access.Reply {
-	e := toEC2(err)
-	status, ok := statuses[e.code]
-	if !ok {
-		status = http.StatusBadRequest
-	}
+	e := errorMap.Translate(err)
 	body := struct {
 		Code      string `xml:"Errors>Error>Code"`
 		Message   string `xml:"Errors>Error>Message"`
 		RequestID string
-	}{e.code, e.message, r.ID}
-	return &access.Reply{Operation: action, Status: status, Header: contentType, Body: encode("Response", "", &body), Err: err}
+	}{e.Code, e.Message, r.ID}
+	return &access.Reply{Operation: action, Status: e.Status, Header: contentType, Body: encode("Response", "", &body), Err: err}
 }

@@ -15,9 +15,9 @@ func TestFailuresTellNothing(t *testing.T) {
 		store.KindUnavailable: "Unavailable", store.KindTimeout: "Unavailable", store.KindNoSpace: "InsufficientVolumeCapacity",
 		store.KindCorrupt: "InternalError", store.KindInternal: "InternalError",
 	} {
-		e := toEC2(&store.Error{Op: "call", Kind: kind, Resource: "c1", Err: errors.New("dial 10.1.2.3:7400: refused")})
-		require.Equal(t, code, e.code)
-		require.NotContains(t, e.message, "10.1.2.3")
-		require.NotContains(t, e.message, "c1")
+		e := errorMap.Translate(&store.Error{Op: "call", Kind: kind, Resource: "c1", Err: errors.New("dial 10.1.2.3:7400: refused")})
+		require.Equal(t, code, e.Code)
+		require.NotContains(t, e.Message, "10.1.2.3")
+		require.NotContains(t, e.Message, "c1")
 	}
 }

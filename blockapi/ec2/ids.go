@@ -34,7 +34,7 @@ func (p *params) parseSnapshot(s string) catalog.SnapshotID {
 func (q *request) canonical(number string) (string, error) {
 	a, err := q.iam.AccountByID(q.ctx, number)
 	if store.Is(err, store.KindNotFound) {
-		return "", &apiError{"InvalidUserID.Malformed", fmt.Sprintf("There is no account with the number '%.80s'", number)}
+		return "", apiError("InvalidUserID.Malformed", fmt.Sprintf("There is no account with the number '%.80s'", number))
 	}
 	return a.CanonicalID, err
 }

@@ -79,7 +79,7 @@ func describeInstances(q *request) (result, error) {
 	}
 	for _, id := range ids {
 		if hosts[id] == nil {
-			return nil, &apiError{"InvalidInstanceID.NotFound", "No volume is attached to the instance '" + id + "'"}
+			return nil, apiError("InvalidInstanceID.NotFound", "No volume is attached to the instance '"+id+"'")
 		}
 	}
 	x := &describedInstances{}

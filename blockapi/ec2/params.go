@@ -1,16 +1,17 @@
 package ec2
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/api/access/query"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -18,7 +19,7 @@ import (
 // type, then ask [request.ready] whether all is well: the first mistake is kept until then, and
 // what nobody took is one too.
 type params struct {
-	values map[string]string
+	values *query.Params
 	prefix string // of the structure that is read
 	all    *taken
 }
@@ -35,34 +36,32 @@ const maxParams = 4000
 
 // parse reads the parameters from the body of a POST, or the query of a GET.
 func parse(r *access.Request) (*params, error) {
-	p := &params{values: map[string]string{}, all: &taken{names: map[string]bool{}}}
-	for _, q := range r.Query {
-		if !strings.HasPrefix(q.Name, "X-Amz-") { // those are the signature of a presigned request
-			p.values[q.Name] = q.Value
+	malformed := func(cause error) error { return store.Errorf(store.KindInvalid, "read parameters", "%w", cause) }
+	if r.Method == http.MethodPost && bytes.ContainsRune(r.Body, ';') {
+		return nil, malformed(errors.New("a semicolon must be percent-encoded"))
+	}
+	inBody := 0
+	values, err := query.Parse(r, query.Dialect{Malformed: malformed, Accept: func(_ *query.Params, next query.Param) (bool, error) {
+		if !next.InBody {
+			return !strings.HasPrefix(next.Name, "X-Amz-"), nil // those are the signature of a presigned request
 		}
-	}
-	if r.Method != http.MethodPost {
-		return p, nil
-	}
-	form, err := url.ParseQuery(string(r.Body))
+		if next.Repeated {
+			return false, apiError("InvalidParameterCombination", "The parameter "+next.Name+" is there twice.")
+		}
+		if inBody++; inBody > maxParams {
+			return false, store.Errorf(store.KindTooLarge, "read parameters", "more than %d", maxParams)
+		}
+		return true, nil
+	}})
 	if err != nil {
-		return nil, store.Errorf(store.KindInvalid, "read parameters", "%w", err)
+		return nil, err
 	}
-	if len(form) > maxParams {
-		return nil, store.Errorf(store.KindTooLarge, "read parameters", "more than %d", maxParams)
-	}
-	for name, values := range form {
-		if _, twice := p.values[name]; twice || len(values) > 1 {
-			return nil, &apiError{"InvalidParameterCombination", "The parameter " + name + " is there twice."}
-		}
-		p.values[name] = values[0]
-	}
-	return p, nil
+	return &params{values: values, all: &taken{names: map[string]bool{}}}, nil
 }
 
 func (p *params) fail(code, format string, args ...any) {
 	if p.all.err == nil {
-		p.all.err = &apiError{code, fmt.Sprintf(format, args...)}
+		p.all.err = apiError(code, fmt.Sprintf(format, args...))
 	}
 }
 
@@ -71,9 +70,9 @@ func (p *params) mistake() error {
 	if p.all.err != nil {
 		return p.all.err
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.values)) {
+	for _, name := range slices.Sorted(p.values.Names()) {
 		if !p.all.names[name] {
-			return &apiError{"UnknownParameter", "The parameter " + name + " is not recognized, or what it asks for is not offered by Cairn."}
+			return apiError("UnknownParameter", "The parameter "+name+" is not recognized, or what it asks for is not offered by Cairn.")
 		}
 	}
 	return nil
@@ -82,7 +81,8 @@ func (p *params) mistake() error {
 // str takes a parameter; "" if it is not there.
 func (p *params) str(name string) string {
 	p.all.names[p.prefix+name] = true
-	return p.values[p.prefix+name]
+	value, _ := p.values.Lookup(p.prefix + name)
+	return value
 }
 
 // need is str for a parameter that must be there.
@@ -143,7 +143,7 @@ func (p *params) time(name string) store.Time {
 func (p *params) list(name string) (all []string) {
 	for i := 1; ; i++ {
 		at := name + "." + strconv.Itoa(i)
-		if _, ok := p.values[p.prefix+at]; !ok {
+		if _, ok := p.values.Lookup(p.prefix + at); !ok {
 			return all
 		}
 		all = append(all, p.str(at))
@@ -153,21 +153,12 @@ func (p *params) list(name string) (all []string) {
 // each gives the structures name.1, name.2 and so on to f.
 func (p *params) each(name string, f func(*params)) {
 	for i := 1; ; i++ {
-		prefix := p.prefix + name + "." + strconv.Itoa(i) + "."
-		if !p.any(prefix) {
+		member := p.prefix + name + "." + strconv.Itoa(i)
+		if !p.values.HasMembers(member) {
 			return
 		}
-		f(&params{values: p.values, prefix: prefix, all: p.all})
+		f(&params{values: p.values, prefix: member + ".", all: p.all})
 	}
-}
-
-func (p *params) any(prefix string) bool {
-	for name := range p.values {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	return false
 }
 
 // oneOf is need for a parameter that has few values.

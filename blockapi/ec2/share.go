@@ -117,7 +117,7 @@ func (q *request) share(x *machine.ShareSnapshot, who []permissionItem, yes bool
 			x.Public = &yes
 		case "":
 		default:
-			return nil, &apiError{"InvalidParameterValue", "The only group is " + catalog.Everyone + "."}
+			return nil, apiError("InvalidParameterValue", "The only group is "+catalog.Everyone+".")
 		}
 		if w.UserID == "" {
 			continue

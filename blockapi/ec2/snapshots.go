@@ -49,7 +49,7 @@ func (q *request) askedSnapshots(shared, binned bool) (iter.Seq2[*control.Snapsh
 		for _, id := range ids {
 			s, err := q.volumes.Snapshot(q.ctx, q.who, id)
 			if err == nil && !wanted(s) {
-				err = &apiError{"InvalidSnapshot.NotFound", "The snapshot '" + id.String() + "' does not exist."}
+				err = apiError("InvalidSnapshot.NotFound", "The snapshot '"+id.String()+"' does not exist.")
 			}
 			if !yield(s, err) || err != nil {
 				return

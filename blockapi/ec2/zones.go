@@ -71,7 +71,7 @@ func describeAvailabilityZones(q *request) (result, error) {
 		}
 	}
 	if want := len(names) + len(ids); len(x.Zones.Items) < want && want > 0 {
-		return nil, &apiError{"InvalidParameterValue", "Invalid availability zones: [" + strings.Join(append(names, ids...), ", ") + "]"}
+		return nil, apiError("InvalidParameterValue", "Invalid availability zones: ["+strings.Join(append(names, ids...), ", ")+"]")
 	}
 	return x, nil
 }
@@ -96,7 +96,7 @@ func describeRegions(q *request) (result, error) {
 	x := &describedRegions{}
 	for _, n := range names {
 		if n != q.region {
-			return nil, &apiError{"InvalidParameterValue", "Invalid region provided: " + n}
+			return nil, apiError("InvalidParameterValue", "Invalid region provided: "+n)
 		}
 	}
 	x.Regions.add(regionItem{q.region, q.host, "opt-in-not-required"})

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
@@ -135,9 +136,9 @@ func createAccessPoint(q *request) (any, error) {
 	err = q.cfg.Files.Change(q.Context(), f, func(s *catalog.Settings) error {
 		for _, other := range s.AccessPoints {
 			if other.Token == p.Token {
-				return &apiError{
-					status: 409, code: "AccessPointAlreadyExists", accessPoint: other.ID,
-					message: "Access point '" + other.ID + "' already exists with the client token.",
+				return &access.Error{
+					Status: 409, Code: "AccessPointAlreadyExists", Detail: other.ID,
+					Message: "Access point '" + other.ID + "' already exists with the client token.",
 				}
 			}
 		}
@@ -155,7 +156,7 @@ func newID(prefix string) string {
 }
 
 func noAccessPoint(id string) error {
-	return &apiError{status: 404, code: "AccessPointNotFound", message: "Access point '" + id + "' does not exist."}
+	return &access.Error{Status: 404, Code: "AccessPointNotFound", Message: "Access point '" + id + "' does not exist."}
 }
 
 // accessPoints returns those that a request asks for: one, those of a filesystem, or all.

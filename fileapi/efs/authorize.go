@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
@@ -108,7 +109,7 @@ func (q *request) findFor(action, id string) (*catalog.Filesystem, error) {
 			return nil, err
 		}
 	}
-	return nil, q.absent(action, "file-system/"+id, &apiError{status: 404, code: "FileSystemNotFound", message: "File system '" + id + "' does not exist."})
+	return nil, q.absent(action, "file-system/"+id, &access.Error{Status: 404, Code: "FileSystemNotFound", Message: "File system '" + id + "' does not exist."})
 }
 
 // search returns the first filesystem of the account that has something; nil if none has. It
@@ -146,7 +147,7 @@ func (q *request) findTarget(id string) (*catalog.Filesystem, string, error) {
 		return at >= 0
 	})
 	if err == nil && f == nil {
-		err = q.absent(q.op.name, "file-system/*", &apiError{status: 404, code: "MountTargetNotFound", message: "Mount target '" + id + "' does not exist."})
+		err = q.absent(q.op.name, "file-system/*", &access.Error{Status: 404, Code: "MountTargetNotFound", Message: "Mount target '" + id + "' does not exist."})
 	}
 	if err != nil {
 		return nil, "", err

@@ -1,5 +1,7 @@
 package efs
 
+import "github.com/cairn-storage/cairn/account/api/access"
+
 // backup is a backup policy on the wire.
 type backup struct{ BackupPolicy struct{ Status string } }
 
@@ -29,7 +31,7 @@ func putBackup(q *request) (any, error) {
 	}
 	on := in == backupIs(true)
 	if in != backupIs(on) {
-		return nil, &apiError{status: 400, code: "ValidationException", message: "The Status of a BackupPolicy can be set to ENABLED or DISABLED."}
+		return nil, &access.Error{Status: 400, Code: "ValidationException", Message: "The Status of a BackupPolicy can be set to ENABLED or DISABLED."}
 	}
 	f, err := q.usable(q.id)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -123,7 +124,7 @@ func createFileSystem(q *request) (any, error) {
 	case !in.Encrypted && in.KmsKeyId != "":
 		err = bad("Encrypted must be true if KmsKeyId is given.")
 	case in.AvailabilityZoneName != "":
-		err = &apiError{status: 400, code: "UnsupportedAvailabilityZone", message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
+		err = &access.Error{Status: 400, Code: "UnsupportedAvailabilityZone", Message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
 	default:
 		err = checkTags(in.Tags)
 	}
@@ -170,7 +171,7 @@ func exists(f *catalog.Filesystem) error {
 	if f.Deleting {
 		message += ", and is being deleted"
 	}
-	return &apiError{status: 409, code: "FileSystemAlreadyExists", message: message, fileSystem: f.ID()}
+	return &access.Error{Status: 409, Code: "FileSystemAlreadyExists", Message: message, Detail: f.ID()}
 }
 
 // usable is find for a filesystem that is to be changed or looked into.
@@ -183,7 +184,7 @@ func (q *request) usable(id string) (*catalog.Filesystem, error) {
 }
 
 func beingDeleted(f *catalog.Filesystem) error {
-	return &apiError{status: 409, code: "IncorrectFileSystemLifeCycleState", message: "File system '" + f.ID() + "' is being deleted."}
+	return &access.Error{Status: 409, Code: "IncorrectFileSystemLifeCycleState", Message: "File system '" + f.ID() + "' is being deleted."}
 }
 
 func describeFileSystems(q *request) (any, error) {
@@ -246,10 +247,10 @@ func deleteFileSystem(q *request) (any, error) {
 	}
 	s, err := f.Settings()
 	if err == nil && len(s.Targets) > 0 {
-		err = &apiError{status: 409, code: "FileSystemInUse", message: "File system '" + f.ID() + "' has mount targets. Delete them first."}
+		err = &access.Error{Status: 409, Code: "FileSystemInUse", Message: "File system '" + f.ID() + "' has mount targets. Delete them first."}
 	}
 	if err == nil && s.Replication != nil {
-		err = &apiError{status: 409, code: "FileSystemInUse", message: "File system '" + f.ID() + "' has a replication configuration. Delete it first."}
+		err = &access.Error{Status: 409, Code: "FileSystemInUse", Message: "File system '" + f.ID() + "' has a replication configuration. Delete it first."}
 	}
 	if err != nil {
 		return nil, err

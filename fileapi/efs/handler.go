@@ -95,7 +95,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		a.Operation = op.name
 		return a
 	}
-	return refusal("", &apiError{status: http.StatusNotFound, code: "UnknownOperationException", message: r.Method + " " + r.Path + " is no operation of EFS, or not offered by Cairn."})
+	return refusal("", &access.Error{Status: http.StatusNotFound, Code: "UnknownOperationException", Message: r.Method + " " + r.Path + " is no operation of EFS, or not offered by Cairn."})
 }
 
 // matches reports whether a method and a path ask for the operation, and returns the id in the

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
@@ -32,11 +33,11 @@ func describePolicy(q *request) (any, error) {
 	case s.FormerPolicy != "":
 		return filePolicy{f.ID(), s.FormerPolicy}, nil
 	}
-	return nil, &apiError{status: 404, code: "PolicyNotFound", message: "The filesystem has no policy: those of its account's users and roles decide."}
+	return nil, &access.Error{Status: 404, Code: "PolicyNotFound", Message: "The filesystem has no policy: those of its account's users and roles decide."}
 }
 
 func invalidPolicy(format string, args ...any) error {
-	return &apiError{status: 400, code: "InvalidPolicyException", message: fmt.Sprintf(format, args...)}
+	return &access.Error{Status: 400, Code: "InvalidPolicyException", Message: fmt.Sprintf(format, args...)}
 }
 
 func putPolicy(q *request) (any, error) {

@@ -3,6 +3,7 @@ package efs
 import (
 	"net/http"
 
+	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/store"
@@ -55,7 +56,7 @@ func (q *request) replicationOf(f *catalog.Filesystem) (*replication, error) {
 }
 
 func noReplication(f *catalog.Filesystem) error {
-	return &apiError{status: http.StatusNotFound, code: "ReplicationNotFound", message: "File system '" + f.ID() + "' has no replication configuration."}
+	return &access.Error{Status: http.StatusNotFound, Code: "ReplicationNotFound", Message: "File system '" + f.ID() + "' has no replication configuration."}
 }
 
 func describeReplications(q *request) (any, error) {
@@ -138,7 +139,7 @@ func createReplication(q *request) (any, error) {
 }
 
 func invalid(message string) error {
-	return &apiError{status: http.StatusBadRequest, code: "ValidationException", message: message}
+	return &access.Error{Status: http.StatusBadRequest, Code: "ValidationException", Message: message}
 }
 
 // replicaFor returns the name of the replica that is wanted, which need not be there.
@@ -147,7 +148,7 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 	case d.Region != "" && d.Region != q.cfg.Region:
 		return "", invalid("Cairn replicates within the cluster: Region can only be " + q.cfg.Region + ".")
 	case d.AvailabilityZoneName != "":
-		return "", &apiError{status: http.StatusBadRequest, code: "UnsupportedAvailabilityZone", message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
+		return "", &access.Error{Status: http.StatusBadRequest, Code: "UnsupportedAvailabilityZone", Message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
 	case d.KmsKeyId != "" || d.RoleArn != "":
 		return "", invalid("Leave KmsKeyId and RoleArn out: the replica is encrypted as the original is, and no role is needed.")
 	case d.FileSystemId == "":
@@ -184,7 +185,7 @@ func (q *request) mayMakeReplica(f *catalog.Filesystem, name string) error {
 }
 
 func conflict(code, message string) error {
-	return &apiError{status: http.StatusConflict, code: code, message: message}
+	return &access.Error{Status: http.StatusConflict, Code: code, Message: message}
 }
 
 func deleteReplication(q *request) (any, error) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 )
@@ -71,7 +72,7 @@ func (q *request) zoneOf(subnet string) (string, error) {
 		}
 		known = append(known, fmt.Sprintf("%s of zone %s", subnetOf(zone), zone))
 	}
-	return "", &apiError{status: 400, code: "SubnetNotFound", message: "The subnet '" + subnet + "' does not exist. There are " + strings.Join(known, ", ") + "."}
+	return "", &access.Error{Status: 400, Code: "SubnetNotFound", Message: "The subnet '" + subnet + "' does not exist. There are " + strings.Join(known, ", ") + "."}
 }
 
 func createMountTarget(q *request) (any, error) {
@@ -97,7 +98,7 @@ func createMountTarget(q *request) (any, error) {
 	}
 	err = q.cfg.Files.Change(q.Context(), f, func(s *catalog.Settings) error {
 		if slices.Contains(s.Targets, zone) {
-			return &apiError{status: 409, code: "MountTargetConflict", message: "The filesystem has a mount target in the zone already."}
+			return &access.Error{Status: 409, Code: "MountTargetConflict", Message: "The filesystem has a mount target in the zone already."}
 		}
 		s.Targets = append(s.Targets, zone)
 		return nil
@@ -109,7 +110,7 @@ func noSecurityGroups(groups []string) error {
 	if len(groups) == 0 {
 		return nil
 	}
-	return &apiError{status: 400, code: "SecurityGroupNotFound", message: "There are no security groups: who may mount is up to policies."}
+	return &access.Error{Status: 400, Code: "SecurityGroupNotFound", Message: "There are no security groups: who may mount is up to policies."}
 }
 
 func describeMountTargets(q *request) (any, error) {

@@ -7,6 +7,9 @@ type Error struct {
 	Status  int    // of HTTP
 	Code    string // what programs compare: "NoSuchEntity"
 	Message string // for a person; never holds a secret
+	// Detail is for services whose errors have one more field: the Reason of EBS, the id of the
+	// existing resource of EFS.
+	Detail string
 }
 
 // Errorf returns an [Error] with a formatted message.

@@ -12,7 +12,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/cairn-storage/cairn/account/api/access"
-	"github.com/cairn-storage/cairn/internal/uri"
 )
 
 const (
@@ -45,69 +44,42 @@ func (n *node) text() string {
 	return n.value
 }
 
-// form is a tree while it grows.
-type form struct {
-	root  node
-	nodes int
-}
-
 func malformed(format string, args ...any) error {
 	return access.Errorf(http.StatusBadRequest, "MalformedInput", format, args...)
 }
 
-// parse reads the parameters of the query and, of a POST, the body. Its errors quote no value.
-func parse(r *access.Request) (*node, error) {
-	var f form
-	for _, p := range r.Query {
-		if err := f.add(p.Name, p.Value); err != nil {
-			return nil, err
+// standard is the dialect of an [API]. Its errors quote no value.
+var standard = Dialect{
+	Accept: func(p *Params, next Param) (bool, error) {
+		switch {
+		case p.nodes > maxNodes:
+			return false, errTooMany
+		case next.Name == "":
+			return false, nil
+		case len(next.Name) > maxName || strings.Count(next.Name, ".") >= maxDepth:
+			return false, malformed("The name of a parameter is too long.")
+		case !utf8.ValidString(next.Value):
+			return false, malformed("The parameter %q is not UTF-8.", next.Name)
+		case next.Repeated:
+			return false, malformed("The parameter %q is there twice.", next.Name)
 		}
-	}
-	if r.Method != http.MethodPost {
-		return &f.root, nil
-	}
-	for piece := range strings.SplitSeq(string(r.Body), "&") {
-		name, value, _ := strings.Cut(piece, "=")
-		name, nerr := uri.DecodeForm(name)
-		value, verr := uri.DecodeForm(value)
-		if nerr != nil || verr != nil {
-			return nil, malformed("The form is not percent-encoded as it should be.")
-		}
-		if err := f.add(name, value); err != nil {
-			return nil, err
-		}
-	}
-	return &f.root, nil
+		return true, nil
+	},
+	Malformed: func(error) error { return malformed("The form is not percent-encoded as it should be.") },
 }
 
-func (f *form) add(name, value string) error {
-	switch {
-	case name == "":
-		return nil
-	case len(name) > maxName || strings.Count(name, ".") >= maxDepth:
-		return malformed("The name of a parameter is too long.")
-	case !utf8.ValidString(value):
-		return malformed("The parameter %q is not UTF-8.", name)
+var errTooMany = malformed("The request has too many parameters.")
+
+// parse returns the root of a request's parameters.
+func parse(r *access.Request) (*node, error) {
+	p, err := Parse(r, standard)
+	if err != nil {
+		return nil, err
 	}
-	n, end := &f.root, -1
-	for part := range strings.SplitSeq(name, ".") {
-		end += 1 + len(part)
-		if n.children[part] == nil {
-			if f.nodes++; f.nodes > maxNodes {
-				return malformed("The request has too many parameters.")
-			}
-			if n.children == nil {
-				n.children = map[string]*node{}
-			}
-			n.children[part] = &node{name: name[:end]}
-		}
-		n = n.children[part]
+	if p.nodes > maxNodes {
+		return nil, errTooMany
 	}
-	if n.given {
-		return malformed("The parameter %q is there twice.", name)
-	}
-	n.value, n.given = value, true
-	return nil
+	return &p.root, nil
 }
 
 // decode sets v to what the node holds.

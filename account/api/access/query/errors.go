@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"errors"
 	"net/http"
 	"reflect"
@@ -17,20 +16,24 @@ var ErrUnsigned = &access.Error{Status: http.StatusForbidden, Code: "MissingAuth
 // What is wrong with the cluster, with the names and addresses of its nodes, is for its log.
 const tryAgain = "The request cannot be carried out at the moment. Try again."
 
-// kinds is the one table from the kinds of errors to codes. What it does not have is
-// InternalFailure. Without a message of its own, a row takes the error's.
+// errorMap is the one table from the kinds of errors to codes.
 // Source: https://docs.aws.amazon.com/IAM/latest/APIReference/CommonErrors.html
-var kinds = map[store.ErrKind]access.Error{
-	store.KindDenied:      {Status: http.StatusForbidden, Code: "AccessDenied"},
-	store.KindNotFound:    {Status: http.StatusNotFound, Code: "NoSuchEntity"},
-	store.KindExists:      {Status: http.StatusConflict, Code: "EntityAlreadyExists"},
-	store.KindConflict:    {Status: http.StatusConflict, Code: "ConcurrentModification"},
-	store.KindNotEmpty:    {Status: http.StatusConflict, Code: "DeleteConflict"},
-	store.KindTooLarge:    {Status: http.StatusConflict, Code: "LimitExceeded"},
-	store.KindInvalid:     {Status: http.StatusBadRequest, Code: "InvalidInput"},
-	store.KindUnavailable: {Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable", Message: tryAgain},
-	store.KindTimeout:     {Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable", Message: tryAgain},
-	store.KindCanceled:    {Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable", Message: tryAgain},
+var errorMap = access.ErrorMap{
+	Rules: []access.Rule{
+		access.On(store.KindDenied, "", http.StatusForbidden, "AccessDenied"),
+		access.On(store.KindNotFound, "", http.StatusNotFound, "NoSuchEntity"),
+		access.On(store.KindExists, "", http.StatusConflict, "EntityAlreadyExists"),
+		access.On(store.KindConflict, "", http.StatusConflict, "ConcurrentModification"),
+		access.On(store.KindNotEmpty, "", http.StatusConflict, "DeleteConflict"),
+		access.On(store.KindTooLarge, "", http.StatusConflict, "LimitExceeded"),
+		access.On(store.KindInvalid, "", http.StatusBadRequest, "InvalidInput"),
+		access.On(store.KindUnavailable, "", http.StatusServiceUnavailable, "ServiceUnavailable").WithMessage(tryAgain),
+		access.On(store.KindTimeout, "", http.StatusServiceUnavailable, "ServiceUnavailable").WithMessage(tryAgain),
+		access.On(store.KindCanceled, "", http.StatusServiceUnavailable, "ServiceUnavailable").WithMessage(tryAgain),
+	},
+	Internal:  access.Error{Status: http.StatusInternalServerError, Code: "InternalFailure", Message: tryAgain},
+	Signature: ofSignature,
+	Message:   sentence,
 }
 
 // Word returns any error as the client is to read it. own is [API.Errors].
@@ -40,22 +43,11 @@ func Word(err error, own func(error) *access.Error) *access.Error {
 			return e
 		}
 	}
-	if e, ok := errors.AsType[*access.Error](err); ok {
-		return e
-	}
-	if e, ok := errors.AsType[*sigv4.Error](err); ok {
-		return ofSignature(e)
-	}
-	e, ok := kinds[store.KindOf(err)]
-	if !ok {
-		return &access.Error{Status: http.StatusInternalServerError, Code: "InternalFailure", Message: tryAgain}
-	}
-	e.Message = cmp.Or(e.Message, sentence(err))
-	return &e
+	return errorMap.Translate(err)
 }
 
 // sentence leaves AWS's words for a denial as they are, since programs look for them.
-func sentence(err error) string {
+func sentence(_ string, err error) string {
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Kind == store.KindDenied && e.Err != nil && e.Hint == "" {
 		return e.Err.Error()
 	}
