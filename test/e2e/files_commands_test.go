@@ -28,11 +28,11 @@ func testMountCommands(t *testing.T, c *testproc.Cluster, here, _ string) {
 	refused(4, "see `cairn fs list`", "mount", "other", dir)
 	refused(4, "mkdir -p", "mount", filesystem, filepath.Join(dir, "none"))
 	refused(5, "would hide", "mount", filesystem, "/etc")
-	refused(2, "no option", "mount", filesystem, dir, "-o", "ro,colour=red")
+	refused(2, "not a valid mount option", "mount", filesystem, dir, "-o", "ro,colour=red")
 	refused(4, "no filesystem of cairn", "umount", dir)
 
 	writeFile(t, filepath.Join(here, "sub", "f"), 10)
-	refused(4, "make the directory", "mount", filesystem+":/Commands/none", dir)
+	refused(4, "create the directory", "mount", filesystem+":/Commands/none", dir)
 	said := cairn.run(t, "mount", filesystem+":/Commands/sub", dir, "-o", "ro,noatime")
 	_, log, _ := strings.Cut(strings.TrimSpace(said), "log: ")
 	defer os.Remove(log)

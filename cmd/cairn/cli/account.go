@@ -11,9 +11,10 @@ import (
 )
 
 func newAccountCommand(g *global) *cobra.Command {
-	c := group("account", "Manage tenants and their quotas")
-	c.Long = `An account owns buckets, volumes, filesystems and keys, and sees nothing of another.
-Its access keys are those of its root, who makes users and roles with ` + "`aws iam`."
+	c := group("account", "Manage accounts (tenants) and their quotas")
+	c.Long = `An account owns buckets, volumes, filesystems and KMS keys, and is isolated from
+other accounts. "cairn iam key add" creates an access key for the account's root
+user, who can then create users and roles with "aws iam".`
 	c.Example = "  cairn account add acme && cairn iam key add acme\n  cairn account quota acme --bytes 10TiB"
 	c.AddCommand(newAccountAddCommand(g), newAccountListCommand(g), newAccountRemoveCommand(g), newAccountQuotaCommand(g), newAccountUsageCommand(g))
 	return c
@@ -21,7 +22,7 @@ Its access keys are those of its root, who makes users and roles with ` + "`aws 
 
 func newAccountAddCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "add ACCOUNT", Short: "Add an account", Example: "  cairn account add alice && cairn iam key add alice", Args: cobra.ExactArgs(1),
+		Use: "add ACCOUNT", Short: "Create an account", Example: "  cairn account add alice && cairn iam key add alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
 			if err != nil {
@@ -58,10 +59,12 @@ func newAccountListCommand(g *global) *cobra.Command {
 func newAccountRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ACCOUNT", Short: "Remove an account with its users, roles and access keys",
-		Long: `Remove an account with its users, roles and access keys. One that owns buckets, volumes,
-snapshots, filesystems, targets, or KMS keys that are not pending deletion stays. Its trails
-deliver what they have and end, its alarms and metrics go, and its default KMS keys are
-deleted after 30 days.`,
+		Long: `Remove an account with its users, roles and access keys. The command fails if the
+account still owns buckets, volumes, snapshots, filesystems, targets, or KMS keys
+that are not pending deletion.
+
+The account's trails deliver their remaining events and stop. Its alarms and metrics
+are deleted, and its default KMS keys are deleted after 30 days.`,
 		Example: "  cairn account remove alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, accountPath(args[0]), "account "+args[0])

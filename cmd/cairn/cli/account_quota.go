@@ -23,15 +23,15 @@ type quotaLimit struct {
 }
 
 var quotaLimits = []quotaLimit{
-	{"bytes", "in all buckets, with old versions and unfinished uploads", func(q *iam.Quota) int64 { return q.Bytes }, true, false},
-	{"objects", "in all buckets, likewise", func(q *iam.Quota) int64 { return q.Objects }, false, false},
-	{"volumes", "how many", func(q *iam.Quota) int64 { return q.Volumes }, false, false},
-	{"volume-bytes", "the sum of their sizes", func(q *iam.Quota) int64 { return q.VolumeBytes }, true, false},
-	{"filesystems", "how many", func(q *iam.Quota) int64 { return q.Filesystems }, false, false},
-	{"file-bytes", "in all filesystems", func(q *iam.Quota) int64 { return q.FileBytes }, true, false},
-	{"requests", "a second, at each gateway", func(q *iam.Quota) int64 { return q.Requests }, false, true},
-	{"bandwidth", "bytes a second in and out, at each gateway", func(q *iam.Quota) int64 { return q.Bandwidth }, true, true},
-	{"concurrency", "requests at a time, at each gateway", func(q *iam.Quota) int64 { return q.Concurrency }, false, true},
+	{"bytes", "bytes in all buckets, including old versions and incomplete uploads", func(q *iam.Quota) int64 { return q.Bytes }, true, false},
+	{"objects", "objects in all buckets, counted the same way", func(q *iam.Quota) int64 { return q.Objects }, false, false},
+	{"volumes", "number of volumes", func(q *iam.Quota) int64 { return q.Volumes }, false, false},
+	{"volume-bytes", "total size of all volumes", func(q *iam.Quota) int64 { return q.VolumeBytes }, true, false},
+	{"filesystems", "number of filesystems", func(q *iam.Quota) int64 { return q.Filesystems }, false, false},
+	{"file-bytes", "bytes in all filesystems", func(q *iam.Quota) int64 { return q.FileBytes }, true, false},
+	{"requests", "requests per second, per gateway", func(q *iam.Quota) int64 { return q.Requests }, false, true},
+	{"bandwidth", "bytes per second in and out, per gateway", func(q *iam.Quota) int64 { return q.Bandwidth }, true, true},
+	{"concurrency", "concurrent requests, per gateway", func(q *iam.Quota) int64 { return q.Concurrency }, false, true},
 }
 
 func (l quotaLimit) words(n int64) string {
@@ -52,16 +52,18 @@ func accountPath(name string) string { return "/v1/iam/accounts/" + url.PathEsca
 
 func newAccountQuotaCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
-		Use: "quota ACCOUNT", Short: "Show or change what an account may hold and ask",
-		Long: `Show the limits of an account, or change those that flags name; 0 removes one. Amounts
-may end in K, M, G, T or P, which are powers of 1024 for bytes and of 1000 otherwise.
-What an account holds beyond a new limit stays, and can be read and deleted.`,
+		Use: "quota ACCOUNT", Short: "Show or change an account's quota",
+		Long: `Show an account's quota, or change the limits given as flags. A value of 0 removes a
+limit. Amounts may end in K, M, G, T or P: powers of 1024 for bytes, and of 1000 for
+everything else.
+
+Data that already exceeds a new limit is kept, and can still be read and deleted.`,
 		Example: "  cairn account quota acme --bytes 10TiB --volumes 50 --requests 2K\n  cairn account quota acme --bytes 0",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(c *cobra.Command, args []string) error { return runAccountQuota(g, c, args[0]) },
 	}
 	for _, l := range quotaLimits {
-		c.Flags().String(l.name, "", l.help)
+		c.Flags().String(l.name, "", l.help+" (default unchanged)")
 	}
 	return c
 }
@@ -95,8 +97,9 @@ func runAccountQuota(g *global, c *cobra.Command, account string) error {
 
 func newAccountUsageCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "usage ACCOUNT", Short: "Show what an account holds, beside its quota",
-		Long:    "Show what an account holds, beside its quota. It reads the metadata of every object of the account.",
+		Use: "usage ACCOUNT", Short: "Show an account's usage and quota",
+		Long: `Show an account's usage and quota. The command reads the metadata of every object in
+the account, so it can take a while.`,
 		Example: "  cairn account usage acme", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -160,7 +163,7 @@ func parseAmount(s string, bytes bool) (int64, error) {
 		n *= base
 	}
 	if err != nil || power > 0 {
-		return 0, usagef("%s is too much; 0 is no limit", s)
+		return 0, usagef("%s is too large; use 0 for no limit", s)
 	}
 	return n, nil
 }

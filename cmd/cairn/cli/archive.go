@@ -22,8 +22,8 @@ type archiveFlags struct {
 }
 
 func (f *archiveFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of the S3 store (default AWS_ENDPOINT_URL, then AWS)")
-	c.Flags().StringVar(&f.keyFile, "key-file", "", "file with the key that seals what is exported: 64 hex digits")
+	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of the S3 store (default $AWS_ENDPOINT_URL, then AWS)")
+	c.Flags().StringVar(&f.keyFile, "key-file", "", "file with the export's encryption key, 64 hex digits (default no encryption)")
 }
 
 // open takes s3://BUCKET/PREFIX/SNAPSHOT apart; the snapshot is empty if there is none.

@@ -27,10 +27,10 @@ type auditOptions struct {
 func newAuditCommand(g *global) *cobra.Command {
 	var o auditOptions
 	c := &cobra.Command{
-		Use: "audit", Short: "Search who did what in the last 90 days",
-		Long: `Search an account's history of management calls, the newest first. What was done with this
-command line, and calls of nobody known, are in that of the account root. With --json the
-records are whole, as CloudTrail has them.`,
+		Use: "audit", Short: "Search the management calls of the last 90 days",
+		Long: `Search an account's audit log of management calls, newest first. Calls made with
+this CLI and calls from unidentified callers are logged in the root account. With
+--json, the command prints complete CloudTrail records.`,
 		Example: `  cairn audit --since 2h --errors
   cairn audit --account acme --user alice --changes
   cairn audit --name DeleteBucket --resource photos --json`,
@@ -38,17 +38,17 @@ records are whole, as CloudTrail has them.`,
 		RunE: func(c *cobra.Command, _ []string) error { return runAudit(c.Context(), g, &o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.account, "account", "", "whose history: a name or 12 digits (default root)")
-	f.StringVar(&o.since, "since", "", "not before this: 90m, 7d, 2026-12-24 (UTC) or 2026-12-24T18:00:00Z")
-	f.StringVar(&o.until, "until", "", "not after this, in the same forms")
-	f.StringVar(&o.user, "user", "", "only calls of this user or session; root for the account's own keys")
-	f.StringVar(&o.accessKey, "access-key", "", "only calls with this access key")
-	f.StringVar(&o.name, "name", "", "only this operation, such as CreateUser")
-	f.StringVar(&o.service, "service", "", "only this service, such as s3, iam or cairn")
-	f.StringVar(&o.resource, "resource", "", "only calls about this: an ARN, or the name or id at its end")
-	f.BoolVar(&o.errors, "errors", false, "only calls that were refused or failed")
-	f.BoolVar(&o.changes, "changes", false, "leave out calls that only read")
-	f.IntVar(&o.limit, "limit", 50, "how many records at most")
+	f.StringVar(&o.account, "account", "", "account name or 12-digit ID (default root)")
+	f.StringVar(&o.since, "since", "", "earliest time: an age (90m, 7d), a UTC date or an RFC 3339 time (default no limit)")
+	f.StringVar(&o.until, "until", "", "latest time, in the same formats (default now)")
+	f.StringVar(&o.user, "user", "", "user or session name; root for the account's own keys (default all)")
+	f.StringVar(&o.accessKey, "access-key", "", "access key that signed the call (default all)")
+	f.StringVar(&o.name, "name", "", "operation, such as CreateUser (default all)")
+	f.StringVar(&o.service, "service", "", "service, such as s3, iam or cairn (default all)")
+	f.StringVar(&o.resource, "resource", "", "resource ARN, or the name or ID at its end (default all)")
+	f.BoolVar(&o.errors, "errors", false, "show only denied and failed calls")
+	f.BoolVar(&o.changes, "changes", false, "omit read-only calls")
+	f.IntVar(&o.limit, "limit", 50, "maximum number of records")
 	return c
 }
 
@@ -66,7 +66,7 @@ func moment(s string, now time.Time) (string, error) {
 			return t.Format(time.RFC3339), nil
 		}
 	}
-	return "", usagef("%q is no time such as 90m, 7d, 2026-12-24 or 2026-12-24T18:00:00Z", s)
+	return "", usagef("%q is not a time; use an age such as 90m or 7d, a date (YYYY-MM-DD) or an RFC 3339 time", s)
 }
 
 func (o *auditOptions) query() (url.Values, error) {
@@ -121,7 +121,7 @@ func runAudit(ctx context.Context, g *global, o *auditOptions) error {
 // renderRecords shows nothing as it is: clients have chosen much of it.
 func renderRecords(out io.Writer, records []audit.Record) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "TIME\tWHO\tFROM\tSERVICE\tCALL\tRESOURCE\tRESULT")
+	fmt.Fprintln(w, "TIME\tCALLER\tFROM\tSERVICE\tCALL\tRESOURCE\tRESULT")
 	for i := range records {
 		r := &records[i]
 		var resources []string

@@ -27,12 +27,12 @@ type backupStore interface {
 type backupFlags struct{ endpoint, keyFile string }
 
 func (f *backupFlags) addEndpoint(c *cobra.Command) {
-	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of the S3 store (default AWS_ENDPOINT_URL, then AWS)")
+	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of the S3 store (default $AWS_ENDPOINT_URL, then AWS)")
 }
 
 func (f *backupFlags) add(c *cobra.Command) {
 	f.addEndpoint(c)
-	c.Flags().StringVar(&f.keyFile, "key-file", "", "file with the cluster's key: cluster_key of any node.json (required)")
+	c.Flags().StringVar(&f.keyFile, "key-file", "", "file with the cluster key: cluster_key in any node.json (required)")
 }
 
 // locate takes s3://BUCKET/FOLDER or a directory.
@@ -57,10 +57,12 @@ func newBackupCommand(g *global) *cobra.Command {
 	var f backupFlags
 	c := &cobra.Command{
 		Use:   "backup {DIR | s3://BUCKET/PREFIX}",
-		Short: "Back up the cluster's metadata while it runs",
-		Long: `Write a snapshot of all metadata into a new folder, and print where it is. The
-data on the disks is not copied. The backup is sealed under the cluster's key and
-useless without it: keep that elsewhere. See docs/operate/backup.md.`,
+		Short: "Back up the metadata of a running cluster",
+		Long: `Write a snapshot of all metadata into a new folder and print its location. The data
+on the disks is not copied.
+
+The backup is encrypted with the cluster key and cannot be restored without it, so
+keep a copy of that key outside the cluster. See docs/operate/backup.md.`,
 		Example: "  cairn backup /mnt/backups\n  cairn backup s3://backups/cairn --endpoint https://s3.example.com",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(c *cobra.Command, args []string) error { return runBackup(c.Context(), g, &f, args[0]) },
@@ -97,7 +99,7 @@ func runBackup(ctx context.Context, g *global, f *backupFlags, url string) error
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(g.err, "a restore needs the cluster's key: check your copy with `cairn backup verify`")
+	fmt.Fprintln(g.err, "a restore needs the cluster key; check your copy of it with `cairn backup verify`")
 	url = to.Where(path.Join(folder, m.ID))
 	return g.result(backedUp{url, m}, url)
 }
@@ -107,13 +109,13 @@ func receiveBackup(r io.Reader, put func(*backup.Object) error) (*backup.Manifes
 		var l admin.BackupLine
 		switch err := lines.Decode(&l); {
 		case err != nil:
-			return nil, &store.Error{Op: "receive backup", Kind: store.KindUnavailable, Err: err, Hint: "take another"}
+			return nil, &store.Error{Op: "receive backup", Kind: store.KindUnavailable, Err: err, Hint: "run the backup again"}
 		case l.Error != nil:
 			return nil, &saidError{text: l.Error.Error, kind: store.ErrKind(l.Error.Kind)}
 		case l.Manifest != nil:
 			return l.Manifest, nil
 		case l.Object == nil || !strings.HasPrefix(path.Clean(l.Object.Name), backup.Prefix):
-			return nil, store.Errorf(store.KindCorrupt, "receive backup", "the answer is not a backup (is it the admin API?)")
+			return nil, store.Errorf(store.KindCorrupt, "receive backup", "the response is not a backup (is it the admin API?)")
 		}
 		if err := put(l.Object); err != nil {
 			return nil, err
@@ -125,7 +127,7 @@ func newBackupVerifyCommand(g *global) *cobra.Command {
 	var f backupFlags
 	c := &cobra.Command{
 		Use:     "verify BACKUP --key-file FILE",
-		Short:   "Check that a backup is whole and that the key opens it",
+		Short:   "Check that a backup is complete and that the key decrypts it",
 		Example: "  cairn backup verify /mnt/backups/meta-20261225-040000-K3QZ7TWA --key-file cluster.key",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -139,7 +141,7 @@ func newBackupVerifyCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.result(backedUp{args[0], &b.Manifest}, fmt.Sprintf("%s of cluster %s is whole", b.ID, b.Cluster))
+			return g.result(backedUp{args[0], &b.Manifest}, fmt.Sprintf("%s of cluster %s is complete and undamaged", b.ID, b.Cluster))
 		},
 	}
 	f.add(c)

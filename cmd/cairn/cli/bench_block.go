@@ -39,30 +39,30 @@ func newBenchBlockCommand(g *global) *cobra.Command {
 	o := blockOptions{}
 	c := &cobra.Command{
 		Use:   "block",
-		Short: "Measure a volume over NBD: CPU of reads and writes, beside the budget",
-		Long: `Read and write a volume of its own over one NBD connection, several rounds with all
-kinds in turn, and print the medians beside the budget. As with "bench objects",
-what counts is the CPU of the servers. The volume is removed at the end.
+		Short: "Benchmark reads and writes of a volume over NBD",
+		Long: `Create a temporary volume, read and write it over one NBD connection, and print the
+median of several rounds next to each target. As in "cairn bench objects", the main
+measure is the servers' CPU time.
 
-With --uri and --pid it measures another NBD server instead, to compare with. It
-writes to that export.`,
+With --uri and --pid, the command benchmarks another NBD server for comparison, and
+overwrites the data in that export.`,
 		Example: "  cairn bench block\n  cairn bench block --uri nbd://127.0.0.1:10810/ --pid 4711",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchBlock(c.Context(), g, o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.uri, "uri", "", "an export of another server; its contents are lost")
-	f.IntVar(&o.pid, "pid", 0, "process of that server, whose CPU is measured")
-	f.IntVar(&o.rounds, "rounds", 5, "rounds; medians are taken over them")
-	f.IntVar(&o.small, "small", 20_000, "requests of 4 KiB a round and kind")
-	f.IntVar(&o.large, "large", 200, "requests of 1 MiB a round and kind")
-	f.IntVar(&o.depth, "depth", 32, "requests of 4 KiB in flight")
+	f.StringVar(&o.uri, "uri", "", "export of another NBD server, which is overwritten (default a temporary volume)")
+	f.IntVar(&o.pid, "pid", 0, "ID of that server's process, to measure its CPU time (required with --uri)")
+	f.IntVar(&o.rounds, "rounds", 5, "number of rounds")
+	f.IntVar(&o.small, "small", 20_000, "4 KiB requests per round and workload")
+	f.IntVar(&o.large, "large", 200, "1 MiB requests per round and workload")
+	f.IntVar(&o.depth, "depth", 32, "4 KiB requests in flight")
 	return c
 }
 
 func runBenchBlock(ctx context.Context, g *global, o blockOptions) (err error) {
 	if o.rounds < 1 || o.small < 1 || o.large < 1 || o.depth < 1 || (o.uri == "") != (o.pid == 0) {
-		return usagef("numbers must be at least 1, and --uri and --pid go together")
+		return usagef("all counts must be at least 1, and --uri and --pid must be used together")
 	}
 	b := &bench{g: g, samples: map[string][]sample{}, o: benchOptions{rounds: o.rounds}}
 	if o.uri == "" {

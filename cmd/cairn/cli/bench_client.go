@@ -44,7 +44,7 @@ func (g *global) benchClient(api *client, endpoint string) (*benchClient, error)
 		endpoint = api.s3
 	}
 	if endpoint == "" {
-		return nil, usagef("the address of S3 is not known: give --endpoint or set AWS_ENDPOINT_URL")
+		return nil, usagef("the S3 endpoint is unknown: use --endpoint or set AWS_ENDPOINT_URL")
 	}
 	key, secret, token := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
 	if key == "" && api.dir != "" {
@@ -55,7 +55,7 @@ func (g *global) benchClient(api *client, endpoint string) (*benchClient, error)
 		key, secret, token = c.AccessKey, c.Secret, ""
 	}
 	if key == "" {
-		return nil, usagef("no keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name the cluster's directory with --admin")
+		return nil, usagef("no access key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or pass the cluster's directory to --admin")
 	}
 	region := os.Getenv("AWS_REGION")
 	if region == "" {

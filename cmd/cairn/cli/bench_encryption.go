@@ -32,16 +32,16 @@ func newBenchEncryptionCommand(g *global) *cobra.Command {
 	o := benchOptions{large: 8, small: 800, clients: 64}
 	c := &cobra.Command{
 		Use:   "encryption",
-		Short: "Measure what SSE-S3 adds to the CPU of PUT and GET",
-		Long: `Store and read the same objects plain and with SSE-S3, in turn, and print the
-servers' CPU for both. The cluster must run with encryption.default none. The bucket
-is removed at the end.`,
+		Short: "Measure the CPU cost of SSE-S3 for PUT and GET",
+		Long: `Write and read the same objects in a temporary bucket, alternately with and without
+SSE-S3, and print the servers' CPU time for both. The cluster must run with
+--encryption-default none.`,
 		Example: "  cairn dev --dir /tmp/b --encryption-default none -- cairn bench encryption",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchEncryption(c.Context(), g, o) },
 	}
-	c.Flags().StringVar(&o.endpoint, "endpoint", "", "address of S3 (default $AWS_ENDPOINT_URL, then the cluster's)")
-	c.Flags().IntVar(&o.rounds, "rounds", 41, "rounds; medians are taken over them")
+	c.Flags().StringVar(&o.endpoint, "endpoint", "", "S3 endpoint (default $AWS_ENDPOINT_URL, then the cluster's)")
+	c.Flags().IntVar(&o.rounds, "rounds", 41, "number of rounds")
 	return c
 }
 
@@ -60,7 +60,7 @@ func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err err
 	// One bucket for both: another might be led by another node, which counts for more than SSE-S3.
 	bucket := "bench-" + strings.ToLower(rand.Text())
 	if err := client.createBucket(ctx, bucket); err != nil {
-		return fmt.Errorf("make bucket %s: %w", bucket, err)
+		return fmt.Errorf("create bucket %s: %w", bucket, err)
 	}
 	defer func() { err = errors.Join(err, client.emptyBucket(context.WithoutCancel(ctx), bucket)) }()
 	if _, err := client.s3.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &bucket}); err == nil {
@@ -122,7 +122,7 @@ func (g *global) showEncryptionCosts(costs []encryptionCost) error {
 		return writeJSON(g.out, costs)
 	}
 	printTable(g.out, func(w *tabwriter.Writer) {
-		fmt.Fprintf(w, "\tPLAIN\tSSE-S3\tUNIT\tCOST\tBUDGET %d %%\n", encryptionBudget)
+		fmt.Fprintf(w, "\tPLAIN\tSSE-S3\tUNIT\tCOST\tTARGET %d %%\n", encryptionBudget)
 		for _, c := range costs {
 			verdict := "OVER"
 			if c.Within {

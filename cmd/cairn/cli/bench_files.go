@@ -26,24 +26,25 @@ func newBenchFilesCommand(g *global) *cobra.Command {
 	o := filesOptions{}
 	c := &cobra.Command{
 		Use:   "files",
-		Short: "Measure a shared filesystem: CPU and rates, beside the budget, a loopback and the disk",
-		Long: `Mount a filesystem of its own and make, look at, rename, write and read files in it,
-several rounds with all kinds in turn, and print the medians beside the budget. What
-counts is the CPU of the servers and of the process that answers for the mount. The
-filesystem is removed at the end.
+		Short: "Benchmark a shared filesystem against a FUSE loopback and the local disk",
+		Long: `Mount a temporary filesystem, then create, stat, rename, write and read files in it.
+Print the median of several rounds next to each target. CPU time includes the
+servers and the mount process.
 
-In the same rounds the same is done on the disk of --dir, by itself and through the
-loopback filesystem of go-fuse, which is what FUSE costs. Neither syncs or copies what
-is created; Cairn has it on disks in two zones. Needs root and /dev/fuse.`,
+Each round also runs on the disk of --dir, both directly and through the go-fuse
+loopback filesystem, which shows the cost of FUSE itself. Those two neither sync nor
+replicate new files, while Cairn commits them to disks in two zones.
+
+Requires root and /dev/fuse.`,
 		Example: "  cairn bench files --dir /var/tmp",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchFiles(c.Context(), g, o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.dir, "dir", ".", "directory for the mounts, on the disk to compare with")
-	f.IntVar(&o.rounds, "rounds", 5, "rounds; medians are taken over them")
-	f.IntVar(&o.small, "small", 480, "files a round and kind")
-	f.IntVar(&o.large, "large", 96, "MiB written and read a round")
+	f.StringVar(&o.dir, "dir", ".", "directory for the mounts, on the disk to compare against")
+	f.IntVar(&o.rounds, "rounds", 5, "number of rounds")
+	f.IntVar(&o.small, "small", 480, "files per round and workload")
+	f.IntVar(&o.large, "large", 96, "MiB written and read per round")
 	f.BoolVar(&o.writeBehind, "write-behind", false, "mount the filesystem with --write-behind")
 	return c
 }
@@ -57,7 +58,7 @@ type place struct {
 
 func runBenchFiles(ctx context.Context, g *global, o filesOptions) error {
 	if o.rounds < 1 || o.small < fileThreads || o.large < 1 {
-		return usagef("rounds and MiB must be at least 1, files at least %d", fileThreads)
+		return usagef("--rounds and --large must be at least 1, and --small at least %d", fileThreads)
 	}
 	return inPlaces(ctx, g, o.dir, o.rounds, o.writeBehind, func(places ...place) error { return fileRounds(ctx, o, places...) })
 }

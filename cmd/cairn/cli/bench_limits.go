@@ -25,9 +25,10 @@ func newBenchLimitsCommand(g *global) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use:   "limits",
-		Short: "Measure what bounds the rest: the hashes of S3 on one core, and an fsync",
-		Long: `Measure MD5 and SHA-256 on one core and the median time of appending 4 KiB to a
-file and syncing it. Needs no cluster. Times are this machine's under its load.`,
+		Short: "Measure this host's hash speed and fsync latency",
+		Long: `Measure the speed of MD5 and SHA-256 on one core, and the median time to append 4
+KiB to a file and sync it. These are upper bounds for the other benchmarks, and
+depend on the host's current load. No cluster is needed.`,
 		Example: "  cairn bench limits --dir /var/lib/cairn",
 		Args:    cobra.NoArgs,
 		RunE:    func(*cobra.Command, []string) error { return runBenchLimits(g, dir) },

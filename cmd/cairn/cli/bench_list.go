@@ -45,10 +45,10 @@ func (c *benchClient) list(ctx context.Context, bucket, after string) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("list behind %s: %s: %.300s", after, resp.Status, page)
+		return fmt.Errorf("list after %s: %s: %.300s", after, resp.Status, page)
 	}
 	if n := bytes.Count(page, []byte("<Key>")); n < 999 {
-		return fmt.Errorf("a page behind %s has %d keys", after, n)
+		return fmt.Errorf("the page after %s has %d keys", after, n)
 	}
 	return nil
 }

@@ -40,10 +40,10 @@ func (g *global) startMount(args ...string) (pid int, end func() error, err erro
 func newBenchLoopbackCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use:   "loopback ORIGINAL DIR",
-		Short: "Mount a directory a second time through FUSE, to compare with",
-		Long: `Mount a directory a second time with the loopback filesystem of go-fuse, until Ctrl-C.
-As in a shared filesystem the kernel remembers neither names nor attributes, so every
-call is answered by the process. Needs root and /dev/fuse.`,
+		Short: "Mount a directory through a FUSE loopback, as a baseline",
+		Long: `Mount ORIGINAL on DIR with the go-fuse loopback filesystem until you press Ctrl-C.
+The kernel caches neither names nor attributes, so every call reaches the FUSE
+process. Requires root and /dev/fuse.`,
 		Example: "  cairn bench loopback /var/tmp /mnt",
 		Args:    cobra.ExactArgs(2),
 		RunE:    func(c *cobra.Command, args []string) error { return runLoopback(c.Context(), g, args[0], args[1]) },
@@ -68,7 +68,7 @@ func runLoopback(ctx context.Context, g *global, original, dir string) error {
 	if g.json {
 		err = json.NewEncoder(g.out).Encode(&mountResult{Event: "mounted", Filesystem: original, Dir: dir, PID: os.Getpid()})
 	} else {
-		_, err = fmt.Fprintf(g.out, "%s is mounted on %s; Ctrl-C ends that\n", original, dir)
+		_, err = fmt.Fprintf(g.out, "%s is mounted on %s; press Ctrl-C to unmount\n", original, dir)
 	}
 	if err != nil {
 		unmount()

@@ -34,27 +34,27 @@ func newBenchObjectsCommand(g *global) *cobra.Command {
 	o := benchOptions{}
 	c := &cobra.Command{
 		Use:   "objects",
-		Short: "Measure S3: CPU, fsyncs and calls for each operation, beside the budget",
-		Long: `Store, read and list objects in a bucket of its own, several rounds with all kinds
-in turn, and print the medians beside the budget. What counts is the CPU of the
-servers (getrusage of every process, through the admin API) and counts of fsyncs
-and calls; times and rates depend on the machine and its load. The CPU of this
-client is not in the figures. The bucket is removed at the end.
+		Short: "Benchmark S3: CPU time, fsyncs and RPCs per operation",
+		Long: `Write, read and list objects in a temporary bucket, and print the median of several
+rounds next to each target. The main measures are the servers' CPU time (getrusage
+of every process, read through the admin API) and the numbers of fsyncs and RPCs.
+Latency and throughput depend on the host and its load. The CPU time of this client
+is not included.
 
-Keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the
-credentials file of the cluster's directory.`,
+The access key comes from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the
+credentials file in the cluster's directory.`,
 		Example: "  cairn bench objects\n  cairn dev --dir /tmp/b -- cairn bench objects --json",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchObjects(c.Context(), g, o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.endpoint, "endpoint", "", "address of S3 (default $AWS_ENDPOINT_URL, then the cluster's)")
-	f.IntVar(&o.rounds, "rounds", 5, "rounds; medians are taken over them")
-	f.IntVar(&o.large, "large", 24, "objects of 8 MiB a round; 0 leaves them out")
-	f.IntVar(&o.small, "small", 4000, "objects of 4 KiB a round; 0 leaves them out")
-	f.IntVar(&o.keys, "keys", 10_000, "keys in the bucket that is listed, at least")
-	f.IntVar(&o.clients, "clients", 64, "clients at once for 4 KiB objects")
-	f.DurationVar(&o.idle, "idle", 5*time.Second, "how long to watch the idle cluster first; 0 leaves that out")
+	f.StringVar(&o.endpoint, "endpoint", "", "S3 endpoint (default $AWS_ENDPOINT_URL, then the cluster's)")
+	f.IntVar(&o.rounds, "rounds", 5, "number of rounds")
+	f.IntVar(&o.large, "large", 24, "8 MiB objects per round; 0 skips them")
+	f.IntVar(&o.small, "small", 4000, "4 KiB objects per round; 0 skips them")
+	f.IntVar(&o.keys, "keys", 10_000, "minimum number of keys in the listed bucket")
+	f.IntVar(&o.clients, "clients", 64, "concurrent clients for 4 KiB objects")
+	f.DurationVar(&o.idle, "idle", 5*time.Second, "time to measure the idle cluster first; 0 skips it")
 	return c
 }
 
@@ -83,7 +83,7 @@ type sample struct {
 
 func runBenchObjects(ctx context.Context, g *global, o benchOptions) (err error) {
 	if o.rounds < 1 || o.large < 0 || o.small < 0 || o.keys < 1000 || o.clients < 1 || o.idle < 0 {
-		return usagef("rounds and clients must be at least 1, keys at least 1000")
+		return usagef("--rounds and --clients must be at least 1, --keys at least 1000, and no value may be negative")
 	}
 	api, err := g.client()
 	if err != nil {
@@ -97,7 +97,7 @@ func runBenchObjects(ctx context.Context, g *global, o benchOptions) (err error)
 	rand.Read(id[:]) // never fails
 	b := &bench{g: g, o: o, usage: api.usage, s3: s3, bucket: "bench-" + hex.EncodeToString(id[:]), samples: map[string][]sample{}}
 	if err := s3.createBucket(ctx, b.bucket); err != nil {
-		return fmt.Errorf("make bucket %s: %w", b.bucket, err)
+		return fmt.Errorf("create bucket %s: %w", b.bucket, err)
 	}
 	defer func() { err = errors.Join(err, s3.emptyBucket(context.WithoutCancel(ctx), b.bucket)) }()
 	if err := b.run(ctx); err != nil {

@@ -177,7 +177,7 @@ func (b *bench) report() error {
 	}
 	fmt.Fprint(b.g.out, "\n\n")
 	printTable(b.g.out, func(w *tabwriter.Writer) {
-		fmt.Fprint(w, "WHAT\tMEASURED\tBUDGET\tRANGE\t")
+		fmt.Fprint(w, "WORKLOAD\tMEASURED\tTARGET\tRANGE\t")
 		for _, o := range b.beside {
 			fmt.Fprintf(w, "%s\t", strings.ToUpper(o.name))
 		}

@@ -26,28 +26,28 @@ func newBenchTreeCommand(g *global) *cobra.Command {
 	o := treeOptions{}
 	c := &cobra.Command{
 		Use:   "tree",
-		Short: "Measure a shared filesystem with very many files, beside a loopback and the disk",
-		Long: `Make a tree of empty files in a filesystem of its own, a thousand to a directory and a tenth
-of them in one, and then do with it what people do: find, ls -l of the large directory, du
-and rm -r. What takes space below a directory is "cairn fs du" in Cairn, which counts
-nothing. Each is done once; the filesystem is removed at the end.
+		Short: "Benchmark find, ls, du and rm on a large directory tree",
+		Long: `Create a tree of empty files in a temporary filesystem: a tenth of them in one
+directory, and the rest 1,000 to a directory. Then time one run each of find, ls -l
+of the large directory, du and rm -r. On Cairn, du is "cairn fs du", which reads
+stored totals instead of walking the tree.
 
-The same is done on the disk of --dir, by itself and through the loopback filesystem of
-go-fuse. CPU is that of the servers and of the process that answers for the mount. Needs
+The same steps run on the disk of --dir, both directly and through the go-fuse
+loopback filesystem. CPU time includes the servers and the mount process. Requires
 root and /dev/fuse.`,
 		Example: "  cairn bench tree --files 1000000 --dir /var/tmp",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runBenchTree(c.Context(), g, o) },
 	}
-	c.Flags().StringVar(&o.dir, "dir", ".", "directory for the mounts, on the disk to compare with")
-	c.Flags().IntVar(&o.files, "files", 100_000, "files in the tree")
+	c.Flags().StringVar(&o.dir, "dir", ".", "directory for the mounts, on the disk to compare against")
+	c.Flags().IntVar(&o.files, "files", 100_000, "number of files")
 	c.Flags().BoolVar(&o.writeBehind, "write-behind", false, "mount the filesystem with --write-behind")
 	return c
 }
 
 func runBenchTree(ctx context.Context, g *global, o treeOptions) error {
 	if o.files < 10*fileThreads {
-		return usagef("there must be at least %d files", 10*fileThreads)
+		return usagef("--files must be at least %d", 10*fileThreads)
 	}
 	return inPlaces(ctx, g, o.dir, 1, o.writeBehind, func(places ...place) error {
 		for _, phase := range []struct {

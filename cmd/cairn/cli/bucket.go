@@ -3,7 +3,7 @@ package cli
 import "github.com/spf13/cobra"
 
 func newBucketCommand(g *global) *cobra.Command {
-	c := group("bucket", "Look after S3 buckets")
+	c := group("bucket", "Manage bucket features that the S3 API does not cover")
 	c.Example = "  cairn bucket usage photos"
 	c.AddCommand(newBucketKeyCommand(g))
 	c.AddCommand(newBucketSignerCommand(g))

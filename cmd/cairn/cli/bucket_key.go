@@ -13,7 +13,7 @@ import (
 const bucketKeysPath = "/v1/bucket-keys"
 
 func newBucketKeyCommand(g *global) *cobra.Command {
-	c := group("key", "Manage the keys that wrap those of objects")
+	c := group("key", "Manage bucket keys, which wrap the data keys of objects")
 	c.Example = "  cairn bucket key rotate photos && cairn bucket key list"
 	c.AddCommand(newBucketKeyListCommand(g), newBucketKeyRotateCommand(g), newBucketKeyRewrapCommand(g), newBucketKeyEraseCommand(g))
 	return c
@@ -21,7 +21,7 @@ func newBucketKeyCommand(g *global) *cobra.Command {
 
 func newBucketKeyListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the keys of buckets", Example: "  cairn bucket key list", Args: cobra.NoArgs,
+		Use: "list", Short: "List bucket keys and the root keys that wrap them", Example: "  cairn bucket key list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return list(g, c, bucketKeysPath, "BUCKET\tVERSION\tSTATE\tROOT KEY", func(k *admin.BucketKey) string {
 				return fmt.Sprintf("%s\t%d\t%s\t%s", k.Bucket, k.Version, bucketKeyState(k), orDash(strings.Join(k.Roots, " ")))
@@ -42,12 +42,13 @@ func bucketKeyState(k *admin.BucketKey) string {
 
 func newBucketKeyRotateCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "rotate BUCKET", Short: "Give a bucket's key a new version",
-		Long: `Give a bucket's key a new version. New objects have it at once, and the keys of the
-others are wrapped under it in the background. No data is written again.`,
+		Use: "rotate BUCKET", Short: "Create a new version of a bucket's key",
+		Long: `Create a new version of a bucket's key. New objects use it immediately, and the data
+keys of existing objects are rewrapped in the background. Object data is not
+rewritten.`,
 		Example: "  cairn bucket key rotate photos", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.changeBucketKey(c, args[0], "rotate", "%s: version %d wraps from now on; `cairn bucket key list` tells when it wraps all\n")
+			return g.changeBucketKey(c, args[0], "rotate", "%s: now using key version %d; `cairn bucket key list` shows when rewrapping is complete\n")
 		},
 	}
 }
@@ -55,22 +56,22 @@ others are wrapped under it in the background. No data is written again.`,
 func newBucketKeyEraseCommand(g *global) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
-		Use: "erase BUCKET --yes", Short: "Destroy a bucket's key, and so all that is encrypted in it",
-		Long: `Destroy all versions of a bucket's key. No encrypted object in it can be read again;
-they stay listed until they are deleted. Later objects get a new key. Objects that
-were stored plain stay readable, and a bucket with Object Lock is refused.
+		Use: "erase BUCKET --yes", Short: "Destroy a bucket's key, and with it every encrypted object",
+		Long: `Destroy all versions of a bucket's key. Every encrypted object in the bucket becomes
+unreadable, but stays listed until you delete it. Unencrypted objects stay readable,
+and new objects get a new key. Buckets with Object Lock are rejected.
 
-Backups and the nodes' logs of metadata hold the old key, wrapped under the root key,
-until they are gone or that root key is: see docs/objects/encryption.md.`,
+Metadata backups and the nodes' Raft logs still contain the old key, wrapped by the
+root key, until they or that root key are destroyed. See docs/objects/encryption.md.`,
 		Example: "  cairn bucket key erase customer-42 --yes", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if !yes {
-				return usagef("every object in %s would be lost for good; add --yes if that is what you want", args[0])
+				return usagef("every encrypted object in %s would be lost permanently; add --yes to confirm", args[0])
 			}
-			return g.changeBucketKey(c, args[0], "erase", "%s: erased; version %d wraps from now on\n")
+			return g.changeBucketKey(c, args[0], "erase", "%s: key erased; now using key version %d\n")
 		},
 	}
-	c.Flags().BoolVar(&yes, "yes", false, "really lose the bucket's objects")
+	c.Flags().BoolVar(&yes, "yes", false, "confirm the loss of the bucket's encrypted objects")
 	return c
 }
 
@@ -93,10 +94,10 @@ func (g *global) changeBucketKey(c *cobra.Command, bucket, action, done string) 
 
 func newBucketKeyRewrapCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "rewrap", Short: "Wrap the keys of all buckets and of KMS under the first root key",
-		Long: `Wrap the keys of all buckets, and those of "cairn key", anew under the first root key
-of the node that is asked. Every node must have that key. Afterwards the other root keys
-can be taken away.`,
+		Use: "rewrap", Short: "Rewrap all bucket keys and KMS keys with the first root key",
+		Long: `Rewrap all bucket keys and KMS keys with the first root key of the node that
+receives the request. Every node must have that key. Afterwards you can remove the
+other root keys.`,
 		Example: "  cairn bucket key rewrap", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			api, err := g.client()
@@ -110,7 +111,7 @@ can be taken away.`,
 			if g.json {
 				return writeJSON(g.out, all)
 			}
-			_, err = fmt.Fprintf(g.out, "buckets whose keys are under the first root key: %d\n", len(all))
+			_, err = fmt.Fprintf(g.out, "bucket keys wrapped by the first root key: %d\n", len(all))
 			return err
 		},
 	}

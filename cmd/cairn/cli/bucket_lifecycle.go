@@ -24,22 +24,23 @@ type lifecycleOptions struct {
 func newBucketLifecycleCommand(g *global) *cobra.Command {
 	o := lifecycleOptions{}
 	c := &cobra.Command{
-		Use: "lifecycle BUCKET", Short: "Show, try out or run the lifecycle rules of a bucket",
-		Long: `Show how far the lifecycle pass of a bucket is, and what the last one did. A pass
-begins at midnight UTC.
+		Use: "lifecycle BUCKET", Short: "Show, preview or run a bucket's lifecycle rules",
+		Long: `Show the progress of a bucket's lifecycle pass and the result of the last one. A
+pass starts every day at midnight UTC. The node that receives the request must serve
+S3.
 
-With --dry-run, list what one pass would do now, or --at another time, to the
-bucket as it is; nothing changes. With --run, begin a pass now and wait for its
-end; it goes on if this command is interrupted.`,
+--dry-run lists what a pass would do to the bucket's current contents, and changes
+nothing. --run starts a pass and waits for it to finish; the pass continues if you
+interrupt the command.`,
 		Example: `  cairn bucket lifecycle logs
   cairn bucket lifecycle logs --dry-run --at 2027-06-01
   cairn bucket lifecycle logs --run`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return runBucketLifecycle(c.Context(), g, o, args[0]) },
 	}
-	c.Flags().BoolVar(&o.run, "run", false, "run a pass now")
+	c.Flags().BoolVar(&o.run, "run", false, "run a pass now and wait; exit with 1 if an action fails")
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "list what a pass would do")
-	c.Flags().StringVar(&o.at, "at", "", "the time of a dry run: 2027-06-01 (midnight UTC) or 2027-06-01T12:00:00Z (default now)")
+	c.Flags().StringVar(&o.at, "at", "", "time that --dry-run simulates: a UTC date or an RFC 3339 time (default now)")
 	return c
 }
 
@@ -72,7 +73,7 @@ func runBucketLifecycle(ctx context.Context, g *global, o lifecycleOptions, buck
 		_, err = io.WriteString(g.out, lifecycleText(s))
 	}
 	if err == nil && o.run && s.Last.Failed > 0 {
-		return fmt.Errorf("%d actions of the pass failed; the next one tries them again", s.Last.Failed)
+		return fmt.Errorf("%d lifecycle actions failed; the next pass retries them", s.Last.Failed)
 	}
 	return err
 }
@@ -80,14 +81,14 @@ func runBucketLifecycle(ctx context.Context, g *global, o lifecycleOptions, buck
 // check returns the time of --at, zero without it.
 func (o lifecycleOptions) check() (at time.Time, err error) {
 	if o.run && o.dryRun || o.at != "" && !o.dryRun {
-		return at, usagef("give --run or --dry-run, and --at only with --dry-run")
+		return at, usagef("--run and --dry-run are mutually exclusive, and --at requires --dry-run")
 	}
 	for _, layout := range []string{time.DateOnly, time.RFC3339} {
 		if at, err = time.Parse(layout, o.at); err == nil || o.at == "" {
 			return at, nil
 		}
 	}
-	return at, usagef("--at %q is neither a date such as 2027-06-01 nor a time such as 2027-06-01T12:00:00Z", o.at)
+	return at, usagef("--at %q is neither a date (YYYY-MM-DD) nor an RFC 3339 time", o.at)
 }
 
 // awaitLifecycle returns the status once the pass that was asked for has ended; at once for 0.
@@ -98,7 +99,7 @@ func awaitLifecycle(ctx context.Context, api *client, path string, asked uint64)
 		case err != nil, asked == 0, s.Last != nil && s.Last.Asked >= asked:
 			return s, err
 		case !s.Active, s.Paused && s.Running.Asked >= asked:
-			return nil, fmt.Errorf("the rules of %s were changed before the pass had ended", s.Bucket)
+			return nil, fmt.Errorf("the rules of %s changed before the pass finished", s.Bucket)
 		}
 		if err := pause(ctx, wait); err != nil {
 			return nil, err
@@ -117,7 +118,7 @@ func lifecycleText(s *lifecycle.Status) string {
 		writePass(w, p)
 	}
 	if s.Paused {
-		fmt.Fprintln(w, "paused      the rules have changed; it goes on when the next pass is due, or with --run")
+		fmt.Fprintln(w, "paused      the rules have changed; the pass resumes when the next pass is due, or with --run")
 	}
 	if p := s.Last; p != nil {
 		fmt.Fprintf(w, "last pass   %s, took %s\n", p.Began.Format(time.RFC3339), p.Ended.Sub(p.Began).Round(time.Millisecond))

@@ -15,10 +15,10 @@ import (
 
 func newBucketReplicationCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "replication BUCKET", Short: "Show how far each destination of a bucket is behind",
-		Long: `Show, for each destination that a bucket is replicated to, what waits for it and for how
-long, how much was completed and has failed, and why. The configuration itself is set
-with ` + "`aws s3api put-bucket-replication`.",
+		Use: "replication BUCKET", Short: "Show a bucket's replication backlog and lag per destination",
+		Long: `Show, for each replication destination of a bucket, the backlog and its age, the
+numbers of completed and failed operations, and the last error. To configure
+replication, use "aws s3api put-bucket-replication".`,
 		Example: "  cairn bucket replication photos\n  cairn bucket replication photos --json", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return runBucketReplication(c.Context(), g, args[0]) },
 	}
@@ -39,7 +39,7 @@ func runBucketReplication(ctx context.Context, g *global, name string) error {
 func renderReplication(s *replication.Status) string {
 	w := &textBuffer{}
 	printTable(w, func(tw *tabwriter.Writer) {
-		fmt.Fprintln(tw, "DESTINATION\tPENDING\tBYTES\tBEHIND\tCOMPLETED\tFAILED\tEXISTING")
+		fmt.Fprintln(tw, "DESTINATION\tPENDING\tBYTES\tLAG\tCOMPLETED\tFAILED\tEXISTING")
 		for _, d := range s.Destinations {
 			fmt.Fprintf(tw, "%s\t%d\t%s\t%s\t%d\t%d\t%s\n", d.ARN, d.PendingOperations, size(uint64(d.PendingBytes)),
 				time.Duration(d.LatencySeconds)*time.Second, d.Completed, d.Failed, cmp.Or(d.Existing, "-"))
@@ -47,10 +47,10 @@ func renderReplication(s *replication.Status) string {
 	})
 	for _, d := range s.Destinations {
 		if d.Trouble != "" {
-			fmt.Fprintf(w, "\n%s is being tried again:\n  %s\n", d.ARN, d.Trouble)
+			fmt.Fprintf(w, "\n%s is being retried:\n  %s\n", d.ARN, d.Trouble)
 		}
 		if d.LastFailure != "" {
-			fmt.Fprintf(w, "\n%s has last refused:\n  %s\n  Once that is mended, a batch job with S3ReplicateObject sends it again.\n", d.ARN, d.LastFailure)
+			fmt.Fprintf(w, "\n%s last rejected an operation with:\n  %s\n  After you fix the cause, resend it with an S3ReplicateObject batch job.\n", d.ARN, d.LastFailure)
 		}
 	}
 	return w.String()

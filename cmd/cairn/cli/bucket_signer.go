@@ -12,7 +12,8 @@ import (
 )
 
 func newBucketSignerCommand(g *global) *cobra.Command {
-	c := group("signer", "Manage the public keys that may sign URLs as CloudFront's are")
+	c := group("signer", "Manage the public keys that verify CloudFront-style signed URLs")
+	c.Example = "  cairn bucket signer add media public.pem"
 	c.AddCommand(newSignerAddCommand(g), newSignerListCommand(g), newSignerRemoveCommand(g))
 	return c
 }
@@ -22,9 +23,10 @@ func signersPath(bucket string) string { return "/v1/bucket-signers/" + url.Path
 func newSignerAddCommand(g *global) *cobra.Command {
 	var prefix string
 	c := &cobra.Command{
-		Use: "add BUCKET PUBLIC-KEY-FILE", Short: "Let a key sign URLs that read a bucket's objects",
-		Long: `Let a key sign URLs that read a bucket's objects, and print the Key-Pair-Id that
-they must name. The file is a public key in PEM: RSA, or ECDSA on P-256.`,
+		Use: "add BUCKET PUBLIC-KEY-FILE", Short: "Accept signed URLs from a key pair for reading a bucket",
+		Long: `Accept URLs signed with a key pair for reading a bucket's objects, and print the
+Key-Pair-Id that the URLs must contain. The file must be a PEM public key, either
+RSA or ECDSA P-256.`,
 		Example: "  cairn bucket signer add media public.pem --prefix videos/", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			key, err := os.ReadFile(args[1])
@@ -32,7 +34,7 @@ they must name. The file is a public key in PEM: RSA, or ECDSA on P-256.`,
 				return err
 			}
 			if bytes.Contains(key, []byte("PRIVATE KEY")) {
-				return usagef("%s has a private key, which should stay with you; `openssl pkey -in %[1]s -pubout` prints the public one", args[1])
+				return usagef("%s contains a private key, which should stay with you; extract the public key with `openssl pkey -in %[1]s -pubout`", args[1])
 			}
 			api, err := g.client()
 			if err != nil {
@@ -45,7 +47,7 @@ they must name. The file is a public key in PEM: RSA, or ECDSA on P-256.`,
 			return g.result(s, s.ID)
 		},
 	}
-	c.Flags().StringVar(&prefix, "prefix", "", "only objects whose keys begin with this")
+	c.Flags().StringVar(&prefix, "prefix", "", "allow only object keys with this prefix (default the whole bucket)")
 	return c
 }
 
@@ -63,7 +65,7 @@ func newSignerListCommand(g *global) *cobra.Command {
 
 func newSignerRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove BUCKET KEY-PAIR-ID", Short: "Remove a signer, which ends all URLs that it has signed",
+		Use: "remove BUCKET KEY-PAIR-ID", Short: "Remove a signer and invalidate all URLs that it signed",
 		Example: "  cairn bucket signer remove media K2JCJMDEHXQW5F", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, signersPath(args[0])+"/"+url.PathEscape(args[1]), "signer "+args[1])

@@ -29,11 +29,11 @@ type bucketUsage struct {
 
 func newBucketUsageCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "usage [BUCKET]", Short: "Show bytes, overhead and safety by storage class",
-		Long: `Show what a bucket holds in each storage class, or all buckets together: versions and
-unfinished uploads, their bytes, the bytes that the minimums of the class make of them,
-what they take on the disks, and what they survive. It reads the metadata of every
-object, so a large bucket takes a while.`,
+		Use: "usage [BUCKET]", Short: "Show size, overhead and fault tolerance by storage class",
+		Long: `Show the usage of one bucket, or of all buckets, by storage class: versions,
+incomplete uploads, their size, their accounted size after the minimums of the
+class, their size on disk, and the failures that they survive. The command reads the
+metadata of every object, so it can take a while.`,
 		Example: "  cairn bucket usage\n  cairn bucket usage photos --json", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return runBucketUsage(c.Context(), g, args) },
 	}
@@ -117,10 +117,10 @@ func renderClass(w *textBuffer, c *usage.Class) {
 		fmt.Fprintf(w, "  %s in the %s class: %s\n", size(uint64(k.Bytes)), k.Placement, k.Label)
 	}
 	if c.Inline > 0 {
-		fmt.Fprintf(w, "  %s with the metadata\n", size(uint64(c.Inline)))
+		fmt.Fprintf(w, "  %s stored inline in the metadata\n", size(uint64(c.Inline)))
 	}
 	if c.Noncurrent.Objects+c.Uploads.Objects > 0 {
-		fmt.Fprintf(w, "  %s are noncurrent, %s in unfinished uploads\n", size(uint64(c.Noncurrent.Bytes)), size(uint64(c.Uploads.Bytes)))
+		fmt.Fprintf(w, "  %s are noncurrent, %s in incomplete uploads\n", size(uint64(c.Noncurrent.Bytes)), size(uint64(c.Uploads.Bytes)))
 	}
 	if c.Young.Bytes > 0 {
 		fmt.Fprintf(w, "  %s are accounted for %.1f more days on average, even if deleted now\n", size(uint64(c.Young.Bytes)), c.Owed/float64(c.Young.Bytes))

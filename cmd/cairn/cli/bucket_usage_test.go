@@ -43,7 +43,7 @@ GLACIER  6        2           0        8 MiB  10 MiB     4 MiB     0.50
 
 GLACIER
   2 MiB in the archive class: RS(3,3)
-  2 MiB are noncurrent, 0 B in unfinished uploads
+  2 MiB are noncurrent, 0 B in incomplete uploads
   2 MiB are accounted for 45.0 more days on average, even if deleted now
   note: a note
 `, out.String())

@@ -23,15 +23,16 @@ func newChaosCommand(g *global) *cobra.Command {
 	var names []string
 	c := &cobra.Command{
 		Use:   "chaos DIR",
-		Short: "Make a test cluster, break it under load, and check that nothing is lost",
-		Long: `Start six nodes in DIR, which must be new or empty, and let faults happen to them,
-their disks, clocks and mounts while S3, NBD and FUSE clients work. Then read
-everything back and check the histories. No other cluster is touched, nor the
-host's network or mounts. What the host cannot do (some of it needs root) is
-named as left out.
+		Short: "Inject faults into a test cluster under load and check for data loss",
+		Long: `Start six nodes in DIR, which must be new or empty. Inject faults into the nodes and
+their disks, clocks and mounts while S3, NBD and FUSE clients run. Then read all
+data back and check the clients' histories.
 
-The exit code is 1 if something was lost or wrong, status hid a fault, the cluster
-did not heal, or orphans were not collected.`,
+The run does not touch other clusters or the host's network and mounts. Faults that
+the host cannot inject (some need root) are skipped and reported.
+
+The exit code is 1 if data was lost or wrong, "cairn status" hid a fault, the
+cluster did not heal, or orphaned shards were not collected.`,
 		Example: "  cairn chaos /var/tmp/chaos\n  cairn chaos /var/tmp/long --duration 1h --seed 7 --nemeses power-loss,cut",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
@@ -39,7 +40,7 @@ did not heal, or orphans were not collected.`,
 				return usageError{err}
 			}
 			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
-				return usagef("--nemeses must name one, --duration must not be below 0, --hold and --heal-timeout must be above 0")
+				return usagef("--nemeses must not be empty, --duration must not be negative, and --hold and --heal-timeout must be above 0")
 			}
 			if o.Binary, err = chaosBinary(o.Binary); err != nil {
 				return err
@@ -51,13 +52,13 @@ did not heal, or orphans were not collected.`,
 		},
 	}
 	f := c.Flags()
-	f.Uint64Var(&o.Seed, "seed", 0, "fixes the faults, their victims and lengths (default by chance)")
-	f.DurationVar(&o.Duration, "duration", 0, "how long new faults begin (default: each nemesis once)")
-	f.StringSliceVar(&names, "nemeses", nemesis.Names(), "kinds of faults")
-	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean length of a fault")
-	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "how long the cluster may take to heal")
+	f.Uint64Var(&o.Seed, "seed", 0, "seed for the faults, their targets and their lengths (default random)")
+	f.DurationVar(&o.Duration, "duration", 0, "how long to keep injecting faults (default each kind once)")
+	f.StringSliceVar(&names, "nemeses", nemesis.Names(), "kinds of fault to inject")
+	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean duration of a fault")
+	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "time allowed for the cluster to heal after a fault")
 	keepOldFlag(f, "heal-timeout", "patience")
-	f.StringVar(&o.Binary, "binary", "", "run the nodes and mounts from this build of cairn (default: this one)")
+	f.StringVar(&o.Binary, "binary", "", "cairn executable for the nodes and mounts (default this one)")
 	return c
 }
 
@@ -86,7 +87,7 @@ func emptyChaosDir(dir string) (string, error) {
 		return "", err
 	}
 	if len(entries) > 0 {
-		return "", &store.Error{Op: "make a test cluster in", Kind: store.KindNotEmpty, Resource: dir, Hint: "name a new or empty directory"}
+		return "", &store.Error{Op: "create a test cluster in", Kind: store.KindNotEmpty, Resource: dir, Hint: "name a new or empty directory"}
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return "", err
@@ -112,7 +113,7 @@ func runChaos(ctx context.Context, g *global, o chaos.Options) error {
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return fmt.Errorf("interrupted, without a verdict; the logs are in %s: %w", o.Dir, ctx.Err())
+		return fmt.Errorf("interrupted before the checks finished; the logs are in %s: %w", o.Dir, ctx.Err())
 	case err != nil: // not wrapped: the exit code of a node or a tool is not ours
 		return fmt.Errorf("chaos with seed %d: %v", o.Seed, err)
 	case !report.Passed:

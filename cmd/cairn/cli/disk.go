@@ -11,6 +11,7 @@ import (
 
 func newDiskCommand(g *global) *cobra.Command {
 	c := group("disk", "Replace disks")
+	c.Example = "  cairn disk replace b1 /mnt/disk2"
 	c.AddCommand(newDiskReplaceCommand(g))
 	return c
 }
@@ -19,20 +20,20 @@ func newDiskReplaceCommand(g *global) *cobra.Command {
 	var force bool
 	c := &cobra.Command{
 		Use:   "replace NODE PATH",
-		Short: "Format an empty directory in place of a missing disk",
-		Long: `Format the empty directory at one of a running node's disk paths, and rebuild the
-shards of the disk that was there. A node never does that by itself, because an
-empty directory may be a disk that is not mounted.
+		Short: "Format an empty directory to replace a missing disk",
+		Long: `Format the empty directory at one of a running node's disk paths, mark out the disk
+that was there, and rebuild its shards. By default a node does not do this on its
+own, because an empty directory may be the mount point of an unmounted disk.
 
-A directory that holds anything is rejected. So is a replacement while data cannot
-be read without the missing disk, unless --force is given.`,
+The command exits with 5 if the directory is not empty. Unless you use --force, it
+also does so if some data is unreadable without the missing disk.`,
 		Example: "  cairn disk replace b1 /mnt/disk2",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			return runDiskReplace(c.Context(), g, admin.ReplaceDisk{Node: args[0], Path: args[1], Force: force})
 		},
 	}
-	c.Flags().BoolVar(&force, "force", false, "replace it even if it may have the last copy of data")
+	c.Flags().BoolVar(&force, "force", false, "replace the disk even if it may hold the last copy of some data")
 	return c
 }
 
@@ -51,9 +52,9 @@ func runDiskReplace(ctx context.Context, g *global, req admin.ReplaceDisk) error
 	if g.json {
 		return writeJSON(g.out, done)
 	}
-	text := fmt.Sprintf("%s on %s is disk %d now", done.Path, done.Node, done.Disk)
+	text := fmt.Sprintf("%s on %s is now disk %d", done.Path, done.Node, done.Disk)
 	if done.Replaces != 0 {
-		text += fmt.Sprintf(", in place of disk %d; `cairn status` shows the rebuild", done.Replaces)
+		text += fmt.Sprintf(", replacing disk %d; `cairn status` shows the rebuild", done.Replaces)
 	}
 	_, err = fmt.Fprintln(g.out, text)
 	return err

@@ -12,10 +12,10 @@ import (
 func newDoctorCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
-		Short: "Check everything, and say what to do",
-		Long: `Run every check: nodes, zones, quorum, replicas, disks, space, redundancy, repairs,
-debts, clocks, versions, and the settings of the machines. What is well is
-listed too. The exit code is 1 if something is wrong.`,
+		Short: "Run all health checks and suggest fixes",
+		Long: `Check nodes, zones, quorum, replicas, disks, space, redundancy, repairs, missing
+shards, clocks, versions and host settings. Checks that pass are listed too. The
+exit code is 1 if any check fails.`,
 		Example: "  cairn doctor\n  cairn doctor --json | jq '.[] | select(.ok | not)'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runDoctor(c.Context(), g) },
@@ -62,6 +62,6 @@ func renderDoctor(checks []health.CheckResult, p paint) string {
 	if wrong == 0 {
 		return b.String() + "\nNothing is wrong.\n"
 	}
-	fmt.Fprintf(&b, "\n%d of %d checks found something wrong.\n", wrong, len(checks))
+	fmt.Fprintf(&b, "\n%d of %d checks failed.\n", wrong, len(checks))
 	return b.String()
 }

@@ -13,22 +13,23 @@ import (
 // durabilityRates are the flags of `cairn durability`, by the name that the admin
 // API has for them.
 var durabilityRates = []struct{ flag, param, help string }{
-	{"afr", "afr", "share of disks that die a year (default 0.02)"},
-	{"bit-rot", "bit_rot", "shards that rot unnoticed, per shard and year (default 0.001)"},
-	{"scrub", "scrub", "interval in which every shard is read, 0 for never"},
-	{"disk-repair", "disk_repair", "mean time from a disk's death until its shards are rebuilt"},
-	{"zone-destroyed", "zone_destroyed", "probability a year that a zone is destroyed (default 0.0001)"},
-	{"zone-repair", "zone_repair", "mean time until a destroyed zone is rebuilt elsewhere"},
+	{"afr", "afr", "annual failure rate of a disk (default 0.02)"},
+	{"bit-rot", "bit_rot", "silent corruptions per shard and year (default 0.001)"},
+	{"scrub", "scrub", "interval in which every shard is verified; 0 means never (default 336h)"},
+	{"disk-repair", "disk_repair", "mean time to rebuild a failed disk (default 6h)"},
+	{"zone-destroyed", "zone_destroyed", "annual probability that a zone is destroyed (default 0.0001)"},
+	{"zone-repair", "zone_repair", "mean time to rebuild a destroyed zone (default 30h)"},
 }
 
 func newDurabilityCommand(g *global) *cobra.Command {
 	rates := map[string]*string{}
 	c := &cobra.Command{
 		Use:   "durability",
-		Short: "Compute how likely stored data is lost",
-		Long: `Compute, by an exact Markov chain, how likely a blob is lost in a year with the
-codes and the topology of this cluster, and say what is not modelled. Rates are
-published averages; give what you measured.`,
+		Short: "Estimate the annual probability of data loss",
+		Long: `Compute the probability of losing a blob within a year, using an exact Markov chain
+over this cluster's erasure codes and topology. The report also lists the risks that
+the model ignores. The default rates are published averages; use the flags to supply
+your own.`,
 		Example: "  cairn durability\n  cairn durability --afr 0.04 --disk-repair 12h",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -31,14 +31,14 @@ var exitTable = []struct {
 	Code    int    `json:"code"`
 	Meaning string `json:"meaning"`
 }{
-	{exitOK, "done"},
-	{exitFailed, "failed, or (doctor, iam analyze) something is wrong"},
-	{exitUsage, "wrong flags, arguments or configuration; nothing was done"},
-	{exitUnavailable, "the cluster cannot be reached, or has no quorum; retry later"},
-	{exitNotFound, "what was named does not exist"},
-	{exitConflict, "it exists already, is in use or has contents; nothing was changed"},
-	{exitDenied, "not allowed"},
-	{exitCommand, "dev -- COMMAND: the command could not be started; else its own status"},
+	{exitOK, "success"},
+	{exitFailed, "the command failed, or a check found a problem"},
+	{exitUsage, "invalid flags, arguments or configuration; nothing was changed"},
+	{exitUnavailable, "the cluster cannot be reached or has no quorum; retry later"},
+	{exitNotFound, "the resource does not exist"},
+	{exitConflict, "the resource already exists, is in use or is not empty; nothing was changed"},
+	{exitDenied, "permission denied"},
+	{exitCommand, "dev -- COMMAND could not start the command (otherwise it exits with the command's status)"},
 	{exitInterrupted, "interrupted"},
 }
 
@@ -90,8 +90,8 @@ func exitCode(err error) int {
 func newExitCodesTopic() *cobra.Command {
 	return &cobra.Command{
 		Use:   "exit-codes",
-		Short: "What the exit codes mean",
-		Long:  "Exit codes of every command:\n\n" + exitCodesText(),
+		Short: "Exit codes and their meanings",
+		Long:  "All commands use these exit codes:\n\n" + exitCodesText(),
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func newFSCommand(g *global) *cobra.Command {
-	c := group("fs", "Make, list, show, snapshot and delete shared filesystems")
+	c := group("fs", "Manage shared filesystems")
 	c.Example = "  cairn fs create home && cairn fs show home"
 	c.AddCommand(newFSCreateCommand(g), newFSListCommand(g), newFSShowCommand(g), newFSSessionsCommand(g), newFSDeleteCommand(g))
 	c.AddCommand(newFSDuCommand(g), newFSLimitCommand(g), newFSUsersCommand(g))
@@ -37,12 +37,12 @@ func (g *global) getFilesystem(ctx context.Context, nameOrID string) (f admin.Fi
 func newFSCreateCommand(g *global) *cobra.Command {
 	var q admin.FilesystemRequest
 	c := &cobra.Command{
-		Use: "create NAME", Short: "Make a shared filesystem",
-		Long: `Make a shared filesystem with an empty root directory that belongs to uid 0. It
-grows with what is in it. If the account has one of that name, nothing changes.
+		Use: "create NAME", Short: "Create a shared filesystem",
+		Long: `Create a shared filesystem with an empty root directory owned by uid 0. It has no
+fixed size. If the account already has a filesystem of that name, nothing changes.
 
-With --encrypted, what files contain is encrypted before it leaves the machines that
-mount it. That cannot be changed later.`,
+With --encrypted, mounts encrypt file contents before sending them to the cluster.
+You cannot change this later.`,
 		Example: "  cairn fs create home\n  cairn fs create web --account alice --encrypted\n  cairn fs create scratch --throughput 100", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -57,20 +57,20 @@ mount it. That cannot be changed later.`,
 			if g.json {
 				return writeJSON(g.out, f)
 			}
-			_, err = fmt.Fprintf(g.out, "%s is there (%s), for %s\n", f.Name, f.ID, f.Account)
+			_, err = fmt.Fprintf(g.out, "filesystem %s (%s) is ready in account %s\n", f.Name, f.ID, f.Account)
 			return err
 		},
 	}
 	addNewFilesystemFlags(c, &q)
-	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit it to so many MiB/s, or by its size: bursting (default elastic: no limit)")
+	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit in MiB/s, bursting (scales with size) or elastic (default elastic: no limit)")
 	return c
 }
 
 // addNewFilesystemFlags adds the flags for what cannot be changed later.
 func addNewFilesystemFlags(c *cobra.Command, q *admin.FilesystemRequest) {
-	accountFlag(c.Flags(), &q.Account, "the account that owns it (default root)")
-	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt it at rest")
-	c.Flags().StringVar(&q.Key, "key", "", "the key's alias or id (default alias/aws/elasticfilesystem)")
+	accountFlag(c.Flags(), &q.Account, "account that owns the filesystem (default root)")
+	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt the filesystem at rest")
+	c.Flags().StringVar(&q.Key, "key", "", "KMS key alias or ID (default alias/aws/elasticfilesystem)")
 }
 
 func newFSListCommand(g *global) *cobra.Command {
@@ -87,10 +87,11 @@ func newFSListCommand(g *global) *cobra.Command {
 func newFSDeleteCommand(g *global) *cobra.Command {
 	force := false
 	c := &cobra.Command{
-		Use: "delete NAME[@SNAPSHOT]", Short: "Delete a shared filesystem with all that is in it, or one of its snapshots",
-		Long: `Delete a shared filesystem with all that is in it, its snapshots too, or one of these.
-Nobody can use it from then on; its name is free and its space given back a while
-later. A filesystem that is mounted, or an S3 bucket, is deleted only with --force.`,
+		Use: "delete NAME[@SNAPSHOT]", Short: "Delete a filesystem with its contents, or one snapshot",
+		Long: `Delete a filesystem with all its files and snapshots, or delete one snapshot. The
+filesystem becomes unusable immediately; its name and space are released a little
+later. Deleting a filesystem that is mounted or exposed as a bucket requires
+--force.`,
 		Example: "  cairn fs delete home@before-upgrade", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if name, snapshot, ok := strings.Cut(args[0], "@"); ok {
@@ -99,6 +100,6 @@ later. A filesystem that is mounted, or an S3 bucket, is deleted only with --for
 			return g.remove(c, fmt.Sprintf("%s?force=%t", fsPath(args[0]), force), args[0])
 		},
 	}
-	c.Flags().BoolVar(&force, "force", false, "delete it though it is in use; its mounts and requests to its buckets fail")
+	c.Flags().BoolVar(&force, "force", false, "delete it even if it is in use; its mounts and buckets then fail")
 	return c
 }

@@ -15,16 +15,16 @@ func newFSExposeCommand(g *global) *cobra.Command {
 	var q admin.ExposeRequest
 	var uid, gid uint32
 	c := &cobra.Command{
-		Use: "expose NAME[:/PATH]", Short: "Make a directory of a shared filesystem an S3 bucket",
-		Long: `Make a directory of a shared filesystem an S3 bucket, to be read and written as files
-and as objects at the same time. The keys of the filesystem's account may use it, and
-root's. In the filesystem everything is done as --uid and --gid, or else as who owns
-the directory.`,
+		Use: "expose NAME[:/PATH]", Short: "Expose a directory as an S3 bucket",
+		Long: `Expose a directory of a shared filesystem as an S3 bucket, so that the same data can
+be read and written as files and as objects. Access keys of the filesystem's account
+and of the root account can use the bucket. S3 requests run as --uid and --gid, or
+by default as the directory's owner.`,
 		Example: "  cairn fs expose home:/photos --bucket photos && aws s3 ls s3://photos\n  cairn fs expose home --bucket home --uid 1000 --gid 1000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if q.Bucket == "" || c.Flags().Changed("uid") != c.Flags().Changed("gid") {
-				return usagef("give --bucket, and --uid and --gid together or not at all (see `%s --help`)", c.CommandPath())
+				return usagef("--bucket is required, and --uid and --gid must be used together (see `%s --help`)", c.CommandPath())
 			}
 			if c.Flags().Changed("uid") {
 				q.UID, q.GID = &uid, &gid
@@ -46,15 +46,15 @@ the directory.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&q.Bucket, "bucket", "", "the bucket's name")
-	c.Flags().Uint32Var(&uid, "uid", 0, "the user who does what S3 clients ask (default the directory's)")
-	c.Flags().Uint32Var(&gid, "gid", 0, "his group")
+	c.Flags().StringVar(&q.Bucket, "bucket", "", "name of the bucket (required)")
+	c.Flags().Uint32Var(&uid, "uid", 0, "user ID that S3 requests run as (default the directory's owner)")
+	c.Flags().Uint32Var(&gid, "gid", 0, "group ID that S3 requests run as (default the directory's group)")
 	return c
 }
 
 func newFSBucketsCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "buckets NAME", Short: "List the directories of a shared filesystem that are S3 buckets",
+		Use: "buckets NAME", Short: "List the directories that are exposed as buckets",
 		Example: "  cairn fs buckets home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return list(g, c, fsPath(args[0])+"/buckets", "BUCKET\tUID\tGID\tDIRECTORY", func(b *admin.FilesystemBucket) string {
@@ -67,15 +67,15 @@ func newFSBucketsCommand(g *global) *cobra.Command {
 func newFSUnexposeCommand(g *global) *cobra.Command {
 	bucket := ""
 	c := &cobra.Command{
-		Use: "unexpose NAME", Short: "End an S3 bucket that is a directory of a shared filesystem; its files stay",
+		Use: "unexpose NAME", Short: "Remove the bucket of an exposed directory, keeping its files",
 		Example: "  cairn fs unexpose home --bucket photos", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if bucket == "" {
-				return usagef("give --bucket (see `%s --help`)", c.CommandPath())
+				return usagef("--bucket is required (see `%s --help`)", c.CommandPath())
 			}
-			return g.remove(c, fsPath(args[0])+"/buckets/"+url.PathEscape(bucket), "the bucket "+bucket+", and none of its files")
+			return g.remove(c, fsPath(args[0])+"/buckets/"+url.PathEscape(bucket), "bucket "+bucket+"; its files were kept")
 		},
 	}
-	c.Flags().StringVar(&bucket, "bucket", "", "the bucket's name")
+	c.Flags().StringVar(&bucket, "bucket", "", "name of the bucket (required)")
 	return c
 }

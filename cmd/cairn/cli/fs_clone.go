@@ -14,15 +14,17 @@ import (
 func newFSCloneCommand(g *global) *cobra.Command {
 	w := &treeWork{global: g}
 	c := &cobra.Command{
-		Use: "clone NAME[@SNAPSHOT]:/SRC /DST", Short: "Copy a file or a tree within a shared filesystem, without copying its data",
-		Long: `Copy a file or a tree within a shared filesystem, as it is now or as a snapshot has it,
-with owners, modes, times and attributes. The two share their data until one is changed.
-/DST is the name of the copy: it is not there yet, and appears when the copy is whole.`,
+		Use: "clone NAME[@SNAPSHOT]:/SRC /DST", Short: "Clone a file or directory tree without copying its data",
+		Long: `Clone a file or directory tree within a shared filesystem, from its current state or
+from a snapshot. Owners, modes, times and extended attributes are preserved. The
+clone shares its data with the source until either is modified.
+
+/DST must not exist. It appears when the clone is complete.`,
 		Example: "  cairn fs clone home:/images/base.img /images/vm1.img\n  cairn fs clone home@before-upgrade:/alice /alice.old", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			source, src, ok := strings.Cut(args[0], ":/")
 			if !ok || !strings.HasPrefix(args[1], "/") {
-				return usagef("write NAME:/SRC /DST, with both paths from the root of the one filesystem")
+				return usagef("write NAME:/SRC /DST, where both are absolute paths in the same filesystem")
 			}
 			name, snapshot, _ := strings.Cut(source, "@")
 			return w.clone(c.Context(), name, snapshot, "/"+src, args[1])

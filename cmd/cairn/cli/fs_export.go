@@ -17,14 +17,14 @@ func newFSExportCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	w, unsealed := &treeWork{global: g}, false
 	c := &cobra.Command{
-		Use: "export NAME[@SNAPSHOT] s3://BUCKET/PREFIX", Short: "Back up a shared filesystem to any S3 store",
-		Long: `Back up a shared filesystem to any S3 store, as it is now or as a snapshot has it.
-Every backup is a full one; "cairn fs import" restores it, in any cluster. Credentials
-of the store are those of AWS's tools: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
-AWS_PROFILE, ~/.aws.
+		Use: "export NAME[@SNAPSHOT] s3://BUCKET/PREFIX", Short: "Back up a filesystem to any S3 store",
+		Long: `Back up the current state or a snapshot of a shared filesystem to any S3 store.
+Every backup is a full backup, which "cairn fs import" can restore in any cluster.
+Credentials for the store come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+AWS_PROFILE or ~/.aws, as for the AWS CLI.
 
-With --key-file the store gets sealed data and names only. Make a key with
-"openssl rand -hex 32 > FILE": without it nobody can read the backup.`,
+With --key-file, data and file names are encrypted before upload. Generate a key
+with "openssl rand -hex 32 > FILE". The backup cannot be read without it.`,
 		Example: "  cairn fs export home s3://backups/home --key-file backup.key", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			name, snapshot, _ := strings.Cut(args[0], "@")
@@ -33,21 +33,21 @@ With --key-file the store gets sealed data and names only. Make a key with
 				return err
 			}
 			if id != "" {
-				return usagef("a backup gets an id of its own: leave %s out", id)
+				return usagef("backup IDs are assigned automatically: remove %s from the URL", id)
 			}
 			from, err := g.getFilesystem(c.Context(), name)
 			if err != nil {
 				return err
 			}
 			if from.Key != "" && f.key == nil && !unsealed {
-				return usagef("%s is encrypted: seal its data with --key-file, or let the store have it as plain text with --plain", name)
+				return usagef("%s is encrypted: encrypt the export with --key-file, or allow plaintext with --plain", name)
 			}
 			return w.exportTree(c.Context(), &from, snapshot, archive)
 		},
 	}
 	f.add(c)
 	w.add(c)
-	c.Flags().BoolVar(&unsealed, "plain", false, "send the data of an encrypted filesystem as plain text")
+	c.Flags().BoolVar(&unsealed, "plain", false, "allow exporting an encrypted filesystem as plaintext")
 	return c
 }
 
@@ -74,10 +74,13 @@ func newFSImportCommand(g *global) *cobra.Command {
 	var q admin.FilesystemRequest
 	w := &treeWork{global: g}
 	c := &cobra.Command{
-		Use: "import s3://BUCKET/PREFIX[/BACKUP] NAME", Short: "Restore a backup in an S3 store as a new shared filesystem",
-		Long: `Restore a backup in an S3 store as a new shared filesystem: the one that is named, or
-the newest. What was encrypted at rest is so again. Until all is there, the root
-directory has a file IMPORT-INCOMPLETE-…, and only root can enter it.`,
+		Use: "import s3://BUCKET/PREFIX[/BACKUP] NAME", Short: "Restore a backup from an S3 store as a new filesystem",
+		Long: `Restore a backup from an S3 store as a new shared filesystem. Without BACKUP, the
+newest one is restored. If the original was encrypted at rest, so is the new
+filesystem.
+
+Until the import finishes, the root directory contains a file named
+IMPORT-INCOMPLETE-… and only root can enter it.`,
 		Example: "  cairn fs import s3://backups/home home-restored --key-file backup.key", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			archive, b, err := f.findBackup(c.Context(), args[0])
@@ -100,7 +103,7 @@ func (w *treeWork) importTree(ctx context.Context, from *backup.Archive, b *back
 	}
 	f, err := w.getFilesystem(ctx, q.Name)
 	if err == nil {
-		err = &store.Error{Op: "make filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "a backup becomes a new one; choose another name"}
+		err = &store.Error{Op: "create filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "an import creates a new filesystem; choose another name"}
 	}
 	if !store.Is(err, store.KindNotFound) {
 		return err

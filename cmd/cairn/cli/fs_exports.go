@@ -35,7 +35,7 @@ func (f *archiveFlags) findBackup(ctx context.Context, url string) (*backup.Arch
 func newFSExportsCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	w := &treeWork{global: g}
-	c := group("exports", "List, verify and delete the backups in an S3 store")
+	c := group("exports", "Manage filesystem backups in an S3 store")
 	c.Example = "  cairn fs exports list s3://backups/home"
 	add := func(use, short, example string, run func(context.Context, *archiveFlags, string) error) {
 		sub := &cobra.Command{
@@ -46,8 +46,8 @@ func newFSExportsCommand(g *global) *cobra.Command {
 		c.AddCommand(sub)
 	}
 	add("list s3://BUCKET/PREFIX", "List the backups in an S3 store", "list s3://backups/home --key-file backup.key", w.listBackups)
-	add("verify s3://BUCKET/PREFIX[/BACKUP]", "Read all of a backup in an S3 store and check it", "verify s3://backups/home", w.verifyBackup)
-	add("delete s3://BUCKET/PREFIX/BACKUP", "Delete a backup in an S3 store", "delete s3://backups/home/backup-20261224T030000.000Z-k3xq7mw2ab", w.deleteBackup)
+	add("verify s3://BUCKET/PREFIX[/BACKUP]", "Read a whole backup and check it; exit with 1 if it is damaged", "verify s3://backups/home", w.verifyBackup)
+	add("delete s3://BUCKET/PREFIX/BACKUP", "Delete a complete or incomplete backup", "delete s3://backups/home/backup-20261224T030000.000Z-k3xq7mw2ab", w.deleteBackup)
 	return c
 }
 

@@ -12,19 +12,22 @@ func newFSModifyCommand(g *global) *cobra.Command {
 	var q admin.FilesystemChange
 	days, policy := 0, ""
 	c := &cobra.Command{
-		Use: "modify NAME", Short: "Set the trash, the throughput, the lifecycle and the backup policy of a shared filesystem",
-		Long: `Set for how long removed files of a shared filesystem can be restored, in days; 0 is not
-at all. They take space until then. It holds for what was removed before, too.
+		Use: "modify NAME", Short: "Change a filesystem's trash, throughput, lifecycle or daily snapshots",
+		Long: `Change the settings of a shared filesystem.
 
-The throughput of all mounts together is elastic, which is as much as there is; a number
-of MiB/s; or bursting: 50 MiB/s for each TiB of data, and more for a while. What they
-read counts a third. It holds at once.
+--trash sets how many days deleted files stay restorable. They use space until then.
+The setting also applies to files that are already in the trash.
 
-The lifecycle says after how many days without use files move to tiers that take less
-space, and whether they move back when they are used; see docs/files/mount.md.
+--throughput limits all mounts together and takes effect immediately. It is a number
+of MiB/s, elastic (no limit), or bursting (50 MiB/s per TiB stored, and more while
+credits last). Reads count as one third of their size.
 
-With --backup on, a snapshot is taken every day and kept for 35. These are in the cluster
-and go with the filesystem; "cairn fs export" makes a backup that outlives both.`,
+--lifecycle sets after how many days without access files move to tiers that use
+less space, and whether they move back on access.
+
+--backup on takes a snapshot every day and keeps it for 35 days. These snapshots are
+stored in the cluster and deleted with the filesystem. For an independent copy, use
+"cairn fs export".`,
 		Example: "  cairn fs modify home --trash 7\n  cairn fs modify home --throughput 100\n  cairn fs modify home --lifecycle ia=30,archive=90,back\n  cairn fs modify home --backup on", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("trash") {
@@ -33,12 +36,12 @@ and go with the filesystem; "cairn fs export" makes a backup that outlives both.
 			if c.Flags().Changed("backup") {
 				on := policy == "on"
 				if !on && policy != "off" {
-					return usagef("--backup is on or off, not %q", policy)
+					return usagef("--backup must be on or off, not %q", policy)
 				}
 				q.Backup = &on
 			}
 			if q == (admin.FilesystemChange{}) {
-				return usagef("say what to change (see `%s --help`)", c.CommandPath())
+				return usagef("no change was specified (see `%s --help`)", c.CommandPath())
 			}
 			api, err := g.client()
 			if err != nil {
@@ -52,7 +55,7 @@ and go with the filesystem; "cairn fs export" makes a backup that outlives both.
 				return writeJSON(g.out, ok)
 			}
 			if q.TrashDays != nil {
-				fmt.Fprintf(g.out, "what is removed from %s can be restored for %d days\n", args[0], days)
+				fmt.Fprintf(g.out, "files deleted from %s can be restored for %d days\n", args[0], days)
 			}
 			if q.Throughput != "" {
 				fmt.Fprintf(g.out, "set the throughput of %s\n", args[0])
@@ -66,9 +69,9 @@ and go with the filesystem; "cairn fs export" makes a backup that outlives both.
 			return nil
 		},
 	}
-	c.Flags().IntVar(&days, "trash", 0, "days in the trash")
-	c.Flags().StringVar(&q.Throughput, "throughput", "", "MiB/s, bursting or elastic")
-	c.Flags().StringVar(&q.Lifecycle, "lifecycle", "", "none, or some of ia=DAYS,archive=DAYS,back")
-	c.Flags().StringVar(&policy, "backup", "", "on or off: a snapshot every day, kept for 35")
+	c.Flags().IntVar(&days, "trash", 0, "days to keep deleted files; 0 disables the trash (default unchanged)")
+	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit in MiB/s, bursting or elastic (default unchanged)")
+	c.Flags().StringVar(&q.Lifecycle, "lifecycle", "", "tiering rules: none, or any of ia=DAYS,archive=DAYS,back (default unchanged)")
+	c.Flags().StringVar(&policy, "backup", "", "daily snapshots, kept for 35 days: on or off (default unchanged)")
 	return c
 }

@@ -13,15 +13,15 @@ func newFSReplicateCommand(g *global) *cobra.Command {
 	var q admin.FilesystemReplicationRequest
 	end := false
 	c := &cobra.Command{
-		Use: "replicate NAME", Short: "Copy a shared filesystem to another one all the time, or end that",
-		Long: `Copy a shared filesystem to a new one all the time. Everybody sees the replica as the
-original was a minute or two ago, at one moment, and nobody can change it. When the
-replication is ended, the replica is a filesystem like any other. See how it fares
-with "cairn fs show".`,
+		Use: "replicate NAME", Short: "Start or stop continuous replication to another filesystem",
+		Long: `Continuously replicate a shared filesystem to a new one. The replica is read-only
+and shows a consistent point-in-time state of the source, usually a minute or two
+old. After --end, the replica is an ordinary writable filesystem. "cairn fs show"
+reports the progress.`,
 		Example: "  cairn fs replicate home --to home-copy\n  cairn fs replicate home --end", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if end == (q.To != "") {
-				return usagef("say where to, with --to, or --end (see `%s --help`)", c.CommandPath())
+				return usagef("use either --to or --end (see `%s --help`)", c.CommandPath())
 			}
 			path := fsPath(args[0]) + "/replication"
 			if end {
@@ -38,12 +38,12 @@ with "cairn fs show".`,
 			if g.json {
 				return writeJSON(g.out, r)
 			}
-			_, err = fmt.Fprintf(g.out, "%s is being copied to %s\n", r.From, r.To)
+			_, err = fmt.Fprintf(g.out, "replicating %s to %s\n", r.From, r.To)
 			return err
 		},
 	}
-	c.Flags().StringVar(&q.To, "to", "", "the replica: a filesystem that is made now, or was not used yet")
-	c.Flags().BoolVar(&end, "end", false, "make the replica a filesystem of its own; NAME is either of the two")
+	c.Flags().StringVar(&q.To, "to", "", "name of the replica, a new or unused filesystem (required unless --end)")
+	c.Flags().BoolVar(&end, "end", false, "stop replicating and make the replica writable; NAME is either filesystem")
 	return c
 }
 
@@ -54,18 +54,18 @@ func replicationRows(name string, r *admin.FilesystemReplication) [][2]string {
 		what, other = "replica of", r.From
 	}
 	if other == "" {
-		other = "a filesystem that is gone"
+		other = "a deleted filesystem"
 	}
-	shown := "copied for the first time"
+	shown := "initial copy in progress"
 	if r.RecoveryPoint != nil {
 		shown = "as of " + r.RecoveryPoint.Format(time.RFC3339)
 	}
 	rows := [][2]string{{what, other + ", " + shown}}
 	switch {
 	case r.Ending:
-		rows = append(rows, [2]string{"replication", "is being ended"})
+		rows = append(rows, [2]string{"replication", "stopping"})
 	case r.Waits != "":
-		rows = append(rows, [2]string{"replication", plain("waits: " + r.Waits)})
+		rows = append(rows, [2]string{"replication", plain("waiting: " + r.Waits)})
 	}
 	if left := "about " + size(r.LeftBytes); r.LeftChanges > 0 {
 		rows = append(rows, [2]string{"left to copy", fmt.Sprintf("%s in %d changes", left, r.LeftChanges)})

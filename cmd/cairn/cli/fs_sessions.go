@@ -11,14 +11,16 @@ import (
 
 func newFSSessionsCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "sessions NAME", Short: "List the mounts of a shared filesystem, and how they do",
-		Long: `List the mounts of a shared filesystem: how many files each has open, has locked and
-waits to lock; what it has in memory of files that were read, and of what was written and is
-not committed; and how many requests of programs it has not answered for more than 10
-seconds. A mount that is not heard of for 20 seconds loses its locks to who wants them.`,
+		Use: "sessions NAME", Short: "List a filesystem's mounts and their state",
+		Long: `List the mounts of a shared filesystem. For each, show the files that it has open,
+has locked and is waiting to lock, its cached and uncommitted bytes, and the
+requests that have been stalled for more than 10 seconds.
+
+A mount that has been silent for 20 seconds loses its locks to any mount that
+requests them.`,
 		Example: "  cairn fs sessions home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return list(g, c, fsPath(args[0])+"/sessions", "HOST\tVERSION\tSINCE\tHEARD\tOPEN\tLOCKED\tWAITING\tREAD\tUNWRITTEN\tSTALLED", func(s *admin.FilesystemSession) string {
+			return list(g, c, fsPath(args[0])+"/sessions", "HOST\tVERSION\tSINCE\tLAST SEEN\tOPEN\tLOCKED\tWAITING\tCACHED\tUNCOMMITTED\tSTALLED", func(s *admin.FilesystemSession) string {
 				stalled := "0"
 				if s.Stalled > 0 {
 					stalled = fmt.Sprintf("%d for up to %v", s.Stalled, time.Duration(s.Longest)*time.Second)

@@ -14,7 +14,7 @@ import (
 
 func newFSShowCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "show NAME", Short: "Show a shared filesystem, by its name or id", Example: "  cairn fs show home", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Short: "Show a filesystem's details", Example: "  cairn fs show home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
 			if err != nil {
@@ -69,9 +69,9 @@ func throughputText(t *admin.FilesystemThroughput) string {
 	if t.Rate == 0 {
 		return t.Mode
 	}
-	s := fmt.Sprintf("%s, %s/s at present", t.Mode, size(t.Rate))
+	s := fmt.Sprintf("%s, currently %s/s", t.Mode, size(t.Rate))
 	if t.Credits > 0 {
-		s += fmt.Sprintf(", with credits of %s for %v of that", size(t.Credits), time.Duration(t.Lasts)*time.Second)
+		s += fmt.Sprintf(", with credits of %s (%v at that rate)", size(t.Credits), time.Duration(t.Lasts)*time.Second)
 	}
 	return s
 }
@@ -79,10 +79,10 @@ func throughputText(t *admin.FilesystemThroughput) string {
 func backupText(b *admin.FilesystemBackup) string {
 	s := "off"
 	if b.Enabled {
-		s = fmt.Sprintf("a snapshot every day, kept for %d", b.Days)
+		s = fmt.Sprintf("daily snapshots, kept for %d days", b.Days)
 	}
 	if b.Points > 0 {
-		s += fmt.Sprintf("; %d there, the newest of %s", b.Points, b.Newest.Format(time.RFC3339))
+		s += fmt.Sprintf("; %d stored, the newest from %s", b.Points, b.Newest.Format(time.RFC3339))
 	}
 	return s
 }
@@ -90,16 +90,16 @@ func backupText(b *admin.FilesystemBackup) string {
 func rulesText(l *admin.FilesystemLifecycle) string {
 	var all []string
 	if l.IADays > 0 {
-		all = append(all, fmt.Sprintf("to IA after %d days without use", l.IADays))
+		all = append(all, fmt.Sprintf("to IA after %d days without access", l.IADays))
 	}
 	if l.ArchiveDays > 0 {
-		all = append(all, fmt.Sprintf("to the archive after %d days without use", l.ArchiveDays))
+		all = append(all, fmt.Sprintf("to the archive after %d days without access", l.ArchiveDays))
 	}
 	if l.Back {
-		all = append(all, "back when used")
+		all = append(all, "back on access")
 	}
 	if len(all) == 0 {
-		return "files stay where they are"
+		return "none"
 	}
 	return strings.Join(all, ", ")
 }
@@ -110,7 +110,7 @@ func tiersText(l *admin.FilesystemLifecycle) string {
 	}
 	s := fmt.Sprintf("%s in IA, %s in the archive, as of %s", size(l.IA), size(l.Archive), l.Counted.Format(time.RFC3339))
 	if l.Trouble != "" {
-		s += "; not all could be moved: " + l.Trouble
+		s += "; some files could not be moved: " + l.Trouble
 	}
 	return s
 }

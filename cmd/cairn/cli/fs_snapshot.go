@@ -13,11 +13,11 @@ import (
 func newFSSnapshotCommand(g *global) *cobra.Command {
 	var q admin.FilesystemSnapshotRequest
 	c := &cobra.Command{
-		Use: "snapshot NAME", Short: "Take a snapshot of a shared filesystem while it is used",
-		Long: `Take a snapshot of a shared filesystem while it is used. That takes a moment, however
-much is in it. Every mount has it, read-only, in .snapshots of its root directory,
-which listings leave out. What programs have written and neither closed nor synced may
-be missing.`,
+		Use: "snapshot NAME", Short: "Take a snapshot of a filesystem and print its name",
+		Long: `Take a snapshot of a shared filesystem while it is in use. The time that this takes
+does not depend on the filesystem's size. Every mount shows the snapshot read-only
+under .snapshots, a hidden directory in its root. Writes to files that have been
+neither closed nor synced may be missing from it.`,
 		Example: "  cairn fs snapshot home --name before-upgrade\n  cp -a /srv/home/.snapshots/before-upgrade/alice /srv/home/alice.old", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -35,13 +35,13 @@ be missing.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&q.Name, "name", "", "what it is called (default the time, in UTC)")
+	c.Flags().StringVar(&q.Name, "name", "", "name of the snapshot (default the current UTC time)")
 	return c
 }
 
 func newFSSnapshotsCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "snapshots NAME", Short: "List the snapshots of a shared filesystem", Example: "  cairn fs snapshots home", Args: cobra.ExactArgs(1),
+		Use: "snapshots NAME", Short: "List a filesystem's snapshots", Example: "  cairn fs snapshots home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return list(g, c, fsPath(args[0])+"/snapshots", "SNAPSHOT\tTAKEN\tDATA\tINODES", func(s *admin.FilesystemSnapshot) string {
 				return fmt.Sprintf("%s\t%s\t%s\t%d", plain(s.Name), s.Created.Format(time.RFC3339), size(s.Bytes), s.Inodes)

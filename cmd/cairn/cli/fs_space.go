@@ -12,10 +12,11 @@ import (
 
 func newFSDuCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "du NAME[:/PATH]", Short: "Tell how much is in a shared filesystem, or below a path of it",
-		Long: `Tell how much is in a shared filesystem, or below a path of it, at once: directories
-know what is below them. Holes do not count. A file with several names counts where
-it was made, or last moved by its name there.`,
+		Use: "du NAME[:/PATH]", Short: "Show the space used by a filesystem or directory",
+		Long: `Show the space used by a shared filesystem or by a directory in it. The result is
+immediate, because each directory stores the totals of its tree. Holes are not
+counted. A file with several hard links is counted in the directory where it was
+created, or to which that link was last moved.`,
 		Example: "  cairn fs du home:/alice/photos", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -45,7 +46,7 @@ func count(n uint64) string { return fmt.Sprint(n) }
 // limited tells a limit, which may be none.
 func limited(n uint64, tell func(uint64) string) string {
 	if n == 0 {
-		return "any"
+		return "none"
 	}
 	return tell(n)
 }
@@ -55,11 +56,11 @@ func newFSLimitCommand(g *global) *cobra.Command {
 	var inodes uint64
 	var uid uint32
 	c := &cobra.Command{
-		Use: "limit NAME[:/PATH]", Short: "Limit a shared filesystem, a directory in it, or what a user has there",
-		Long: `Limit how much there may be in a shared filesystem, below a directory of it, or of one
-user's files, whoever mounts it. What is there stays. Who wants more is told "Disk quota
-exceeded", or "No space left on device" by the limit of the filesystem. Of --data and
---inodes, the one that is left out does not change.`,
+		Use: "limit NAME[:/PATH]", Short: "Set the quota of a filesystem, directory or user",
+		Long: `Set a quota on a shared filesystem, on a directory tree in it, or on one user's
+files. The quota applies to all mounts, and existing data is kept. A write beyond a
+directory or user quota fails with "Disk quota exceeded"; beyond the filesystem's
+quota it fails with "No space left on device".`,
 		Example: "  cairn fs limit home:/alice --data 100GiB\n  cairn fs limit home --uid 1000 --inodes 1000000\n  cairn fs limit home --data 0",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -83,7 +84,7 @@ exceeded", or "No space left on device" by the limit of the filesystem. Of --dat
 				q.MaxBytes = &most
 			}
 			if q.MaxBytes == nil && q.MaxInodes == nil {
-				return usagef("say what to limit, --data or --inodes (see `%s --help`)", c.CommandPath())
+				return usagef("--data or --inodes is required (see `%s --help`)", c.CommandPath())
 			}
 			api, err := g.client()
 			if err != nil {
@@ -96,19 +97,19 @@ exceeded", or "No space left on device" by the limit of the filesystem. Of --dat
 			if g.json {
 				return writeJSON(g.out, ok)
 			}
-			_, err = fmt.Fprintln(g.out, "limited "+args[0])
+			_, err = fmt.Fprintln(g.out, "set the quota of "+args[0])
 			return err
 		},
 	}
-	c.Flags().StringVar(&data, "data", "", "how much data there may be, as in 10GiB or 2TiB; 0: any")
-	c.Flags().Uint64Var(&inodes, "inodes", 0, "how many files and directories there may be; 0: any")
-	c.Flags().Uint32Var(&uid, "uid", 0, "limit what this user's files take in the whole filesystem")
+	c.Flags().StringVar(&data, "data", "", "maximum size, such as 10GiB; 0 means no limit (default unchanged)")
+	c.Flags().Uint64Var(&inodes, "inodes", 0, "maximum files and directories; 0 means no limit (default unchanged)")
+	c.Flags().Uint32Var(&uid, "uid", 0, "limit this user's files in the whole filesystem (default limit the path)")
 	return c
 }
 
 func newFSUsersCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "users NAME", Short: "List who has files in a shared filesystem, and how much",
+		Use: "users NAME", Short: "List usage and quotas by user",
 		Example: "  cairn fs users home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return list(g, c, fsPath(args[0])+"/users", "UID\tDATA\tLIMIT\tINODES\tLIMIT", func(u *admin.UserSpace) string {

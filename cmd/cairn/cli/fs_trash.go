@@ -13,7 +13,7 @@ import (
 func newFSTrashCommand(g *global) *cobra.Command {
 	empty := false
 	c := &cobra.Command{
-		Use: "trash NAME", Short: "List the removed files of a shared filesystem that can be restored",
+		Use: "trash NAME", Short: "List deleted files that can be restored",
 		Example: "  cairn fs trash home\n  cairn fs trash home --empty", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			path := fsPath(args[0]) + "/trash"
@@ -25,16 +25,17 @@ func newFSTrashCommand(g *global) *cobra.Command {
 			})
 		},
 	}
-	c.Flags().BoolVar(&empty, "empty", false, "give its space back; nothing in it can be restored then")
+	c.Flags().BoolVar(&empty, "empty", false, "empty the trash permanently and release its space")
 	return c
 }
 
 func newFSRestoreCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "restore NAME PATH", Short: "Put back what was removed from a shared filesystem",
-		Long: `Put back what was last removed at a path, with the directories above it. With a
-directory comes all that was removed from it, of each name the newest. A name that
-is taken is not replaced.`,
+		Use: "restore NAME PATH", Short: "Restore a deleted file or directory from the trash",
+		Long: `Restore the file or directory that was most recently deleted at PATH, together with
+any missing parent directories. A directory is restored with everything that was
+deleted from it, using the newest version of each name. Existing files are never
+replaced.`,
 		Example: "  cairn fs restore home /alice/photos", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()

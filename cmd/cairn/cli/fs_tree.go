@@ -33,7 +33,7 @@ type treeWork struct {
 }
 
 func (w *treeWork) add(c *cobra.Command) {
-	c.Flags().StringVar(&w.profile, "cluster-profile", "", "whose access key in ~/.aws/credentials opens the filesystem (default the key in the cluster's directory, then as for a mount)")
+	c.Flags().StringVar(&w.profile, "cluster-profile", "", "AWS profile that opens the filesystem (default the key in the cluster's directory, then as for mount)")
 }
 
 // connect finds the cluster and an access key of it. Unlike with a mount, the cluster's directory
@@ -64,7 +64,7 @@ func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mo
 	m.terms.Caching.WriteBehind = true // imports and clones sync before they report success
 	m.cluster, err = remote.Open(signIn, remote.ClientConfig{Nodes: f.Addresses, CA: ca, Region: f.Region, Key: w.key, Filesystem: f.Name})
 	if store.Is(err, store.KindDenied) {
-		err = fmt.Errorf("%w; --cluster-profile chooses the access key", err)
+		err = fmt.Errorf("%w; use --cluster-profile to choose the access key", err)
 	}
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mo
 	}
 	defer func() { _ = m.close() }() // do has met any loss
 	if m.cluster.Grant().Squash {    // the attributes that only root sees would be left out unnoticed
-		return &store.Error{Op: "open filesystem", Kind: store.KindDenied, Resource: f.Name, Hint: "its policy must allow this access key ClientRootAccess"}
+		return &store.Error{Op: "open filesystem", Kind: store.KindDenied, Resource: f.Name, Hint: "the filesystem's policy must grant ClientRootAccess to this access key"}
 	}
 	return do(m.fs)
 }
@@ -104,7 +104,7 @@ func (w *treeWork) atSnapshot(ctx context.Context, f *admin.Filesystem, name, pu
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTime)
 		defer cancel()
 		if err := w.api.delete(ctx, fsSnapshotPath(f.ID, name), &admin.OK{}); err != nil {
-			fmt.Fprintf(w.err, "a snapshot may be left: %v; `cairn fs delete %s@%s` deletes it\n", err, f.Name, name)
+			fmt.Fprintf(w.err, "a temporary snapshot may remain: %v; `cairn fs delete %s@%s` deletes it\n", err, f.Name, name)
 		}
 	}()
 	return do(&s)

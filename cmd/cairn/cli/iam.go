@@ -3,7 +3,8 @@ package cli
 import "github.com/spf13/cobra"
 
 func newIAMCommand(g *global) *cobra.Command {
-	c := group("iam", "Manage the credentials of accounts, and find out who may what")
+	c := group("iam", "Manage root credentials and analyze access")
+	c.Example = "  cairn iam key add alice\n  cairn iam analyze"
 	user := newAccountCommand(g)
 	user.Use, user.Hidden = "user", true // its name before accounts had users, which scripts have
 	key := group("key", "Manage access keys")

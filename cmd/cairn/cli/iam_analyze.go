@@ -16,11 +16,13 @@ import (
 func newAnalyzeCommand(g *global) *cobra.Command {
 	var account string
 	c := &cobra.Command{
-		Use: "analyze [ARN]", Short: "Show who outside an account can reach its resources",
-		Long: `Show who outside their accounts can reach buckets, snapshots of volumes,
-filesystems, keys and roles, and by which statement, ACL, share or grant.
+		Use: "analyze [ARN]", Short: "Find resources that are accessible from outside their account",
+		Long: `List the buckets, volume snapshots, filesystems, KMS keys and roles that can be
+accessed from outside their account, with the policy statement, ACL, share or grant
+that allows it.
 
-Exits with 1 if somebody can, and with 0 if nobody can or a setting blocks it.`,
+The exit code is 1 if there is any such access, and 0 if there is none or a setting
+blocks it.`,
 		Example: "  cairn iam analyze\n  cairn iam analyze --account alice\n  cairn iam analyze arn:aws:s3:::photos",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -43,7 +45,7 @@ Exits with 1 if somebody can, and with 0 if nobody can or a setting blocks it.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&account, "account", "", "only the resources of this account, by its name or number")
+	c.Flags().StringVar(&account, "account", "", "account name or ID to analyze (default all)")
 	return c
 }
 
@@ -57,7 +59,7 @@ func printFindings(w io.Writer, r *analyzer.Report) {
 		case f.Public:
 			who = "PUBLIC"
 		case who == analyzer.Everyone:
-			who = "whoever meets the conditions"
+			who = "anyone who meets the conditions"
 		}
 		fmt.Fprintf(w, "  %s, by %s\n", harmless(who), harmless(f.Via))
 		detail := func(name, between string, values ...string) {
@@ -91,20 +93,21 @@ func newExplainCommand(g *global) *cobra.Command {
 	var q analyzer.Query
 	var keys []string
 	c := &cobra.Command{
-		Use: "explain --as ARN ACTION RESOURCE", Short: "Say why a request would be allowed or denied",
-		Long: `Say why a request would be allowed or denied, statement by statement. Nothing is done.
+		Use: "explain --as ARN ACTION RESOURCE", Short: "Explain why a request would be allowed or denied",
+		Long: `Evaluate a request statement by statement, without executing it.
 
-The caller is a user, a role or one of its sessions, by its ARN; the root of an account, by its
-ARN, name or number; a service; or "anonymous". The request is taken to be made now, over TLS and
-from no address; --key sets that and any other condition key.
+The caller is the ARN of a user, role or role session; the ARN, name or ID of an
+account, for its root user; a service principal; or "anonymous". The request is
+assumed to be made now, over TLS and with no source address. Use --key to set these
+and any other condition keys.
 
-Exits with 0 if it would be allowed, and with 6 if not.`,
+The exit code is 0 if the request would be allowed, and 6 if it would be denied.`,
 		Example: `  cairn iam explain --as arn:aws:iam::123456789012:user/ann s3:GetObject arn:aws:s3:::photos/cat.jpg
   cairn iam explain --as anonymous s3:ListBucket arn:aws:s3:::photos --key aws:SourceIp=10.0.0.7 --key s3:prefix=pub/`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			if q.Action, q.Resource, q.Keys = args[0], args[1], map[string][]string{}; q.As == "" {
-				return usagef("say who asks with --as")
+				return usagef("--as is required: specify the caller")
 			}
 			for _, k := range keys {
 				name, value, ok := strings.Cut(k, "=")
@@ -132,8 +135,8 @@ Exits with 0 if it would be allowed, and with 6 if not.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&q.As, "as", "", "who asks")
-	c.Flags().StringArrayVar(&keys, "key", nil, "a condition key of the request, as NAME=VALUE; repeat it for more keys or values")
+	c.Flags().StringVar(&q.As, "as", "", "caller: an ARN, an account, a service or anonymous (required)")
+	c.Flags().StringArrayVar(&keys, "key", nil, "condition key as NAME=VALUE; repeatable (default none)")
 	return c
 }
 

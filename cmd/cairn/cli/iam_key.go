@@ -12,8 +12,8 @@ import (
 
 func newKeyAddCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "add ACCOUNT", Short: "Give the root of an account a new access key",
-		Long:    "Give the root of an account a new access key. The secret is shown this once.",
+		Use: "add ACCOUNT", Short: "Create an access key for an account's root user",
+		Long:    `Create an access key for an account's root user. The secret is shown only once.`,
 		Example: "  cairn iam key add alice >> ~/.aws/credentials", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -35,7 +35,7 @@ func newKeyAddCommand(g *global) *cobra.Command {
 
 func newKeyListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "list [ACCOUNT]", Short: "List the access keys of an account, or of all",
+		Use: "list [ACCOUNT]", Short: "List the access keys of one account or of all accounts",
 		Example: "  cairn iam key list alice", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			path := "/v1/iam/keys"
@@ -52,8 +52,8 @@ func newKeyListCommand(g *global) *cobra.Command {
 func newKeyRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ACCESS-KEY", Short: "Remove an access key",
-		Long: `Remove an access key, for good. If it is the one in the credentials file of the
-cluster's directory, remove that file, too: the next start makes another.`,
+		Long: `Remove an access key permanently. If it is the key in the credentials file of the
+cluster's directory, delete that file too; the next start then creates a new key.`,
 		Example: "  cairn iam key remove AKIA…", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, "/v1/iam/keys/"+url.PathEscape(args[0]), "access key "+args[0])

@@ -11,9 +11,10 @@ import (
 
 func newMFAAddCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "add ACCOUNT", Short: "Give the root of an account an MFA device",
-		Long: `Give the root of an account an MFA device, which buckets with MFA Delete ask for. Enter the seed
-into an authenticator (time-based, six digits); it is shown this once.`,
+		Use: "add ACCOUNT", Short: "Create an MFA device for an account's root user",
+		Long: `Create a virtual MFA device for an account's root user. Buckets with MFA Delete
+require its codes. Enter the seed into an authenticator app (time-based, six
+digits). The seed is shown only once.`,
 		Example: "  cairn iam mfa add alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -35,8 +36,9 @@ into an authenticator (time-based, six digits); it is shown this once.`,
 
 func newMFARemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove ACCOUNT", Short: "Remove the MFA device of an account's root",
-		Long:    "Remove the MFA device of an account's root. Buckets with MFA Delete keep asking for one.",
+		Use: "remove ACCOUNT", Short: "Remove the MFA device of an account's root user",
+		Long: `Remove the MFA device of an account's root user. Buckets with MFA Delete still
+require one.`,
 		Example: "  cairn iam mfa remove alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, "/v1/iam/mfa/"+url.PathEscape(args[0]), "the MFA device of "+args[0])

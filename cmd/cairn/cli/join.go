@@ -33,11 +33,12 @@ func newJoinCommand(g *global) *cobra.Command {
 	o := joinOptions{serverOptions: serverOptions{flags: map[string]string{}}}
 	c := &cobra.Command{
 		Use:   "join TOKEN",
-		Short: "Join a cluster with an invitation, then run the node",
-		Long: `Join the cluster of an invitation and run the node, as "cairn server" does. The
-invitation is printed by the first node, or made with "cairn node token".
-A directory that holds a node of this name already is only run, so the same
-command can be given again.`,
+		Short: "Join a cluster with a join token, then run the node",
+		Long: `Join a cluster, then run the node as "cairn server" does. The first node prints a
+join token when it bootstraps the cluster, and "cairn node token" creates more.
+
+If the directory already holds this node, the command only runs it, so it is safe to
+repeat.`,
 		Example: "  cairn join cairn-join-… --config /etc/cairn/node.yaml\n  cairn join cairn-join-… --config /etc/cairn/node.yaml --once && systemctl start cairn",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -49,7 +50,7 @@ command can be given again.`,
 		},
 	}
 	o.bind(c)
-	c.Flags().BoolVar(&o.once, "once", false, "only join; run the node later with cairn server")
+	c.Flags().BoolVar(&o.once, "once", false, "join and exit; run the node later with cairn server")
 	return c
 }
 

@@ -13,19 +13,21 @@ import (
 )
 
 func newKeyCommand(g *global) *cobra.Command {
-	c := group("key", "Manage the keys of encryption at rest")
+	c := group("key", "Manage KMS keys for encryption at rest")
 	c.Example = "  cairn key create backups && cairn volume create db --size 10GiB --encrypted --key backups"
-	c.PersistentFlags().String("account", "", "whose key or alias it is (default root; list shows those of all)")
+	c.PersistentFlags().String("account", "", "account that owns the key (default root; for list, all)")
 	c.AddCommand(
 		newMasterKeyCreateCommand(g), newMasterKeyListCommand(g),
-		newMasterKeyActionCommand(g, "rotate", "Give a key new material", `Give a key new material, which wraps data keys from now on. What was wrapped before
-stays readable, and nothing is encrypted again.`),
-		newMasterKeyActionCommand(g, "disable", "Make a key useless until it is enabled", `Make a key useless until it is enabled: volumes, snapshots and filesystems that it
-protects cannot be opened, nor objects read. Volumes that are in use go on until the
-process that serves them gives them up, mounts of filesystems for up to 5 minutes.`),
-		newMasterKeyActionCommand(g, "enable", "Make a disabled key usable again", `Make a disabled key usable again, or end the deletion of one.`),
-		newMasterKeyActionCommand(g, "reset-policy", "Give a key the default policy again", `Give a key the default policy again, which leaves all to its account's own policies:
-for an account that has locked itself out. The key's grants stay.`),
+		newMasterKeyActionCommand(g, "rotate", "Rotate a key's material", `Generate new key material, which wraps all new data keys. Existing data stays
+readable and is not re-encrypted.`),
+		newMasterKeyActionCommand(g, "disable", "Disable a key and block access to the data that it protects", `Disable a key until it is enabled again. Volumes, snapshots and filesystems that it
+protects cannot be opened, and objects cannot be read. Volumes in use keep working
+until the process that serves them closes them. Existing mounts keep working for up
+to 5 minutes.`),
+		newMasterKeyActionCommand(g, "enable", "Enable a key, or cancel its deletion", `Enable a disabled key, or cancel a key's pending deletion.`),
+		newMasterKeyActionCommand(g, "reset-policy", "Reset a key's policy to the default", `Reset a key's policy to the default, which delegates access control to the account's
+IAM policies. Use this when an account has locked itself out. The key's grants are
+kept.`),
 		newMasterKeyDeleteCommand(g),
 	)
 	return c
@@ -38,8 +40,10 @@ func inAccount(c *cobra.Command) string {
 
 func newMasterKeyCreateCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "create [ALIAS]", Short: "Make a key",
-		Long:    "Make a key of an account. Volumes that name none have its alias/aws/ebs, and filesystems\nits alias/aws/elasticfilesystem, which are made by themselves.",
+		Use: "create [ALIAS]", Short: "Create a key and print its ID",
+		Long: `Create a KMS key in an account. Encrypted volumes and filesystems that specify no
+key use alias/aws/ebs and alias/aws/elasticfilesystem, which are created
+automatically.`,
 		Example: "  cairn key create backups", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -109,9 +113,10 @@ func keyState(k *admin.MasterKey) string {
 func newMasterKeyDeleteCommand(g *global) *cobra.Command {
 	var days int
 	c := &cobra.Command{
-		Use: "delete KEY", Short: "Disable a key, and delete it after some days",
-		Long: `Disable a key, and delete it after some days. All volumes, snapshots, filesystems and
-objects that it protects are lost then; until then ` + "`cairn key enable`" + ` ends the deletion.`,
+		Use: "delete KEY", Short: "Disable a key and schedule its deletion",
+		Long: `Disable a key and delete it after a waiting period. All volumes, snapshots,
+filesystems and objects that it protects are then lost. Until then, "cairn key
+enable" cancels the deletion.`,
 		Example: "  cairn key delete backups --days 30", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
@@ -125,6 +130,6 @@ objects that it protects are lost then; until then ` + "`cairn key enable`" + ` 
 			return g.showKey(args[0], &k)
 		},
 	}
-	c.Flags().IntVar(&days, "days", 30, "how many days it can still be enabled, 7 to 30")
+	c.Flags().IntVar(&days, "days", 30, "waiting period in days, 7 to 30")
 	return c
 }

@@ -48,19 +48,21 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 func newRootCommand(g *global) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "cairn",
-		Short: "Storage over zones: S3 objects on metadata by Raft and data by erasure code",
-		Long: `Cairn stores objects on nodes in several zones. Metadata is replicated by Raft,
-data is erasure-coded, and the loss of a zone and one more node loses neither.
+		Short: "Object, block and file storage that survives the loss of a zone",
+		Long: `Cairn stores S3 objects, block volumes and shared filesystems on nodes in several
+zones. Metadata is replicated with Raft and data is erasure-coded. With enough
+nodes, both survive the loss of one zone and one more node.
 
-Begin with "cairn dev": six nodes in three zones in one process.`,
+Start with "cairn dev", which runs six nodes in three zones in one process.`,
+		Example:       "  cairn dev\n  cairn status",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
 		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false
-	root.PersistentFlags().BoolVar(&g.json, "json", false, "write the result as JSON")
-	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, or the directory of a node (default $CAIRN_ADMIN, then ./cairn-data)")
+	root.PersistentFlags().BoolVar(&g.json, "json", false, "print the result as JSON")
+	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, or a running node's directory (default $CAIRN_ADMIN, then ./cairn-data)")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usagef("%w (see `%s --help`)", err, c.CommandPath())
 	})

@@ -30,34 +30,37 @@ type mountFlags struct {
 func newMountCommand(g *global) *cobra.Command {
 	var f mountFlags
 	c := &cobra.Command{
-		Use: "mount {FILESYSTEM[:/PATH] | s3://BUCKET[/PREFIX]} DIR", Short: "Mount a shared filesystem or a bucket on a directory",
-		Long: `Mount a shared filesystem or a bucket, or a directory in it, on an empty directory. The
-command returns when the files are there; a process in the background answers for them
-until "cairn umount".
+		Use: "mount {FILESYSTEM[:/PATH] | s3://BUCKET[/PREFIX]} DIR", Short: "Mount a shared filesystem or a bucket",
+		Long: `Mount a shared filesystem or a bucket, or a directory in either, on an empty
+directory. The command returns when the mount is ready. A background process serves
+it until you run "cairn umount".
 
-Addresses of nodes come from the admin API, or from --server and --fingerprint, as
-"cairn fs show" tells them: a machine with these and an access key needs nothing else.
-Name near nodes: the mount learns of others, and uses them only while these are away.
-The key is that of --profile in ~/.aws/credentials, or else AWS_ACCESS_KEY_ID and
-AWS_SECRET_ACCESS_KEY, that of AWS_PROFILE, the one in the cluster's directory, or that of
-the default profile. Temporary credentials do, too. Those of a role are renewed for as long
-as the mount lasts: with AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, or role_arn or
-credential_process in the profile. Roles are assumed at AWS_ENDPOINT_URL.
+Node addresses come from the admin API, or from --server and --fingerprint, which
+"cairn fs show" prints. With these flags and an access key, a host needs no admin
+access. Specify nearby nodes: the mount discovers the others, but uses them only
+while the specified ones are unreachable.
 
-close, fsync and every change of a name return when the cluster has committed them, as on
-NFS. With --write-behind only fsync does: see docs/files/mount.md.
+Credentials are taken from the first of: --profile, AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, AWS_PROFILE, the cluster's directory, the default profile.
+Temporary credentials work too. They are renewed automatically if they come from
+AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, or from role_arn or credential_process
+in the profile. Roles are assumed at AWS_ENDPOINT_URL.
 
-A bucket needs only S3 and an access key. Its address is that of --server, as in
-https://s3.example.com, of AWS_ENDPOINT_URL, of the profile, or else of the cluster. What is
-written is in the bucket when the file is closed; what a bucket is not able to do as a
-filesystem is in docs/files/mount.md.
+As on NFS, close, fsync and directory operations return after the cluster has
+committed them. With --write-behind, only fsync waits. See
+docs/files/consistency.md.
 
-To upgrade the mount of a filesystem, run the same command with --reconnect: a new process
-takes the place of the old one, and open files, locks and running reads and writes go on. If
-nothing is mounted there, it mounts.
+Mounting a bucket requires only an S3 endpoint and an access key. The endpoint comes
+from --server, AWS_ENDPOINT_URL, the profile or the cluster, in that order. A file's
+data is in the bucket once the file is closed. See docs/files/s3-access.md for the
+limitations.
 
-mount(8) and /etc/fstab work when /sbin/mount.fuse.cairn is a link to this program. Every
-flag can be an option there:
+To upgrade the process of a filesystem mount, repeat the command with --reconnect.
+The new process takes over the open files, locks and requests in flight. If nothing
+is mounted there, the command mounts normally.
+
+mount(8) and /etc/fstab work if /sbin/mount.fuse.cairn is a link to this program.
+Every flag can be used as a mount option:
 
   projects /srv/projects fuse.cairn _netdev,server=10.0.0.1:9002,fingerprint=…,profile=files 0 0`,
 		Example: "  cairn mount projects /srv/projects\n  cairn mount projects:/web /srv/web --read-only --profile alice\n  cairn mount projects /srv/app --accesspoint fsap-0123456789abcdef0\n  cairn mount s3://photos/2026 /srv/photos\n  cairn mount projects /srv/projects --reconnect", Args: cobra.ExactArgs(2),
@@ -66,7 +69,7 @@ flag can be an option there:
 				return err
 			}
 			if f.strict && f.writeBehind {
-				return usagef("--strict and --write-behind exclude each other: give one of them, or neither")
+				return usagef("--strict and --write-behind are mutually exclusive")
 			}
 			if f.remount {
 				return fusefs.Remount(args[1], fusefs.Options{ReadOnly: f.readOnly, Flags: f.kernel})
@@ -77,19 +80,19 @@ flag can be an option there:
 			return g.mountBehind(c.Context(), args[1], f.quiet)
 		},
 	}
-	c.Flags().StringSliceVar(&f.servers, "server", nil, "address of a node, HOST:PORT, instead of the admin API, and may be given again; for a bucket, the URL of S3")
-	c.Flags().StringVar(&f.fingerprint, "fingerprint", "", "the cluster's, with --server")
-	c.Flags().StringVar(&f.accessPoint, "accesspoint", "", "mount what an access point of the filesystem shows, fsap-…, as its user")
-	c.Flags().StringVar(&f.profile, "profile", "", "whose credentials in ~/.aws to use")
-	c.Flags().StringVar(&f.region, "region", "", "the cluster's region, with --server (default $AWS_REGION, then "+devRegion+")")
-	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "keep what is read in this directory of a local disk, also for later mounts")
-	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "how much --cache-dir may take (default "+defaultCacheSize+")")
-	c.Flags().BoolVar(&f.strict, "strict", false, "make every write durable before it returns, not only at close; slower")
-	c.Flags().BoolVar(&f.writeBehind, "write-behind", false, "let close, rename and the like return before they are committed; faster, but a crash or a partition can lose them")
-	c.Flags().BoolVar(&f.readOnly, "read-only", false, "allow no changes")
-	c.Flags().BoolVar(&f.nonempty, "nonempty", false, "mount also on a directory that has something in it, which cannot be seen then")
-	c.Flags().BoolVar(&f.reconnect, "reconnect", false, "if the filesystem is mounted there, take the place of its process: programs notice nothing")
-	c.Flags().BoolVar(&f.foreground, "foreground", false, "stay, and log to standard error; end with Ctrl-C")
-	c.Flags().StringSliceVarP(&f.options, "options", "o", nil, "options of mount(8), and these flags, as in ro,noexec,profile=alice")
+	c.Flags().StringSliceVar(&f.servers, "server", nil, "node as HOST:PORT, repeatable; for a bucket, the S3 URL (default from the admin API)")
+	c.Flags().StringVar(&f.fingerprint, "fingerprint", "", "fingerprint of the cluster's CA (required with --server for a filesystem)")
+	c.Flags().StringVar(&f.accessPoint, "accesspoint", "", "ID of an access point to mount through (default none)")
+	c.Flags().StringVar(&f.profile, "profile", "", "AWS profile (default the environment, the cluster's directory, then the default profile)")
+	c.Flags().StringVar(&f.region, "region", "", "region of the cluster, with --server (default $AWS_REGION, then "+devRegion+")")
+	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "local directory for a persistent read cache (default no disk cache)")
+	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "maximum size of the disk cache (default "+defaultCacheSize+")")
+	c.Flags().BoolVar(&f.strict, "strict", false, "make every write durable before it returns; slower")
+	c.Flags().BoolVar(&f.writeBehind, "write-behind", false, "return from close and directory operations before they commit; a crash or partition can lose them")
+	c.Flags().BoolVar(&f.readOnly, "read-only", false, "mount read-only")
+	c.Flags().BoolVar(&f.nonempty, "nonempty", false, "allow mounting over a non-empty directory")
+	c.Flags().BoolVar(&f.reconnect, "reconnect", false, "take over an existing mount without interrupting applications")
+	c.Flags().BoolVar(&f.foreground, "foreground", false, "run in the foreground and log to standard error; Ctrl-C unmounts")
+	c.Flags().StringSliceVarP(&f.options, "options", "o", nil, "mount(8) options and any of these flags, such as ro,noexec,profile=alice (default none)")
 	return c
 }

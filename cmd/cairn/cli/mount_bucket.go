@@ -27,7 +27,7 @@ const bucketScheme = "s3://"
 // ends. What has no owner in the bucket belongs to whom the directory belongs.
 func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir string, log *slog.Logger) error {
 	if f.fingerprint != "" || f.accessPoint != "" || f.reconnect || f.strict || f.writeBehind || f.cacheDir != "" || f.cacheSize != "" || len(f.servers) > 1 {
-		return usagef("--fingerprint, --accesspoint, --reconnect, --strict, --write-behind, a cache and several --server are for filesystems, and %s is a bucket", source)
+		return usagef("--fingerprint, --accesspoint, --reconnect, --strict, --write-behind, a cache and multiple --server flags apply only to filesystems, but %s is a bucket", source)
 	}
 	client, err := g.bucketClient(ctx, f)
 	if err != nil {
@@ -65,7 +65,7 @@ func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir str
 func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, error) {
 	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(f.profile), config.WithHTTPClient(bucketHTTP()))
 	if err != nil {
-		return nil, usagef("read the settings of AWS's tools: %w", err)
+		return nil, usagef("load the AWS configuration: %w", err)
 	}
 	endpoint, dir := aws.ToString(s3.NewFromConfig(cfg).Options().BaseEndpoint), ""
 	if len(f.servers) > 0 {
@@ -74,10 +74,10 @@ func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, e
 	if endpoint == "" {
 		api, err := g.client()
 		if err != nil {
-			return nil, usagef("the address of S3 is not known: give --server or set AWS_ENDPOINT_URL; or %w", err)
+			return nil, usagef("the S3 endpoint is unknown: use --server or set AWS_ENDPOINT_URL; or %w", err)
 		}
 		if api.s3 == "" {
-			return nil, usagef("the address of S3 is not known: give --server or set AWS_ENDPOINT_URL")
+			return nil, usagef("the S3 endpoint is unknown: use --server or set AWS_ENDPOINT_URL")
 		}
 		endpoint, dir = api.s3, api.dir
 	}

@@ -25,7 +25,7 @@ func (f *mountFlags) caching() (c mountCaching, err error) {
 	c.Strict, c.WriteBehind = f.strict, f.writeBehind
 	if f.cacheDir == "" {
 		if f.cacheSize != "" {
-			err = usagef("--cache-size is that of --cache-dir: name a directory, too")
+			err = usagef("--cache-size requires --cache-dir")
 		}
 		return c, err
 	}

@@ -24,7 +24,7 @@ func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (c
 		cfg.Nodes, cfg.Filesystem, f.region, fingerprint, dir = x.Addresses, x.Name, x.Region, x.Fingerprint, api.dir
 	}
 	if cfg.CA, err = hex.DecodeString(fingerprint); err != nil || len(cfg.CA) == 0 {
-		return cfg, usagef("%q is not a fingerprint: `cairn fs show %s` tells it", fingerprint, name)
+		return cfg, usagef("%q is not a fingerprint: `cairn fs show %s` prints it", fingerprint, name)
 	}
 	cfg.Key, cfg.Region, err = f.accessKey(ctx, dir)
 	return cfg, err

@@ -73,7 +73,7 @@ func checkProfile(ctx context.Context, env *config.EnvConfig, profile string) er
 		return usagef("read profile %q of ~/.aws: %w", profile, err)
 	}
 	if !shared.Credentials.HasKeys() && shared.RoleARN == "" && shared.CredentialProcess == "" {
-		return usagef("no access key in profile %q of ~/.aws/credentials: `aws iam create-access-key` makes one, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", profile)
+		return usagef("no access key in profile %q of ~/.aws/credentials: create one with `aws iam create-access-key`, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", profile)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func loadCredentials(ctx context.Context, profile, region string) (aws.Credentia
 // notToAWS keeps a token from being sent to Amazon, as it is where no address is set.
 func notToAWS(r *http.Request) (*url.URL, error) {
 	if strings.HasSuffix(r.URL.Hostname(), ".amazonaws.com") {
-		return nil, errors.New("roles are assumed at the cluster: set AWS_ENDPOINT_URL, or endpoint_url in the profile, to the address of its S3")
+		return nil, errors.New("roles must be assumed at the cluster: set AWS_ENDPOINT_URL, or endpoint_url in the profile, to its S3 endpoint")
 	}
 	return http.ProxyFromEnvironment(r)
 }
@@ -143,7 +143,7 @@ func (r *renewing) renewLocked(ctx context.Context) error {
 		if errors.As(err, new(smithy.APIError)) && errors.As(err, &answer) && answer.HTTPStatusCode() < 500 && answer.HTTPStatusCode() != http.StatusTooManyRequests {
 			kind = store.KindDenied
 		}
-		return &store.Error{Op: "get credentials", Kind: kind, Err: err, Hint: "try the same with `aws sts get-caller-identity`"}
+		return &store.Error{Op: "get credentials", Kind: kind, Err: err, Hint: "test the credentials with `aws sts get-caller-identity`"}
 	}
 	r.last = c
 	switch due := c.Expires.Add(-renewAhead); {

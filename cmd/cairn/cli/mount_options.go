@@ -37,7 +37,7 @@ func (f *mountFlags) takeOptions(c *cobra.Command) error {
 		case f.remount: // mount(8) repeats what /proc/mounts has, also what is not to be changed
 		case slices.Contains(otherOptions, name), strings.HasPrefix(strings.ToLower(name), "x-"):
 		case flag == nil || name == "options" || !hasValue && flag.NoOptDefVal == "":
-			return usagef("%q is no option of this filesystem (see `%s --help`)", o, c.CommandPath())
+			return usagef("%q is not a valid mount option (see `%s --help`)", o, c.CommandPath())
 		default:
 			if !hasValue {
 				value = flag.NoOptDefVal

@@ -19,7 +19,7 @@ func notReconnected(dir string, err error, hint string) error {
 	return &store.Error{Op: "reconnect mount", Kind: store.KindConflict, Resource: dir, Err: err, Hint: hint}
 }
 
-const mountAgain = "it goes on as before; to change it, `cairn umount` it and mount it again"
+const mountAgain = "the existing mount is unchanged; to change it, run `cairn umount` and mount it again"
 
 // reconnect takes the place of the process that answers for a directory. It returns nil if there
 // is none.
@@ -37,7 +37,7 @@ func reconnect(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, path
 	}
 	c, err := handover.Dial(doorOf(found.PID), found.PID)
 	if err != nil {
-		return nil, notReconnected(found.Dir, err, "only who has mounted it can do that, and not if its process is of a release before this; "+mountAgain)
+		return nil, notReconnected(found.Dir, err, "only the user who mounted it can reconnect, and its process must support reconnecting; "+mountAgain)
 	}
 	defer c.Close()
 	var offer mountOffer
@@ -45,7 +45,7 @@ func reconnect(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, path
 		return nil, notReconnected(found.Dir, err, "try again")
 	}
 	if offer.Version != mountVersion {
-		return nil, notReconnected(found.Dir, fmt.Errorf("its process speaks version %d, and this one %d", offer.Version, mountVersion), mountAgain)
+		return nil, notReconnected(found.Dir, fmt.Errorf("the running process uses handover version %d, but this one uses %d", offer.Version, mountVersion), mountAgain)
 	}
 	cfg.Secret = offer.Secret
 	m := &mounted{log: log}

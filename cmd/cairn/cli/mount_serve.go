@@ -136,12 +136,12 @@ func (m *mounted) close() error {
 	defer cancel()
 	lost := m.fs.Drain(ctx)
 	if lost != nil {
-		lost = &store.Error{Op: "end mount", Kind: store.KindUnavailable, Err: lost, Hint: "buffered changes were not committed and may be lost; see `cairn status`"}
+		lost = &store.Error{Op: "close mount", Kind: store.KindUnavailable, Err: lost, Hint: "buffered changes were not committed and may be lost; see `cairn status`"}
 	} else {
 		lost = m.fs.Lost()
 	}
 	if err := m.fs.Close(ctx); err != nil && lost == nil {
-		m.log.Warn("the cluster was not told that the mount is over, and learns it when the lease runs out", "err", err)
+		m.log.Warn("could not close the session; the cluster drops it when its lease expires", "err", err)
 	}
 	return lost
 }
@@ -154,10 +154,10 @@ func findDir(ctx context.Context, fs *machine.Client, at machine.Ino, path strin
 		}
 		a, err := fs.Lookup(ctx, &machine.Caller{}, at, name)
 		if err == nil && a.Type != machine.TypeDir {
-			err = store.Errorf(store.KindInvalid, "look up "+name, "it is no directory")
+			err = store.Errorf(store.KindInvalid, "look up "+name, "not a directory")
 		}
 		if err != nil {
-			return 0, &store.Error{Op: "mount", Kind: store.KindOf(err), Resource: path, Err: err, Hint: "mount the whole filesystem and make the directory"}
+			return 0, &store.Error{Op: "mount", Kind: store.KindOf(err), Resource: path, Err: err, Hint: "mount the whole filesystem and create the directory"}
 		}
 		at = a.Ino
 	}
@@ -176,7 +176,7 @@ func untilUnmounted(ctx context.Context, s *fusefs.Server, log *slog.Logger) err
 	}
 	err := s.Unmount()
 	if store.Is(err, store.KindConflict) {
-		log.Warn("the filesystem is gone from its directory; the process ends when nobody uses it any more", "err", err)
+		log.Warn("the filesystem is detached but still in use; the process exits when the last file is closed", "err", err)
 		err = s.Detach()
 		s.Wait()
 	}
@@ -190,7 +190,7 @@ func (g *global) sayMounted(m *mountResult) error {
 	if g.json {
 		return writeJSON(g.out, m)
 	}
-	text := fmt.Sprintf("mounted %s on %s; `cairn umount %s` ends that", m.Filesystem, m.Dir, m.Dir)
+	text := fmt.Sprintf("mounted %s on %s; unmount it with `cairn umount %s`", m.Filesystem, m.Dir, m.Dir)
 	if m.Log != "" {
 		text += "; log: " + m.Log
 	}

@@ -85,15 +85,15 @@ func (t *mountTerms) options(log *slog.Logger) fusefs.Options {
 func (t *mountTerms) differ(from *mountTerms) string {
 	switch {
 	case !bytes.Equal(t.Cluster, from.Cluster), t.Filesystem != from.Filesystem:
-		return "it is another filesystem"
+		return "a different filesystem is mounted there"
 	case t.AccessPoint != from.AccessPoint:
-		return "it came through another access point, or none"
+		return "the existing mount uses a different access point, or none"
 	case t.Root != from.Root:
-		return "it is another directory of the filesystem"
+		return "another directory of the filesystem is mounted there"
 	case t.ReadOnly && !from.ReadOnly, len(t.Flags) > 0 && !slices.Equal(t.Flags, from.Flags):
-		return "it has other options"
+		return "the existing mount has other options"
 	case !bytes.Equal(t.Grant.Encode(), from.Grant.Encode()):
-		return "the cluster allows something else now"
+		return "the permissions granted by the cluster have changed"
 	}
 	return ""
 }
@@ -105,7 +105,7 @@ func doorOf(pid int) string { return fmt.Sprintf("cairn-mount-%d", pid) }
 func (m *mounted) awaitSuccessor() (end func()) {
 	l, err := handover.Listen(doorOf(os.Getpid()))
 	if err != nil {
-		m.log.Warn("this process cannot be replaced: `cairn mount --reconnect` will be refused", "err", err)
+		m.log.Warn("this process cannot be replaced: `cairn mount --reconnect` will fail", "err", err)
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -118,7 +118,7 @@ func (m *mounted) awaitSuccessor() (end func()) {
 			}
 			hangUp := context.AfterFunc(ctx, func() { c.Close() })
 			if err := m.pass(ctx, c); err != nil {
-				m.log.Warn("another process did not take the place of this one", "err", err)
+				m.log.Warn("the handover to a new process failed", "err", err)
 			}
 			hangUp()
 			c.Close()
@@ -151,11 +151,11 @@ func (m *mounted) pass(ctx context.Context, c *handover.Conn) error {
 	if err != nil {
 		err = errors.Join(err, c.Refuse(err))
 	} else if m.given = c.Give(&mountState{m.cluster.Beyond(), engine, kernel}, m.server.Device()); m.given {
-		m.log.Info("another process has taken the place of this one")
+		m.log.Info("a new process has taken over the mount")
 		m.server.Leave()
 		return nil
 	}
 	m.server.Resume()
 	m.fs.Resume()
-	return cmp.Or(err, errors.New("it did not say that it can go on"))
+	return cmp.Or(err, errors.New("the new process did not confirm the handover"))
 }

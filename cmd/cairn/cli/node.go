@@ -15,18 +15,20 @@ import (
 )
 
 func newNodeCommand(g *global) *cobra.Command {
-	c := group("node", "List nodes, invite new ones; in dev mode, kill and start them")
+	c := group("node", "List nodes, create join tokens, and kill or start dev nodes")
+	c.Example = "  cairn node list"
 	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g),
-		newActCommand(g, "node", "kill", "Stop a node like kill -9 (dev mode)", "a1"),
-		newActCommand(g, "node", "start", "Start a node that was killed (dev mode)", "a1"))
+		newActCommand(g, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),
+		newActCommand(g, "node", "start", "Restart a killed node (cairn dev only)", "a1"))
 	return c
 }
 
 func newZoneCommand(g *global) *cobra.Command {
-	c := group("zone", "In dev mode, kill and start all nodes of a zone")
+	c := group("zone", "Kill or start all nodes of a zone (cairn dev only)")
+	c.Example = "  cairn zone kill a && cairn status && cairn zone start a"
 	c.AddCommand(
-		newActCommand(g, "zone", "kill", "Stop all nodes of a zone like kill -9 (dev mode)", "a"),
-		newActCommand(g, "zone", "start", "Start the nodes of a zone (dev mode)", "a"))
+		newActCommand(g, "zone", "kill", "Stop all nodes of a zone abruptly (cairn dev only)", "a"),
+		newActCommand(g, "zone", "start", "Restart the nodes of a zone (cairn dev only)", "a"))
 	return c
 }
 
@@ -34,8 +36,7 @@ func newZoneCommand(g *global) *cobra.Command {
 func group(name, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: name, Short: short, Args: cobra.NoArgs,
-		Example: "  cairn " + name + " --help",
-		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 }
 
@@ -101,12 +102,12 @@ func newNodeTokenCommand(g *global) *cobra.Command {
 	var life time.Duration
 	c := &cobra.Command{
 		Use:     "token",
-		Short:   "Make an invitation for new nodes",
+		Short:   "Create a join token for new nodes",
 		Example: "  cairn join \"$(cairn node token --valid 1h)\" --config node.yaml",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runNodeToken(c.Context(), g, life) },
 	}
-	c.Flags().DurationVar(&life, "valid", 24*time.Hour, "how long it can be used")
+	c.Flags().DurationVar(&life, "valid", 24*time.Hour, "lifetime of the token")
 	return c
 }
 

@@ -11,12 +11,14 @@ import (
 	"github.com/cairn-storage/cairn/node/topology"
 )
 
-const changeHelp = `Every plan gives each disk its share of the data, also those that joined later.
-It can also empty nodes (by name) or disks (by number). It is refused, with exit
-code 5, if data or metadata would survive less, or a disk would be too full.
+const changeHelp = `Every plan rebalances the data, so that each disk holds its share, including disks
+that were added later. A plan can also drain nodes (by name) or disks (by number).
+It is rejected with exit code 5 if it would reduce the fault tolerance of data or
+metadata, or overfill a disk.
 
---reencode gives a cluster that has grown the wider codes that suit it, and
-re-encodes all data in the background. That cannot be undone.`
+After a cluster has grown, --reencode switches to the wider erasure codes that now
+fit, and re-encodes all data in the background. This cannot be undone. See
+docs/operate/scale.md.`
 
 // changeFlags describe a change of topology.
 type changeFlags struct {
@@ -26,25 +28,25 @@ type changeFlags struct {
 }
 
 func (f *changeFlags) addTo(c *cobra.Command) {
-	c.Flags().StringSliceVar(&f.Drain, "drain", nil, "nodes or disks to empty")
-	c.Flags().StringSliceVar(&f.Cancel, "cancel", nil, "nodes or disks whose drain is taken back")
-	c.Flags().StringVar(&f.replace, "replace", "", "node to empty in favour of another")
-	c.Flags().StringVar(&f.With, "with", "", "the node that replaces it: it has joined, in the same zone")
-	c.Flags().StringVar(&f.OneZone, "one-zone", "", "the zone that keeps new objects of the class ONEZONE_IA")
-	c.Flags().BoolVar(&f.reencode, "reencode", false, "change to the codes that suit the cluster now")
+	c.Flags().StringSliceVar(&f.Drain, "drain", nil, "node names or disk numbers to drain (default none)")
+	c.Flags().StringSliceVar(&f.Cancel, "cancel", nil, "nodes or disks whose drain to cancel (default none)")
+	c.Flags().StringVar(&f.replace, "replace", "", "node to drain and replace (default none)")
+	c.Flags().StringVar(&f.With, "with", "", "replacement node, already joined in the same zone (required with --replace)")
+	c.Flags().StringVar(&f.OneZone, "one-zone", "", "zone for new ONEZONE_IA objects (default unchanged)")
+	c.Flags().BoolVar(&f.reencode, "reencode", false, "switch to the erasure codes that fit the cluster now; irreversible")
 }
 
 // send posts the change to a path of the admin API.
 func (f *changeFlags) send(ctx context.Context, g *global, path string) (plan topology.Plan, err error) {
 	if (f.replace == "") != (f.With == "") {
-		return plan, usagef("--replace and --with go together")
+		return plan, usagef("--replace and --with must be used together")
 	}
 	if f.replace != "" {
 		f.Drain = append(f.Drain, f.replace)
 	}
 	if f.reencode {
 		if len(f.Drain)+len(f.Cancel) > 0 || f.OneZone != "" {
-			return plan, usagef("--reencode goes with no other change: apply that first")
+			return plan, usagef("--reencode cannot be combined with another change; apply that change first")
 		}
 		path += "/reencode"
 	}
@@ -59,7 +61,7 @@ func newPlanCommand(g *global) *cobra.Command {
 	var change changeFlags
 	c := &cobra.Command{
 		Use:     "plan",
-		Short:   "Show what it would take to rebalance, drain or replace; change nothing",
+		Short:   "Preview a rebalance, drain, replacement or re-encoding",
 		Long:    changeHelp,
 		Example: "  cairn plan\n  cairn plan --reencode\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4",
 		Args:    cobra.NoArgs,
@@ -68,19 +70,19 @@ func newPlanCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return writeEither(g, plan, renderPlan(plan)+"Nothing was changed; `cairn apply` with the same flags does it.\n")
+			return writeEither(g, plan, renderPlan(plan)+"Nothing was changed. To apply this plan, run `cairn apply` with the same flags.\n")
 		},
 	}
 	change.addTo(c)
 	var wait bool
 	status := &cobra.Command{
 		Use:     "status",
-		Short:   "Show how far the applied plan is, and what is safe to switch off",
+		Short:   "Show the plan's progress and what is safe to switch off",
 		Example: "  cairn plan status --follow",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return followPlan(c.Context(), g, wait) },
 	}
-	status.Flags().BoolVar(&wait, "follow", false, "wait until it is complete")
+	status.Flags().BoolVar(&wait, "follow", false, "wait for completion; exit with 1 if another plan replaces this one")
 	c.AddCommand(status)
 	return c
 }
@@ -90,8 +92,8 @@ func newApplyCommand(g *global) *cobra.Command {
 	var detach bool
 	c := &cobra.Command{
 		Use:     "apply",
-		Short:   "Rebalance, drain or replace, and follow the progress",
-		Long:    changeHelp + "\nThe cluster goes on with it if this command ends or nodes restart.",
+		Short:   "Apply a plan and follow its progress",
+		Long:    changeHelp + "\n\nThe plan continues if this command exits or nodes restart.",
 		Example: "  cairn apply\n  cairn apply --reencode\n  cairn apply --drain 7 --detach\n  cairn apply --cancel 7\n  cairn apply --replace c1 --with c4",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -100,14 +102,14 @@ func newApplyCommand(g *global) *cobra.Command {
 				return err
 			}
 			if detach {
-				return writeEither(g, plan, renderPlan(plan)+"Applied; `cairn plan status` shows how far it is.\n")
+				return writeEither(g, plan, renderPlan(plan)+"Applied; `cairn plan status` shows the progress.\n")
 			}
 			fmt.Fprint(g.err, renderPlan(plan))
 			return followPlan(c.Context(), g, true)
 		},
 	}
 	change.addTo(c)
-	c.Flags().BoolVar(&detach, "detach", false, "return once the plan is stored")
+	c.Flags().BoolVar(&detach, "detach", false, "return as soon as the plan is stored")
 	return c
 }
 
@@ -122,7 +124,7 @@ func writeEither(g *global, v any, text string) error {
 // followPlan shows the progress; with wait also each change of it, until it is complete.
 // It fails if another plan takes over, whose success says nothing of this one's drains.
 func followPlan(ctx context.Context, g *global, wait bool) error {
-	const goesOn = "%w; what was applied goes on: see `cairn plan status --follow`"
+	const goesOn = "%w; the applied plan continues: see `cairn plan status --follow`"
 	api, err := g.client()
 	if err != nil {
 		return err

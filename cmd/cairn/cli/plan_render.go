@@ -14,9 +14,9 @@ func renderPlan(p topology.Plan) string {
 	w := &textBuffer{}
 	renderPolicies(w, p)
 	if p.Slots == 0 {
-		fmt.Fprintln(w, "No slot has to move.")
+		fmt.Fprintln(w, "No data needs to move.")
 	} else {
-		fmt.Fprintf(w, "To move: %d slots, about %s, in %s at least\nIdeal:   %d slots, about %s%s\n",
+		fmt.Fprintf(w, "To move: %d slots, about %s, taking at least %s\nIdeal:   %d slots, about %s%s\n",
 			p.Slots, size(uint64(p.Bytes)), p.AtLeast.Rough(), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
 	}
 	printTable(w, func(tw *tabwriter.Writer) {
@@ -25,7 +25,7 @@ func renderPlan(p topology.Plan) string {
 		}
 	})
 	for _, v := range p.Votes {
-		fmt.Fprintf(w, "The vote of %s in group %s goes to %s.\n", v.From, v.Group, v.To)
+		fmt.Fprintf(w, "The voting replica of %s in group %s moves to %s.\n", v.From, v.Group, v.To)
 	}
 	return w.String()
 }
@@ -41,7 +41,7 @@ func renderProgress(p topology.Progress, pt paint) string {
 	if p.Plan == 0 {
 		return "No plan was applied.\n"
 	}
-	w, state := &textBuffer{}, "under way"
+	w, state := &textBuffer{}, "in progress"
 	if p.Complete {
 		state = "complete"
 	}
@@ -56,7 +56,7 @@ func renderProgress(p topology.Progress, pt paint) string {
 	renderWaits(w, p.Waits)
 	for _, d := range p.Drains {
 		if d.Safe {
-			fmt.Fprintf(w, "  %s is safe to switch off: no data, vote or journal depends on it\n", d.Name)
+			fmt.Fprintf(w, "  %s is safe to switch off: no data, Raft vote or journal depends on it\n", d.Name)
 		} else {
 			fmt.Fprintf(w, "  %s must stay on: %s\n", d.Name, plain(strings.Join(d.Waits, "; ")))
 		}
@@ -66,7 +66,7 @@ func renderProgress(p topology.Progress, pt paint) string {
 
 func renderPolicies(w *textBuffer, p topology.Plan) {
 	if p.CanWiden {
-		fmt.Fprintln(w, "Other codes suit the cluster now: see `cairn plan --reencode`.")
+		fmt.Fprintln(w, "Other erasure codes now fit the cluster better: see `cairn plan --reencode`.")
 	}
 	for _, label := range p.Opens {
 		fmt.Fprintf(w, "New policy: %s\n", plain(label))
@@ -80,7 +80,7 @@ func renderPolicies(w *textBuffer, p topology.Plan) {
 			r.Groups, size(uint64(r.Bytes)), gain, plain(r.From), plain(r.To))
 	}
 	if len(p.Reencode) > 0 {
-		fmt.Fprintln(w, "It cannot be undone. A backup does not find data that was re-encoded after it:\ntake backups while it runs, and one at the end.")
+		fmt.Fprintln(w, "This cannot be undone. A metadata backup cannot locate data that was re-encoded after it\nwas taken, so take backups during the re-encoding and one at the end.")
 	}
 }
 

@@ -21,7 +21,7 @@ func paceWords(p health.Pace) string { return rateWords(size(p.Rate), p.Left) }
 
 func rateWords(perSecond string, left []health.Seconds) string {
 	if len(left) != 2 {
-		return perSecond + "/s, time left not known"
+		return perSecond + "/s, time left unknown"
 	}
 	return fmt.Sprintf("%s/s, %s to %s left", perSecond, left[0].Rough(), left[1].Rough())
 }
@@ -41,13 +41,13 @@ func renderJob(b *textBuffer, p paint, j health.Job, name, headline string) {
 
 func passWords(j health.Job) string {
 	if j.Total == 0 {
-		return "no pass is under way"
+		return "idle"
 	}
-	return "a pass is under way"
+	return "running"
 }
 
 func renderWaits(b *textBuffer, waits []string) {
 	for _, why := range waits {
-		fmt.Fprintf(b, "  waits: %s\n", plain(why))
+		fmt.Fprintf(b, "  waiting: %s\n", plain(why))
 	}
 }

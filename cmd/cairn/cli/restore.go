@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/server"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -28,20 +29,21 @@ func newRestoreCommand(g *global) *cobra.Command {
 	o := restoreOptions{serverOptions: serverOptions{flags: map[string]string{}}}
 	c := &cobra.Command{
 		Use:   "restore BACKUP --key-file FILE",
-		Short: "Give a stopped node its metadata from a backup",
-		Long: `Set a cluster that has lost its metadata back to a backup. End all mounts and
-clients of volumes, stop all nodes, run this on each with the same backup, and
-start them. What was written since is lost, and so may be what was deleted or
-overwritten since. Read docs/operate/backup.md first.
+		Short: "Restore a stopped node's identity and metadata from a backup",
+		Long: `Roll a cluster that has lost its metadata back to a backup. Stop all mounts, volume
+clients and nodes, run this command on every node with the same backup, and then
+start the nodes. Data written since the backup is lost, and data deleted or
+overwritten since then may be lost too. Read docs/operate/backup.md first.
 
-A single node that lost its metadata needs no restore: the others fill it.`,
+A single node that has lost its metadata needs no restore: it catches up from the
+other nodes.`,
 		Example: "  cairn restore s3://backups/cairn/meta-20261225-040000-K3QZ7TWA --key-file cluster.key --config /etc/cairn/node.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(c *cobra.Command, args []string) error { return runRestore(c.Context(), g, &o, args[0]) },
 	}
 	o.bind(c)
 	o.add(c)
-	c.Flags().Uint8Var(&o.era, "generation", 0, "number of this restore, the same on all nodes (default one more than the backup's)")
+	c.Flags().Uint8Var(&o.era, "generation", 0, "restore generation, the same on all nodes (default the backup's plus one)")
 	keepOldFlag(c.Flags(), "generation", "era")
 	c.AddCommand(newRestoreCheckCommand(g), newRestoreAcceptCommand(g))
 	return c
@@ -61,12 +63,12 @@ func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) e
 		return err
 	}
 	stop := followBackup(g.err, b)
-	r, err := node.Restore(ctx, cfg, b, store.Era(o.era), node.Options{Machines: machines()})
+	r, err := node.Restore(ctx, cfg, b, store.Era(o.era), node.Options{Machines: server.StateMachines()})
 	stop()
 	if err := errors.Join(err, lock.release()); err != nil {
 		return err
 	}
-	return g.result(r, fmt.Sprintf("restored %s in era %d; %d of its %d disks survive; start it when all nodes are restored",
+	return g.result(r, fmt.Sprintf("restored %s in generation %d; %d of its %d disks are intact; start it when all nodes are restored",
 		r.Node, r.Era, r.Disks, len(cfg.Disks)))
 }
 
@@ -74,11 +76,11 @@ func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) e
 func (f *backupFlags) open(ctx context.Context, url string) (*backup.Backup, error) {
 	text, err := os.ReadFile(f.keyFile)
 	if err != nil {
-		return nil, usagef("--key-file must name a file with the cluster's key: %w", err)
+		return nil, usagef("--key-file must name a file with the cluster key: %w", err)
 	}
 	key, err := hex.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(key) != len(pki.ClusterKey{}) {
-		return nil, usagef("%s has not 64 hex digits: copy them from cluster_key in a node.json", f.keyFile)
+		return nil, usagef("%s must contain 64 hex digits: copy them from cluster_key in a node.json", f.keyFile)
 	}
 	from, folder, err := f.locate(ctx, url)
 	if err != nil {
@@ -92,22 +94,23 @@ func followBackup(w io.Writer, b *backup.Backup) (stop func()) {
 	return showProgress(w, func() string {
 		read, all := b.Read.Load(), b.Rows()
 		if read > all {
-			return fmt.Sprintf("%d rows checked, %d restored", all, read-all)
+			return fmt.Sprintf("%d records checked, %d restored", all, read-all)
 		}
-		return fmt.Sprintf("%d of %d rows checked", read, all)
+		return fmt.Sprintf("%d of %d records checked", read, all)
 	})
 }
 
 func newRestoreAcceptCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use:   "accept",
-		Short: "Let a restored cluster delete data again",
-		Long: `A restored cluster deletes no shards, so that a newer backup can still be restored.
-This ends that: data that the restored metadata does not name is deleted for good.`,
+		Short: "Accept a restore and resume garbage collection",
+		Long: `A restored cluster deletes no shards, so that you can still restore a newer backup.
+This command resumes garbage collection, which permanently deletes all data that the
+restored metadata does not reference.`,
 		Example: "  cairn restore accept",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return g.act(c, "/v1/restore/accept", "collection runs")
+			return g.act(c, "/v1/restore/accept", "restore accepted; garbage collection has resumed")
 		},
 	}
 }

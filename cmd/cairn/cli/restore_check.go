@@ -18,10 +18,11 @@ import (
 func newRestoreCheckCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check",
-		Short: "List what refers to data that is gone",
-		Long: `Look for every blob that the metadata refers to, and list the objects, files and
-parts of volumes that lack one: after a restore, what was deleted or overwritten
-since the backup. Nothing is changed. The exit code is 1 if anything is listed.`,
+		Short: "List references to missing data; exit with 1 if there are any",
+		Long: `Check every blob that the metadata references, and list the objects, files and
+volume ranges whose data is missing. After a restore, these are the ones that were
+deleted or overwritten since the backup. The command changes nothing. The exit code
+is 1 if anything is listed.`,
 		Example: "  cairn restore check\n  cairn restore check --json | jq '.dangling[] | select(.gone)'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runRestoreCheck(c.Context(), g) },
@@ -85,15 +86,15 @@ func receiveCheck(r io.Reader, sum *atomic.Pointer[backup.Checked]) error {
 
 func renderCheck(c *backup.Checked) string {
 	if len(c.Dangling) == 0 {
-		return "every blob that the metadata refers to is there"
+		return "every blob that the metadata references is present"
 	}
 	var b textBuffer
 	for _, d := range c.Dangling {
-		state := "gone"
+		state := "missing"
 		if !d.Gone {
-			state = "not readable now: " + d.Error
+			state = "currently unreadable: " + d.Error
 		}
 		fmt.Fprintln(&b, plain(d.In+", "+d.What+": "+state))
 	}
-	return b.String() + "delete or overwrite what is gone, or restore a newer backup; see docs/operate/backup.md"
+	return b.String() + "delete or overwrite the items with missing data, or restore a newer backup; see docs/operate/backup.md"
 }

@@ -23,5 +23,5 @@ func TestCheckIsWholeOnlyWithAllGroups(t *testing.T) {
 	require.ErrorContains(t, receive(first), "run it again")
 	require.ErrorContains(t, receive(first+`{"error": {"error": "no quorum"}}`), "no quorum")
 	require.NoError(t, receive(first+last))
-	require.Contains(t, renderCheck(sum.Load()), "bucket b, key k: gone\nfilesystem f, inode 7: not readable now: no answer\n")
+	require.Contains(t, renderCheck(sum.Load()), "bucket b, key k: missing\nfilesystem f, inode 7: currently unreadable: no answer\n")
 }

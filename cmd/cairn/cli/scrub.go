@@ -19,11 +19,11 @@ func newScrubCommand(g *global) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use:   "scrub",
-		Short: "Show how far disks and metadata have been checked, and what was found",
-		Long: `Every disk reads all it holds once in 14 days (scrub_interval), and compares its
-index with those of the other disks once a day. What is damaged or missing is
-rebuilt from good shards. Journals are verified and the replicas of the metadata
-are compared in the same interval. Nothing needs to be started for that.
+		Short: "Show the progress and findings of the background scrub",
+		Long: `Every disk verifies all its shards once per scrub_interval (14 days by default), and
+compares its index with those of the other disks once a day. Damaged and missing
+shards are rebuilt from good ones. Journals are verified and metadata replicas are
+compared at the same interval. All of this runs automatically.
 
 --json lists the disks; "cairn scrub metadata --json" lists the Raft groups.`,
 		Example: "  cairn scrub\n  cairn scrub --follow\n  cairn scrub --json | jq '.[].findings'",
@@ -32,29 +32,30 @@ are compared in the same interval. Nothing needs to be started for that.
 	}
 	start := &cobra.Command{
 		Use:   "start [DISK...]",
-		Short: "Check all disks and the metadata, or some disks, now and at full speed",
-		Long: `Begin a new pass over shards and journals at full speed, and a comparison of
-indexes. Without DISK, also compare the replicas of the metadata. It competes with
-clients for the disks until it is complete, or until "cairn scrub throttle".`,
+		Short: "Start a scrub now, at full speed",
+		Long: `Start a new pass over shards and journals at full speed, and compare the disks'
+indexes. Without DISK numbers, scrub all disks and also compare the metadata
+replicas. The pass competes with clients for disk bandwidth until it finishes or you
+run "cairn scrub throttle".`,
 		Example: "  cairn scrub start --follow\n  cairn scrub start 3 4",
 		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, true, wait) },
 	}
 	metadata := &cobra.Command{
 		Use:   "metadata",
-		Short: "Show when the replicas of each Raft group were compared, and what was found",
-		Long: `All replicas of a group hash their rows at the same log index. A replica that differs
-from the majority, or cannot read its rows, is replaced from a good one.`,
+		Short: "Show the last replica comparison of each Raft group",
+		Long: `All replicas of a Raft group hash their state at the same log index. A replica that
+differs from the majority, or cannot read its state, is replaced from a good one.`,
 		Example: "  cairn scrub metadata\n  cairn scrub metadata --json | jq '.[].replicas'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runMetadataScrub(c.Context(), g, wait) },
 	}
 	for _, c := range []*cobra.Command{c, start, metadata} {
-		c.Flags().BoolVar(&wait, "follow", false, "wait for passes at full speed and for repairs; exit code 1 if damage remains, 3 if a disk or replica was not checked")
+		c.Flags().BoolVar(&wait, "follow", false, "wait for full-speed passes and repairs; exit with 1 if damage remains, 3 if a disk or replica was not checked")
 	}
 	c.AddCommand(start, metadata, &cobra.Command{
 		Use:     "throttle [DISK...]",
 		Aliases: []string{"pace"},
-		Short:   "Have passes at full speed go on at the usual pace",
+		Short:   "Return full-speed scrubs to the background rate",
 		Example: "  cairn scrub throttle",
 		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, false, false) },
 	})
@@ -66,7 +67,7 @@ func runScrubSpeed(ctx context.Context, g *global, args []string, full, wait boo
 	for _, arg := range args {
 		id, err := strconv.ParseUint(arg, 10, 32)
 		if err != nil {
-			return usagef("%q is not the number of a disk; `cairn scrub` lists them", arg)
+			return usagef("%q is not a disk number; `cairn scrub` lists them", arg)
 		}
 		req.Disks = append(req.Disks, placement.DiskID(id))
 	}
@@ -81,7 +82,7 @@ func runScrubSpeed(ctx context.Context, g *global, args []string, full, wait boo
 	var missed error
 	for _, a := range answers {
 		if a.Error != "" {
-			fmt.Fprintf(g.err, "cairn: disk %d is left out: %s\n", a.Disk, a.Error)
+			fmt.Fprintf(g.err, "cairn: disk %d was skipped: %s\n", a.Disk, a.Error)
 			missed = silentError{exitUnavailable}
 		}
 	}
@@ -155,7 +156,7 @@ func followScrub(ctx context.Context, g *global, wait bool, poll func(*client) (
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():
-			return fmt.Errorf("%w; the scrub goes on, and `cairn scrub throttle` slows it down", ctx.Err())
+			return fmt.Errorf("%w; the scrub continues, and `cairn scrub throttle` slows it down", ctx.Err())
 		}
 	}
 }

@@ -63,13 +63,13 @@ func metadataScrubProgress(groups []health.MetadataScrub) string {
 		}
 		damaged, read = damaged+s.Damaged(), read+s.Read
 	}
-	return fmt.Sprintf("metadata: compared %d of %d groups, read %s of those under way, %d replicas to replace", done, len(groups), size(read), damaged)
+	return fmt.Sprintf("metadata: compared %d of %d groups, read %s of those in progress, %d replicas to replace", done, len(groups), size(read), damaged)
 }
 
 func renderMetadataScrubs(groups []health.MetadataScrub, now time.Time) string {
 	b := &textBuffer{}
 	printTable(b, func(w *tabwriter.Writer) {
-		fmt.Fprintln(w, "GROUP\tSTATE\tCOMPARED\tAT INDEX\tEQUAL\tWAITS")
+		fmt.Fprintln(w, "GROUP\tSTATE\tCOMPARED\tAT INDEX\tEQUAL\tWAITING")
 		for _, s := range groups {
 			figures := "-\t-"
 			if s.Index > 0 {
@@ -86,7 +86,7 @@ func renderMetadataScrubs(groups []health.MetadataScrub, now time.Time) string {
 				notes = append(notes, fmt.Sprintf("%s: %s", r.State, r.Why))
 			}
 			if r.Waits != "" {
-				notes = append(notes, "repair waits: "+r.Waits)
+				notes = append(notes, "repair waiting: "+r.Waits)
 			}
 			if r.Replaced > 0 {
 				notes = append(notes, fmt.Sprintf("replaced %s (%d in all): %s", ago(now, r.ReplacedAt), r.Replaced, r.ReplacedWhy))

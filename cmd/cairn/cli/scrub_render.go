@@ -12,7 +12,7 @@ import (
 func renderScrubs(all []health.Scrub, now time.Time) string {
 	b := &textBuffer{}
 	printTable(b, func(w *tabwriter.Writer) {
-		fmt.Fprintln(w, "NODE\tDISK\tSTATE\tDONE\tRATE\tLEFT\tLAST PASS\tCOMPARED\tFOUND\tWAITS")
+		fmt.Fprintln(w, "NODE\tDISK\tSTATE\tDONE\tRATE\tLEFT\tLAST PASS\tCOMPARED\tFOUND\tWAITING")
 		for _, s := range all {
 			fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", s.Node, s.Disk, s.State, scrubFigures(s, now), orDash(s.Waits))
 		}
@@ -45,7 +45,7 @@ func scrubFigures(s health.Scrub, now time.Time) string {
 
 func scrubNotes(s health.Scrub, now time.Time) (notes []string) {
 	if n := int(s.Found) - len(s.Findings); n > 0 {
-		notes = append(notes, fmt.Sprintf("%d earlier: see the node's log", n))
+		notes = append(notes, fmt.Sprintf("%d earlier findings: see the node's log", n))
 	}
 	for _, f := range s.Findings {
 		state := "resolved"
@@ -61,10 +61,10 @@ func scrubNotes(s health.Scrub, now time.Time) (notes []string) {
 		notes = append(notes, fmt.Sprintf("lost: %d more blobs", n))
 	}
 	if s.Unmended > s.Lost {
-		notes = append(notes, "repair waits: "+s.Why)
+		notes = append(notes, "repair waiting: "+s.Why)
 	}
 	if s.Comparison.Waits != "" {
-		notes = append(notes, "comparison waits: "+s.Comparison.Waits)
+		notes = append(notes, "comparison waiting: "+s.Comparison.Waits)
 	}
 	if s.Journal != nil {
 		notes = append(notes, journalScrubNotes(s.Journal, now)...)
@@ -83,10 +83,10 @@ func journalScrubNotes(j *health.JournalScrub, now time.Time) (notes []string) {
 		notes = append(notes, "lost: recent writes of "+volume)
 	}
 	if j.Why != "" {
-		notes = append(notes, "journal repair waits: "+j.Why)
+		notes = append(notes, "journal repair waiting: "+j.Why)
 	}
 	if j.Waits != "" {
-		notes = append(notes, "journal check waits: "+j.Waits)
+		notes = append(notes, "journal check waiting: "+j.Waits)
 	}
 	return notes
 }

@@ -43,28 +43,30 @@ func newSimulateCommand(g *global) *cobra.Command {
 	o := simulateOptions{}
 	c := &cobra.Command{
 		Use:   "simulate",
-		Short: "Play failures and growth on a large cluster, without one",
-		Long: `Build the placement of a cluster in memory, then lose a disk, a node, a rack and a zone,
-add nodes, drain one, and carry out every move. It reports balance, what moves
-against the least that could, how long rebuilding takes within the bandwidth
-limits, and how likely failures that come together lose data; and it fails if a rule
-of placement breaks. It needs no cluster and touches none.`,
+		Short: "Simulate failures and growth of a large cluster",
+		Long: `Build the placement of a cluster in memory. Then fail a disk, a node, a rack and a
+zone, add nodes, drain one, and carry out every resulting move.
+
+The report shows the balance, the data moved compared with the minimum, the rebuild
+time within the bandwidth limits, and the probability that simultaneous failures
+lose data. The command fails if a placement rule is violated. No running cluster is
+needed.`,
 		Example: "  cairn simulate --nodes 300\n  cairn simulate --nodes 1000 --disks 12 --svg fill.svg",
 		Args:    cobra.NoArgs,
 		RunE:    func(*cobra.Command, []string) error { return runSimulate(g, o) },
 	}
 	f := c.Flags()
-	f.IntVar(&o.nodes, "nodes", d.Nodes, "nodes in all")
-	f.IntVar(&o.zones, "zones", d.Zones, "zones")
-	f.IntVar(&o.disks, "disks", d.Disks, "disks a node")
-	f.IntVar(&o.rack, "rack", d.Rack, "nodes a rack")
-	f.StringVar(&o.svg, "svg", "", "write a picture of how full each disk is after each event to this file")
+	f.IntVar(&o.nodes, "nodes", d.Nodes, "total number of nodes")
+	f.IntVar(&o.zones, "zones", d.Zones, "number of zones")
+	f.IntVar(&o.disks, "disks", d.Disks, "disks per node")
+	f.IntVar(&o.rack, "rack", d.Rack, "nodes per rack")
+	f.StringVar(&o.svg, "svg", "", "file for a chart of disk utilization after each event (default none)")
 	f.Float64Var(&o.diskTB, "disk-tb", float64(d.DiskBytes)/1e12, "size of a disk in TB")
-	f.Float64Var(&o.fill, "utilization", d.Fill, "share of the capacity in use")
+	f.Float64Var(&o.fill, "utilization", d.Fill, "fraction of the capacity in use")
 	keepOldFlag(f, "utilization", "fill")
-	f.Float64Var(&o.diskSpeed, "disk-mbps", d.Caps.DiskBytes/1e6, "MB/s of a disk that background work may use")
-	f.Float64Var(&o.nodeSpeed, "node-mbps", d.Caps.NodeBytes/1e6, "MB/s of a node that background work may use")
-	f.Uint64Var(&o.seed, "seed", 1, "picks what the failures hit")
+	f.Float64Var(&o.diskSpeed, "disk-mbps", d.Caps.DiskBytes/1e6, "background bandwidth per disk in MB/s")
+	f.Float64Var(&o.nodeSpeed, "node-mbps", d.Caps.NodeBytes/1e6, "background bandwidth per node in MB/s")
+	f.Uint64Var(&o.seed, "seed", 1, "seed that selects the components to fail")
 	return c
 }
 
@@ -115,7 +117,7 @@ func simulate(w io.Writer, cfg simulator.Config, picture string) error {
 	}
 	f, err := os.Create(picture)
 	if err != nil {
-		return fmt.Errorf("write the picture: %w", err)
+		return fmt.Errorf("write the chart: %w", err)
 	}
 	return errors.Join(simulator.WriteSVG(f, fills), f.Close())
 }

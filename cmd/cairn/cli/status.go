@@ -18,14 +18,15 @@ func newStatusCommand(g *global) *cobra.Command {
 	o := statusOptions{}
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show how the cluster is",
-		Long: `Show zones, nodes and disks with their states, what data and metadata still
-survive, what is being repaired, and what is wrong with what to do about it.`,
+		Short: "Show the cluster's health",
+		Long: `Show the state of every zone, node and disk, the failures that data and metadata can
+still survive, the progress of background work, and each current problem with a
+suggested fix.`,
 		Example: "  cairn status\n  cairn status --watch 2s\n  cairn status --json | jq .verdict",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runStatus(c.Context(), g, o) },
 	}
-	c.Flags().DurationVar(&o.watch, "watch", 0, "show it again at this interval, until interrupted")
+	c.Flags().DurationVar(&o.watch, "watch", 0, "refresh at this interval until interrupted (default print once)")
 	return c
 }
 

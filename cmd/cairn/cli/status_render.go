@@ -18,7 +18,7 @@ func renderStatus(s *health.Status, p paint) string {
 	var b textBuffer
 	fmt.Fprintf(&b, "%s: %s\n", p.bold(verdictWord(p, s.Verdict)), s.Summary)
 	if s.LivenessAge > 5 {
-		fmt.Fprintf(&b, "the root group has been silent for %.0f s: states are what nodes answered to %s\n", s.LivenessAge, s.From)
+		fmt.Fprintf(&b, "the root group has been silent for %.0f s: states are as reported directly to %s\n", s.LivenessAge, s.From)
 	}
 	renderConditions(&b, s.Conditions, p)
 	renderTree(&b, s)
@@ -57,7 +57,7 @@ func renderTree(b *textBuffer, s *health.Status) {
 func renderNode(w *tabwriter.Writer, s *health.Status, zone string, n health.Node) {
 	state := n.State
 	if n.State == root.Up.String() && !n.Answers {
-		state = "up, silent"
+		state = "up, not responding"
 	}
 	head := fmt.Sprintf("%s\t%s\t%s\t%s", zone, n.Name, state, since(s.At, n.Since))
 	leads := leadNames(n.Leads)
@@ -147,7 +147,7 @@ func renderWork(b *textBuffer, s *health.Status, p paint) {
 	fmt.Fprintf(b, "\nspace    %s of %s used; about %s more can be stored (× %.3g raw)\n",
 		size(s.Space.Used), size(s.Space.Raw), size(s.Space.Usable), s.Space.Overhead)
 	if s.Space.Reclaimable > 0 {
-		fmt.Fprintf(b, "         about %s of the used space waits to come back: see deletes and compact\n", size(s.Space.Reclaimable))
+		fmt.Fprintf(b, "         about %s of the used space is reclaimable: see deletes and compact\n", size(s.Space.Reclaimable))
 	}
 	renderReencoding(b, s.Reencoding, p)
 	r := s.Repairs
@@ -160,7 +160,7 @@ func renderWork(b *textBuffer, s *health.Status, p paint) {
 	}
 	renderWaits(b, r.Waits)
 	j, d := s.Jobs, s.Deletes
-	renderJob(b, p, j.Debts, "debts", fmt.Sprintf("%d blobs lack shards", s.Debts.Blobs))
+	renderJob(b, p, j.Debts, "backlog", fmt.Sprintf("%d blobs have missing shards", s.Debts.Blobs))
 	renderJob(b, p, j.Deletes, "deletes", fmt.Sprintf("%d waiting, %d overdue, %s", d.Waiting, d.Overdue, size(d.Bytes)))
 	renderJob(b, p, j.Compaction, "compact", size(d.Uncompacted)+" of deleted shards still take space")
 	renderJob(b, p, j.Orphans, "orphans", passWords(j.Orphans))

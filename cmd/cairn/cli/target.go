@@ -21,10 +21,10 @@ func (u targetAccount) path(rest string) string {
 }
 
 func newTargetCommand(g *global) *cobra.Command {
-	c := group("target", "Manage where S3 sends events and replicas")
+	c := group("target", "Manage destinations for S3 events and replication")
 	c.Example = "  cairn target add thumbnails webhook https://example.com/s3-events && cairn target test thumbnails"
 	account := new(targetAccount)
-	accountFlag(c.PersistentFlags(), (*string)(account), "whose buckets may use the target (default root; for list, everybody)")
+	accountFlag(c.PersistentFlags(), (*string)(account), "account whose buckets may use the target (default root; for list, all)")
 	c.AddCommand(newTargetAddCommand(g, account), newTargetListCommand(g, account), newTargetTestCommand(g, account), newTargetRemoveCommand(g, account))
 	return c
 }
@@ -34,7 +34,7 @@ func newTargetAddCommand(g *global, account *targetAccount) *cobra.Command {
 	var req admin.TargetRequest
 	c := &cobra.Command{
 		Use: "add NAME KIND [URL]", Short: "Add a target",
-		Long: `Add a target. The kinds, their URLs and the secrets that they may have:
+		Long: `Add a target. These are the kinds of target, with their URL formats and secrets:
 
   webhook      https://HOST/PATH                                token, hmac_key, user, password
   sqs          https://HOST/ACCOUNT/QUEUE[?region=]             access_key, secret_key, session_token
@@ -47,8 +47,8 @@ func newTargetAddCommand(g *global, account *targetAccount) *cobra.Command {
   mqtt         mqtt[s]://HOST/TOPIC                             user, password
   s3           https://HOST[?region=]                           access_key, secret_key, session_token
 
-Secrets are lines of NAME=VALUE in a file. A URL that is itself secret goes there too, as
-url=. An address that is not public must be allowed by the setting egress_allow.`,
+Put secrets in a file as NAME=VALUE lines. If the URL itself is secret, put it there as
+url=. Non-public addresses must be allowed by the egress_allow setting.`,
 		Example: `  cairn target add thumbnails webhook https://example.com/s3-events
   cairn target add orders kafka kafkas://kafka.example.com/orders --secrets kafka.secrets --account alice`,
 		Args: cobra.RangeArgs(2, 3),
@@ -72,9 +72,9 @@ url=. An address that is not public must be allowed by the setting egress_allow.
 			return err
 		},
 	}
-	c.Flags().StringVar(&secrets, "secrets", "", "the file with the secrets; - is standard input")
-	c.Flags().StringVar(&ca, "ca", "", "a PEM file with the authorities to trust instead of the system's")
-	c.Flags().BoolVar(&req.Replace, "replace", false, "replace a target of that name; what waits for it is kept")
+	c.Flags().StringVar(&secrets, "secrets", "", "file of NAME=VALUE secrets; - reads standard input (default none)")
+	c.Flags().StringVar(&ca, "ca", "", "PEM file of CA certificates to trust (default the system's)")
+	c.Flags().BoolVar(&req.Replace, "replace", false, "replace an existing target, keeping its pending deliveries")
 	return c
 }
 
@@ -102,7 +102,7 @@ func readTargetFiles(s *targets.Spec, stdin io.Reader, secrets, ca string) (err 
 		return usageError{err}
 	}
 	if len(b) > maxSecrets {
-		return usagef("the secrets have more than %d bytes; is it the right file?", maxSecrets)
+		return usagef("the secrets file is larger than %d bytes; is it the right file?", maxSecrets)
 	}
 	return parseSecrets(s, string(b))
 }
@@ -141,8 +141,9 @@ func newTargetListCommand(g *global, account *targetAccount) *cobra.Command {
 
 func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {
 	return &cobra.Command{
-		Use: "test NAME", Short: "Try a target from the node that is asked",
-		Long:    "Try a target from the node that is asked. One for events is sent an s3:TestEvent.",
+		Use: "test NAME", Short: "Test a target from the node that receives the request",
+		Long: `Test a target from the node that receives the request. An event target is sent an
+s3:TestEvent.`,
 		Example: "  cairn target test thumbnails", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.act(c, account.path("/"+url.PathEscape(args[0])+"/test"), args[0]+" works")
@@ -153,7 +154,7 @@ func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {
 func newTargetRemoveCommand(g *global, account *targetAccount) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove a target",
-		Long:    "Remove a target. For buckets that still name it, it is like one that does not answer.",
+		Long:    `Remove a target. Buckets that still refer to it treat it as unreachable.`,
 		Example: "  cairn target remove thumbnails", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()

@@ -12,15 +12,16 @@ import (
 func newUmountCommand(g *global) *cobra.Command {
 	force := false
 	c := &cobra.Command{
-		Use: "umount DIR", Short: "Unmount a shared filesystem",
-		Long: `Unmount a shared filesystem. The command returns when all that was written is kept by
-the cluster and the mount's process has ended. While files are in use it is refused,
-and says by whom; with --force the directory is free at once, and who uses files may
-go on: the process ends behind the last of them.
+		Use: "umount DIR", Short: "Unmount a shared filesystem or a bucket",
+		Long: `Unmount a shared filesystem or a bucket. The command returns after all writes are
+committed and the mount process has exited. If files are in use, it fails and lists
+the processes that use them. With --force it detaches the directory immediately, and
+the mount process exits when the last file is closed.
 
-If the mount has lost changes without failing the calls that made them, as one with
---write-behind can, the command unmounts, says so and exits with 1. If buffered changes
-cannot be committed within 30 seconds, it fails and leaves the filesystem mounted.`,
+If the mount lost changes that it had acknowledged, which can happen with
+--write-behind, the command unmounts, reports the loss and exits with 1. If buffered
+changes cannot be committed within 30 seconds, it fails and leaves the filesystem
+mounted.`,
 		Example: "  cairn umount /srv/projects", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			m, err := fusefs.Find(args[0])
@@ -52,6 +53,6 @@ cannot be committed within 30 seconds, it fails and leaves the filesystem mounte
 			return err
 		},
 	}
-	c.Flags().BoolVar(&force, "force", false, "free the directory also while files are in use")
+	c.Flags().BoolVar(&force, "force", false, "detach the directory even if files are in use")
 	return c
 }

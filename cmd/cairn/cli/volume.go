@@ -12,7 +12,7 @@ import (
 )
 
 func newVolumeCommand(g *global) *cobra.Command {
-	c := group("volume", "Make, list, change and snapshot block volumes")
+	c := group("volume", "Manage block volumes and their snapshots")
 	c.Example = "  cairn volume create db --size 10GiB && cairn volume attach db"
 	c.AddCommand(
 		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
@@ -31,15 +31,19 @@ type volumeFlags struct {
 	tags []string
 }
 
-func (f *volumeFlags) performance(c *cobra.Command) {
-	c.Flags().StringVar(&f.Type, "type", "", "gp3, gp2, io2, io1, st1, sc1 or standard (default gp3)")
-	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "I/O operations a second, for gp3, io1 and io2")
-	c.Flags().Uint32Var(&f.Throughput, "throughput", 0, "MiB a second, for gp3")
+func (f *volumeFlags) performance(c *cobra.Command, existing bool) {
+	typ, iops, throughput := "gp3", "3000 for gp3", "125"
+	if existing {
+		typ, iops, throughput = "unchanged", "unchanged", "unchanged"
+	}
+	c.Flags().StringVar(&f.Type, "type", "", "volume type: gp3, gp2, io2, io1, st1, sc1 or standard (default "+typ+")")
+	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "provisioned IOPS, for gp3, io1 and io2 (default "+iops+")")
+	c.Flags().Uint32Var(&f.Throughput, "throughput", 0, "throughput in MiB/s, for gp3 (default "+throughput+")")
 }
 
 func (f *volumeFlags) encryption(c *cobra.Command) {
-	c.Flags().BoolVar(&f.Encrypted, "encrypted", false, "encrypt it at rest")
-	c.Flags().StringVar(&f.Key, "key", "", "the key's alias or id (default: that of the source, or alias/aws/ebs)")
+	c.Flags().BoolVar(&f.Encrypted, "encrypted", false, "encrypt the volume at rest")
+	c.Flags().StringVar(&f.Key, "key", "", "KMS key alias or ID (default the source's key, or alias/aws/ebs)")
 }
 
 // complete reads size and tags.
@@ -89,10 +93,13 @@ func volumePath(nameOrID string) string { return "/v1/volumes/" + url.PathEscape
 func newVolumeCreateCommand(g *global) *cobra.Command {
 	var f volumeFlags
 	c := &cobra.Command{
-		Use: "create NAME --size SIZE", Short: "Make a volume",
-		Long: `Make a volume, empty or with --from of a snapshot or of another volume as it is
-now. It shares their data and can be read at once; its size is theirs unless a
-larger one is given.`,
+		Use: "create NAME --size SIZE", Short: "Create a volume",
+		Long: `Create an empty volume, or with --from a clone of a snapshot or of another volume's
+current state. A clone shares the source's data and is usable immediately. It has
+the source's size unless you specify a larger one.
+
+The data is copied instead of shared if the source is unencrypted and the new volume
+is encrypted, or if you use --new-data-key.`,
 		Example: "  cairn volume create db --size 10GiB --type gp3 --iops 4000 --tag team=web\n  cairn volume create test --from db",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -100,12 +107,12 @@ larger one is given.`,
 			return g.createVolume(c, &f)
 		},
 	}
-	c.Flags().StringVar(&f.size, "size", "", "size, as 10GiB or 2TiB")
-	c.Flags().StringVar(&f.From, "from", "", "a snapshot's id, or a volume's name or id")
-	c.Flags().StringArrayVar(&f.tags, "tag", nil, "a tag, KEY=VALUE; may be given again")
+	c.Flags().StringVar(&f.size, "size", "", "size, such as 10GiB or 2TiB (required unless --from)")
+	c.Flags().StringVar(&f.From, "from", "", "snapshot ID, or volume name or ID, to clone (default an empty volume)")
+	c.Flags().StringArrayVar(&f.tags, "tag", nil, "tag as KEY=VALUE; repeatable (default none)")
 	f.encryption(c)
-	c.Flags().BoolVar(&f.NewDataKey, "new-data-key", false, "copy what is encrypted under a data key of its own, instead of sharing it")
-	f.performance(c)
+	c.Flags().BoolVar(&f.NewDataKey, "new-data-key", false, "copy an encrypted source under a new data key instead of sharing its data")
+	f.performance(c, false)
 	return c
 }
 
@@ -128,7 +135,7 @@ func (g *global) createVolume(c *cobra.Command, f *volumeFlags) error {
 		return writeJSON(g.out, v)
 	}
 	if v.State == "creating" {
-		_, err = fmt.Fprintf(g.out, "creating %s (%s), %d GiB: its data is copied; `cairn volume show %s` says how far that is\n", v.Name, v.ID, v.SizeGiB, v.Name)
+		_, err = fmt.Fprintf(g.out, "creating %s (%s), %d GiB: its data is being copied; `cairn volume show %s` shows the progress\n", v.Name, v.ID, v.SizeGiB, v.Name)
 		return err
 	}
 	_, err = fmt.Fprintf(g.out, "created %s (%s), %d GiB; use it with `cairn volume attach %s`\n", v.Name, v.ID, v.SizeGiB, v.Name)
@@ -138,8 +145,9 @@ func (g *global) createVolume(c *cobra.Command, f *volumeFlags) error {
 func newVolumeCloneCommand(g *global) *cobra.Command {
 	var f volumeFlags
 	c := &cobra.Command{
-		Use: "clone SOURCE NAME", Short: "Make a volume of a snapshot, or of a volume as it is now",
-		Long:    "Make a volume of a snapshot, or of a volume as it is now: `create NAME --from SOURCE`.",
+		Use: "clone SOURCE NAME", Short: "Create a volume from a snapshot or another volume",
+		Long: `Create a volume from a snapshot or from another volume's current state. This is
+short for "cairn volume create NAME --from SOURCE".`,
 		Example: "  cairn volume clone db test", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			f.From, f.Name = args[0], args[1]
@@ -151,7 +159,7 @@ func newVolumeCloneCommand(g *global) *cobra.Command {
 
 func newVolumeListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List volumes", Example: "  cairn volume list --json", Args: cobra.NoArgs,
+		Use: "list", Short: "List volumes, including those in the recycle bin", Example: "  cairn volume list --json", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return list(g, c, "/v1/volumes", "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT", func(v *admin.Volume) string {
 				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.Data)), v.Type, progress(v.State, v.Progress), v.Account)

@@ -10,13 +10,14 @@ import (
 
 func newVolumeAttachCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "attach VOLUME[@SNAPSHOT][:HOST]", Short: "Print the lines with which clients use a volume",
-		Long: `Print the lines with which clients use a volume over NBD: as a disk of this
-machine, as a disk of a virtual machine, or as a file. Nothing is run. With @ and a
-snapshot's id they show the snapshot, which can only be read. What stands behind a
-colon is what the host is called by "cairn volume reserve", and by an attachment of the
-EC2 API. With nbd_tls, clients have their certificates in ` + certificates + `; see
-"cairn volume certificate".`,
+		Use: "attach VOLUME[@SNAPSHOT][:HOST]", Short: "Print the commands that connect a client to a volume",
+		Long: `Print the commands that connect to a volume over NBD: as a local block device, as a
+disk of a virtual machine, or as a file. Nothing is executed.
+
+@SNAPSHOT selects a snapshot, which is read-only. :HOST sets the client's host name
+for "cairn volume reserve" and for EC2 attachments. If the node uses nbd_tls, the
+commands expect client certificates in /etc/pki/libnbd; see "cairn volume
+certificate".`,
 		Example: "  cairn volume attach db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			name, rest := args[0], ""
@@ -82,15 +83,15 @@ func attachLines(uri, dir string) (*clientLines, error) {
 
 func (l *clientLines) print(g *global) error {
 	var b textBuffer
-	fmt.Fprintf(&b, "As a disk of this machine (root; the module nbd):\n\n  %s\n  %s\n\n", l.Disk, l.DiskOff)
+	fmt.Fprintf(&b, "As a local block device (requires root and the nbd module):\n\n  %s\n  %s\n\n", l.Disk, l.DiskOff)
 	fmt.Fprintf(&b, "As a disk of a virtual machine:\n\n  %s\n\nAs a file:\n\n  %s\n", l.VM, l.File)
 	b.WriteString(`
-Each uses one address. When the node there dies, the virtual machine waits a minute for
-it, and the disk of this machine fails: nbd-client connects again only from release 3.27
-on. With a balancer of TCP connections in front of several nodes, and -C 2, it goes on.
+Each command uses one address. If that node fails, the virtual machine waits up to a minute
+for it, and the local block device fails: nbd-client reconnects only in version 3.27 and
+later. The device keeps working with -C 2 and a TCP load balancer in front of several nodes.
 `)
 	if len(l.Hosts) > 1 {
-		b.WriteString("\nThe virtual machine goes on at the next node if the address is a name for several, as by\nthese lines in /etc/hosts:\n\n")
+		b.WriteString("\nThe virtual machine fails over to the next node if you use a host name that resolves to\nseveral nodes, for example with these lines in /etc/hosts:\n\n")
 		for _, host := range l.Hosts {
 			fmt.Fprintf(&b, "  %s cairn\n", host)
 		}
@@ -103,14 +104,14 @@ on. With a balancer of TCP connections in front of several nodes, and -C 2, it g
 // first drive virtio0, connects again when it reads, and only then takes the new size.
 func (l *clientLines) resized(volume string, gib uint32) string {
 	return fmt.Sprintf(`
-Clients see it when they connect again. A virtual machine goes on meanwhile, if its drive
-has a reconnect-delay; the last two lines are for QEMU's monitor:
+Clients see the new size when they reconnect. A virtual machine keeps running if its drive
+has a reconnect-delay. Enter the last two lines in the QEMU monitor:
 
   cairn volume disconnect %s
   qemu-io virtio0 "read 0 512"
   block_resize virtio0 %dG
 
-A disk of this machine, and a file, are unmounted first:
+For a local block device or a file, unmount it first and then reconnect:
 
   %s && %s
   %s && %s

@@ -44,21 +44,24 @@ type certificateOptions struct {
 func newVolumeCertificateCommand(g *global) *cobra.Command {
 	var o certificateOptions
 	c := &cobra.Command{
-		Use: "certificate DIR", Short: "Get a certificate with which your AWS credentials use volumes over NBD",
-		Long: `Exchange AWS credentials for a certificate of NBD, and write it to DIR as QEMU, libnbd
-and nbd-client want it: client-cert.pem, client-key.pem and ca-cert.pem. The key is made
-here and never sent; one that is in DIR is kept. The credentials and the address are
-found as the aws command line finds them, also those of a role or a web identity; the
-admin API is not needed.
+		Use: "certificate DIR", Short: "Exchange AWS credentials for an NBD client certificate",
+		Long: `Exchange AWS credentials for an NBD client certificate, and write the files that
+QEMU, libnbd and nbd-client expect to DIR: client-cert.pem, client-key.pem and
+ca-cert.pem. The private key is generated locally and never sent. An existing key in
+DIR is reused.
 
-The certificate may what the credentials may at each moment, and ends with them.`,
+Credentials and endpoint are resolved as by the AWS CLI, including roles and web
+identities. The admin API is not needed.
+
+The certificate always has the current permissions of the credentials, and stops
+working when they expire or are revoked.`,
 		Example: "  cairn volume certificate /etc/pki/libnbd --server https://cairn.example:9000 --profile db",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(c *cobra.Command, args []string) error { return runCertificate(c.Context(), g, o, args[0]) },
 	}
-	c.Flags().StringVar(&o.server, "server", "", "the address of S3 and EC2 (default $AWS_ENDPOINT_URL, or the profile's)")
-	c.Flags().StringVar(&o.profile, "profile", "", "the profile of AWS's tools")
-	c.Flags().DurationVar(&o.life, "valid", nbdauth.DefaultLife, "for how long it can connect, from 15m to 720h")
+	c.Flags().StringVar(&o.server, "server", "", "endpoint of the S3 and EC2 APIs (default $AWS_ENDPOINT_URL, then the profile's)")
+	c.Flags().StringVar(&o.profile, "profile", "", "AWS profile (default as for the AWS CLI)")
+	c.Flags().DurationVar(&o.life, "valid", nbdauth.DefaultLife, "lifetime of the certificate, 15m to 720h")
 	return c
 }
 
@@ -74,7 +77,7 @@ type issuedCertificate struct {
 
 func runCertificate(ctx context.Context, g *global, o certificateOptions, dir string) (err error) {
 	if o.life < nbdauth.MinLife || o.life > nbdauth.MaxLife {
-		return usagef("--valid %v is not from 15m to 720h", o.life)
+		return usagef("--valid must be between 15m and 720h, not %v", o.life)
 	}
 	var x issuedCertificate
 	if x.Dir, err = filepath.Abs(dir); err != nil {
@@ -121,7 +124,7 @@ func clientKey(file string) (public []byte, private string, err error) {
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, "", usagef("%s has no key in PKCS #8; remove it, and a new one is made", file)
+		return nil, "", usagef("%s is not a PKCS #8 key; remove it to generate a new one", file)
 	}
 	public, err = x509.MarshalPKIXPublicKey(signer.Public())
 	return public, string(text), err
@@ -166,10 +169,10 @@ func (o *certificateOptions) call(ctx context.Context, answer any, form url.Valu
 	}
 	cfg, err := awsconfig.Load(ctx, options...)
 	if err != nil {
-		return usagef("read the settings of AWS's tools: %w", err)
+		return usagef("load the AWS configuration: %w", err)
 	}
 	if cfg.BaseEndpoint == nil {
-		return usagef("the cluster's address is not known: give --server or set AWS_ENDPOINT_URL")
+		return usagef("the cluster's endpoint is unknown: use --server or set AWS_ENDPOINT_URL")
 	}
 	r, err := signedForm(ctx, &cfg, form.Encode())
 	if err != nil {
@@ -199,7 +202,7 @@ var refusalKinds = map[int]store.ErrKind{
 func signedForm(ctx context.Context, cfg *aws.Config, form string) (*http.Request, error) {
 	credentials, err := cfg.Credentials.Retrieve(ctx)
 	if err != nil {
-		return nil, &store.Error{Op: "find credentials", Kind: store.KindDenied, Err: err, Hint: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --profile"}
+		return nil, &store.Error{Op: "find credentials", Kind: store.KindDenied, Err: err, Hint: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --profile"}
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(*cfg.BaseEndpoint, "/")+"/", strings.NewReader(form))
 	if err != nil {
@@ -215,7 +218,7 @@ func (x *issuedCertificate) print(g *global) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(g.out, "%s has a certificate of %s until %s. Use a volume, by its id or name, so:\n\n  nbdinfo '%s?tls-certificates=%s'\n  %s\n  %s\n",
+	_, err = fmt.Fprintf(g.out, "%s holds a certificate for %s, valid until %s. Connect to a volume by ID or name:\n\n  nbdinfo '%s?tls-certificates=%s'\n  %s\n  %s\n",
 		x.Dir, x.Principal, x.Expires.Format(time.RFC3339), lines.URI, x.Dir, lines.Disk, lines.VM)
 	return err
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func noNBD() error {
-	return &store.Error{Op: "find the address of volumes", Kind: store.KindUnavailable, Hint: "the process that was asked serves none over NBD; start it with --nbd"}
+	return &store.Error{Op: "find the NBD address", Kind: store.KindUnavailable, Hint: "this node does not serve NBD; start it with --nbd"}
 }
 
 // modifyVolume changes a volume and tells what it is then.
@@ -28,10 +28,10 @@ func (g *global) modifyVolume(c *cobra.Command, name string, x *admin.VolumeRequ
 
 func newVolumeResizeCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "resize VOLUME SIZE", Short: "Make a volume larger while it is used",
-		Long: `Make a volume larger while it is used. Clients see the new size when they connect
-again; the lines for that are printed. A virtual machine goes on meanwhile. The
-filesystem is grown afterwards, by resize2fs or xfs_growfs.`,
+		Use: "resize VOLUME SIZE", Short: "Grow a volume while it is in use",
+		Long: `Grow a volume while it is in use. Clients see the new size when they reconnect, and
+the command prints the steps for that. A virtual machine can keep running.
+Afterwards, grow the filesystem on the volume with resize2fs or xfs_growfs.`,
 		Example: "  cairn volume resize db 20GiB", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			size, err := parseSize(args[1])
@@ -45,7 +45,7 @@ filesystem is grown afterwards, by resize2fs or xfs_growfs.`,
 			if g.json {
 				return writeJSON(g.out, v)
 			}
-			fmt.Fprintf(g.out, "%s has %d GiB\n", args[0], v.SizeGiB)
+			fmt.Fprintf(g.out, "%s is now %d GiB\n", args[0], v.SizeGiB)
 			lines, err := attachLines(v.NBD, certificates)
 			if err != nil {
 				return nil // nobody is a client here
@@ -59,11 +59,11 @@ filesystem is grown afterwards, by resize2fs or xfs_growfs.`,
 func newVolumeModifyCommand(g *global) *cobra.Command {
 	var f volumeFlags
 	c := &cobra.Command{
-		Use: "modify VOLUME", Short: "Change a volume's type or performance while it is used",
+		Use: "modify VOLUME", Short: "Change a volume's type or performance while it is in use",
 		Example: "  cairn volume modify db --iops 6000 --throughput 500", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.Type == "" && f.IOPS == 0 && f.Throughput == 0 {
-				return usagef("say what to change (see `%s --help`)", c.CommandPath())
+				return usagef("no change was specified (see `%s --help`)", c.CommandPath())
 			}
 			v, err := g.modifyVolume(c, args[0], &f.VolumeRequest)
 			if err != nil {
@@ -76,7 +76,7 @@ func newVolumeModifyCommand(g *global) *cobra.Command {
 			return err
 		},
 	}
-	f.performance(c)
+	f.performance(c, true)
 	return c
 }
 
@@ -84,7 +84,7 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 	var x admin.SnapshotRequest
 	var tags []string
 	c := &cobra.Command{
-		Use: "snapshot VOLUME", Short: "Take a snapshot of a volume while it is used",
+		Use: "snapshot VOLUME", Short: "Take a snapshot of a volume and print its ID",
 		Example: "  cairn volume snapshot db --description nightly", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if x.Tags, err = parseTags(tags); err != nil {
@@ -105,14 +105,14 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().StringVar(&x.Description, "description", "", "what it is for")
-	c.Flags().StringArrayVar(&tags, "tag", nil, "a tag, KEY=VALUE; may be given again")
+	c.Flags().StringVar(&x.Description, "description", "", "description of the snapshot (default none)")
+	c.Flags().StringArrayVar(&tags, "tag", nil, "tag as KEY=VALUE; repeatable (default none)")
 	return c
 }
 
 func newVolumeSnapshotsCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "snapshots [VOLUME]", Short: "List the snapshots of a volume, or all", Example: "  cairn volume snapshots db", Args: cobra.MaximumNArgs(1),
+		Use: "snapshots [VOLUME]", Short: "List the snapshots of one volume or of all volumes", Example: "  cairn volume snapshots db", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			path := "/v1/snapshots"
 			if len(args) == 1 {
@@ -137,22 +137,22 @@ func newVolumeDeleteCommand(g *global) *cobra.Command {
 	keep, force := 0, false
 	c := &cobra.Command{
 		Use: "delete VOLUME|SNAPSHOT", Short: "Delete a volume or a snapshot",
-		Long: `Delete a volume or a snapshot. A volume's snapshots and clones stay. With --keep it
-can be restored for so many days, and a volume keeps its name. A volume to which
-clients are connected is deleted only with --force.`,
+		Long: `Delete a volume or a snapshot. A volume's snapshots and clones are kept. With
+--keep, it moves to the recycle bin for that many days, and a volume keeps its name
+meanwhile. Deleting a volume with connected clients requires --force.`,
 		Example: "  cairn volume delete db --keep 7", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, fmt.Sprintf("%s?keep_days=%d&force=%t", eitherPath(args[0]), keep, force), args[0])
 		},
 	}
-	c.Flags().IntVar(&keep, "keep", 0, "days in the recycle bin")
-	c.Flags().BoolVar(&force, "force", false, "delete a volume though clients use it; their requests fail")
+	c.Flags().IntVar(&keep, "keep", 0, "days to keep it in the recycle bin (default 0, or as the retention rules specify)")
+	c.Flags().BoolVar(&force, "force", false, "delete a volume even if clients are connected; their requests fail")
 	return c
 }
 
 func newVolumeRestoreCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "restore VOLUME|SNAPSHOT", Short: "Take a volume or a snapshot out of the recycle bin",
+		Use: "restore VOLUME|SNAPSHOT", Short: "Restore a volume or a snapshot from the recycle bin",
 		Example: "  cairn volume restore db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.act(c, eitherPath(args[0])+"/restore", "restored "+args[0])
@@ -162,9 +162,9 @@ func newVolumeRestoreCommand(g *global) *cobra.Command {
 
 func newVolumeDisconnectCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "disconnect VOLUME", Short: "End the connections of a volume's clients",
-		Long: `End the connections of a volume's clients. Those that connect again by themselves go
-on, and learn how large the volume is now; to others the disk fails.`,
+		Use: "disconnect VOLUME", Short: "Close all client connections to a volume",
+		Long: `Close all client connections to a volume. Clients that reconnect automatically
+continue and see the volume's current size. Other clients get I/O errors.`,
 		Example: "  cairn volume disconnect db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.act(c, volumePath(args[0])+"/disconnect", "disconnected the clients of "+args[0])

@@ -125,10 +125,10 @@ func (s *source) read(ctx context.Context, chunk int, p []byte) error {
 	}
 	defer resp.Body.Close()
 	if _, err = io.ReadFull(resp.Body, p); err == nil && admin.Checksum(p) != resp.Header.Get(admin.ChecksumHeader) {
-		err = errors.New("the checksum is not that of what arrived")
+		err = errors.New("the received data does not match its checksum")
 	}
 	if err != nil {
-		return &store.Error{Op: "read snapshot", Kind: store.KindUnavailable, Resource: s.id, Err: err, Hint: "run the command again: it goes on where it stopped"}
+		return &store.Error{Op: "read snapshot", Kind: store.KindUnavailable, Resource: s.id, Err: err, Hint: "run the command again to resume"}
 	}
 	return nil
 }

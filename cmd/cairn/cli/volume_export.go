@@ -18,14 +18,14 @@ func newVolumeExportCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	plain := false
 	c := &cobra.Command{
-		Use: "export VOLUME@SNAPSHOT s3://BUCKET/PREFIX", Short: "Copy a snapshot to any S3 store",
-		Long: `Copy a snapshot to any S3 store. Of a volume that was exported there before, only
-what has changed is read and sent; an export that was broken off goes on when the
-command is run again. Credentials are those of AWS's tools: AWS_ACCESS_KEY_ID,
-AWS_SECRET_ACCESS_KEY, AWS_PROFILE, ~/.aws.
+		Use: "export VOLUME@SNAPSHOT s3://BUCKET/PREFIX", Short: "Export a snapshot to any S3 store",
+		Long: `Export a snapshot to any S3 store. If the volume was exported there before, only the
+changes are read and sent. An interrupted export resumes when you run the command
+again. Credentials for the store come from AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, AWS_PROFILE or ~/.aws, as for the AWS CLI.
 
-With --key-file the store gets sealed data only. Make a key with
-"openssl rand -hex 32 > FILE": without it nobody can read the export.`,
+With --key-file, the data is encrypted before upload. Generate a key with "openssl
+rand -hex 32 > FILE". The export cannot be read without it.`,
 		Example: "  cairn volume export db@$(cairn volume snapshot db) s3://backups/cairn --key-file backup.key", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			volume, id, ok := strings.Cut(args[0], "@")
@@ -37,7 +37,7 @@ With --key-file the store gets sealed data only. Make a key with
 				return err
 			}
 			if more != "" {
-				return usagef("the name of a snapshot is its own: leave %s out", more)
+				return usagef("an export is named after its snapshot: remove %s from the URL", more)
 			}
 			api, err := g.client()
 			if err != nil {
@@ -49,13 +49,13 @@ With --key-file the store gets sealed data only. Make a key with
 				return err
 			}
 			if snap.Encrypted && f.key == nil && !plain {
-				return usagef("%s is encrypted: seal its data with --key-file, or let the store have it as plain text with --plain", volume)
+				return usagef("%s is encrypted: encrypt the export with --key-file, or allow plaintext with --plain", volume)
 			}
 			return g.export(c.Context(), archive, snap, src)
 		},
 	}
 	f.add(c)
-	c.Flags().BoolVar(&plain, "plain", false, "send the data of an encrypted volume as plain text")
+	c.Flags().BoolVar(&plain, "plain", false, "allow exporting an encrypted volume as plaintext")
 	return c
 }
 
@@ -91,7 +91,7 @@ func (s *source) find(ctx context.Context, volume string) (*transfer.Snapshot, e
 		return nil, &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: volume + "@" + s.id, Hint: "see `cairn volume snapshots`"}
 	}
 	if x := &s.snapshots[i]; x.State != "completed" {
-		return nil, &store.Error{Op: "export snapshot", Kind: store.KindConflict, Resource: s.id, Err: fmt.Errorf("it is %s", x.State), Hint: "a pending one can be exported in a moment"}
+		return nil, &store.Error{Op: "export snapshot", Kind: store.KindConflict, Resource: s.id, Err: fmt.Errorf("it is %s", x.State), Hint: "if it is pending, retry when it has completed"}
 	}
 	return exported(&s.snapshots[i]), nil
 }

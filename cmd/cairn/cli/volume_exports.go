@@ -13,7 +13,7 @@ import (
 )
 
 func newExportsCommand(g *global) *cobra.Command {
-	c := group("exports", "List, verify and delete the snapshots in an S3 store")
+	c := group("exports", "Manage exported snapshots in an S3 store")
 	c.Example = "  cairn volume exports list s3://backups/cairn"
 	c.AddCommand(newExportsListCommand(g), newExportsVerifyCommand(g), newExportsDeleteCommand(g), newExportsCleanCommand(g))
 	return c
@@ -22,7 +22,7 @@ func newExportsCommand(g *global) *cobra.Command {
 func newExportsListCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	c := &cobra.Command{
-		Use: "list s3://BUCKET/PREFIX", Short: "List the snapshots in an S3 store", Args: cobra.ExactArgs(1),
+		Use: "list s3://BUCKET/PREFIX", Short: "List the exported snapshots in an S3 store", Args: cobra.ExactArgs(1),
 		Example: "  cairn volume exports list s3://backups/cairn --key-file backup.key",
 		RunE: func(c *cobra.Command, args []string) error {
 			archive, _, err := f.open(c.Context(), args[0])
@@ -58,7 +58,7 @@ func (nowhere) Write(context.Context, int, []byte) error { return nil }
 func newExportsVerifyCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	c := &cobra.Command{
-		Use: "verify s3://BUCKET/PREFIX[/SNAPSHOT]", Short: "Read all data of a snapshot in an S3 store and check it", Args: cobra.ExactArgs(1),
+		Use: "verify s3://BUCKET/PREFIX[/SNAPSHOT]", Short: "Read a whole exported snapshot and check it", Args: cobra.ExactArgs(1),
 		Example: "  cairn volume exports verify s3://backups/cairn --key-file backup.key",
 		RunE: func(c *cobra.Command, args []string) error {
 			archive, snapshot, err := f.open(c.Context(), args[0])
@@ -90,9 +90,9 @@ func newExportsVerifyCommand(g *global) *cobra.Command {
 func newExportsDeleteCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	c := &cobra.Command{
-		Use: "delete s3://BUCKET/PREFIX/SNAPSHOT", Short: "Delete a snapshot in an S3 store",
-		Long: `Delete a snapshot in an S3 store, and then the data that no other one there needs, as
-"cairn volume exports clean" does.`,
+		Use: "delete s3://BUCKET/PREFIX/SNAPSHOT", Short: "Delete an exported snapshot, then clean the store",
+		Long: `Delete an exported snapshot from an S3 store. Then delete the data that no other
+snapshot there references, as "cairn volume exports clean" does.`,
 		Example: "  cairn volume exports delete s3://backups/cairn/snap-00000000100000001", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			archive, snapshot, err := f.open(c.Context(), args[0])
@@ -115,10 +115,10 @@ func newExportsDeleteCommand(g *global) *cobra.Command {
 func newExportsCleanCommand(g *global) *cobra.Command {
 	var f archiveFlags
 	c := &cobra.Command{
-		Use: "clean s3://BUCKET/PREFIX", Short: "Delete the data in an S3 store that no snapshot there needs",
-		Long: `Delete the data in an S3 store that no snapshot there needs: what exports that were
-broken off have left, and what was too young when its snapshot was deleted. Data of
-the last two days stays, as an export that runs may need it.`,
+		Use: "clean s3://BUCKET/PREFIX", Short: "Delete data that no exported snapshot references",
+		Long: `Delete the data in an S3 store that no exported snapshot references: leftovers of
+interrupted exports, and data that was too recent to delete with its snapshot. Data
+from the last two days is kept, because a running export may need it.`,
 		Example: "  cairn volume exports clean s3://backups/cairn", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			archive, snapshot, err := f.open(c.Context(), args[0])
@@ -126,7 +126,7 @@ the last two days stays, as an export that runs may need it.`,
 				return err
 			}
 			if snapshot != "" {
-				return usagef("leave %s out: all is looked through", snapshot)
+				return usagef("remove %s from the URL: clean always covers the whole prefix", snapshot)
 			}
 			return g.clean(c.Context(), archive)
 		},

@@ -16,13 +16,14 @@ func newVolumeImportCommand(g *global) *cobra.Command {
 	var at archiveFlags
 	var f volumeFlags
 	c := &cobra.Command{
-		Use: "import s3://BUCKET/PREFIX[/SNAPSHOT] NAME", Short: "Make a volume of a snapshot in an S3 store",
-		Long: `Make a volume of a snapshot that "cairn volume export" has copied to an S3 store, from
-this cluster or another one. Without a SNAPSHOT it is the newest, if all there are of
-one volume. The volume is there when all its data is; an import that was broken off
-goes on when the command is run again within three days.
+		Use: "import s3://BUCKET/PREFIX[/SNAPSHOT] NAME", Short: "Create a volume from an exported snapshot",
+		Long: `Create a volume from a snapshot that "cairn volume export" wrote to an S3 store,
+from this cluster or another. Without SNAPSHOT, the newest one is imported, provided
+that all snapshots there belong to one volume.
 
-What was encrypted is encrypted again, with the default key or --key.`,
+The volume appears when all its data has been imported. An interrupted import
+resumes if you run the command again within three days. If the original was
+encrypted, so is the new volume, with the default key or --key.`,
 		Example: "  cairn volume import s3://backups/cairn db --key-file backup.key", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			archive, snapshot, err := at.open(c.Context(), args[0])
@@ -49,7 +50,7 @@ What was encrypted is encrypted again, with the default key or --key.`,
 	}
 	at.add(c)
 	f.encryption(c)
-	f.performance(c)
+	f.performance(c, false)
 	return c
 }
 

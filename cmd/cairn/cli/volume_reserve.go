@@ -13,23 +13,23 @@ import (
 func newVolumeReserveCommand(g *global) *cobra.Command {
 	var x admin.ReservationStep
 	c := &cobra.Command{
-		Use: "reserve VOLUME [STEP]", Short: "Decide which hosts may use a volume that they share",
-		Long: `Decide which hosts may use a volume that they share, as with the reservations of
-NVMe, and show how it is then. Steps:
+		Use: "reserve VOLUME [STEP]", Short: "Show or change the reservations of a shared volume",
+		Long: `Show or change which hosts may access a shared volume. The model is that of NVMe
+reservations. STEP is one of:
 
-  register    make --host known, with --key
-  unregister  end that
-  replace     give the host another key, --other
-  acquire     reserve the volume, with --type
-  preempt     end the registrations with the key --other; if one of them holds the
-              reservation, take it, with --type
-  release     end the reservation, of --type
-  clear       end it and all registrations
+  register    register --host with --key
+  unregister  remove the host's registration
+  replace     change the host's key to --other
+  acquire     reserve the volume with --type
+  preempt     remove the registrations with the key --other; if one of them holds
+              the reservation, take it over with --type
+  release     release the reservation of --type
+  clear       remove the reservation and all registrations
 
-Types are write-exclusive and exclusive-access, alone or with -registrants-only or
--all-registrants. A host is what clients on it say behind the volume's name, as in
-db:node1, or else their IP address. When the command returns, what is forbidden from
-then on has ended.`,
+The types are write-exclusive and exclusive-access, each optionally followed by
+-registrants-only or -all-registrants. A client's host is the name after the colon
+in its export name, as in db:node1, or otherwise its IP address. When the command
+returns, no request that the new state forbids is still running.`,
 		Example: "  cairn volume reserve db register --host node1 --key 1\n  cairn volume reserve db preempt --host node1 --key 1 --other 2 --type write-exclusive-registrants-only",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -51,10 +51,10 @@ then on has ended.`,
 			return g.showReservations(&now)
 		},
 	}
-	c.Flags().StringVar(&x.Host, "host", "", "the host that does it")
-	c.Flags().StringVar(&x.Key, "key", "", "its key, a number")
-	c.Flags().StringVar(&x.Other, "other", "", "its new key, or the key to preempt")
-	c.Flags().StringVar(&x.Type, "type", "", "the type of the reservation")
+	c.Flags().StringVar(&x.Host, "host", "", "host that performs the step (required with STEP)")
+	c.Flags().StringVar(&x.Key, "key", "", "the host's reservation key, a number (required with STEP)")
+	c.Flags().StringVar(&x.Other, "other", "", "new key, or the key to preempt (required for replace and preempt)")
+	c.Flags().StringVar(&x.Type, "type", "", "reservation type (required to acquire, take over or release)")
 	return c
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 func newRetentionCommand(g *global) *cobra.Command {
-	c := group("retention", "Have what is deleted stay in the recycle bin")
+	c := group("retention", "Manage retention rules for the recycle bin")
 	c.Example = "  cairn volume retention add important --tag important=yes --days 30"
 	c.AddCommand(newRetentionAddCommand(g), newRetentionListCommand(g), newRetentionRemoveCommand(g))
 	return c
@@ -21,10 +21,11 @@ func newRetentionAddCommand(g *global) *cobra.Command {
 	var x admin.Retention
 	var tag string
 	c := &cobra.Command{
-		Use: "add NAME --days N", Short: "Keep volumes and snapshots that are deleted for some days",
-		Long: `Keep volumes and snapshots that are deleted from now on in the recycle bin for some
-days, from which "cairn volume restore" takes them: those with a tag, or all. Of several
-rules that hold, and --keep of "cairn volume delete", the longest counts.`,
+		Use: "add NAME --days N", Short: "Add a rule that keeps deleted volumes and snapshots in the recycle bin",
+		Long: `Add a rule that keeps volumes and snapshots in the recycle bin when they are
+deleted, so that "cairn volume restore" can recover them. The rule applies to future
+deletions. If several rules or "cairn volume delete --keep" apply, the longest
+period wins.`,
 		Example: "  cairn volume retention add important --tag important=yes --days 30", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if tag != "" {
@@ -44,20 +45,20 @@ rules that hold, and --keep of "cairn volume delete", the longest counts.`,
 			if g.json {
 				return writeJSON(g.out, x)
 			}
-			_, err = fmt.Fprintf(g.out, "added retention %s\n", x.Name)
+			_, err = fmt.Fprintf(g.out, "added retention rule %s\n", x.Name)
 			return err
 		},
 	}
-	c.Flags().StringVar(&tag, "tag", "", "the tag of what is kept, KEY=VALUE (default: all)")
-	c.Flags().Uint32Var(&x.Days, "days", 0, "how long, 1 to 3650")
+	c.Flags().StringVar(&tag, "tag", "", "apply only to resources with this tag, KEY=VALUE (default all)")
+	c.Flags().Uint32Var(&x.Days, "days", 0, "retention period in days, 1 to 3650 (required)")
 	return c
 }
 
 func newRetentionListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the rules", Example: "  cairn volume retention list", Args: cobra.NoArgs,
+		Use: "list", Short: "List retention rules", Example: "  cairn volume retention list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/retentions", "RETENTION\tOF\tDAYS", func(x *admin.Retention) string {
+			return list(g, c, "/v1/retentions", "RULE\tAPPLIES TO\tDAYS", func(x *admin.Retention) string {
 				of := "all"
 				if x.TagKey != "" {
 					of = x.TagKey + "=" + x.TagValue
@@ -70,9 +71,9 @@ func newRetentionListCommand(g *global) *cobra.Command {
 
 func newRetentionRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "End a rule; what is in the recycle bin stays for its time", Example: "  cairn volume retention remove important", Args: cobra.ExactArgs(1),
+		Use: "remove NAME", Short: "Remove a rule; items in the recycle bin keep their expiry", Example: "  cairn volume retention remove important", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, "/v1/retentions/"+url.PathEscape(args[0]), "retention "+args[0])
+			return g.remove(c, "/v1/retentions/"+url.PathEscape(args[0]), "retention rule "+args[0])
 		},
 	}
 }

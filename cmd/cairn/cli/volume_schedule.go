@@ -12,7 +12,7 @@ import (
 )
 
 func newScheduleCommand(g *global) *cobra.Command {
-	c := group("schedule", "Have snapshots taken by the clock, and old ones deleted")
+	c := group("schedule", "Manage snapshot schedules")
 	c.Example = "  cairn volume schedule add nightly --tag backup=yes --every 24h --keep 7"
 	c.AddCommand(newScheduleAddCommand(g), newScheduleListCommand(g), newScheduleRemoveCommand(g))
 	return c
@@ -23,10 +23,10 @@ func newScheduleAddCommand(g *global) *cobra.Command {
 	var tag string
 	var every, keepFor time.Duration
 	c := &cobra.Command{
-		Use: "add NAME --tag KEY=VALUE", Short: "Take snapshots of all volumes with a tag",
-		Long: `Take snapshots of all volumes that have a tag, now and then every so many hours,
-and delete the schedule's older ones: all but the newest --keep, or those older than
---keep-for. Others are left alone.`,
+		Use: "add NAME --tag KEY=VALUE", Short: "Add a schedule that snapshots all volumes with a tag",
+		Long: `Add a schedule that snapshots all volumes with a tag, starting now and repeating at
+the --every interval. The schedule deletes its own older snapshots: all except the
+newest --keep, or those older than --keep-for. It never deletes other snapshots.`,
 		Example: "  cairn volume schedule add nightly --tag backup=yes --every 24h --keep 7", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			var ok bool
@@ -34,7 +34,7 @@ and delete the schedule's older ones: all but the newest --keep, or those older 
 				return usagef("--tag %q is not KEY=VALUE", tag)
 			}
 			if every%time.Hour != 0 || keepFor%time.Hour != 0 {
-				return usagef("--every and --keep-for are whole hours")
+				return usagef("--every and --keep-for must be whole hours")
 			}
 			x.Name, x.EveryHours, x.KeepForHours = args[0], int(every/time.Hour), int(keepFor/time.Hour)
 			api, err := g.client()
@@ -47,14 +47,14 @@ and delete the schedule's older ones: all but the newest --keep, or those older 
 			if g.json {
 				return writeJSON(g.out, x)
 			}
-			_, err = fmt.Fprintf(g.out, "added schedule %s; the first snapshots come within ten minutes\n", x.Name)
+			_, err = fmt.Fprintf(g.out, "added schedule %s; the first snapshots are taken within ten minutes\n", x.Name)
 			return err
 		},
 	}
-	c.Flags().StringVar(&tag, "tag", "", "the tag of the volumes, KEY=VALUE")
-	c.Flags().DurationVar(&every, "every", 24*time.Hour, "time between snapshots, in hours")
-	c.Flags().IntVar(&x.Keep, "keep", 0, "how many to keep of each volume")
-	c.Flags().DurationVar(&keepFor, "keep-for", 0, "how long to keep them, in hours")
+	c.Flags().StringVar(&tag, "tag", "", "tag that selects the volumes, KEY=VALUE (required)")
+	c.Flags().DurationVar(&every, "every", 24*time.Hour, "interval between snapshots, in whole hours")
+	c.Flags().IntVar(&x.Keep, "keep", 0, "number of snapshots to keep per volume (required unless --keep-for)")
+	c.Flags().DurationVar(&keepFor, "keep-for", 0, "how long to keep snapshots, in whole hours (required unless --keep)")
 	return c
 }
 
@@ -75,7 +75,7 @@ func newScheduleListCommand(g *global) *cobra.Command {
 
 func newScheduleRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "End a schedule; its snapshots stay", Example: "  cairn volume schedule remove nightly", Args: cobra.ExactArgs(1),
+		Use: "remove NAME", Short: "Remove a schedule, keeping its snapshots", Example: "  cairn volume schedule remove nightly", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(c, "/v1/schedules/"+url.PathEscape(args[0]), "schedule "+args[0])
 		},

@@ -23,7 +23,7 @@ func (g *global) getVolume(c *cobra.Command, name string) (v admin.Volume, err e
 
 func newVolumeShowCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "show VOLUME", Short: "Show a volume, by its name or id", Example: "  cairn volume show db", Args: cobra.ExactArgs(1),
+		Use: "show VOLUME", Short: "Show a volume's details", Example: "  cairn volume show db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			v, err := g.getVolume(c, args[0])
 			if err != nil {
@@ -47,9 +47,9 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 func volumeRows(v *admin.Volume) [][2]string {
 	rows := [][2]string{
 		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
-		{"size", fmt.Sprintf("%d GiB, %s of data; %s kept with %d snapshots", v.SizeGiB, size(uint64(v.Data)), size(uint64(v.Stored)), v.Snapshots)},
+		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %d snapshots", v.SizeGiB, size(uint64(v.Data)), size(uint64(v.Stored)), v.Snapshots)},
 		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.Throughput)},
-		{"made of", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
+		{"source", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
 	}
 	if v.Impaired {
 		rows = append(rows, [2]string{"impaired", "its last writes may be lost; check it, then run `aws ec2 enable-volume-io --volume-id " + v.ID + "`"})
