@@ -1,4 +1,4 @@
-# The image of the compose file: the binary, a shell for its start, nothing else.
+# The image for compose.yaml. Its base has a shell because the start commands there need one.
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

@@ -1,18 +1,20 @@
-# A cluster of six nodes in three zones on one Docker host, for trying it out:
+# A trial cluster of six nodes in three zones on one Docker host:
 #
 #   docker compose -f deploy/compose.yaml up --build
 #   docker compose -f deploy/compose.yaml exec a1 cairn status --admin /var/lib/cairn
-#   docker compose -f deploy/compose.yaml kill b1        # and look again
+#   docker compose -f deploy/compose.yaml kill b1        # then check the status again
 #
-# On real machines a zone is a rack, a room or a site; see node.example.yaml.
-# a1 makes the cluster, "invite" writes an invitation of a1's to a shared volume,
-# the others join with it. With an invitation there, a1 makes no cluster: if its volume was
-# lost, it waits to be let in again, by
+# S3 is published on host ports 9000 (a1), 9002 (b1) and 9003 (c1). The root account's
+# access key is in /var/lib/cairn/credentials on a1.
+#
+# a1 bootstraps the cluster. The "invite" service writes a join token to a shared volume,
+# and the other nodes join with it. Once that token exists, a1 never bootstraps again. If a1
+# loses its volume, join it to the cluster like this:
 #
 #   docker compose -f deploy/compose.yaml run --rm a1 cairn join --once \
 #     "$(docker compose -f deploy/compose.yaml exec -T b1 cairn node token --admin /var/lib/cairn)"
 #
-# S3 is on port 9000 of a1, 9002 of b1 and 9003 of c1.
+# For real hosts, see docs/operate/deploy.md.
 
 name: cairn
 
@@ -37,7 +39,7 @@ x-joins: &joins
 services:
   a1:
     <<: *node
-    command: ["sh", "-c", "test -e /shared/invitation || first=--found; exec cairn server $$first"]
+    command: ["sh", "-c", "test -e /shared/invitation || first=--bootstrap; exec cairn server $$first"]
     environment: { <<: *environment, CAIRN_NAME: a1, CAIRN_ZONE: a, CAIRN_ADVERTISE: "a1:7400" }
     volumes: ["a1:/var/lib/cairn", "shared:/shared:ro"]
     ports: ["9000:9000"]

@@ -1,84 +1,60 @@
-# A node of a cluster of three zones with two nodes each. Copy it to each
-# machine as /etc/cairn/node.yaml and change what is marked. Every setting can
-# also be given as an environment variable (CAIRN_NAME, …) or a flag; `cairn
-# server --help` lists them.
+# One node of a cluster of three zones with two nodes each. Copy this file to
+# /etc/cairn/node.yaml on every host, and change name, zone, disks and advertise.
+# It shows the common settings; docs/reference/config.md lists all of them.
 
-# Change: unique in the cluster, and the zone (rack, room, site) that fails as one.
-# The other five: a2 in a, b1 and b2 in b, c1 and c2 in c.
+# The name is unique in the cluster. The zone is the failure domain: a rack, room
+# or site. The other five nodes would be a2 in a, b1 and b2 in b, c1 and c2 in c.
 name: a1
 zone: a
 
-# Identity, certificate and metadata: an SSD. Losing it makes this a new node.
+# The node's identity, keys and metadata. Put it on an SSD. A node that loses
+# this directory must join the cluster again.
 dir: /var/lib/cairn
 
-# Where shards are kept: one entry a disk, each the mount point of a filesystem
-# of its own. Without this, DIR/disk is the only one. The class is ssd, hdd or
-# archive; archive disks hold GLACIER and DEEP_ARCHIVE and nothing else.
+# Data disks, each the mount point of its own filesystem. The class is ssd, hdd or
+# archive; archive disks hold only GLACIER and DEEP_ARCHIVE. Without this list the
+# node has one disk, DIR/disk.
 disks:
   - path: /srv/cairn/disk0
     class: ssd
   - path: /srv/cairn/disk1
     class: hdd
 
-# An empty directory at a path that has had a disk is a missing disk, and is
-# formatted only by `cairn disk replace`. Set this if the disks are disposable.
-# format_empty_disks: true
-
-# For the other nodes; change advertise to what they can dial.
+# Traffic between nodes. Other nodes must be able to dial the advertise address.
 listen: 0.0.0.0:7400
 advertise: 10.0.1.1:7400
 
-# For clients and for you. The admin API listens on loopback unless you say
-# otherwise; elsewhere it wants the token in DIR/admin-token.
-s3: 0.0.0.0:9000
-nbd: :10809 # volumes; without nbd_tls for this machine only
-files: 0.0.0.0:9002 # mounts of shared filesystems, encrypted and by access key
-admin: 127.0.0.1:9001
+# Client and operator traffic. An empty address disables the listener.
+s3: 0.0.0.0:9000       # S3 and the other AWS APIs
+nbd: :10809            # volumes; loopback only until nbd_tls is set
+files: 0.0.0.0:9002    # filesystem mounts; always TLS
+admin: 127.0.0.1:9001  # plain HTTP; requires the token in DIR/admin-token
 
-# https for S3: PEM files, read again on SIGHUP.
+# HTTPS for S3. SIGHUP reloads the PEM files.
 # s3_tls:
 #   cert: /etc/cairn/s3.pem
 #   key: /etc/cairn/s3.key
 
-# TLS for volumes, without which no policy rules NBD. With `auto: true` instead of
-# cert and key, the cluster makes the node's certificate. Clients get theirs with
-# `cairn volume certificate`, or from the authorities in clients.
+# TLS and client certificates for NBD. Without them, anyone who reaches the port can
+# use every volume. Replace auto with cert and key to use your own certificate.
 # nbd_tls:
-#   cert: /etc/cairn/nbd.pem
-#   key: /etc/cairn/nbd.key
-#   clients: /etc/cairn/clients.pem
+#   auto: true
 
-# What clients sign for, and base domains for bucket.domain addressing.
-region: us-east-1
-# domains: [s3.example.com]
-
-# Targets of events and replication must have public addresses, or one of these.
-# egress_allow: [10.20.0.0/16, 192.168.1.7]
-
-# Used once, when the first node makes the cluster (cairn server --found):
-expect: 6            # nodes that must have joined before the cluster forms
-meta_groups: 3       # metadata groups it then gets
-# one_zone: zone-a   # the zone that keeps ONEZONE_IA
-
-# private: new buckets have ACLs disabled and public access blocked, as at AWS today.
-# classic: they have neither, which programs from before April 2023 may need.
-new_buckets: private
-
-# How long a node may be silent before its shards are rebuilt elsewhere.
-down_out: 10m
-
-# The time in which each disk reads and checks all it holds: 14 days.
-scrub_interval: 336h
-
-# Objects are encrypted under keys of their buckets, and those under a root key: without this
-# section, one that is derived from the cluster's key in node.json. See docs/objects/encryption.md.
+# The root key protects the keys of buckets and of KMS. By default it is derived from
+# the cluster key in DIR/node.json. See docs/operate/security.md.
 # encryption:
 #   key_file: /etc/cairn/root.key
 
-# How long a day lasts for rules by which files and objects move to other tiers or expire. To see
-# them at work, make it seconds.
-lifecycle_day: 24h
+# The region that clients sign for, and base domains for BUCKET.DOMAIN addresses.
+region: us-east-1
+# domains: [s3.example.com]
 
-# How long a Standard restore from GLACIER takes; the other tiers are in AWS's proportion to it.
-# Nothing is copied, so it may be as short as 1ms. See docs/objects/archive.md.
-restore_time: 3h
+# Non-public addresses that event and replication targets may use.
+# egress_allow: [10.20.0.0/16, 192.168.1.7]
+
+# Read once, when the cluster is created (cairn server --bootstrap).
+expect: 6       # the cluster forms when this many nodes have joined
+meta_groups: 3  # number of metadata Raft groups; cannot be changed later
+
+# How long a node may be down before its shards are rebuilt elsewhere.
+down_out: 10m

@@ -84,7 +84,7 @@ func LoadIdentity(dir string) (*Identity, error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, &store.Error{
 			Op: "read identity", Kind: store.KindNotFound, Resource: path,
-			Hint: "join a cluster with `cairn join TOKEN`; the first node of a new one begins it with `cairn server --found`",
+			Hint: "join a cluster with `cairn join TOKEN`, or create a new one with `cairn server --bootstrap`",
 		}
 	}
 	if err != nil {

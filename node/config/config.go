@@ -62,7 +62,7 @@ type Config struct {
 	// Found makes this node begin a new cluster if its directory is empty. It
 	// belongs to the first start of the first node: one that lost its directory
 	// must join the others again.
-	Found bool `koanf:"found"`
+	Found bool `koanf:"bootstrap"`
 
 	// Expect and MetaGroups are used once, by the first node: how many nodes
 	// must have joined before the cluster forms, and how many metadata groups
@@ -193,10 +193,10 @@ func (c *Config) Validate() error {
 		bad("name is empty: give the node a name that is unique in the cluster")
 	}
 	if c.Zone == "" {
-		bad("zone is empty: name the availability zone, rack or room that fails as one")
+		bad("zone is empty: set it to the node's failure domain, such as its rack, room or site")
 	}
 	if c.Dir == "" {
-		bad("dir is empty: name the directory for the node's identity and metadata")
+		bad("dir is empty: set it to the directory for the node's identity and metadata")
 	}
 	for field, addr := range map[string]string{"listen": c.Listen, "advertise": c.Advertise, "s3": c.S3, "nbd": c.NBD, "files": c.Files, "admin": c.Admin} {
 		if addr == "" && field != "listen" && field != "advertise" {
@@ -207,13 +207,13 @@ func (c *Config) Validate() error {
 		}
 	}
 	if host, _, err := net.SplitHostPort(c.Advertise); err == nil && (host == "" || host == "0.0.0.0" || host == "::") {
-		bad("advertise %q has no host: other nodes must be able to dial it", c.Advertise)
+		bad("advertise %q has no host: set advertise to an address that other nodes can dial", c.Advertise)
 	}
 	if (c.S3TLS.Cert == "") != (c.S3TLS.Key == "") {
 		bad("s3_tls needs both cert and key")
 	}
 	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Auto == (t.Cert != "") || t.Auto == (t.Key != "")) {
-		bad("nbd_tls needs cert and key, or auto instead of both")
+		bad("nbd_tls needs either auto, or both cert and key")
 	}
 	if _, err := egress.New(c.EgressAllow); err != nil {
 		bad("egress_allow: %w", err)
@@ -224,11 +224,11 @@ func (c *Config) Validate() error {
 	}
 	for _, d := range c.Disks {
 		if d.Path == "" || d.Bytes < 0 || (d.Class != "ssd" && d.Class != "hdd" && d.Class != "archive") {
-			bad("disk %+v: a path, bytes of 0 or more, class ssd, hdd or archive", d)
+			bad("disk %+v: path is required, bytes must not be negative, and class must be ssd, hdd or archive", d)
 		}
 	}
 	if c.DownOut <= 0 {
-		bad("down_out %v must be above 0", c.DownOut)
+		bad("down_out %v must be greater than 0", c.DownOut)
 	}
 	if c.ScrubInterval < time.Second {
 		bad("scrub_interval %v must be at least 1s; 336h is 14 days", c.ScrubInterval)
@@ -237,10 +237,10 @@ func (c *Config) Validate() error {
 		bad("new_buckets %q must be private or classic", c.NewBuckets)
 	}
 	if c.RestoreTime < time.Millisecond || c.RestoreTime > 24*time.Hour {
-		bad("restore_time %v must be 1ms to 24h", c.RestoreTime)
+		bad("restore_time %v must be between 1ms and 24h", c.RestoreTime)
 	}
 	if c.LifecycleDay < time.Second || c.LifecycleDay > 24*time.Hour {
-		bad("lifecycle_day %v must be 1s to 24h", c.LifecycleDay)
+		bad("lifecycle_day %v must be between 1s and 24h", c.LifecycleDay)
 	}
 	return errors.Join(errs...)
 }

@@ -1,41 +1,102 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 )
 
-// Key is one setting as it is spelled in the file, the environment and flags.
-type Key struct {
+// Spelling is the name of a setting in the file, the environment and flags.
+type Spelling struct {
 	Path string // "s3_tls.cert"
 	Env  string // "CAIRN_S3_TLS_CERT"
 	Flag string // "s3-tls-cert"
-	Bool bool
+}
+
+func spell(path string) Spelling {
+	name := strings.ReplaceAll(path, ".", "_")
+	return Spelling{Path: path, Env: "CAIRN_" + strings.ToUpper(name), Flag: strings.ReplaceAll(name, "_", "-")}
+}
+
+// Key is one setting. Flag help and docs/reference/config.md are generated from it.
+type Key struct {
+	Spelling
+	Former *Spelling // an earlier name that still works, or nil
+	Type   string    // string, bool, int, duration or list
+	// Default, Summary and Details are Markdown. Default is a value, a phrase, or "required".
+	Default, Summary, Details string
+}
+
+// Help returns the meaning and the default as the usage text of a flag.
+func (k Key) Help() string {
+	text := fmt.Sprintf("%s (default %s)", k.Summary, k.Default)
+	if k.Default == required {
+		text = k.Summary + " (required)"
+	}
+	return strings.ReplaceAll(text, "`", "")
 }
 
 // Keys returns the settings that have one value, in the order of [Config]. Disks
 // are a list of sections, and only the file has them.
-func Keys() []Key { return keysOf(reflect.TypeFor[Config](), "") }
+func Keys() []Key { return keysOf(reflect.ValueOf(Default()), "") }
 
-func keysOf(t reflect.Type, prefix string) (out []Key) {
-	for i := range t.NumField() {
-		f := t.Field(i)
+// Lookup returns the setting with the given path. It panics if there is none.
+func Lookup(path string) Key {
+	for _, k := range Keys() {
+		if k.Path == path {
+			return k
+		}
+	}
+	panic("config: no setting " + path)
+}
+
+func keysOf(defaults reflect.Value, prefix string) (out []Key) {
+	for f, value := range defaults.Fields() {
 		path := prefix + f.Tag.Get("koanf")
 		switch {
 		case f.Type.Kind() == reflect.Struct:
-			out = append(out, keysOf(f.Type, path+".")...)
+			out = append(out, keysOf(value, path+".")...)
 		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:
 		default:
-			name := strings.ReplaceAll(path, ".", "_")
-			out = append(out, Key{
-				Path: path, Env: "CAIRN_" + strings.ToUpper(name), Flag: strings.ReplaceAll(name, "_", "-"),
-				Bool: f.Type.Kind() == reflect.Bool,
-			})
+			out = append(out, newKey(path, value.Interface()))
 		}
 	}
 	return out
+}
+
+func newKey(path string, defaultValue any) Key {
+	d := descriptions[path]
+	k := Key{Spelling: spell(path), Summary: d.summary, Details: d.details, Default: cmp.Or(d.unset, "none")}
+	if old, ok := formerPaths[path]; ok {
+		k.Former = new(spell(old))
+	}
+	var text string
+	switch v := defaultValue.(type) {
+	case time.Duration:
+		k.Type, text = "duration", shortDuration(v)
+	case []string:
+		k.Type, text = "list", strings.Join(v, ",")
+	default:
+		k.Type, text = fmt.Sprintf("%T", v), fmt.Sprint(v)
+	}
+	if text != "" {
+		k.Default = "`" + text + "`"
+	}
+	return k
+}
+
+// shortDuration formats whole hours and minutes as "3h" and "10m", not "3h0m0s".
+func shortDuration(d time.Duration) string {
+	switch {
+	case d%time.Hour == 0:
+		return fmt.Sprintf("%dh", d/time.Hour)
+	case d%time.Minute == 0:
+		return fmt.Sprintf("%dm", d/time.Minute)
+	}
+	return d.String()
 }
 
 // paths are all names that may stand in the file.

@@ -34,10 +34,10 @@ func Load(src Source) (*Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		errs = append(errs, k.Load(layer(values), nil))
+		errs = append(errs, k.Load(newLayer(values), nil))
 	}
 	env, err := readEnv(src.Env)
-	errs = append(errs, err, k.Load(layer(nested(env)), nil), k.Load(layer(nested(src.Flags)), nil))
+	errs = append(errs, err, k.Load(newLayer(nested(env)), nil), k.Load(newLayer(nested(src.Flags)), nil))
 	cfg := Default()
 	errs = append(errs, decode(k, &cfg, src.File))
 	cfg.Complete()
@@ -47,6 +47,21 @@ func Load(src Source) (*Config, error) {
 
 // layer is values as koanf takes them.
 type layer map[string]any
+
+// newLayer gives renamed settings their current names, so that the layers override each
+// other whichever name each one uses. Within a layer the current name wins. Only top-level
+// keys have been renamed.
+func newLayer(values map[string]any) layer {
+	for path, old := range formerPaths {
+		if v, ok := values[old]; ok {
+			if _, both := values[path]; !both {
+				values[path] = v
+			}
+			delete(values, old)
+		}
+	}
+	return values
+}
 
 // Read implements koanf.Provider.
 func (l layer) Read() (map[string]any, error) { return l, nil }
@@ -65,7 +80,7 @@ func readYAML(path string) (map[string]any, error) {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
 	if st.Size() > maxFile {
-		return nil, fmt.Errorf("configuration %s has %d bytes; is it the right file?", path, st.Size())
+		return nil, fmt.Errorf("configuration %s is too large (%d bytes); check that --config names the right file", path, st.Size())
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -85,6 +100,9 @@ func readEnv(env []string) (map[string]string, error) {
 	for _, k := range Keys() {
 		byEnv[k.Env] = k.Path
 		names = append(names, k.Env)
+		if k.Former != nil {
+			byEnv[k.Former.Env] = k.Former.Path
+		}
 	}
 	out := map[string]string{}
 	var errs []error

@@ -45,18 +45,19 @@ func newDevCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev [flags] [-- COMMAND [ARG…]]",
 		Short: "Run a whole cluster in this process",
-		Long: `Run a whole cluster in this process: by default six nodes, two in each of three
-zones, with S3 at 127.0.0.1:9000 and the admin API at 127.0.0.1:9001. What is
-stored stays in the directory; the next start finds it.
+		Long: `Run a whole cluster in this process, for development and tests. By default it has
+six nodes in three zones, with S3 at 127.0.0.1:9000 and the admin API at
+127.0.0.1:9001. Data stays in --dir and is there again at the next start.
 
-With a COMMAND the cluster starts quietly, the command runs with AWS_ENDPOINT_URL,
-AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and CAIRN_ADMIN set, and
-cairn ends with its status.`,
+With a COMMAND, the cluster starts silently and runs the command with
+AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION,
+AWS_DEFAULT_REGION and CAIRN_ADMIN set. It then stops, and cairn exits with the
+command's status.`,
 		Example: `  cairn dev
   cairn dev --dir /tmp/c --s3 127.0.0.1:0 --admin 127.0.0.1:0 -- sh -c 'aws s3 mb s3://b && aws s3 ls'`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 && c.ArgsLenAtDash() != 0 {
-				return fmt.Errorf("unknown argument %q: a command goes behind --", args[0])
+				return fmt.Errorf("unknown argument %q: the command must follow --", args[0])
 			}
 			return nil
 		},
@@ -66,21 +67,23 @@ cairn ends with its status.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.dir, "dir", "./cairn-data", "where everything is kept")
-	f.IntVar(&o.layout.Zones, "zones", 3, "zones, fixed at the first start")
-	f.IntVar(&o.layout.Nodes, "nodes", 2, "nodes in each zone, fixed at the first start")
-	f.BoolVar(&o.layout.Archive, "archive", false, "give each node a disk for GLACIER and DEEP_ARCHIVE, fixed at the first start")
-	f.StringVar(&o.layout.OneZone, "one-zone", "", "the zone that keeps ONEZONE_IA, fixed at the first start")
-	f.StringVar(&o.s3, "s3", "127.0.0.1:9000", "address of S3; port 0 means any")
-	f.StringVar(&o.admin, "admin", "127.0.0.1:9001", "address of the admin API; port 0 means any")
-	f.StringVar(&o.nbd, "nbd", "", "address of volumes (default 127.0.0.1:10809, or any port if that is taken)")
-	f.BoolVar(&o.nbdTLS, "nbd-tls", false, "serve volumes only to clients with a certificate of 'cairn volume certificate'")
-	f.StringVar(&o.files, "files", "", "address of shared filesystems (default 127.0.0.1:9002, or any port if that is taken)")
-	f.StringSliceVar(&o.egressAllow, "egress-allow", nil, "addresses and prefixes, besides public ones, that targets may have")
-	f.StringVar(&o.logLevel, "log-level", "info", "what goes to DIR/cairn.log: debug, info, warn or error")
-	f.StringVar(&o.encryption.Default, "encryption-default", "sse-s3", "how objects are encrypted unasked: sse-s3 or none")
-	f.DurationVar(&o.restoreTime, "restore-time", 0, "how long a Standard restore from GLACIER takes; others in proportion (default 3h)")
-	f.DurationVar(&o.downOut, "down-out", 0, "how long a node may be silent before its shards are rebuilt elsewhere (default 10m)")
+	f.StringVar(&o.dir, "dir", "./cairn-data", "directory for the data, credentials and log of the cluster")
+	f.IntVar(&o.layout.Zones, "zones", 3, "number of zones; fixed at the first start")
+	f.IntVar(&o.layout.Nodes, "nodes", 2, "number of nodes in each zone; fixed at the first start")
+	f.BoolVar(&o.layout.Archive, "archive", false, "give each node an archive disk for GLACIER and DEEP_ARCHIVE; fixed at the first start (default false)")
+	f.StringVar(&o.layout.OneZone, "one-zone", "", "zone that stores the ONEZONE_IA class; fixed at the first start (default none)")
+	f.StringVar(&o.s3, "s3", "127.0.0.1:9000", "address of S3 and the other AWS APIs; port 0 picks a free port")
+	f.StringVar(&o.admin, "admin", "127.0.0.1:9001", "address of the admin API; port 0 picks a free port")
+	f.StringVar(&o.nbd, "nbd", "", "address for NBD clients of volumes (default 127.0.0.1:10809, or a free port if that is in use)")
+	f.BoolVar(&o.nbdTLS, "nbd-tls", false, "require TLS and a client certificate from 'cairn volume certificate' for NBD (default false)")
+	f.StringVar(&o.files, "files", "", "address for filesystem mounts (default 127.0.0.1:9002, or a free port if that is in use)")
+	f.StringVar(&o.logLevel, "log-level", "info", "lowest level written to DIR/cairn.log: debug, info, warn or error; debug also logs each request")
+	// These flags are settings of `cairn server` too. Their zero values select the defaults.
+	f.StringSliceVar(&o.egressAllow, "egress-allow", nil, config.Lookup("egress_allow").Help())
+	f.DurationVar(&o.restoreTime, "restore-time", 0, config.Lookup("restore_time").Help())
+	f.DurationVar(&o.downOut, "down-out", 0, config.Lookup("down_out").Help())
+	f.StringVar(&o.encryption.Default, "encryption-default", config.Default().Encryption.Default, config.Lookup("encryption.default").Help())
+	f.Lookup("encryption-default").DefValue = "" // Help states it already
 	return c
 }
 

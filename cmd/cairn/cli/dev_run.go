@@ -43,9 +43,9 @@ func (r *devRun) print(g *global) error {
 	b.WriteString(r.tree())
 	fmt.Fprintf(&b, "\n  S3     %s\n  NBD    %s\n  files  %s\n  admin  %s\n  keys   %s\n", r.S3, r.NBD, r.Files, r.Admin, r.credentials())
 	if r.AccessKey != "" {
-		fmt.Fprintf(&b, "\nThe root user's keys, shown this once:\n\n  access key id      %s\n  secret access key  %s\n", r.AccessKey, r.Secret)
+		fmt.Fprintf(&b, "\nAccess key of the root account (shown only at the first start):\n\n  access key id      %s\n  secret access key  %s\n", r.AccessKey, r.Secret)
 	}
-	fmt.Fprintf(&b, "\nIn another shell:\n\n%s\nCtrl-C stops it; the data stays. `cairn status` shows how it is.\n", r.paste())
+	fmt.Fprintf(&b, "\nIn another shell:\n\n%s\nCtrl-C stops the cluster and keeps its data. `cairn status` shows its health.\n", r.paste())
 	_, err := g.out.Write([]byte(b.String()))
 	return err
 }

@@ -68,7 +68,7 @@ func (p *process) run(ctx context.Context) (err error) {
 	}
 	select {
 	case err := <-p.fatal:
-		return fmt.Errorf("node %s cannot go on: %w", p.cfg.Name, err)
+		return fmt.Errorf("node %s stopped: %w", p.cfg.Name, err)
 	case <-ctx.Done():
 		p.log.Info("stopping")
 		p.node.Resign()
@@ -123,7 +123,7 @@ func (p *process) startNode(ctx context.Context) error {
 		p.onStop(func() error { restore(); return nil })
 	}
 	if _, err := bootid.Read(); err != nil {
-		p.log.Warn("the boot id cannot be read: each restart counts as a power loss, which can leave volumes impaired", "err", err, "next", bootid.Advice)
+		p.log.Warn("cannot read the boot ID: each restart counts as a power loss, which can leave volumes impaired", "err", err, "next", bootid.Advice)
 	}
 	p.running.Go(func() {
 		if err := p.fabric.Serve(l); err != nil {
@@ -190,7 +190,7 @@ func (p *process) report(e server.Event, at server.Addresses) error {
 // announce prints the node's address and, after a bootstrap, how other nodes join.
 func (p *process) announce(at server.Addresses) error {
 	e := serverEvent{Event: "serving", Node: p.cfg.Name, Listen: p.cfg.Listen, Admin: at.Admin}
-	if err := p.say(e, "node %s serves other nodes at %s\n", p.cfg.Name, p.cfg.Listen); err != nil || !p.founded {
+	if err := p.say(e, "node %s serves cluster traffic at %s\n", p.cfg.Name, p.cfg.Listen); err != nil || !p.founded {
 		return err
 	}
 	token, err := p.node.Token(inviteLife)
@@ -199,7 +199,7 @@ func (p *process) announce(at server.Addresses) error {
 	}
 	expires := time.Now().Add(inviteLife).UTC()
 	return p.say(serverEvent{Event: "invitation", Node: p.cfg.Name, Token: token, Expires: &expires},
-		"the cluster waits for %d nodes in all; on each other one run, within 24 hours:\n\n  cairn join %s --config node.yaml\n\n", p.cfg.Expect, token)
+		"the cluster forms when it has %d node(s); to add a node, run this on it within 24 hours:\n\n  cairn join %s --config node.yaml\n\n", p.cfg.Expect, token)
 }
 
 func (p *process) announceReady(at server.Addresses) error {
@@ -219,7 +219,7 @@ func (p *process) announceReady(at server.Addresses) error {
 		text, args = text+"; filesystems at %s", append(args, ready.Files)
 	}
 	if ready.Credentials != "" {
-		text, args = text+"; the root user's keys are in %s", append(args, ready.Credentials)
+		text, args = text+"; the root account's access key is in %s", append(args, ready.Credentials)
 	}
 	return p.say(ready, text+"\n", args...)
 }

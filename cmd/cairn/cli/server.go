@@ -28,19 +28,18 @@ func newServerCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "Run one node of a cluster",
-		Long: `Run one node of a cluster of machines. Settings come from the file, then from
-CAIRN_* environment variables, then from flags; docs/reference/cli.md lists them.
+		Long: `Run one node of a cluster. Flags override CAIRN_* environment variables, which
+override the configuration file; see docs/reference/config.md.
 
-The first node is started with --found, the first time: it makes the cluster and
-prints an invitation, with which the others join (see "cairn join"). On a
-directory that holds a node already, --found changes nothing; but leave it away
-then, because on one that was lost it would begin another, empty cluster. It
-refuses to where it can tell.
+Start the first node once with --bootstrap. It creates the cluster and prints a
+join token for the other nodes (see "cairn join"). Leave the flag out afterwards:
+it does nothing while the directory holds a node, but if the directory is lost it
+can create a second, empty cluster.
 
-SIGHUP reads the certificates of S3 and NBD again. SIGTERM hands the node's
-Raft leaderships and volumes to other nodes, lets running requests finish, and
-stops.`,
-		Example: "  cairn server --config /etc/cairn/node.yaml --found\n  cairn server --config /etc/cairn/node.yaml",
+SIGTERM hands the node's Raft leaderships and volumes to other nodes, lets
+running requests finish, and exits. If S3 or NBD has a certificate file, SIGHUP
+reloads it.`,
+		Example: "  cairn server --config /etc/cairn/node.yaml --bootstrap\n  cairn server --config /etc/cairn/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, err := o.load()
@@ -57,38 +56,34 @@ stops.`,
 // bind adds --config and a flag for each setting.
 func (o *serverOptions) bind(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&o.file, "config", "", "the configuration file (YAML)")
+	f.StringVar(&o.file, "config", "", "YAML configuration file (default none)")
 	f.StringVar(&o.testClock, testClockFlag, "", "")
 	f.Lookup(testClockFlag).Hidden = true
 	for _, k := range config.Keys() {
-		v := &settingFlag{path: k.Path, into: o.flags, isBool: k.Bool}
-		flag := f.VarPF(v, k.Flag, "", "setting "+k.Path+", or $"+k.Env)
-		if k.Bool {
+		flag := f.VarPF(&settingFlag{key: k, into: o.flags}, k.Flag, "", k.Help())
+		if k.Type == "bool" {
 			flag.NoOptDefVal = "true"
+		}
+		if k.Former != nil {
+			keepOldFlag(f, k.Flag, k.Former.Flag)
 		}
 	}
 }
 
 // settingFlag is a flag that overrides a setting.
 type settingFlag struct {
-	path   string
-	into   map[string]string
-	isBool bool
+	key  config.Key
+	into map[string]string
 }
 
 func (v *settingFlag) String() string { return "" }
 
 func (v *settingFlag) Set(s string) error {
-	v.into[v.path] = s
+	v.into[v.key.Path] = s
 	return nil
 }
 
-func (v *settingFlag) Type() string {
-	if v.isBool {
-		return "bool"
-	}
-	return "value"
-}
+func (v *settingFlag) Type() string { return v.key.Type }
 
 func (o *serverOptions) load() (*config.Config, error) {
 	cfg, err := config.Load(config.Source{File: o.file, Env: os.Environ(), Flags: o.flags})
@@ -117,7 +112,7 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, testClock str
 		if err := p.run(ctx); !errors.Is(err, node.ErrRestart) {
 			return errors.Join(err, lock.release())
 		}
-		log.Warn("the node restarts to copy its metadata from the others")
+		log.Warn("restarting the node to copy its metadata from other nodes")
 	}
 }
 
@@ -129,7 +124,7 @@ func foundIfAsked(ctx context.Context, cfg *config.Config) (founded bool, err er
 		return false, &store.Error{
 			Op: "start", Kind: store.KindConflict, Resource: cfg.Dir,
 			Err:  fmt.Errorf("it belongs to node %s in zone %s, not to %s in %s", id.Name, id.Zone, cfg.Name, cfg.Zone),
-			Hint: "a node keeps its name and zone; put them back, or join under the new ones with an empty directory",
+			Hint: "a node cannot change its name or zone; restore the old values, or join as a new node with an empty directory",
 		}
 	case store.Is(err, store.KindNotFound) && cfg.Found:
 		if err := node.Unawaited(ctx, cfg); err != nil {

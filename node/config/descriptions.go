@@ -1,0 +1,129 @@
+package config
+
+// description documents one setting. It is the source of the flag's help text and of the
+// setting's row in docs/reference/config.md. Both are Markdown without links.
+type description struct {
+	// summary starts in lower case and has no final period.
+	summary string
+	// details are further sentences, for the reference only.
+	details string
+	// unset says what applies when the value in [Default] is empty.
+	unset string
+}
+
+// required is the [description.unset] of a setting that has no default.
+const required = "required"
+
+// descriptions has an entry for every [Key], by its path.
+var descriptions = map[string]description{
+	"name": {
+		summary: "name of this node, unique in the cluster",
+		details: "It cannot change after the node has joined.",
+		unset:   required,
+	},
+	"zone": {
+		summary: "failure domain of this node, such as a rack, room or site",
+		details: "It cannot change after the node has joined.",
+		unset:   required,
+	},
+	"dir": {
+		summary: "directory for the node's identity, keys and metadata",
+		details: "Put it on an SSD.",
+		unset:   required,
+	},
+	"format_empty_disks": {
+		summary: "format every empty disk path at each start, for hosts with disposable disks",
+		details: "Otherwise an empty path that once held a disk counts as a missing disk until `cairn disk replace`.",
+	},
+	"listen": {summary: "address to listen on for other nodes"},
+	"advertise": {
+		summary: "address that other nodes dial to reach this node",
+		details: "It must name a host, so it is required when `listen` names none or a wildcard.",
+		unset:   "the value of `listen`",
+	},
+	"s3": {summary: "address of S3 and the other AWS APIs; empty disables them"},
+	"nbd": {
+		summary: "address for NBD clients of volumes; empty disables it",
+		details: "Without `nbd_tls`, an address with no host listens on 127.0.0.1 only.",
+	},
+	"files": {summary: "address for filesystem mounts; empty disables it"},
+	"admin": {
+		summary: "address of the admin API; empty disables it",
+		details: "It is plain HTTP, and requires the token in `DIR/admin-token`.",
+	},
+	"s3_tls.cert": {
+		summary: "PEM certificate file that turns on HTTPS for S3",
+		details: "SIGHUP reloads it.",
+	},
+	"s3_tls.key": {summary: "PEM private key file of the S3 certificate"},
+	"nbd_tls.auto": {
+		summary: "require TLS and client certificates for NBD, with a server certificate issued by the cluster",
+		details: "Use either this or `nbd_tls.cert` and `nbd_tls.key`.",
+	},
+	"nbd_tls.cert": {
+		summary: "PEM certificate file that turns on TLS and client certificates for NBD",
+		details: "SIGHUP reloads it.",
+	},
+	"nbd_tls.key": {summary: "PEM private key file of the NBD certificate"},
+	"nbd_tls.clients": {
+		summary: "PEM file of further CAs whose NBD client certificates are accepted",
+		details: "Certificates from `cairn volume certificate` are always accepted.",
+	},
+	"region":  {summary: "region name that AWS clients sign requests for"},
+	"domains": {summary: "base domains for virtual-hosted bucket addresses (BUCKET.DOMAIN)"},
+	"egress_allow": {
+		summary: "non-public IP addresses and CIDR prefixes that event and replication targets may use",
+		details: "Public addresses are always allowed.",
+	},
+	"encryption.default": {
+		summary: "encryption of an object when neither the request nor the bucket specifies any: `sse-s3` or `none`",
+	},
+	"encryption.key_file": {
+		summary: "file of root keys, one key of 64 hex digits per line",
+		details: "With no root key configured, Cairn derives one from the cluster key.",
+	},
+	"encryption.vault_key": {
+		summary: "URL of a Vault transit key to use as the root key",
+		details: "Requires `encryption.vault_token_file`.",
+	},
+	"encryption.vault_token_file": {summary: "file that holds the token for the Vault transit key"},
+	"bootstrap": {
+		summary: "create a new cluster if the directory holds no node; for the first start of the first node only",
+		details: "Pass it as a flag and keep it out of files. Only `cairn server` acts on it.",
+	},
+	"expect": {
+		summary: "number of nodes that must join before a new cluster forms",
+		details: "Read once, by the node that bootstraps.",
+	},
+	"meta_groups": {
+		summary: "number of metadata Raft groups in a new cluster",
+		details: "Read once, by the node that bootstraps.",
+	},
+	"one_zone": {
+		summary: "zone that stores the ONEZONE_IA class in a new cluster",
+		details: "Read once, when the cluster forms. Later, use `cairn apply --one-zone`.",
+	},
+	"new_buckets": {
+		summary: "access defaults of new buckets: `private` disables ACLs and blocks public access, `classic` does neither",
+		details: "`private` is what AWS does today; older programs may need `classic`.",
+	},
+	"down_out": {summary: "how long a node may be down before its disks are marked out and their shards are rebuilt elsewhere"},
+	"scrub_interval": {
+		summary: "period in which each disk reads and verifies all its data",
+		details: "At least `1s`. `336h` is 14 days.",
+	},
+	"lifecycle_day": {
+		summary: "length of a day in lifecycle and tiering rules; shorten it only for tests",
+		details: "From `1s` to `24h`.",
+	},
+	"restore_time": {
+		summary: "duration of a Standard restore from GLACIER; other tiers scale in AWS's proportions",
+		details: "From `1ms` to `24h`.",
+	},
+	"log_level": {summary: "lowest level to log: `debug`, `info`, `warn` or `error`"},
+	"otlp":      {summary: "host:port of an OpenTelemetry collector for traces (OTLP over gRPC, without TLS)"},
+}
+
+// formerPaths maps the path of a renamed setting to its earlier one, which keeps working in
+// the file, the environment and flags.
+var formerPaths = map[string]string{"bootstrap": "found"}
