@@ -1,6 +1,6 @@
 // Package gateway serves AWS's services of a process at one address: the listener,
 // its certificate, and the way to the service that a request is signed for. S3, to
-// which unsigned requests go too, is package objectapi; the others are given.
+// which unsigned requests go too, is package s3api; the others are given.
 //
 // [StartVolumes] serves volumes over NBD, at an address of their own, and makes the
 // services that are about them.

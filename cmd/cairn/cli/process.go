@@ -47,9 +47,6 @@ const inviteLife = 24 * time.Hour
 // errStoppedEarly reports that the process was told to stop before its node was ready.
 var errStoppedEarly = errors.New("stopped before the node was ready")
 
-// machines is server.StateMachines, until restore.go calls that itself.
-var machines = server.StateMachines
-
 // run starts everything, waits for the end, and stops in the opposite order.
 func (p *process) run(ctx context.Context) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
