@@ -60,7 +60,7 @@ func (c *Client) CreateFilesystemBucket(ctx context.Context, fs string, req Crea
 	return fetch[FilesystemBucket](ctx, c, newRequest("POST /v1/files/{fs}/buckets", fs).json(req))
 }
 
-// DeleteFilesystemBucket removes such a bucket and keeps its files.
+// DeleteFilesystemBucket removes the bucket of a directory and keeps its files.
 func (c *Client) DeleteFilesystemBucket(ctx context.Context, fs, bucket string) error {
 	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/buckets/{bucket}", fs, bucket))
 }
