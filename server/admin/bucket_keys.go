@@ -5,26 +5,18 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// BucketKey is the key that wraps those of a bucket's objects.
-type BucketKey struct {
-	Bucket     string   `json:"bucket"`
-	Version    uint32   `json:"version"`    // that wraps now; 0: it has none yet
-	Erased     uint32   `json:"erased"`     // versions up to this one are gone
-	Rewrapping bool     `json:"rewrapping"` // objects are being brought under version
-	Roots      []string `json:"root_keys"`  // that wrap its versions
-}
-
-func bucketKeyOf(b *bucket.Bucket, err error) (BucketKey, error) {
+func bucketKeyOf(b *bucket.Bucket, err error) (client.BucketKey, error) {
 	if err != nil {
-		return BucketKey{}, err
+		return client.BucketKey{}, err
 	}
 	s, err := sse.StatusOf(b)
-	return BucketKey{b.Name, s.Version, s.Erased, s.Rewrapping, append([]string{}, s.Roots...)}, err
+	return client.BucketKey{Bucket: b.Name, Version: s.Version, Erased: s.Erased, Rewrapping: s.Rewrapping, RootKeys: append([]string{}, s.Roots...)}, err
 }
 
 func (s *Server) bucketKeys(r *http.Request) (any, error) {
@@ -38,8 +30,8 @@ func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
 }
 
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.
-func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]BucketKey, error) {
-	all, errs := []BucketKey{}, []error(nil)
+func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]client.BucketKey, error) {
+	all, errs := []client.BucketKey{}, []error(nil)
 	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), "", func(b *bucket.Bucket) error {
 		if b.Has(bucket.FieldDirectory) {
 			return nil

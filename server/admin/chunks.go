@@ -11,14 +11,9 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// ChunkSize is what the API reads and writes of a snapshot at once, in bytes.
-const ChunkSize = machine.ChunkSize
-
-// BlocksOfChunk is how many blocks a chunk has. Lists are of blocks.
-const BlocksOfChunk = machine.ChunkSize / machine.BlockSize
 
 // ChecksumHeader has the CRC-32C of a chunk, in hex.
 const ChecksumHeader = "X-Cairn-Crc32c"
@@ -27,23 +22,6 @@ const ChecksumHeader = "X-Cairn-Crc32c"
 func Checksum(p []byte) string { return fmt.Sprintf("%08x", crc32.Checksum(p, castagnoli)) }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// Blocks is a page of blocks; ask for the next one from Next while More.
-type Blocks struct {
-	Blocks []uint32 `json:"blocks"`
-	Next   uint32   `json:"next,omitempty"`
-	More   bool     `json:"more,omitempty"`
-}
-
-// SnapshotUpload asks for a snapshot that chunks are put into. The same request returns the
-// same snapshot again. It goes after three days if it is not completed.
-type SnapshotUpload struct {
-	Token     string `json:"token"`
-	SizeGiB   uint32 `json:"size_gib"`
-	Encrypted bool   `json:"encrypted,omitempty"`
-	Key       string `json:"key,omitempty"`
-	SnapshotRequest
-}
 
 // snapshotBlocks lists the blocks of a snapshot that have data or, with since, that differ
 // from another one; of one that is put together, those that were put.
@@ -72,7 +50,7 @@ func (s *Server) snapshotBlocks(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := Blocks{Blocks: make([]uint32, len(p.Blocks)), Next: p.Next, More: p.More}
+	out := client.BlockPage{Blocks: make([]uint32, len(p.Blocks)), Next: p.Next, More: p.More}
 	for i, b := range p.Blocks {
 		out.Blocks[i] = b.Index
 	}
@@ -103,7 +81,7 @@ func (s *Server) readChunk(w http.ResponseWriter, r *http.Request) {
 	}
 	p := c.ChunkBuffer()
 	defer c.FreeBlock(p)
-	if err := c.ReadBlock(r.Context(), control.Operator, id, chunk*BlocksOfChunk, p); err != nil {
+	if err := c.ReadBlock(r.Context(), control.Operator, id, chunk*client.BlocksPerChunk, p); err != nil {
 		writeError(w, err)
 		return
 	}
@@ -136,7 +114,7 @@ func (s *Server) putChunk(r *http.Request) (any, error) {
 
 // startSnapshot makes a snapshot of the root account's that chunks are put into.
 func (s *Server) startSnapshot(r *http.Request) (any, error) {
-	var body SnapshotUpload
+	var body client.SnapshotUploadRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}

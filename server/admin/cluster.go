@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
@@ -97,12 +98,6 @@ func devOnly() error {
 	}
 }
 
-// Acted is the answer of kill and start.
-type Acted struct {
-	Action string   `json:"action"`
-	Nodes  []string `json:"nodes"`
-}
-
 func (s *Server) act(action string, names []string) (any, error) {
 	if s.cfg.Cell == nil {
 		return nil, devOnly()
@@ -116,13 +111,7 @@ func (s *Server) act(action string, names []string) (any, error) {
 	default:
 		return nil, &store.Error{Op: "act on nodes", Kind: store.KindNotFound, Resource: action, Hint: "kill or start"}
 	}
-	return Acted{action, names}, atOnce(names, f)
-}
-
-// Token is an invitation.
-type Token struct {
-	Token   string    `json:"token"`
-	Expires time.Time `json:"expires"`
+	return client.NodeAction{Action: action, Nodes: names}, atOnce(names, f)
 }
 
 // inviteBody is the request of /v1/token.
@@ -150,5 +139,5 @@ func (s *Server) invite(r *http.Request) (any, error) {
 		return nil, err
 	}
 	token, err := n.Token(life)
-	return Token{Token: token, Expires: clustertime.Now().Add(life).UTC()}, err
+	return client.JoinToken{Token: token, Expires: clustertime.Now().Add(life).UTC()}, err
 }

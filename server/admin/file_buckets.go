@@ -2,36 +2,19 @@ package admin
 
 import (
 	"net/http"
-	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// FilesystemBucket is a directory of a shared filesystem that is an S3 bucket.
-type FilesystemBucket struct {
-	Bucket  string    `json:"bucket"`
-	Path    string    `json:"path"` // empty: the directory is gone
-	UID     uint32    `json:"uid"`  // who does what S3 clients ask
-	GID     uint32    `json:"gid"`
-	Created time.Time `json:"created"`
-}
-
-// ExposeRequest asks for such a bucket. Without UID and GID they are those of the directory.
-type ExposeRequest struct {
-	Bucket string  `json:"bucket"`
-	Path   string  `json:"path"`
-	UID    *uint32 `json:"uid,omitempty"`
-	GID    *uint32 `json:"gid,omitempty"`
-}
-
-func bucketOf(b *gateway.Bucket) FilesystemBucket {
-	return FilesystemBucket{b.Name, b.Path, b.By.UID, b.By.GID, b.Created.Std()}
+func bucketOf(b *gateway.Bucket) client.FilesystemBucket {
+	return client.FilesystemBucket{Bucket: b.Name, Path: b.Path, UID: b.By.UID, GID: b.By.GID, Created: b.Created.Std()}
 }
 
 func (s *Server) exposeFilesystem(r *http.Request) (any, error) {
-	var q ExposeRequest
+	var q client.CreateFilesystemBucketRequest
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
@@ -62,7 +45,7 @@ func (s *Server) filesystemBuckets(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []FilesystemBucket{}
+	out := []client.FilesystemBucket{}
 	for i := range all {
 		out = append(out, bucketOf(&all[i]))
 	}

@@ -5,36 +5,23 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// FilesystemLifecycle is when files move to other tiers, and what is in those.
-type FilesystemLifecycle struct {
-	IADays      uint32 `json:"ia_days,omitempty"`      // without use, after which a file moves there; 0: never
-	ArchiveDays uint32 `json:"archive_days,omitempty"` // the same
-	Back        bool   `json:"back,omitempty"`         // a file that is used moves back
-	// Counted is when the rest was true, in bytes; nil: nothing was counted yet.
-	Counted *time.Time `json:"counted,omitempty"`
-	IA      uint64     `json:"ia"`
-	Archive uint64     `json:"archive"`
-	Moving  bool       `json:"moving"`            // files are being looked at just now
-	Trouble string     `json:"trouble,omitempty"` // why a file could not be moved; it is tried again
-}
-
 // lifecycleOf returns the rules of a filesystem, nil if there never were any.
-func lifecycleOf(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*FilesystemLifecycle, error) {
+func lifecycleOf(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*client.FilesystemLifecycle, error) {
 	l, err := c.Lifecycle(ctx, f)
 	if err != nil || l.Since == 0 {
 		return nil, err
 	}
-	x := &FilesystemLifecycle{
-		IADays: l.IA, ArchiveDays: l.Archive, Back: l.Back, IA: l.Held[machine.TierIA], Archive: l.Held[machine.TierArchive],
-		Moving: l.Next != 0, Trouble: l.Trouble,
+	x := &client.FilesystemLifecycle{
+		IADays: l.IA, ArchiveDays: l.Archive, BackOnAccess: l.Back, IABytes: l.Held[machine.TierIA], ArchiveBytes: l.Held[machine.TierArchive],
+		Moving: l.Next != 0, RetryError: l.Trouble,
 	}
 	if l.Ended != 0 {
 		at := l.Ended.Std()

@@ -5,31 +5,19 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 )
-
-// FilesystemSnapshot is a shared filesystem at a moment.
-type FilesystemSnapshot struct {
-	Name    string    `json:"name"` // of its directory in .snapshots
-	Created time.Time `json:"created"`
-	Bytes   uint64    `json:"bytes"`  // that were in the filesystem; most are shared with it
-	Inodes  uint64    `json:"inodes"` // the same
-}
-
-// FilesystemSnapshotRequest asks for a snapshot.
-type FilesystemSnapshotRequest struct {
-	Name string `json:"name,omitempty"` // empty: the time
-}
 
 // timeAsName is the form of a time that can be a file's name anywhere.
 const timeAsName = "2006-01-02T15-04-05Z"
 
-func filesystemSnapshotOf(s *machine.Snapshot) FilesystemSnapshot {
-	return FilesystemSnapshot{s.Name, s.Taken.Std(), s.Used.Bytes, s.Used.Inodes + 1}
+func filesystemSnapshotOf(s *machine.Snapshot) client.FilesystemSnapshot {
+	return client.FilesystemSnapshot{Name: s.Name, Created: s.Taken.Std(), Bytes: s.Used.Bytes, Inodes: s.Used.Inodes + 1}
 }
 
 func (s *Server) takeFilesystemSnapshot(r *http.Request) (any, error) {
-	var q FilesystemSnapshotRequest
+	var q client.CreateFilesystemSnapshotRequest
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
@@ -54,7 +42,7 @@ func (s *Server) listFilesystemSnapshots(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []FilesystemSnapshot{}
+	out := []client.FilesystemSnapshot{}
 	for i := range l.List {
 		out = append(out, filesystemSnapshotOf(&l.List[i]))
 	}

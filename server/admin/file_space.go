@@ -3,46 +3,24 @@ package admin
 import (
 	"net/http"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Limits are how much there may be of something; 0: there is no limit.
-type Limits struct {
-	MaxBytes  uint64 `json:"max_bytes,omitempty"`
-	MaxInodes uint64 `json:"max_inodes,omitempty"`
+func limitsOf(l machine.Usage) client.FileLimits {
+	return client.FileLimits{MaxBytes: l.Bytes, MaxInodes: l.Inodes}
 }
 
-// Space is what a path of a filesystem takes, with all below it.
-type Space struct {
-	Path   string `json:"path"`
-	Bytes  uint64 `json:"bytes"`
-	Inodes uint64 `json:"inodes"`
-	Limits
-}
-
-// UserSpace is what the files of one owner take.
-type UserSpace struct {
-	UID    uint32 `json:"uid"`
-	Bytes  uint64 `json:"bytes"`
-	Inodes uint64 `json:"inodes"`
-	Limits
-}
-
-// LimitChange sets limits of a directory, or of a user. What is nil stays.
-type LimitChange struct {
-	Path      string  `json:"path,omitempty"`
-	UID       *uint32 `json:"uid,omitempty"` // then there is no path
-	MaxBytes  *uint64 `json:"max_bytes,omitempty"`
-	MaxInodes *uint64 `json:"max_inodes,omitempty"`
-}
-
-func (q *LimitChange) change(l *machine.Usage) {
-	if q.MaxBytes != nil {
-		l.Bytes = *q.MaxBytes
-	}
-	if q.MaxInodes != nil {
-		l.Inodes = *q.MaxInodes
+// changeLimits returns a function that applies q to the current limits.
+func changeLimits(q client.FileLimitsUpdate) func(*machine.Usage) {
+	return func(l *machine.Usage) {
+		if q.MaxBytes != nil {
+			l.Bytes = *q.MaxBytes
+		}
+		if q.MaxInodes != nil {
+			l.Inodes = *q.MaxInodes
+		}
 	}
 }
 
@@ -53,7 +31,7 @@ func (s *Server) filesystemSpace(r *http.Request) (any, error) {
 	}
 	path := r.URL.Query().Get("path")
 	x, err := c.Space(r.Context(), f, path)
-	return Space{path, x.Used.Bytes, x.Used.Inodes, Limits{x.Limit.Bytes, x.Limit.Inodes}}, err
+	return client.PathUsage{Path: path, Bytes: x.Used.Bytes, Inodes: x.Used.Inodes, FileLimits: limitsOf(x.Limit)}, err
 }
 
 func (s *Server) filesystemUsers(r *http.Request) (any, error) {
@@ -62,15 +40,15 @@ func (s *Server) filesystemUsers(r *http.Request) (any, error) {
 		return nil, err
 	}
 	all, err := c.Users(r.Context(), f)
-	out := []UserSpace{}
+	out := []client.UserUsage{}
 	for _, u := range all {
-		out = append(out, UserSpace{u.UID, u.Used.Bytes, u.Used.Inodes, Limits{u.Limit.Bytes, u.Limit.Inodes}})
+		out = append(out, client.UserUsage{UID: u.UID, Bytes: u.Used.Bytes, Inodes: u.Used.Inodes, FileLimits: limitsOf(u.Limit)})
 	}
 	return out, err
 }
 
 func (s *Server) limitFilesystem(r *http.Request) (any, error) {
-	var q LimitChange
+	var q client.FileLimitsUpdate
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
@@ -82,7 +60,7 @@ func (s *Server) limitFilesystem(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if q.UID != nil {
-		return OK{true}, c.LimitUser(r.Context(), f, *q.UID, q.change)
+		return OK{true}, c.LimitUser(r.Context(), f, *q.UID, changeLimits(q))
 	}
-	return OK{true}, c.Limit(r.Context(), f, q.Path, q.change)
+	return OK{true}, c.Limit(r.Context(), f, q.Path, changeLimits(q))
 }

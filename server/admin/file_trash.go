@@ -4,38 +4,13 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// FilesystemChange says what is to be different with a filesystem. What is left out stays.
-type FilesystemChange struct {
-	TrashDays  *int   `json:"trash_days,omitempty"` // how long what is removed can be restored; 0: not at all
-	Throughput string `json:"throughput,omitempty"` // a mode, or MiB a second to provision
-	Lifecycle  string `json:"lifecycle,omitempty"`  // "none", or as "ia=30,archive=90,back"
-	Backup     *bool  `json:"backup,omitempty"`     // whether a snapshot is taken every day
-}
-
-// RemovedFile is something that was removed and can be restored.
-type RemovedFile struct {
-	Path    string    `json:"path"`
-	Type    string    `json:"type"`
-	Bytes   uint64    `json:"bytes"`
-	Removed time.Time `json:"removed"`
-}
-
-// RestoreRequest names what is to be restored.
-type RestoreRequest struct {
-	Path string `json:"path"`
-}
-
-// Restored tells how many files and directories were restored.
-type Restored struct {
-	Inodes int `json:"inodes"`
-}
-
 func (s *Server) changeFilesystem(r *http.Request) (any, error) {
-	var q FilesystemChange
+	var q client.FilesystemUpdate
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
@@ -45,7 +20,7 @@ func (s *Server) changeFilesystem(r *http.Request) (any, error) {
 	}
 	const day, most = 24 * time.Hour, machine.MaxTrash / (24 * 3600_000)
 	switch {
-	case q == FilesystemChange{}:
+	case q == client.FilesystemUpdate{}:
 		return nil, store.Errorf(store.KindInvalid, "change filesystem", "say what to change: trash_days, throughput, lifecycle or backup")
 	case q.TrashDays != nil && (*q.TrashDays < 0 || *q.TrashDays > most):
 		return nil, store.Errorf(store.KindInvalid, "change filesystem", "trash_days is 0 to %d", most)
@@ -85,10 +60,10 @@ func (s *Server) filesystemTrash(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []RemovedFile{}
+	out := []client.TrashEntry{}
 	for i := range all {
 		x := &all[i]
-		out = append(out, RemovedFile{x.Path, x.Attr.Type.String(), x.Attr.Mapped, x.Removed.Std()})
+		out = append(out, client.TrashEntry{Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Removed: x.Removed.Std()})
 	}
 	return out, nil
 }
@@ -102,7 +77,7 @@ func (s *Server) emptyFilesystemTrash(r *http.Request) (any, error) {
 }
 
 func (s *Server) restoreFile(r *http.Request) (any, error) {
-	var q RestoreRequest
+	var q client.RestoreFileRequest
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
@@ -111,5 +86,5 @@ func (s *Server) restoreFile(r *http.Request) (any, error) {
 		return nil, err
 	}
 	n, err := c.Restore(r.Context(), f, q.Path)
-	return Restored{n}, err
+	return client.RestoredFiles{Inodes: n}, err
 }

@@ -5,50 +5,13 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// Filesystem is a shared filesystem. With its name, Addresses, Fingerprint and an access
-// key of its account it can be mounted.
-type Filesystem struct {
-	ID      string    `json:"id"`
-	Name    string    `json:"name"`
-	Account string    `json:"account"` // whose it is: a name, or a canonical id without an account
-	State   string    `json:"state"`   // available, or deleting: nobody can use it any more
-	Created time.Time `json:"created"`
-	Bytes   uint64    `json:"bytes"`         // of data; holes do not count
-	Inodes  uint64    `json:"inodes"`        // files, directories and all else that has a name
-	Key     string    `json:"key,omitempty"` // of its encryption at rest; empty: there is none
-	// Only one filesystem is told of the rest.
-
-	// Addresses are where mounts reach nodes that are up, that of the node which answers
-	// first.
-	Addresses   []string              `json:"addresses,omitempty"`
-	Fingerprint string                `json:"fingerprint,omitempty"` // of the cluster's CA: SHA-256, in hex
-	Region      string                `json:"region,omitempty"`      // that mounts sign for
-	Throughput  *FilesystemThroughput `json:"throughput,omitempty"`
-	Lifecycle   *FilesystemLifecycle  `json:"lifecycle,omitempty"` // nil: all files stay in the standard tier
-	Backup      *FilesystemBackup     `json:"backup,omitempty"`    // nil: it never had daily snapshots
-	// Replication is nil if the filesystem is neither replicated nor a replica.
-	Replication *FilesystemReplication `json:"replication,omitempty"`
-	Mounts      uint64                 `json:"mounts"` // how many there are
-}
-
-// FilesystemRequest asks for a filesystem.
-type FilesystemRequest struct {
-	Name    string `json:"name"`
-	Account string `json:"account,omitempty"` // whose it is to be; empty: root's
-
-	Encrypted bool   `json:"encrypted,omitempty"`
-	Key       string `json:"key,omitempty"` // an alias or id; empty: the default
-	// Throughput is a mode, or MiB a second to provision; empty: elastic.
-	Throughput string `json:"throughput,omitempty"`
-}
 
 // ServeFiles lets the API offer filesystems. They need a quorum, which the rest does not.
 func (s *Server) ServeFiles(f *gateway.Files) { s.files.Store(f) }
@@ -72,8 +35,8 @@ func (s *Server) findFilesystem(r *http.Request) (*gateway.Files, *catalog.Files
 }
 
 // viewFilesystem tells what there is of a filesystem, and how much of it.
-func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem, accounts map[string]string) (*Filesystem, error) {
-	x := &Filesystem{ID: f.ID(), Name: f.Name, Account: cmp.Or(accounts[f.Owner], f.Owner), State: "available", Created: f.Created.Std()}
+func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem, accounts map[string]string) (*client.Filesystem, error) {
+	x := &client.Filesystem{ID: f.ID(), Name: f.Name, Account: cmp.Or(accounts[f.Owner], f.Owner), State: "available", Created: f.Created.Std()}
 	settings, err := f.Settings()
 	if err != nil {
 		return nil, err
@@ -103,7 +66,7 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []*Filesystem{}
+	out := []*client.Filesystem{}
 	for _, f := range all {
 		x, err := s.viewFilesystem(r.Context(), c, f, accounts)
 		if err != nil {
@@ -127,7 +90,7 @@ func (s *Server) showFilesystem(r *http.Request) (any, error) {
 }
 
 // describeFilesystem tells all of a filesystem but its mounts.
-func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*Filesystem, error) {
+func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*client.Filesystem, error) {
 	accounts, err := s.accountNames(ctx)
 	if err != nil {
 		return nil, err
@@ -181,7 +144,7 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 }
 
 func (s *Server) createFilesystem(r *http.Request) (any, error) {
-	var q FilesystemRequest
+	var q client.CreateFilesystemRequest
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/control/controltest"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -43,15 +44,15 @@ func start(t *testing.T, dev bool) (s *admin.Server, token string) {
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, s.Close())
-		require.NoFileExists(t, filepath.Join(dir, admin.AnnounceFile))
+		require.NoFileExists(t, filepath.Join(dir, client.ServerInfoFile))
 	})
 	s.ServeVolumes(control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: controltest.NewHost(t, st), Logger: cfg.Logger}), "", false)
-	b, err := os.ReadFile(filepath.Join(dir, admin.AnnounceFile))
+	b, err := os.ReadFile(filepath.Join(dir, client.ServerInfoFile))
 	require.NoError(t, err)
-	var a admin.Announcement
+	var a client.ServerInfo
 	require.NoError(t, json.Unmarshal(b, &a))
 	require.Equal(t, s.URL(), a.URL)
-	for _, secret := range []string{admin.AnnounceFile, "admin-token"} {
+	for _, secret := range []string{client.ServerInfoFile, "admin-token"} {
 		st, err := os.Stat(filepath.Join(dir, secret))
 		require.NoError(t, err)
 		require.Equal(t, os.FileMode(0o600), st.Mode().Perm())
@@ -132,9 +133,9 @@ func TestErrorsKeepTheirKind(t *testing.T) {
 		code, body := call(t, s, c.method, c.path, c.body, nil)
 		require.Equal(t, c.code, code, "%s %s: %s", c.method, c.path, body)
 		if code != 200 {
-			var e admin.ErrorBody
+			var e client.Error
 			require.NoError(t, json.Unmarshal([]byte(body), &e))
-			require.NotEmpty(t, e.Error)
+			require.NotEmpty(t, e.Message)
 		}
 	}
 }

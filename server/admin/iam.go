@@ -3,40 +3,23 @@ package admin
 import (
 	"context"
 	"net/http"
-	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Account is a tenant of the cluster.
-type Account struct {
-	Name        string    `json:"name"`
-	CanonicalID string    `json:"canonical_id"`
-	AccountID   string    `json:"account_id"` // as policies and S3 Control name it
-	Created     time.Time `json:"created"`
-	Removing    bool      `json:"removing"` // refused; a removal was begun and not finished
+func accountOf(u iam.Account) client.Account {
+	return client.Account{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
 }
 
-// Key is an access key. The secret is there only in the answer that makes it.
-type Key struct {
-	ID      string    `json:"access_key_id"`
-	Account string    `json:"account"`
-	Secret  string    `json:"secret_access_key,omitempty"`
-	Created time.Time `json:"created"`
-}
-
-func accountOf(u iam.Account) Account {
-	return Account{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
-}
-
-func keyOf(k iam.Key) Key {
-	return Key{ID: k.ID, Account: k.Account, Secret: k.Secret, Created: k.Created.Std()}
+func keyOf(k iam.Key) client.AccessKey {
+	return client.AccessKey{ID: k.ID, Account: k.Account, Secret: k.Secret, Created: k.Created.Std()}
 }
 
 func (s *Server) accounts(r *http.Request) (any, error) {
 	list, err := s.cfg.IAM.Accounts(r.Context())
-	out := []Account{}
+	out := []client.Account{}
 	for _, u := range list {
 		out = append(out, accountOf(u))
 	}
@@ -84,7 +67,7 @@ func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
 
 func (s *Server) keys(r *http.Request) (any, error) {
 	list, err := s.cfg.IAM.Keys(r.Context(), r.URL.Query().Get("account"))
-	out := []Key{}
+	out := []client.AccessKey{}
 	for _, k := range list {
 		out = append(out, keyOf(k))
 	}
@@ -109,20 +92,13 @@ func (s *Server) removeKey(r *http.Request) (any, error) {
 	return OK{true}, s.cfg.IAM.RemoveKey(r.Context(), r.PathValue("id"))
 }
 
-// Device is an MFA device, in the answer that makes it.
-type Device struct {
-	Serial  string `json:"serial"`
-	Account string `json:"account"`
-	Seed    string `json:"seed"`
-}
-
 func (s *Server) addDevice(r *http.Request) (any, error) {
 	var body keyBody
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
 	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.Account)
-	return Device{Serial: d.Serial, Account: d.Account, Seed: d.Seed}, err
+	return client.MFADevice{Serial: d.Serial, Account: d.Account, Seed: d.Seed}, err
 }
 
 func (s *Server) removeDevice(r *http.Request) (any, error) {

@@ -9,24 +9,13 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// MasterKey is a key that data keys are wrapped under.
-type MasterKey struct {
-	ID       string     `json:"id"`
-	Account  string     `json:"account,omitempty"` // its name, or its number if it is gone; none: the cluster's key
-	Aliases  []string   `json:"aliases"`
-	State    string     `json:"state"`    // enabled, disabled, pending deletion
-	Versions int        `json:"versions"` // of its material: one more than it was rotated
-	RootKey  string     `json:"root_key"` // that its material is sealed under
-	Created  time.Time  `json:"created"`
-	Deletion *time.Time `json:"deletion,omitempty"` // when it goes for good
-}
-
 // describeKeys looks up the name and the aliases of each owner once.
-func (s *Server) describeKeys(ctx context.Context, keys ...kms.Key) ([]MasterKey, error) {
-	out, accounts, aliases := []MasterKey{}, map[string]string{}, map[string][]string{}
+func (s *Server) describeKeys(ctx context.Context, keys ...kms.Key) ([]client.KMSKey, error) {
+	out, accounts, aliases := []client.KMSKey{}, map[string]string{}, map[string][]string{}
 	for _, k := range keys {
 		if _, known := accounts[k.Owner]; !known {
 			all, err := s.cfg.Keys.Aliases(ctx, k.Owner)
@@ -41,7 +30,7 @@ func (s *Server) describeKeys(ctx context.Context, keys ...kms.Key) ([]MasterKey
 				accounts[k.Owner] = iam.AccountID(k.Owner)
 			}
 		}
-		x := MasterKey{
+		x := client.KMSKey{
 			ID: k.ID, Account: accounts[k.Owner], Aliases: append([]string{}, aliases[k.ID]...), State: k.State.String(),
 			Versions: len(k.Rotations) + 1, RootKey: k.RootKey, Created: k.Created.Std(),
 		}
@@ -85,13 +74,8 @@ func (s *Server) masterKeys(r *http.Request) (_ any, err error) {
 	return s.describeKeys(r.Context(), keys...)
 }
 
-// MasterKeyRequest asks for a key.
-type MasterKeyRequest struct {
-	Alias string `json:"alias,omitempty"`
-}
-
 func (s *Server) createMasterKey(r *http.Request) (any, error) {
-	var body MasterKeyRequest
+	var body client.CreateKMSKeyRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}

@@ -4,14 +4,10 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// LifecycleAsked is the answer to asking for a pass: it is the first whose "asked" is this or more.
-type LifecycleAsked struct {
-	Asked uint64 `json:"asked"`
-}
 
 // LifecyclePreview asks for a page of a dry run.
 type LifecyclePreview struct {
@@ -38,7 +34,7 @@ func lifecycleStatus(r *http.Request, w *lifecycle.Worker, bucket string) (any, 
 
 func runLifecycle(r *http.Request, w *lifecycle.Worker, bucket string) (any, error) {
 	asked, err := w.Ask(r.Context(), bucket)
-	return LifecycleAsked{asked}, err
+	return client.LifecycleRun{Sequence: asked}, err
 }
 
 func previewLifecycle(r *http.Request, w *lifecycle.Worker, bucket string) (any, error) {

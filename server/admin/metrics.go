@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
 )
 
@@ -117,7 +118,7 @@ func emitData(st *health.Status, gauge emit) {
 	gauge(descDeletes, float64(st.Deletes.Overdue), "overdue")
 }
 
-func emitUsage(u *Usage, ch chan<- prometheus.Metric) {
+func emitUsage(u *client.ResourceUsage, ch chan<- prometheus.Metric) {
 	for what, n := range map[string]uint64{
 		"calls": u.Calls, "disk_fsyncs": u.DiskFsyncs, "log_fsyncs": u.LogFsyncs,
 		"disk_written_bytes": u.DiskWritten, "log_written_bytes": u.LogWritten, "disk_read_bytes": u.DiskRead,

@@ -8,31 +8,9 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// Reservations say which hosts may use a volume that they share.
-type Reservations struct {
-	Generation uint32       `json:"generation"`     // counts the changes of registrations
-	Type       string       `json:"type,omitempty"` // empty: the volume is not reserved
-	Hosts      []Registrant `json:"hosts"`
-}
-
-// Registrant is a host that is registered. Keys are hexadecimal, with 0x.
-type Registrant struct {
-	Host  string `json:"host"`
-	Key   string `json:"key"`
-	Holds bool   `json:"holds"` // the reservation
-}
-
-// ReservationStep is what a host does about them; see [machine.Reserve].
-type ReservationStep struct {
-	Step  string `json:"step"`
-	Host  string `json:"host"`
-	Key   string `json:"key"`
-	Other string `json:"other,omitempty"`
-	Type  string `json:"type,omitempty"`
-}
 
 // reserveSteps are the names of the steps.
 var reserveSteps = map[string]machine.ReserveStep{
@@ -40,10 +18,10 @@ var reserveSteps = map[string]machine.ReserveStep{
 	"acquire": machine.ReserveAcquire, "preempt": machine.ReservePreempt, "release": machine.ReserveRelease, "clear": machine.ReserveClear,
 }
 
-func reservationsOf(r *machine.Reservations) Reservations {
-	out := Reservations{Generation: r.Generation, Type: r.Type.String(), Hosts: []Registrant{}}
+func reservationsOf(r *machine.Reservations) client.Reservations {
+	out := client.Reservations{Generation: r.Generation, Type: r.Type.String(), Hosts: []client.Registrant{}}
 	for _, h := range r.Hosts {
-		out.Hosts = append(out.Hosts, Registrant{h.Host, fmt.Sprintf("%#x", h.Key), r.Holds(h.Host)})
+		out.Hosts = append(out.Hosts, client.Registrant{Host: h.Host, Key: fmt.Sprintf("%#x", h.Key), Holds: r.Holds(h.Host)})
 	}
 	return out
 }
@@ -57,11 +35,11 @@ func (s *Server) reservations(r *http.Request) (any, error) {
 }
 
 func (s *Server) reserve(r *http.Request) (any, error) {
-	var body ReservationStep
+	var body client.ReservationRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	x, err := body.parse()
+	x, err := parseReservation(body)
 	if err != nil {
 		return nil, err
 	}
@@ -76,16 +54,16 @@ func (s *Server) reserve(r *http.Request) (any, error) {
 	return reservationsOf(now), nil
 }
 
-func (b *ReservationStep) parse() (x *machine.Reserve, err error) {
-	step, ok := reserveSteps[b.Step]
+func parseReservation(b client.ReservationRequest) (x *machine.Reserve, err error) {
+	step, ok := reserveSteps[b.Action]
 	if !ok {
-		return nil, &store.Error{Op: "reserve volume", Kind: store.KindInvalid, Resource: strconv.Quote(b.Step), Hint: "register, unregister, replace, acquire, preempt, release or clear"}
+		return nil, &store.Error{Op: "reserve volume", Kind: store.KindInvalid, Resource: strconv.Quote(b.Action), Hint: "register, unregister, replace, acquire, preempt, release or clear"}
 	}
 	x = &machine.Reserve{Step: step, Host: b.Host}
 	if x.Key, err = parseKey(b.Key); err != nil {
 		return nil, err
 	}
-	if x.Other, err = parseKey(b.Other); err != nil {
+	if x.Other, err = parseKey(b.OtherKey); err != nil {
 		return nil, err
 	}
 	if b.Type != "" {

@@ -5,16 +5,8 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 )
-
-// Retention has volumes and snapshots that are deleted stay in the recycle bin: those
-// with a tag, or without a key all.
-type Retention struct {
-	Name     string `json:"name"`
-	TagKey   string `json:"tag_key,omitempty"`
-	TagValue string `json:"tag_value,omitempty"`
-	Days     uint32 `json:"days"`
-}
 
 func (s *Server) retentions(r *http.Request) (any, error) {
 	c, err := s.volumes()
@@ -22,15 +14,15 @@ func (s *Server) retentions(r *http.Request) (any, error) {
 		return nil, err
 	}
 	list, err := c.Retentions(r.Context())
-	out := []Retention{}
+	out := []client.RetentionRule{}
 	for _, x := range list {
-		out = append(out, Retention{x.Name, x.Tag.Key, x.Tag.Value, x.Days})
+		out = append(out, client.RetentionRule{Name: x.Name, TagKey: x.Tag.Key, TagValue: x.Tag.Value, Days: x.Days})
 	}
 	return out, err
 }
 
 func (s *Server) addRetention(r *http.Request) (any, error) {
-	var x Retention
+	var x client.RetentionRule
 	if err := readBody(r, &x); err != nil {
 		return nil, err
 	}

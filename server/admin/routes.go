@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -134,13 +135,6 @@ type OK struct {
 	OK bool `json:"ok"`
 }
 
-// ErrorBody is the answer when something went wrong.
-type ErrorBody struct {
-	Error string `json:"error"`
-	Kind  uint8  `json:"kind"` // store.ErrKind
-	Hint  string `json:"hint,omitempty"`
-}
-
 // answer makes a handler of a function that returns what is to be sent.
 func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -164,7 +158,7 @@ func writeError(w http.ResponseWriter, err error) {
 	if rec, ok := w.(*recording); ok {
 		rec.call.Fail(err)
 	}
-	body := ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}
+	body := client.Error{Message: err.Error(), Kind: client.Kind(store.KindOf(err))}
 	var e *store.Error
 	if errors.As(err, &e) {
 		body.Hint = e.Hint

@@ -6,18 +6,8 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 )
-
-// Schedule has snapshots taken of all volumes with a tag, and old ones deleted. Of
-// Keep and KeepForHours one is 0.
-type Schedule struct {
-	Name         string `json:"name"`
-	TagKey       string `json:"tag_key"`
-	TagValue     string `json:"tag_value"`
-	EveryHours   int    `json:"every_hours"`
-	Keep         int    `json:"keep,omitempty"`
-	KeepForHours int    `json:"keep_for_hours,omitempty"`
-}
 
 func (s *Server) schedules(r *http.Request) (any, error) {
 	c, err := s.volumes()
@@ -25,15 +15,18 @@ func (s *Server) schedules(r *http.Request) (any, error) {
 		return nil, err
 	}
 	list, err := c.Schedules(r.Context())
-	out := []Schedule{}
+	out := []client.Schedule{}
 	for _, x := range list {
-		out = append(out, Schedule{x.Name, x.Tag.Key, x.Tag.Value, int(x.Every / time.Hour), x.Keep, int(x.KeepFor / time.Hour)})
+		out = append(out, client.Schedule{
+			Name: x.Name, TagKey: x.Tag.Key, TagValue: x.Tag.Value,
+			EveryHours: int(x.Every / time.Hour), Keep: x.Keep, KeepForHours: int(x.KeepFor / time.Hour),
+		})
 	}
 	return out, err
 }
 
 func (s *Server) addSchedule(r *http.Request) (any, error) {
-	var x Schedule
+	var x client.Schedule
 	if err := readBody(r, &x); err != nil {
 		return nil, err
 	}

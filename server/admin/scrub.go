@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/placement"
@@ -33,23 +34,11 @@ func (s *Server) metadataScrubs(r *http.Request) (any, error) {
 	return f.MetadataScrubs(), nil
 }
 
-// ScrubSpeed is the request of POST /v1/scrub; see [scrub.SetSpeed].
-type ScrubSpeed struct {
-	Disks     []placement.DiskID `json:"disks"` // none: all, and the metadata
-	FullSpeed bool               `json:"full_speed"`
-}
-
-// ScrubAnswer is what a disk made of a ScrubSpeed.
-type ScrubAnswer struct {
-	Disk  placement.DiskID `json:"disk"`
-	Error string           `json:"error,omitempty"`
-}
-
 // scrubCallTime is how long a disk may take to end its step and change its speed.
 const scrubCallTime = 20 * time.Second
 
 func (s *Server) setScrubSpeed(r *http.Request) (any, error) {
-	var body ScrubSpeed
+	var body client.ScrubSpeedRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
@@ -63,13 +52,13 @@ func (s *Server) setScrubSpeed(r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), scrubCallTime)
 	defer cancel()
-	answers := make([]ScrubAnswer, len(rows))
+	answers := make([]client.ScrubSpeedResult, len(rows))
 	var wg sync.WaitGroup
 	for i, row := range rows {
 		wg.Go(func() {
 			a := &answers[i]
-			a.Disk = placement.DiskID(row.Id)
-			if err := scrub.SetSpeed(ctx, n.Fabric(), placement.NodeID(row.Node), a.Disk, body.FullSpeed); err != nil {
+			a.Disk = row.Id
+			if err := scrub.SetSpeed(ctx, n.Fabric(), placement.NodeID(row.Node), placement.DiskID(row.Id), body.FullSpeed); err != nil {
 				a.Error = err.Error()
 			}
 		})
@@ -85,14 +74,14 @@ func (s *Server) setScrubSpeed(r *http.Request) (any, error) {
 }
 
 // chooseDisks returns the named disks, or all, among those whose contents count.
-func chooseDisks(all []*pb.DiskRow, named []placement.DiskID) (rows []*pb.DiskRow, err error) {
+func chooseDisks(all []*pb.DiskRow, named []uint32) (rows []*pb.DiskRow, err error) {
 	for _, row := range all {
-		if placement.AdminState(row.Admin).Counted() && (len(named) == 0 || slices.Contains(named, placement.DiskID(row.Id))) {
+		if placement.AdminState(row.Admin).Counted() && (len(named) == 0 || slices.Contains(named, row.Id)) {
 			rows = append(rows, row)
 		}
 	}
 	for _, id := range named {
-		if !slices.ContainsFunc(rows, func(row *pb.DiskRow) bool { return row.Id == uint32(id) }) {
+		if !slices.ContainsFunc(rows, func(row *pb.DiskRow) bool { return row.Id == id }) {
 			return nil, &store.Error{Op: "scrub", Kind: store.KindNotFound, Resource: fmt.Sprintf("disk %d", id), Hint: "`cairn scrub` lists the disks"}
 		}
 	}

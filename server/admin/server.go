@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
@@ -127,26 +128,13 @@ func (s *Server) Close() error {
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
 		err = errors.Join(err, serr)
 	}
-	return errors.Join(err, os.Remove(filepath.Join(s.cfg.Dir, AnnounceFile)))
-}
-
-// AnnounceFile is the name of the file in a node's directory that tells where its
-// admin API is.
-const AnnounceFile = "admin.json"
-
-// Announcement is the contents of admin.json.
-type Announcement struct {
-	URL   string `json:"url"`
-	Token string `json:"token"`
-	S3    string `json:"s3,omitempty"`  // once S3 is served
-	NBD   string `json:"nbd,omitempty"` // once volumes are
-	PID   int    `json:"pid"`
+	return errors.Join(err, os.Remove(filepath.Join(s.cfg.Dir, client.ServerInfoFile)))
 }
 
 // Announce writes admin.json, with the address of S3 once that is served, and that of
 // volumes after [Server.ServeVolumes].
 func (s *Server) Announce(s3 string) error {
-	a := Announcement{URL: s.URL(), Token: s.token, S3: s3, PID: os.Getpid()}
+	a := client.ServerInfo{URL: s.URL(), Token: s.token, S3: s3, PID: os.Getpid()}
 	if v := s.block.Load(); v != nil {
 		a.NBD = v.nbd
 	}
@@ -154,5 +142,5 @@ func (s *Server) Announce(s3 string) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(s.cfg.Dir, AnnounceFile), append(b, '\n'), 0o600)
+	return durable.WriteFile(filepath.Join(s.cfg.Dir, client.ServerInfoFile), append(b, '\n'), 0o600)
 }

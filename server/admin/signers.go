@@ -3,26 +3,13 @@ package admin
 import (
 	"net/http"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/signedurl"
 )
 
-// Signer is a public key that may sign URLs for the objects of a bucket.
-type Signer struct {
-	ID     string `json:"key_pair_id"`
-	Bucket string `json:"bucket"`
-	Prefix string `json:"prefix"`
-	Kind   string `json:"kind"`
-}
-
-// SignerRequest asks for a signer.
-type SignerRequest struct {
-	PublicKey string `json:"public_key"` // PEM
-	Prefix    string `json:"prefix"`
-}
-
-func signerOf(b *bucket.Bucket, e bucket.Entry[signedurl.Signer]) Signer {
-	return Signer{ID: e.ID, Bucket: b.Name, Prefix: e.Value.Prefix, Kind: e.Value.Kind()}
+func signerOf(b *bucket.Bucket, e bucket.Entry[signedurl.Signer]) client.Signer {
+	return client.Signer{ID: e.ID, Bucket: b.Name, Prefix: e.Value.Prefix, Kind: e.Value.Kind()}
 }
 
 // signedBucket returns the bucket that the path names, and where it is changed.
@@ -38,7 +25,7 @@ func (s *Server) signers(r *http.Request) (any, error) {
 		return nil, err
 	}
 	all, err := signedurl.Signers.Of(b)
-	out := []Signer{}
+	out := []client.Signer{}
 	for _, e := range all {
 		out = append(out, signerOf(b, e))
 	}
@@ -46,7 +33,7 @@ func (s *Server) signers(r *http.Request) (any, error) {
 }
 
 func (s *Server) addSigner(r *http.Request) (any, error) {
-	var body SignerRequest
+	var body client.CreateSignerRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}

@@ -9,31 +9,8 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 )
-
-// Snapshot is a volume at a moment.
-type Snapshot struct {
-	ID          string            `json:"id"`
-	Volume      string            `json:"volume"`         // the id of what it was taken of
-	Name        string            `json:"name,omitempty"` // that volume's name, if it has one
-	Account     string            `json:"account"`
-	State       string            `json:"state"`              // pending, completed, error, or recoverable: in the recycle bin
-	Progress    int               `json:"progress,omitempty"` // in percent, of one that is pending because it is copied
-	Problem     string            `json:"problem,omitempty"`  // why there is an error
-	SizeGiB     uint32            `json:"size_gib"`
-	Data        int64             `json:"data_bytes"`    // what is not zeroes
-	Key         string            `json:"key,omitempty"` // of its encryption at rest; empty: there is none
-	Description string            `json:"description,omitempty"`
-	Created     time.Time         `json:"created"`
-	Until       *time.Time        `json:"until,omitempty"` // when it leaves the recycle bin for good
-	Tags        map[string]string `json:"tags"`
-}
-
-// SnapshotRequest asks for a snapshot.
-type SnapshotRequest struct {
-	Description string            `json:"description,omitempty"`
-	Tags        map[string]string `json:"tags,omitempty"`
-}
 
 // snapshotStates are the names of the states.
 var snapshotStates = map[machine.SnapshotState]string{
@@ -41,10 +18,10 @@ var snapshotStates = map[machine.SnapshotState]string{
 	machine.SnapshotFailed: "error",
 }
 
-func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, accounts map[string]string) Snapshot {
-	out := Snapshot{
-		ID: x.ID.String(), Volume: x.Volume().String(), Name: names[x.Volume()], Account: cmp.Or(accounts[x.Owner], x.Owner),
-		State: snapshotStates[x.State], SizeGiB: x.Size, Data: x.FullSize(), Key: x.Encryption.KeyID, Description: x.Description,
+func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, accounts map[string]string) client.Snapshot {
+	out := client.Snapshot{
+		ID: x.ID.String(), Volume: x.Volume().String(), VolumeName: names[x.Volume()], Account: cmp.Or(accounts[x.Owner], x.Owner),
+		State: snapshotStates[x.State], SizeGiB: x.Size, DataBytes: x.FullSize(), Key: x.Encryption.KeyID, Description: x.Description,
 		Created: x.Started.Std(), Tags: tagMap(x.Tags),
 	}
 	if x.State == machine.SnapshotPending && x.Copy != nil {
@@ -80,7 +57,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []Snapshot{}
+	out := []client.Snapshot{}
 	for x, err := range c.Snapshots(r.Context(), control.Operator, false, catalog.SnapshotID{}) {
 		if err != nil {
 			return nil, err
@@ -96,7 +73,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 const snapshotTime = 20 * time.Second
 
 func (s *Server) takeSnapshot(r *http.Request) (any, error) {
-	var body SnapshotRequest
+	var body client.CreateSnapshotRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -14,18 +15,8 @@ import (
 // probeTime bounds the test of a target.
 const probeTime = 30 * time.Second
 
-// Target is a place outside the cluster that S3 sends to, without its secrets.
-type Target struct {
-	Name    string       `json:"name"`
-	Account string       `json:"account"`
-	Kind    targets.Kind `json:"kind"`
-	Address string       `json:"address"`
-	Secrets []string     `json:"secrets"` // their names
-	Created time.Time    `json:"created"`
-}
-
-func targetOf(i targets.Info, account string) Target {
-	return Target{Name: i.Name, Account: account, Kind: i.Kind, Address: i.Address, Secrets: append([]string{}, i.Secrets...), Created: i.Created.Std()}
+func targetOf(i targets.Info, account string) client.Target {
+	return client.Target{Name: i.Name, Account: account, Kind: string(i.Kind), Address: i.Address, Secrets: append([]string{}, i.Secrets...), Created: i.Created.Std()}
 }
 
 // targetOwner returns the account that the query names, or root.
@@ -50,7 +41,7 @@ func (s *Server) listTargets(r *http.Request) (any, error) {
 		names[u.CanonicalID] = u.Name
 	}
 	list, err := s.cfg.Targets.List(r.Context(), only.CanonicalID)
-	out := []Target{}
+	out := []client.Target{}
 	for _, i := range list {
 		out = append(out, targetOf(i, names[i.Owner]))
 	}

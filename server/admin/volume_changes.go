@@ -9,12 +9,13 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // createVolume makes a volume of the root account's.
 func (s *Server) createVolume(r *http.Request) (any, error) {
-	var body VolumeRequest
+	var body client.CreateVolumeRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
@@ -28,7 +29,7 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	}
 	x := &control.CreateVolume{Name: body.Name, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
 	x.User, x.Tags = root.CanonicalID, tagList(body.Tags)
-	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.Throughput}
+	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB}
 	if body.Type != "" {
 		if x.Type, err = machine.ParseType(body.Type); err != nil {
 			return nil, err
@@ -60,7 +61,7 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 func isSnapshot(id string) bool { return strings.HasPrefix(id, "snap-") }
 
 func (s *Server) modifyVolume(r *http.Request) (any, error) {
-	var body VolumeRequest
+	var body client.CreateVolumeRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
@@ -71,7 +72,7 @@ func (s *Server) modifyVolume(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &machine.Modify{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.Throughput, ChangeType: body.Type != ""}
+	x := &machine.Modify{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB, ChangeType: body.Type != ""}
 	if x.ChangeType {
 		if x.Type, err = machine.ParseType(body.Type); err != nil {
 			return nil, err
