@@ -7,6 +7,7 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/chaos/nemesis"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func TestFailureShowsSeedAndHistory(t *testing.T) {
@@ -38,7 +39,7 @@ func TestWhatNeedsASandboxIsNamedOutsideOfOne(t *testing.T) {
 }
 
 func TestOrphansCountOnceUnlessQueuedAnywhere(t *testing.T) {
-	require.Equal(t, 2, orphans([]census{
+	require.Equal(t, 2, orphans([]*client.OrphanCensus{
 		{Unreferenced: []string{"a", "b"}, Queued: []string{"c"}},
 		{Unreferenced: []string{"a", "c"}},
 	}))

@@ -14,7 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/oidc/oidctest"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/chaos/testproc"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // tenant is an account with two of everything, and a role that may use the first of each.
@@ -25,7 +25,7 @@ type tenant struct {
 
 	volumes, accessPoints [2]string
 	filesystems           [2]string // both access points are of the first
-	files                 admin.Filesystem
+	files                 client.Filesystem
 
 	issuer       *oidctest.Issuer
 	role, policy string
@@ -49,7 +49,7 @@ func newTenant(t *testing.T, c *testproc.Cluster) *tenant {
 	var account struct {
 		ID string `json:"account_id"`
 	}
-	var key admin.Key
+	var key client.AccessKey
 	cairnJSON(t, c.Node("a1"), &account, "account", "add", "acme")
 	cairnJSON(t, c.Node("a1"), &key, "iam", "key", "add", "acme")
 	a := &tenant{cluster: c, account: account.ID, keys: aws.Credentials{AccessKeyID: key.ID, SecretAccessKey: key.Secret}, issuer: oidctest.New(t)}

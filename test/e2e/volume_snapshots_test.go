@@ -2,12 +2,8 @@ package e2e
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -226,9 +222,9 @@ func (h *history) cost(t *testing.T, name string) cost {
 
 // usage is what tests read of the admin API's account of work done.
 type usage struct {
-	CPU   float64 `json:"cpu_s"`
-	Calls int64   `json:"calls"`
-	Read  int64   `json:"disk_read_bytes"`
+	CPU   float64
+	Calls int64  
+	Read  int64  
 }
 
 func (u usage) String() string {
@@ -237,19 +233,11 @@ func (u usage) String() string {
 
 func (u usage) minus(v usage) usage { return usage{u.CPU - v.CPU, u.Calls - v.Calls, u.Read - v.Read} }
 
-func usageOf(t *testing.T, c *testproc.Cluster) (u usage) {
+func usageOf(t *testing.T, c *testproc.Cluster) usage {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(c.Node("a1").Dir, "admin.json"))
+	api, err := c.Node("a1").AdminClient()
 	require.NoError(t, err)
-	var admin struct{ URL, Token string }
-	require.NoError(t, json.Unmarshal(b, &admin))
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, admin.URL+"/v1/usage", nil)
+	u, err := api.ResourceUsage(t.Context())
 	require.NoError(t, err)
-	req.Header.Set("Authorization", "Bearer "+admin.Token)
-	resp, err := http.DefaultClient.Do(req)
-	require.NoError(t, err)
-	defer resp.Body.Close()
-	require.Equal(t, http.StatusOK, resp.StatusCode)
-	require.NoError(t, json.NewDecoder(resp.Body).Decode(&u))
-	return u
+	return usage{u.CPUSeconds, int64(u.Calls), int64(u.DiskRead)}
 }
