@@ -9,11 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
 )
-
-// census is a node's answer to GET /v1/census.
-type census struct{ Unreferenced, Queued []string }
 
 // day is enough for every blob to come of age, and for every daily scan to be due.
 const day = 25 * time.Hour
@@ -67,10 +65,16 @@ func (r *run) awaitCollector(ctx context.Context, rest time.Duration) (queued in
 func (r *run) count(ctx context.Context) (orphaned, queued int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()
-	parts := make([]census, len(r.cluster.Nodes()))
+	parts := make([]*client.OrphanCensus, len(r.cluster.Nodes()))
 	var g errgroup.Group
 	for i, n := range r.cluster.Nodes() {
-		g.Go(func() error { return n.Get(ctx, "/v1/census", &parts[i]) })
+		g.Go(func() error {
+			api, err := n.AdminClient()
+			if err == nil {
+				parts[i], err = api.OrphanCensus(ctx)
+			}
+			return err
+		})
 	}
 	if err := g.Wait(); err != nil {
 		return 0, 0, fmt.Errorf("count orphans: %w", err)
@@ -83,7 +87,7 @@ func (r *run) count(ctx context.Context) (orphaned, queued int, err error) {
 	return orphans(parts), len(slices.Compact(all)), nil
 }
 
-func orphans(parts []census) int {
+func orphans(parts []*client.OrphanCensus) int {
 	blobs := map[string]bool{}
 	for _, p := range parts {
 		for _, blob := range p.Unreferenced {

@@ -53,18 +53,17 @@ func (f *Fault) replace(ctx context.Context, old, with string, flags ...string) 
 // drained says why a node still has shards or votes. The volume's journal is not waited
 // for: it moves with its next segment, which takes our clients a quarter of an hour.
 func (f *Fault) drained(ctx context.Context, node string) error {
-	var plan struct {
-		Drains []struct {
-			Name  string
-			Waits []string
-		}
+	api, err := f.Victim.AdminClient()
+	if err != nil {
+		return err
 	}
-	if err := f.Victim.Get(ctx, "/v1/plan", &plan); err != nil {
+	plan, err := api.PlanProgress(ctx)
+	if err != nil {
 		return err
 	}
 	counts := func(why string) bool { return !strings.Contains(why, "keep the journal") }
 	for _, d := range plan.Drains {
-		if d.Name == "node "+node && !slices.ContainsFunc(d.Waits, counts) {
+		if d.Name == "node "+node && !slices.ContainsFunc(d.Blockers, counts) {
 			return nil
 		}
 	}
