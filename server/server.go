@@ -134,14 +134,15 @@ func (s *Server) RootCredentials(ctx context.Context) (c gateway.Credentials, cr
 	return gateway.RootKeys(ctx, s.iam, filepath.Join(s.cfg.Settings.Dir, CredentialsFile))
 }
 
-// ReloadCertificates reads the S3 and NBD certificates from their files again. A
-// certificate that fails to load stays as it was, and does not hold up the other.
-func (s *Server) ReloadCertificates() error {
+// ReloadCertificates reads the S3 and NBD certificates from their files again, and returns
+// how many are configured. A certificate that fails to load stays as it was, and does not
+// hold up the other.
+func (s *Server) ReloadCertificates() (int, error) {
 	var errs []error
 	for _, cert := range s.certs {
 		errs = append(errs, cert.Reload())
 	}
-	return errors.Join(errs...)
+	return len(s.certs), errors.Join(errs...)
 }
 
 // Close hands the volumes over to other nodes, lets running requests finish and stops all

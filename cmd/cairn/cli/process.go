@@ -8,10 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/bootid"
@@ -31,6 +29,7 @@ type process struct {
 	log     *slog.Logger
 	founded bool // just now: there is no one else yet
 	fatal   chan error
+	hup     <-chan os.Signal
 
 	testClock string // see testClockFlag
 
@@ -136,11 +135,6 @@ func (p *process) startServices(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	hup := make(chan os.Signal, 1)
-	if p.cfg.S3TLS.Cert != "" || p.cfg.NBDTLS.Cert != "" {
-		signal.Notify(hup, syscall.SIGHUP)
-		p.onStop(func() error { signal.Stop(hup); return nil })
-	}
 	s, err := server.Start(ctx, server.Config{
 		Settings: *p.cfg, RootKeys: rootKeys, Founder: p.founder,
 		Engine: p.node, Names: p.node.Root(), Nodes: func() []*node.Node { return []*node.Node{p.node} },
@@ -150,7 +144,7 @@ func (p *process) startServices(ctx context.Context) error {
 		return err
 	}
 	p.onStop(s.Close)
-	p.running.Go(func() { p.reload(ctx, hup, s) })
+	p.running.Go(func() { p.reload(ctx, s) })
 	return nil
 }
 
@@ -221,13 +215,15 @@ func (p *process) announceReady(at server.Addresses) error {
 	return p.say(ready, text+"\n", args...)
 }
 
-// reload reads the TLS certificates again at each signal.
-func (p *process) reload(ctx context.Context, hup <-chan os.Signal, s *server.Server) {
+// reload reads the TLS certificates again at each SIGHUP.
+func (p *process) reload(ctx context.Context, s *server.Server) {
 	for {
 		select {
-		case <-hup:
-			if err := s.ReloadCertificates(); err != nil {
+		case <-p.hup:
+			if n, err := s.ReloadCertificates(); err != nil {
 				p.log.Error("cannot reload a TLS certificate; the old one stays in use", "err", err)
+			} else if n == 0 {
+				p.log.Info("nothing to reload: no TLS certificate file is configured")
 			} else {
 				p.log.Info("reloaded the TLS certificates")
 			}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,8 +39,8 @@ it does nothing while the directory holds a node, but if the directory is lost i
 can create a second, empty cluster.
 
 SIGTERM hands the node's Raft leaderships and volumes to other nodes, lets
-running requests finish, and exits. If S3 or NBD has a certificate file, SIGHUP
-reloads it.`,
+running requests finish, and exits. SIGHUP reloads the TLS certificate files of
+S3 and NBD.`,
 		Example: "  cairn server --config /etc/cairn/node.yaml --bootstrap\n  cairn server --config /etc/cairn/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -95,6 +97,11 @@ func (o *serverOptions) load() (*config.Config, error) {
 
 // runServer runs the node of cfg.Dir, founding it first if that is asked for.
 func runServer(ctx context.Context, g *global, cfg *config.Config, testClock string) error {
+	// SIGHUP means reload and must never end the node. One that arrives before the
+	// services run is handled once they do.
+	hup := make(chan os.Signal, 1)
+	signal.Notify(hup, syscall.SIGHUP)
+	defer signal.Stop(hup)
 	founded, err := foundIfAsked(ctx, cfg)
 	if err != nil {
 		return err
@@ -108,7 +115,7 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, testClock str
 		return errors.Join(err, lock.release())
 	}
 	for ; ; founded = false {
-		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), testClock: testClock}
+		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), hup: hup, testClock: testClock}
 		if err := p.run(ctx); !errors.Is(err, node.ErrRestart) {
 			return errors.Join(err, lock.release())
 		}
