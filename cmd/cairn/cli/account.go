@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newAccountCommand(g *global) *cobra.Command {
@@ -28,8 +28,8 @@ func newAccountAddCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var u admin.Account
-			if err := api.post(c.Context(), "/v1/iam/accounts", map[string]string{"name": args[0]}, &u); err != nil {
+			u, err := api.CreateAccount(c.Context(), args[0])
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -45,7 +45,8 @@ func newAccountListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List accounts", Example: "  cairn account list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/iam/accounts", "ACCOUNT\tCREATED\tNUMBER\tCANONICAL ID", func(u *admin.Account) string {
+			fetch := func(api *cluster) ([]client.Account, error) { return api.ListAccounts(c.Context()) }
+			return list(g, fetch, "ACCOUNT\tCREATED\tNUMBER\tCANONICAL ID", func(u *client.Account) string {
 				note := ""
 				if u.Removing {
 					note = " (being removed)"
@@ -67,26 +68,9 @@ The account's trails deliver their remaining events and stop. Its alarms and met
 are deleted, and its default KMS keys are deleted after 30 days.`,
 		Example: "  cairn account remove alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, accountPath(args[0]), "account "+args[0])
+			return g.remove("account "+args[0], func(api *cluster) error { return api.DeleteAccount(c.Context(), args[0]) })
 		},
 	}
-}
-
-// remove deletes what path names.
-func (g *global) remove(c *cobra.Command, path, what string) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
-	var ok admin.OK
-	if err := api.delete(c.Context(), path, &ok); err != nil {
-		return err
-	}
-	if g.json {
-		return writeJSON(g.out, ok)
-	}
-	_, err = fmt.Fprintf(g.out, "removed %s\n", what)
-	return err
 }
 
 // accountFlag adds --account to a set of flags, and its former name, which scripts have.

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"math"
-	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
@@ -11,27 +10,37 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // quotaLimit is one limit of an account, by the name of its flag.
 type quotaLimit struct {
 	name, help string
-	of         func(*iam.Quota) int64
+	of         func(*client.Quota) int64
+	set        func(*client.QuotaUpdate, *int64)
 	bytes      bool
 	budget     bool // of requests: nothing is held
 }
 
 var quotaLimits = []quotaLimit{
-	{"bytes", "bytes in all buckets, including old versions and incomplete uploads", func(q *iam.Quota) int64 { return q.Bytes }, true, false},
-	{"objects", "objects in all buckets, counted the same way", func(q *iam.Quota) int64 { return q.Objects }, false, false},
-	{"volumes", "number of volumes", func(q *iam.Quota) int64 { return q.Volumes }, false, false},
-	{"volume-bytes", "total size of all volumes", func(q *iam.Quota) int64 { return q.VolumeBytes }, true, false},
-	{"filesystems", "number of filesystems", func(q *iam.Quota) int64 { return q.Filesystems }, false, false},
-	{"file-bytes", "bytes in all filesystems", func(q *iam.Quota) int64 { return q.FileBytes }, true, false},
-	{"requests", "requests per second, per gateway", func(q *iam.Quota) int64 { return q.Requests }, false, true},
-	{"bandwidth", "bytes per second in and out, per gateway", func(q *iam.Quota) int64 { return q.Bandwidth }, true, true},
-	{"concurrency", "concurrent requests, per gateway", func(q *iam.Quota) int64 { return q.Concurrency }, false, true},
+	{"bytes", "bytes in all buckets, including old versions and incomplete uploads",
+		func(q *client.Quota) int64 { return q.Bytes }, func(u *client.QuotaUpdate, n *int64) { u.Bytes = n }, true, false},
+	{"objects", "objects in all buckets, counted the same way",
+		func(q *client.Quota) int64 { return q.Objects }, func(u *client.QuotaUpdate, n *int64) { u.Objects = n }, false, false},
+	{"volumes", "number of volumes",
+		func(q *client.Quota) int64 { return q.Volumes }, func(u *client.QuotaUpdate, n *int64) { u.Volumes = n }, false, false},
+	{"volume-bytes", "total size of all volumes",
+		func(q *client.Quota) int64 { return q.VolumeBytes }, func(u *client.QuotaUpdate, n *int64) { u.VolumeBytes = n }, true, false},
+	{"filesystems", "number of filesystems",
+		func(q *client.Quota) int64 { return q.Filesystems }, func(u *client.QuotaUpdate, n *int64) { u.Filesystems = n }, false, false},
+	{"file-bytes", "bytes in all filesystems",
+		func(q *client.Quota) int64 { return q.FileBytes }, func(u *client.QuotaUpdate, n *int64) { u.FileBytes = n }, true, false},
+	{"requests", "requests per second, per gateway",
+		func(q *client.Quota) int64 { return q.Requests }, func(u *client.QuotaUpdate, n *int64) { u.Requests = n }, false, true},
+	{"bandwidth", "bytes per second in and out, per gateway",
+		func(q *client.Quota) int64 { return q.Bandwidth }, func(u *client.QuotaUpdate, n *int64) { u.Bandwidth = n }, true, true},
+	{"concurrency", "concurrent requests, per gateway",
+		func(q *client.Quota) int64 { return q.Concurrency }, func(u *client.QuotaUpdate, n *int64) { u.Concurrency = n }, false, true},
 }
 
 func (l quotaLimit) words(n int64) string {
@@ -41,14 +50,12 @@ func (l quotaLimit) words(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
-func (l quotaLimit) limitWords(q *iam.Quota) string {
+func (l quotaLimit) limitWords(q *client.Quota) string {
 	if l.of(q) == 0 {
 		return "none"
 	}
 	return l.words(l.of(q))
 }
-
-func accountPath(name string) string { return "/v1/iam/accounts/" + url.PathEscape(name) }
 
 func newAccountQuotaCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
@@ -69,30 +76,30 @@ Data that already exceeds a new limit is kept, and can still be read and deleted
 }
 
 func runAccountQuota(g *global, c *cobra.Command, account string) error {
-	changes := map[string]int64{}
+	var update client.QuotaUpdate
 	for _, l := range quotaLimits {
 		if f := c.Flags().Lookup(l.name); f.Changed {
 			n, err := parseAmount(f.Value.String(), l.bytes)
 			if err != nil {
 				return err
 			}
-			changes[strings.ReplaceAll(l.name, "-", "_")] = n
+			l.set(&update, &n)
 		}
 	}
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var q iam.Quota
-	if len(changes) == 0 {
-		err = api.get(c.Context(), accountPath(account)+"/quota", &q)
+	var q *client.Quota
+	if update == (client.QuotaUpdate{}) {
+		q, err = api.GetQuota(c.Context(), account)
 	} else {
-		err = api.patch(c.Context(), accountPath(account)+"/quota", changes, &q)
+		q, err = api.UpdateQuota(c.Context(), account, update)
 	}
 	if err != nil {
 		return err
 	}
-	return writeEither(g, q, limitTable("\tLIMIT\t", func(l quotaLimit) string { return l.name + "\t" + l.limitWords(&q) + "\t" + l.help }))
+	return writeEither(g, q, limitTable("\tLIMIT\t", func(l quotaLimit) string { return l.name + "\t" + l.limitWords(q) + "\t" + l.help }))
 }
 
 func newAccountUsageCommand(g *global) *cobra.Command {
@@ -107,15 +114,14 @@ the account, so it can take a while.`,
 				return err
 			}
 			var r struct {
-				Used  iam.Quota `json:"used"`
-				Quota iam.Quota `json:"quota"`
+				Used  *client.Quota `json:"used"`
+				Quota *client.Quota `json:"quota"`
 			}
-			if err := api.get(c.Context(), accountPath(args[0])+"/quota", &r.Quota); err != nil {
+			if r.Quota, err = api.GetQuota(c.Context(), args[0]); err != nil {
 				return err
 			}
-			api.http.Timeout = 0
 			done := showProgress(g.err, func() string { return "measuring " + args[0] })
-			err = api.get(c.Context(), accountPath(args[0])+"/usage", &r.Used)
+			r.Used, err = api.AccountUsage(c.Context(), args[0])
 			if done(); err != nil {
 				return err
 			}
@@ -123,7 +129,7 @@ the account, so it can take a while.`,
 				if l.budget {
 					return ""
 				}
-				return l.name + "\t" + l.words(l.of(&r.Used)) + "\t" + l.limitWords(&r.Quota)
+				return l.name + "\t" + l.words(l.of(r.Used)) + "\t" + l.limitWords(r.Quota)
 			}))
 		},
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/url"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/audit/history"
+	"github.com/cairn-storage/cairn/client"
 )
 
 type auditOptions struct {
@@ -52,43 +52,43 @@ this CLI and calls from unidentified callers are logged in the root account. Wit
 	return c
 }
 
-// moment reads a time, or how long ago it was, and returns it as in RFC 3339.
-func moment(s string, now time.Time) (string, error) {
+// moment reads a time, or how long ago it was.
+func moment(s string, now time.Time) (time.Time, error) {
 	days, inDays := strings.CutSuffix(s, "d")
 	if n, err := strconv.ParseUint(days, 10, 16); inDays && err == nil {
-		return now.AddDate(0, 0, -int(n)).Format(time.RFC3339), nil
+		return now.AddDate(0, 0, -int(n)), nil
 	}
 	if ago, err := time.ParseDuration(s); err == nil {
-		return now.Add(-ago).Format(time.RFC3339), nil
+		return now.Add(-ago), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateOnly} {
 		if t, err := time.Parse(layout, s); err == nil {
-			return t.Format(time.RFC3339), nil
+			return t, nil
 		}
 	}
-	return "", usagef("%q is not a time; use an age such as 90m or 7d, a date (YYYY-MM-DD) or an RFC 3339 time", s)
+	return time.Time{}, usagef("%q is not a time; use an age such as 90m or 7d, a date (YYYY-MM-DD) or an RFC 3339 time", s)
 }
 
-func (o *auditOptions) query() (url.Values, error) {
-	q := url.Values{
-		"account": {o.account}, "user": {o.user}, "access_key": {o.accessKey}, "name": {o.name}, "resource": {o.resource},
-		"errors": {strconv.FormatBool(o.errors)}, "changes": {strconv.FormatBool(o.changes)},
+func (o *auditOptions) query() (q client.AuditQuery, err error) {
+	q = client.AuditQuery{
+		Account: o.account, User: o.user, AccessKey: o.accessKey, Name: o.name, Resource: o.resource,
+		ErrorsOnly: o.errors, ChangesOnly: o.changes,
 	}
 	if o.service != "" {
-		q.Set("source", audit.Source(strings.TrimSuffix(o.service, ".amazonaws.com")))
+		q.Source = audit.Source(strings.TrimSuffix(o.service, ".amazonaws.com"))
 	}
-	for name, given := range map[string]string{"since": o.since, "until": o.until} {
+	for bound, given := range map[*time.Time]string{&q.Since: o.since, &q.Until: o.until} {
 		if given == "" {
 			continue
 		}
 		t, err := moment(given, time.Now())
 		if err != nil {
-			return nil, err
+			return q, err
 		}
-		q.Set(name, t)
+		*bound = t.Truncate(time.Second)
 	}
 	if o.limit < 1 {
-		return nil, usagef("--limit must be 1 or more")
+		return q, usagef("--limit must be 1 or more")
 	}
 	return q, nil
 }
@@ -102,15 +102,15 @@ func runAudit(ctx context.Context, g *global, o *auditOptions) error {
 	if err != nil {
 		return err
 	}
-	records := []audit.Record{}
+	records := []client.AuditRecord{}
 	for more := true; more && len(records) < o.limit; {
-		var page history.Page
-		q.Set("limit", strconv.Itoa(o.limit-len(records)))
-		if err := api.get(ctx, "/v1/audit?"+q.Encode(), &page); err != nil {
+		q.Limit = o.limit - len(records)
+		page, err := api.SearchAudit(ctx, q)
+		if err != nil {
 			return err
 		}
 		records, more = append(records, page.Records...), page.Next != ""
-		q.Set("next", page.Next)
+		q.Next = page.Next
 	}
 	if g.json {
 		return writeJSON(g.out, records)
@@ -119,7 +119,7 @@ func runAudit(ctx context.Context, g *global, o *auditOptions) error {
 }
 
 // renderRecords shows nothing as it is: clients have chosen much of it.
-func renderRecords(out io.Writer, records []audit.Record) error {
+func renderRecords(out io.Writer, records []client.AuditRecord) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "TIME\tCALLER\tFROM\tSERVICE\tCALL\tRESOURCE\tRESULT")
 	for i := range records {
@@ -129,7 +129,7 @@ func renderRecords(out io.Writer, records []audit.Record) error {
 			resources = append(resources, history.ShortName(res.ARN))
 		}
 		cells := []string{
-			r.Time.Format(time.RFC3339), cmp.Or(history.User(r), r.Caller.Account, r.Caller.InvokedBy, "unknown"), r.Address,
+			r.Time.Format(time.RFC3339), cmp.Or(callerName(&r.Caller), r.Caller.Account, r.Caller.InvokedBy, "unknown"), r.Address,
 			strings.TrimSuffix(r.Source, ".amazonaws.com"), r.Name, strings.Join(resources, ","), cmp.Or(r.ErrorCode, "ok"),
 		}
 		for i, cell := range cells {
@@ -138,4 +138,12 @@ func renderRecords(out io.Writer, records []audit.Record) error {
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
 	return w.Flush()
+}
+
+// callerName returns the name that --user matches: root, a user or a session.
+func callerName(c *client.AuditCaller) string {
+	if c.Type == "Root" {
+		return "root"
+	}
+	return cmp.Or(c.UserName, c.ARN[strings.LastIndexByte(c.ARN, '/')+1:])
 }

@@ -2,18 +2,16 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"path"
 	"strings"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/offsite"
 	"github.com/cairn-storage/cairn/node/backup"
-	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -77,21 +75,23 @@ func runBackup(ctx context.Context, g *global, f *backupFlags, url string) error
 	if err != nil {
 		return err
 	}
-	body, err := g.stream(ctx, "/v1/backup")
+	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	defer body.Close()
 	var done, groups, written atomic.Uint64
 	stop := showProgress(g.err, func() string {
 		return fmt.Sprintf("backup: %d of %d groups, %s written", done.Load(), groups.Load(), size(written.Load()))
 	})
-	m, err := receiveBackup(body, func(o *backup.Object) error {
+	m, err := api.Backup(ctx, func(o client.BackupObject) error {
+		if !strings.HasPrefix(o.Name, backup.Prefix) {
+			return store.Errorf(store.KindCorrupt, "receive backup", "the response is not a backup (is it the admin API?)")
+		}
 		groups.Store(uint64(o.Groups))
 		if err := to.Put(ctx, path.Join(folder, o.Name), o.Data); err != nil {
 			return err
 		}
-		done.Store(uint64(o.Done))
+		done.Store(uint64(o.GroupsDone))
 		written.Add(uint64(len(o.Data)))
 		return nil
 	})
@@ -101,26 +101,10 @@ func runBackup(ctx context.Context, g *global, f *backupFlags, url string) error
 	}
 	fmt.Fprintln(g.err, "a restore needs the cluster key; check your copy of it with `cairn backup verify`")
 	url = to.Where(path.Join(folder, m.ID))
-	return g.result(backedUp{url, m}, url)
-}
-
-func receiveBackup(r io.Reader, put func(*backup.Object) error) (*backup.Manifest, error) {
-	for lines := json.NewDecoder(r); ; {
-		var l admin.BackupLine
-		switch err := lines.Decode(&l); {
-		case err != nil:
-			return nil, &store.Error{Op: "receive backup", Kind: store.KindUnavailable, Err: err, Hint: "run the backup again"}
-		case l.Error != nil:
-			return nil, &saidError{text: l.Error.Error, kind: store.ErrKind(l.Error.Kind)}
-		case l.Manifest != nil:
-			return l.Manifest, nil
-		case l.Object == nil || !strings.HasPrefix(path.Clean(l.Object.Name), backup.Prefix):
-			return nil, store.Errorf(store.KindCorrupt, "receive backup", "the response is not a backup (is it the admin API?)")
-		}
-		if err := put(l.Object); err != nil {
-			return nil, err
-		}
-	}
+	return g.result(struct {
+		URL string `json:"url"`
+		*client.BackupManifest
+	}{url, m}, url)
 }
 
 func newBackupVerifyCommand(g *global) *cobra.Command {

@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/blockapi/nbd"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // blockOptions are the flags of `cairn bench block`.
@@ -72,7 +73,7 @@ func runBenchBlock(ctx context.Context, g *global, o blockOptions) (err error) {
 		}
 		defer func() { err = errors.Join(err, remove()) }()
 	} else {
-		b.usage = func(context.Context) (admin.Usage, error) { return processUsage(o.pid) }
+		b.usage = func(context.Context) (client.ResourceUsage, error) { return processUsage(o.pid) }
 	}
 	u, err := url.Parse(o.uri)
 	if err != nil || u.Scheme != "nbd" || u.Host == "" {
@@ -101,14 +102,16 @@ func (b *bench) makeVolume(ctx context.Context, o *blockOptions) (remove func() 
 		return nil, err
 	}
 	b.usage = api.usage
-	var v admin.Volume
 	name := fmt.Sprintf("bench-%08x", rand.Uint32())
-	req := &admin.VolumeRequest{Name: name, SizeGiB: 200, Type: "gp3", IOPS: 80_000, Throughput: 2000}
-	if err := api.post(ctx, "/v1/volumes", req, &v); err != nil {
+	req := client.CreateVolumeRequest{Name: name, SizeGiB: 200, Type: "gp3", IOPS: 80_000, ThroughputMiB: 2000}
+	v, err := api.CreateVolume(ctx, req)
+	if err != nil {
 		return nil, err
 	}
 	o.uri = v.NBD
-	return func() error { return api.delete(context.WithoutCancel(ctx), volumePath(name)+"?force=true", nil) }, nil
+	return func() error {
+		return api.DeleteVolume(context.WithoutCancel(ctx), name, client.DeleteVolumeOptions{Force: true})
+	}, nil
 }
 
 // blockRound measures all phases once.
@@ -145,7 +148,7 @@ func (b *bench) blockRound(ctx context.Context, conn *nbd.Client, o blockOptions
 			return parallel(ctx, p.depth, p.ops, func(_ context.Context, i int) error { return p.do(i) })
 		})
 		if err == nil {
-			err = errors.Join(conn.Flush(), pause(ctx, 100*time.Millisecond))
+			err = errors.Join(conn.Flush(), retry.Sleep(ctx, 100*time.Millisecond))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)

@@ -18,14 +18,17 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
 
 // usage asks what the servers have used.
-func (c *client) usage(ctx context.Context) (u admin.Usage, err error) {
-	err = c.get(ctx, "/v1/usage", &u)
-	return u, err
+func (c *cluster) usage(ctx context.Context) (client.ResourceUsage, error) {
+	u, err := c.ResourceUsage(ctx)
+	if err != nil {
+		return client.ResourceUsage{}, err
+	}
+	return *u, nil
 }
 
 // benchClient is an S3 client that makes its own data.
@@ -36,7 +39,7 @@ type benchClient struct {
 
 // benchClient finds S3 and keys: the environment first, as any S3 client does,
 // then what the cluster's directory says.
-func (g *global) benchClient(api *client, endpoint string) (*benchClient, error) {
+func (g *global) benchClient(api *cluster, endpoint string) (*benchClient, error) {
 	if endpoint == "" {
 		endpoint = os.Getenv("AWS_ENDPOINT_URL")
 	}

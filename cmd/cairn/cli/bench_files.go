@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // filesOptions are the flags of `cairn bench files`.
@@ -80,7 +80,7 @@ func inPlaces(ctx context.Context, g *global, dir string, rounds int, writeBehin
 			return err
 		}
 	}
-	disk.usage = func(context.Context) (u admin.Usage, err error) { return u, nil } // the kernel serves it
+	disk.usage = func(context.Context) (u client.ResourceUsage, err error) { return u, nil } // the kernel serves it
 	endCairn, err := cairn.mountCluster(ctx, writeBehind)
 	if err != nil {
 		return err
@@ -106,15 +106,17 @@ func (p *place) mountCluster(ctx context.Context, writeBehind bool) (end func() 
 	}
 	name := fmt.Sprintf("bench-%08x", rand.Uint32())
 	p.filesystem = name
-	if err := api.post(ctx, "/v1/files", &admin.FilesystemRequest{Name: name}, nil); err != nil {
+	if _, err := api.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: name}); err != nil {
 		return nil, err
 	}
-	remove := func() error { return api.delete(context.WithoutCancel(ctx), fsPath(name)+"?force=true", nil) }
+	remove := func() error {
+		return api.DeleteFilesystem(context.WithoutCancel(ctx), name, client.DeleteFilesystemOptions{Force: true})
+	}
 	pid, unmount, err := p.g.startMount("mount", "--foreground", fmt.Sprint("--write-behind=", writeBehind), "--admin", p.g.admin, name, p.dir)
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
-	p.usage = func(ctx context.Context) (admin.Usage, error) {
+	p.usage = func(ctx context.Context) (client.ResourceUsage, error) {
 		mount, err := processUsage(pid)
 		if err != nil {
 			return mount, err
@@ -132,6 +134,6 @@ func (p *place) mountLoopback(original string) (end func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p.usage = func(context.Context) (admin.Usage, error) { return processUsage(pid) }
+	p.usage = func(context.Context) (client.ResourceUsage, error) { return processUsage(pid) }
 	return end, nil
 }

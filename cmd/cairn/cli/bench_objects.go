@@ -10,7 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // benchOptions are the flags of `cairn bench objects`.
@@ -62,7 +63,7 @@ credentials file in the cluster's directory.`,
 type bench struct {
 	g       *global
 	o       benchOptions
-	usage   func(context.Context) (admin.Usage, error) // of the servers
+	usage   func(context.Context) (client.ResourceUsage, error) // of the servers
 	s3      *benchClient
 	bucket  string
 	samples map[string][]sample
@@ -77,8 +78,8 @@ type sample struct {
 	ops    int
 	bytes  int64
 	wall   time.Duration
-	before admin.Usage
-	after  admin.Usage
+	before client.ResourceUsage
+	after  client.ResourceUsage
 }
 
 func runBenchObjects(ctx context.Context, g *global, o benchOptions) (err error) {
@@ -111,7 +112,7 @@ func runBenchObjects(ctx context.Context, g *global, o benchOptions) (err error)
 func (b *bench) run(ctx context.Context) error {
 	var err error
 	if b.o.idle > 0 {
-		err = b.measure(ctx, "idle", 0, 0, func(ctx context.Context) error { return pause(ctx, b.o.idle) })
+		err = b.measure(ctx, "idle", 0, 0, func(ctx context.Context) error { return retry.Sleep(ctx, b.o.idle) })
 	}
 	for round := 0; round < b.o.rounds && err == nil; round++ {
 		err = b.round(ctx, round)
@@ -207,13 +208,4 @@ func (b *bench) measure(ctx context.Context, name string, ops int, bytes int64, 
 	}
 	b.samples[name] = append(b.samples[name], s)
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

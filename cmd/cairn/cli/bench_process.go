@@ -7,11 +7,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // processUsage returns the CPU and memory of a process on this machine.
-func processUsage(pid int) (u admin.Usage, err error) {
+func processUsage(pid int) (u client.ResourceUsage, err error) {
 	var cpu unix.Timespec
 	if err := unix.ClockGettime(cpuClock(pid), &cpu); err != nil {
 		return u, fmt.Errorf("CPU of process %d: %w", pid, err)
@@ -25,7 +25,7 @@ func processUsage(pid int) (u admin.Usage, err error) {
 		return u, err
 	}
 	u.CPUSeconds, u.RSS = time.Duration(cpu.Nano()).Seconds(), resident*uint64(os.Getpagesize())
-	u.Processes = []admin.ProcessUsage{{PID: uint32(pid)}}
+	u.Processes = []client.ProcessUsage{{PID: uint32(pid)}}
 	return u, nil
 }
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node"
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 // benchReport is the JSON of `cairn bench objects`.
@@ -57,12 +57,12 @@ func fsyncsPerOp(s sample) float64  { return float64(s.fsyncs()) / s.per() }
 func writtenShare(s sample) float64 { return float64(s.written()) / float64(s.bytes) }
 
 func (s sample) fsyncs() uint64 {
-	sum := func(u *admin.Usage) uint64 { return u.DiskFsyncs + u.LogFsyncs + u.JournalFsyncs }
+	sum := func(u *client.ResourceUsage) uint64 { return u.DiskFsyncs + u.LogFsyncs + u.JournalFsyncs }
 	return sum(&s.after) - sum(&s.before)
 }
 
 func (s sample) written() uint64 {
-	sum := func(u *admin.Usage) uint64 { return u.DiskWritten + u.LogWritten + u.JournalWritten }
+	sum := func(u *client.ResourceUsage) uint64 { return u.DiskWritten + u.LogWritten + u.JournalWritten }
 	return sum(&s.after) - sum(&s.before)
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // TestBenchBeside: each figure has the median of its rounds, the budget, and the medians of
@@ -15,7 +15,7 @@ func TestBenchBeside(t *testing.T) {
 	rounds := func(cpu ...float64) *bench {
 		b := &bench{name: "loopback", samples: map[string][]sample{}}
 		for _, c := range cpu {
-			b.samples["create-empty"] = append(b.samples["create-empty"], sample{ops: 1000, wall: time.Second, after: admin.Usage{CPUSeconds: c, DiskFsyncs: uint64(c)}})
+			b.samples["create-empty"] = append(b.samples["create-empty"], sample{ops: 1000, wall: time.Second, after: client.ResourceUsage{CPUSeconds: c, DiskFsyncs: uint64(c)}})
 		}
 		return b
 	}

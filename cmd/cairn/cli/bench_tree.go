@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/cobra"
-
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 // treeDir is how many files a directory of the tree has, but for one, which has a tenth of all.
@@ -109,7 +107,8 @@ func (p *place) treeUsage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return api.get(ctx, fsPath(p.filesystem)+"/space?path=/"+filepath.Base(p.tree()), new(admin.Space))
+	_, err = api.PathUsage(ctx, p.filesystem, "/"+filepath.Base(p.tree()))
+	return err
 }
 
 // run runs a program. Nobody reads what it prints, but for its errors.

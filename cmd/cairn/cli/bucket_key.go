@@ -1,16 +1,14 @@
 package cli
 
 import (
+	"context"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
-
-const bucketKeysPath = "/v1/bucket-keys"
 
 func newBucketKeyCommand(g *global) *cobra.Command {
 	c := group("key", "Manage bucket keys, which wrap the data keys of objects")
@@ -23,14 +21,15 @@ func newBucketKeyListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List bucket keys and the root keys that wrap them", Example: "  cairn bucket key list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, bucketKeysPath, "BUCKET\tVERSION\tSTATE\tROOT KEY", func(k *admin.BucketKey) string {
-				return fmt.Sprintf("%s\t%d\t%s\t%s", k.Bucket, k.Version, bucketKeyState(k), orDash(strings.Join(k.Roots, " ")))
+			fetch := func(api *cluster) ([]client.BucketKey, error) { return api.ListBucketKeys(c.Context()) }
+			return list(g, fetch, "BUCKET\tVERSION\tSTATE\tROOT KEY", func(k *client.BucketKey) string {
+				return fmt.Sprintf("%s\t%d\t%s\t%s", k.Bucket, k.Version, bucketKeyState(k), orDash(strings.Join(k.RootKeys, " ")))
 			})
 		},
 	}
 }
 
-func bucketKeyState(k *admin.BucketKey) string {
+func bucketKeyState(k *client.BucketKey) string {
 	switch {
 	case k.Version == 0:
 		return "none yet"
@@ -48,7 +47,7 @@ keys of existing objects are rewrapped in the background. Object data is not
 rewritten.`,
 		Example: "  cairn bucket key rotate photos", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.changeBucketKey(c, args[0], "rotate", "%s: now using key version %d; `cairn bucket key list` shows when rewrapping is complete\n")
+			return g.changeBucketKey(c, args[0], (*client.Client).RotateBucketKey, "%s: now using key version %d; `cairn bucket key list` shows when rewrapping is complete\n")
 		},
 	}
 }
@@ -68,7 +67,7 @@ root key, until they or that root key are destroyed. See docs/objects/encryption
 			if !yes {
 				return usagef("every encrypted object in %s would be lost permanently; add --yes to confirm", args[0])
 			}
-			return g.changeBucketKey(c, args[0], "erase", "%s: key erased; now using key version %d\n")
+			return g.changeBucketKey(c, args[0], (*client.Client).EraseBucketKey, "%s: key erased; now using key version %d\n")
 		},
 	}
 	c.Flags().BoolVar(&yes, "yes", false, "confirm the loss of the bucket's encrypted objects")
@@ -76,13 +75,13 @@ root key, until they or that root key are destroyed. See docs/objects/encryption
 }
 
 // changeBucketKey has the API do an action; done is a format for the bucket and the version.
-func (g *global) changeBucketKey(c *cobra.Command, bucket, action, done string) error {
+func (g *global) changeBucketKey(c *cobra.Command, bucket string, change func(*client.Client, context.Context, string) (*client.BucketKey, error), done string) error {
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var k admin.BucketKey
-	if err := api.post(c.Context(), bucketKeysPath+"/"+url.PathEscape(bucket)+"/"+action, nil, &k); err != nil {
+	k, err := change(api.Client, c.Context(), bucket)
+	if err != nil {
 		return err
 	}
 	if g.json {
@@ -104,8 +103,8 @@ other root keys.`,
 			if err != nil {
 				return err
 			}
-			var all []admin.BucketKey
-			if err := api.post(c.Context(), bucketKeysPath+"/rewrap", nil, &all); err != nil {
+			all, err := api.RewrapKeys(c.Context())
+			if err != nil {
 				return err
 			}
 			if g.json {

@@ -5,14 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 // lifecycleOptions are the flags of `cairn bucket lifecycle`.
@@ -53,17 +53,16 @@ func runBucketLifecycle(ctx context.Context, g *global, o lifecycleOptions, buck
 	if err != nil {
 		return err
 	}
-	path := "/v1/buckets/" + url.PathEscape(bucket) + "/lifecycle"
 	if o.dryRun {
-		return previewLifecycle(ctx, g, api, path, at)
+		return previewLifecycle(ctx, g, api, bucket, at)
 	}
-	var want admin.LifecycleAsked
+	want := &client.LifecycleRun{}
 	if o.run {
-		if err := api.post(ctx, path+"/run", nil, &want); err != nil {
+		if want, err = api.RunLifecycle(ctx, bucket); err != nil {
 			return err
 		}
 	}
-	s, err := awaitLifecycle(ctx, api, path, want.Asked)
+	s, err := awaitLifecycle(ctx, api, bucket, want.Sequence)
 	switch {
 	case err != nil:
 		return err
@@ -92,36 +91,35 @@ func (o lifecycleOptions) check() (at time.Time, err error) {
 }
 
 // awaitLifecycle returns the status once the pass that was asked for has ended; at once for 0.
-func awaitLifecycle(ctx context.Context, api *client, path string, asked uint64) (*lifecycle.Status, error) {
-	for wait := 20 * time.Millisecond; ; wait = min(2*wait, time.Second) {
-		s := &lifecycle.Status{}
-		switch err := api.get(ctx, path, s); {
-		case err != nil, asked == 0, s.Last != nil && s.Last.Asked >= asked:
+func awaitLifecycle(ctx context.Context, api *cluster, bucket string, asked uint64) (*client.LifecycleStatus, error) {
+	for backoff := retry.Exponential(20*time.Millisecond, time.Second); ; {
+		switch s, err := api.LifecycleStatus(ctx, bucket); {
+		case err != nil, asked == 0, s.Last != nil && s.Last.Sequence >= asked:
 			return s, err
-		case !s.Active, s.Paused && s.Running.Asked >= asked:
+		case !s.Active, s.Paused && s.Running.Sequence >= asked:
 			return nil, fmt.Errorf("the rules of %s changed before the pass finished", s.Bucket)
 		}
-		if err := pause(ctx, wait); err != nil {
+		if err := backoff.Wait(ctx); err != nil {
 			return nil, err
 		}
 	}
 }
 
-func lifecycleText(s *lifecycle.Status) string {
+func lifecycleText(s *client.LifecycleStatus) string {
 	w := &strings.Builder{}
 	fmt.Fprintf(w, "rules       %d enabled\n", s.Rules)
 	if s.Tiered {
 		fmt.Fprintln(w, "tiering     passes also move objects in INTELLIGENT_TIERING")
 	}
 	if p := s.Running; p != nil {
-		fmt.Fprintf(w, "running     since %s, at key %q\n", p.Began.Format(time.RFC3339), p.Cursor.Key)
+		fmt.Fprintf(w, "running     since %s, at key %q\n", p.Started.Format(time.RFC3339), p.Cursor.Key)
 		writePass(w, p)
 	}
 	if s.Paused {
 		fmt.Fprintln(w, "paused      the rules have changed; the pass resumes when the next pass is due, or with --run")
 	}
 	if p := s.Last; p != nil {
-		fmt.Fprintf(w, "last pass   %s, took %s\n", p.Began.Format(time.RFC3339), p.Ended.Sub(p.Began).Round(time.Millisecond))
+		fmt.Fprintf(w, "last pass   %s, took %s\n", p.Started.Format(time.RFC3339), p.Ended.Sub(p.Started).Round(time.Millisecond))
 		writePass(w, p)
 	}
 	if !s.Next.IsZero() {
@@ -130,17 +128,17 @@ func lifecycleText(s *lifecycle.Status) string {
 	return w.String()
 }
 
-func writePass(w *strings.Builder, p *lifecycle.Pass) {
-	w.WriteString(tallyText(&p.Tally))
+func writePass(w *strings.Builder, p *client.LifecyclePass) {
+	w.WriteString(tallyText(p))
 	if p.Failed > 0 {
-		fmt.Fprintf(w, "  %-14s %d, the last: %s\n", "failed", p.Failed, plain(p.Failure))
+		fmt.Fprintf(w, "  %-14s %d, the last: %s\n", "failed", p.Failed, plain(p.LastFailure))
 	}
 }
 
-func tallyText(t *lifecycle.Tally) string {
+func tallyText(t *client.LifecyclePass) string {
 	text := fmt.Sprintf("  %-14s %d\n", "examined", t.Examined)
 	for _, k := range lifecycle.Kinds {
-		switch c := t.Actions[k]; {
+		switch c := t.Actions[string(k)]; {
 		case c.Bytes > 0:
 			text += fmt.Sprintf("  %-14s %d (%s)\n", k, c.Count, size(uint64(c.Bytes)))
 		case c.Count > 0:
@@ -151,16 +149,17 @@ func tallyText(t *lifecycle.Tally) string {
 }
 
 // previewLifecycle writes each action as its page arrives: there may be millions.
-func previewLifecycle(ctx context.Context, g *global, api *client, path string, at time.Time) error {
-	var tally lifecycle.Tally
-	for q := (admin.LifecyclePreview{At: at}); !q.From.Done; {
-		var page lifecycle.Page
-		if err := api.post(ctx, path+"/preview", &q, &page); err != nil {
+func previewLifecycle(ctx context.Context, g *global, api *cluster, bucket string, at time.Time) error {
+	tally := client.LifecyclePass{Actions: map[string]client.LifecycleCount{}}
+	for q := (client.LifecyclePreviewRequest{At: at}); !q.From.Done; {
+		page, err := api.PreviewLifecycle(ctx, bucket, q)
+		if err != nil {
 			return err
 		}
-		for i := range page.Actions {
-			tally.Add(&page.Actions[i])
-			if err := writeAction(g, &page.Actions[i]); err != nil {
+		for _, a := range page.Actions {
+			sum := tally.Actions[a.Action]
+			tally.Actions[a.Action] = client.LifecycleCount{Count: sum.Count + 1, Bytes: sum.Bytes + a.Bytes}
+			if err := writeAction(g, &a); err != nil {
 				return err
 			}
 		}
@@ -173,11 +172,11 @@ func previewLifecycle(ctx context.Context, g *global, api *client, path string, 
 	return err
 }
 
-func writeAction(g *global, a *lifecycle.Action) error {
+func writeAction(g *global, a *client.LifecycleAction) error {
 	if g.json {
 		return json.NewEncoder(g.out).Encode(a)
 	}
-	line := fmt.Sprintf("%-14s %q %s", a.Kind, a.Key, a.ID)
+	line := fmt.Sprintf("%-14s %q %s", a.Action, a.Key, a.ID)
 	if a.To != "" {
 		line += " to " + a.To
 	}

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/objectapi/replication"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newBucketReplicationCommand(g *global) *cobra.Command {
@@ -29,25 +27,25 @@ func runBucketReplication(ctx context.Context, g *global, name string) error {
 	if err != nil {
 		return err
 	}
-	var s replication.Status
-	if err := api.get(ctx, "/v1/buckets/"+url.PathEscape(name)+"/replication", &s); err != nil {
+	s, err := api.BucketReplication(ctx, name)
+	if err != nil {
 		return err
 	}
-	return writeEither(g, &s, renderReplication(&s))
+	return writeEither(g, s, renderReplication(s))
 }
 
-func renderReplication(s *replication.Status) string {
+func renderReplication(s *client.BucketReplication) string {
 	w := &textBuffer{}
 	printTable(w, func(tw *tabwriter.Writer) {
 		fmt.Fprintln(tw, "DESTINATION\tPENDING\tBYTES\tLAG\tCOMPLETED\tFAILED\tEXISTING")
 		for _, d := range s.Destinations {
 			fmt.Fprintf(tw, "%s\t%d\t%s\t%s\t%d\t%d\t%s\n", d.ARN, d.PendingOperations, size(uint64(d.PendingBytes)),
-				time.Duration(d.LatencySeconds)*time.Second, d.Completed, d.Failed, cmp.Or(d.Existing, "-"))
+				d.Latency.Duration(), d.Completed, d.Failed, cmp.Or(d.Existing, "-"))
 		}
 	})
 	for _, d := range s.Destinations {
-		if d.Trouble != "" {
-			fmt.Fprintf(w, "\n%s is being retried:\n  %s\n", d.ARN, d.Trouble)
+		if d.RetryError != "" {
+			fmt.Fprintf(w, "\n%s is being retried:\n  %s\n", d.ARN, d.RetryError)
 		}
 		if d.LastFailure != "" {
 			fmt.Fprintf(w, "\n%s last rejected an operation with:\n  %s\n  After you fix the cause, resend it with an S3ReplicateObject batch job.\n", d.ARN, d.LastFailure)

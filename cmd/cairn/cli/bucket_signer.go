@@ -3,12 +3,11 @@ package cli
 import (
 	"bytes"
 	"fmt"
-	"net/url"
 	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newBucketSignerCommand(g *global) *cobra.Command {
@@ -17,8 +16,6 @@ func newBucketSignerCommand(g *global) *cobra.Command {
 	c.AddCommand(newSignerAddCommand(g), newSignerListCommand(g), newSignerRemoveCommand(g))
 	return c
 }
-
-func signersPath(bucket string) string { return "/v1/bucket-signers/" + url.PathEscape(bucket) }
 
 func newSignerAddCommand(g *global) *cobra.Command {
 	var prefix string
@@ -40,8 +37,8 @@ RSA or ECDSA P-256.`,
 			if err != nil {
 				return err
 			}
-			var s admin.Signer
-			if err := api.post(c.Context(), signersPath(args[0]), admin.SignerRequest{PublicKey: string(key), Prefix: prefix}, &s); err != nil {
+			s, err := api.CreateSigner(c.Context(), args[0], client.CreateSignerRequest{PublicKey: string(key), Prefix: prefix})
+			if err != nil {
 				return err
 			}
 			return g.result(s, s.ID)
@@ -56,7 +53,8 @@ func newSignerListCommand(g *global) *cobra.Command {
 		Use: "list BUCKET", Short: "List the signers of a bucket",
 		Example: "  cairn bucket signer list media", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return list(g, c, signersPath(args[0]), "KEY-PAIR-ID\tKIND\tPREFIX", func(s *admin.Signer) string {
+			fetch := func(api *cluster) ([]client.Signer, error) { return api.ListSigners(c.Context(), args[0]) }
+			return list(g, fetch, "KEY-PAIR-ID\tKIND\tPREFIX", func(s *client.Signer) string {
 				return fmt.Sprintf("%s\t%s\t%q", s.ID, s.Kind, s.Prefix)
 			})
 		},
@@ -68,7 +66,7 @@ func newSignerRemoveCommand(g *global) *cobra.Command {
 		Use: "remove BUCKET KEY-PAIR-ID", Short: "Remove a signer and invalidate all URLs that it signed",
 		Example: "  cairn bucket signer remove media K2JCJMDEHXQW5F", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, signersPath(args[0])+"/"+url.PathEscape(args[1]), "signer "+args[1])
+			return g.remove("signer "+args[1], func(api *cluster) error { return api.DeleteSigner(c.Context(), args[0], args[1]) })
 		},
 	}
 }

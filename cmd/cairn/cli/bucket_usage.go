@@ -4,27 +4,24 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/url"
 	"sync/atomic"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/objectapi/usage"
-	"github.com/cairn-storage/cairn/server/admin"
-	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // usageReport is the result of `cairn bucket usage`.
 type usageReport struct {
 	Buckets []bucketUsage     `json:"buckets"`
-	Total   usage.Usage       `json:"total"`
+	Total   classTotals       `json:"total"`
 	Notes   map[string]string `json:"notes"`
 }
 
 type bucketUsage struct {
 	Name    string      `json:"name"`
-	Classes usage.Usage `json:"classes"`
+	Classes classTotals `json:"classes"`
 }
 
 func newBucketUsageCommand(g *global) *cobra.Command {
@@ -46,13 +43,13 @@ func runBucketUsage(ctx context.Context, g *global, names []string) error {
 	}
 	all := len(names) == 0
 	if all {
-		if err := api.get(ctx, "/v1/usage/buckets", &names); err != nil {
+		if names, err = api.ListBuckets(ctx); err != nil {
 			return err
 		}
 	}
-	r := &usageReport{Buckets: []bucketUsage{}, Total: usage.Usage{}, Notes: map[string]string{}}
+	r := &usageReport{Buckets: []bucketUsage{}, Total: classTotals{}, Notes: map[string]string{}}
 	for _, name := range names {
-		if err := r.measure(ctx, g, api, name); err != nil && !(all && store.Is(err, store.KindNotFound)) {
+		if err := r.measure(ctx, g, api, name); err != nil && !(all && client.IsKind(err, client.KindNotFound)) {
 			return err
 		}
 	}
@@ -60,18 +57,18 @@ func runBucketUsage(ctx context.Context, g *global, names []string) error {
 }
 
 // measure adds a bucket. Progress is shown for one that takes more than a call.
-func (r *usageReport) measure(ctx context.Context, g *global, api *client, name string) error {
-	b := bucketUsage{Name: name, Classes: usage.Usage{}}
+func (r *usageReport) measure(ctx context.Context, g *global, api *cluster, name string) error {
+	b := bucketUsage{Name: name, Classes: classTotals{}}
 	var seen atomic.Int64
 	for cursor := ""; ; {
-		var part admin.BucketUsage
-		if err := api.get(ctx, "/v1/usage/buckets/"+url.PathEscape(name)+"?cursor="+cursor, &part); err != nil {
+		part, err := api.BucketUsage(ctx, name, cursor)
+		if err != nil {
 			return err
 		}
-		b.Classes.Add(part.Classes)
+		b.Classes.add(part.Classes)
 		maps.Copy(r.Notes, part.Notes)
 		for _, c := range part.Classes {
-			seen.Add(c.Total().Objects)
+			seen.Add(totalOf(c).Objects)
 		}
 		if part.Cursor == "" {
 			break
@@ -82,7 +79,7 @@ func (r *usageReport) measure(ctx context.Context, g *global, api *client, name 
 		cursor = part.Cursor
 	}
 	r.Buckets = append(r.Buckets, b)
-	r.Total.Add(b.Classes)
+	r.Total.add(b.Classes)
 	return nil
 }
 
@@ -95,34 +92,34 @@ func (r *usageReport) render() string {
 		fmt.Fprintln(tw, "CLASS\tOBJECTS\tNONCURRENT\tUPLOADS\tBYTES\tACCOUNTED\tON DISKS\tOVERHEAD")
 		for _, c := range r.Total {
 			overhead := "-"
-			if c.Overhead() > 0 {
-				overhead = fmt.Sprintf("%.2f", c.Overhead())
+			if overheadOf(c) > 0 {
+				overhead = fmt.Sprintf("%.2f", overheadOf(c))
 			}
-			fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", c.Name, c.Current.Objects, c.Noncurrent.Objects, c.Uploads.Objects,
-				size(uint64(c.Total().Bytes)), size(uint64(c.Accounted)), size(uint64(c.OnDisks())), overhead)
+			fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%s\t%s\t%s\t%s\n", c.Class, c.Current.Objects, c.Noncurrent.Objects, c.Uploads.Objects,
+				size(uint64(totalOf(c).Bytes)), size(uint64(c.AccountedBytes)), size(uint64(diskBytes(c))), overhead)
 		}
 	})
 	for _, c := range r.Total {
-		fmt.Fprintf(w, "\n%s\n", c.Name)
+		fmt.Fprintf(w, "\n%s\n", c.Class)
 		renderClass(w, c)
-		if note := r.Notes[c.Name]; note != "" {
+		if note := r.Notes[c.Class]; note != "" {
 			fmt.Fprintf(w, "  note: %s\n", note)
 		}
 	}
 	return w.String()
 }
 
-func renderClass(w *textBuffer, c *usage.Class) {
-	for _, k := range c.Kept {
+func renderClass(w *textBuffer, c client.ClassUsage) {
+	for _, k := range c.Codes {
 		fmt.Fprintf(w, "  %s in the %s class: %s\n", size(uint64(k.Bytes)), k.Placement, k.Label)
 	}
-	if c.Inline > 0 {
-		fmt.Fprintf(w, "  %s stored inline in the metadata\n", size(uint64(c.Inline)))
+	if c.InlineBytes > 0 {
+		fmt.Fprintf(w, "  %s stored inline in the metadata\n", size(uint64(c.InlineBytes)))
 	}
 	if c.Noncurrent.Objects+c.Uploads.Objects > 0 {
 		fmt.Fprintf(w, "  %s are noncurrent, %s in incomplete uploads\n", size(uint64(c.Noncurrent.Bytes)), size(uint64(c.Uploads.Bytes)))
 	}
-	if c.Young.Bytes > 0 {
-		fmt.Fprintf(w, "  %s are accounted for %.1f more days on average, even if deleted now\n", size(uint64(c.Young.Bytes)), c.Owed/float64(c.Young.Bytes))
+	if c.BelowMinimumAge.Bytes > 0 {
+		fmt.Fprintf(w, "  %s are accounted for %.1f more days on average, even if deleted now\n", size(uint64(c.BelowMinimumAge.Bytes)), c.EarlyDeleteByteDays/float64(c.BelowMinimumAge.Bytes))
 	}
 }

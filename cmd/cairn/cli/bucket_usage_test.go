@@ -9,28 +9,26 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/objectapi/usage"
-	"github.com/cairn-storage/cairn/server/admin"
-	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // A large bucket is added up from its stretches, with progress; one that is deleted meanwhile is left out.
 func TestBucketUsageOfSeveralCalls(t *testing.T) {
-	stretch := usage.Usage{{
-		Name: "GLACIER", Current: usage.Count{Objects: 3, Bytes: 3 << 20}, Noncurrent: usage.Count{Objects: 1, Bytes: 1 << 20},
-		Accounted: 5 << 20, Young: usage.Count{Objects: 1, Bytes: 1 << 20}, Owed: 45 << 20,
-		Kept: []usage.Kept{{Code: usage.Code{Placement: "archive", Label: "RS(3,3)"}, Bytes: 1 << 20, OnDisks: 2 << 20}},
+	stretch := []client.ClassUsage{{
+		Class: "GLACIER", Current: client.ObjectCount{Objects: 3, Bytes: 3 << 20}, Noncurrent: client.ObjectCount{Objects: 1, Bytes: 1 << 20},
+		AccountedBytes: 5 << 20, BelowMinimumAge: client.ObjectCount{Objects: 1, Bytes: 1 << 20}, EarlyDeleteByteDays: 45 << 20,
+		Codes: []client.CodeUsage{{Placement: "archive", Label: "RS(3,3)", Bytes: 1 << 20, DiskBytes: 2 << 20}},
 	}}
 	answers := map[string]any{
 		"/v1/usage/buckets":                 []string{"gone", "large"},
-		"/v1/usage/buckets/large?cursor=":   admin.BucketUsage{Classes: stretch, Cursor: "01"},
-		"/v1/usage/buckets/large?cursor=01": admin.BucketUsage{Classes: stretch, Notes: map[string]string{"GLACIER": "a note"}},
+		"/v1/usage/buckets/large":           client.BucketUsage{Classes: stretch, Cursor: "01"},
+		"/v1/usage/buckets/large?cursor=01": client.BucketUsage{Classes: stretch, Notes: map[string]string{"GLACIER": "a note"}},
 	}
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, ok := answers[r.URL.RequestURI()]
 		if !ok {
 			w.WriteHeader(http.StatusNotFound)
-			answer = admin.ErrorBody{Error: "not found", Kind: uint8(store.KindNotFound)}
+			answer = client.Error{Message: "not found", Kind: client.KindNotFound}
 		}
 		_ = json.NewEncoder(w).Encode(answer) // else the command fails
 	}))

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newDiskCommand(g *global) *cobra.Command {
@@ -30,24 +30,24 @@ also does so if some data is unreadable without the missing disk.`,
 		Example: "  cairn disk replace b1 /mnt/disk2",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			return runDiskReplace(c.Context(), g, admin.ReplaceDisk{Node: args[0], Path: args[1], Force: force})
+			return runDiskReplace(c.Context(), g, client.ReplaceDiskRequest{Node: args[0], Path: args[1], Force: force})
 		},
 	}
 	c.Flags().BoolVar(&force, "force", false, "replace the disk even if it may hold the last copy of some data")
 	return c
 }
 
-func runDiskReplace(ctx context.Context, g *global, req admin.ReplaceDisk) error {
+func runDiskReplace(ctx context.Context, g *global, req client.ReplaceDiskRequest) error {
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var done admin.ReplacedDisk
-	if err := api.post(ctx, "/v1/disks/replace", req, &done); err != nil {
+	done, err := api.ReplaceDisk(ctx, req)
+	if err != nil {
 		return err
 	}
-	if done.Unreadable > 0 {
-		fmt.Fprintf(g.err, "warning: data in %d placement groups stays unreadable until the old disk returns or that data is deleted\n", done.Unreadable)
+	if done.GroupsUnreadable > 0 {
+		fmt.Fprintf(g.err, "warning: data in %d placement groups stays unreadable until the old disk returns or that data is deleted\n", done.GroupsUnreadable)
 	}
 	if g.json {
 		return writeJSON(g.out, done)

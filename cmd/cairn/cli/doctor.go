@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newDoctorCommand(g *global) *cobra.Command {
@@ -27,8 +27,8 @@ func runDoctor(ctx context.Context, g *global) error {
 	if err != nil {
 		return err
 	}
-	var checks []health.CheckResult
-	if err := api.get(ctx, "/v1/doctor", &checks); err != nil {
+	checks, err := api.Doctor(ctx)
+	if err != nil {
 		return err
 	}
 	if g.json {
@@ -44,16 +44,16 @@ func runDoctor(ctx context.Context, g *global) error {
 	return err
 }
 
-func renderDoctor(checks []health.CheckResult, p paint) string {
+func renderDoctor(checks []client.CheckResult, p paint) string {
 	var b textBuffer
 	wrong := 0
 	for _, c := range checks {
 		if c.OK && len(c.Conditions) == 0 {
-			fmt.Fprintf(&b, "%s %-14s %s\n", p.green("ok      "), c.Name, c.What)
+			fmt.Fprintf(&b, "%s %-14s %s\n", p.green("ok      "), c.Name, c.Message)
 			continue
 		}
 		for _, cond := range c.Conditions {
-			fmt.Fprintf(&b, "%s %-14s %s\n%25s→ %s\n", severityWord(p, cond.Severity), c.Name, cond.What, "", cond.Next)
+			fmt.Fprintf(&b, "%s %-14s %s\n%25s→ %s\n", severityWord(p, cond.Severity), c.Name, cond.Message, "", cond.Remedy)
 		}
 		if !c.OK {
 			wrong++

@@ -3,26 +3,16 @@ package cli
 import (
 	"context"
 	"fmt"
-	"net/url"
+	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
-// durabilityRates are the flags of `cairn durability`, by the name that the admin
-// API has for them.
-var durabilityRates = []struct{ flag, param, help string }{
-	{"afr", "afr", "annual failure rate of a disk (default 0.02)"},
-	{"bit-rot", "bit_rot", "silent corruptions per shard and year (default 0.001)"},
-	{"scrub", "scrub", "interval in which every shard is verified; 0 means never (default 336h)"},
-	{"disk-repair", "disk_repair", "mean time to rebuild a failed disk (default 6h)"},
-	{"zone-destroyed", "zone_destroyed", "annual probability that a zone is destroyed (default 0.0001)"},
-	{"zone-repair", "zone_repair", "mean time to rebuild a destroyed zone (default 30h)"},
-}
-
 func newDurabilityCommand(g *global) *cobra.Command {
-	rates := map[string]*string{}
+	var o client.DurabilityOptions
 	c := &cobra.Command{
 		Use:   "durability",
 		Short: "Estimate the annual probability of data loss",
@@ -32,29 +22,38 @@ the model ignores. The default rates are published averages; use the flags to su
 your own.`,
 		Example: "  cairn durability\n  cairn durability --afr 0.04 --disk-repair 12h",
 		Args:    cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			q := url.Values{}
-			for _, r := range durabilityRates {
-				if c.Flags().Changed(r.flag) {
-					q.Set(r.param, *rates[r.param])
-				}
-			}
-			return runDurability(c.Context(), g, q)
-		},
+		RunE:    func(c *cobra.Command, _ []string) error { return runDurability(c.Context(), g, o) },
 	}
-	for _, r := range durabilityRates {
-		rates[r.param] = c.Flags().String(r.flag, "", r.help)
+	rate := func(into **float64, name, usage string) {
+		c.Flags().Func(name, usage, func(s string) error {
+			v, err := strconv.ParseFloat(s, 64)
+			*into = &v
+			return err
+		})
 	}
+	duration := func(into **time.Duration, name, usage string) {
+		c.Flags().Func(name, usage, func(s string) error {
+			v, err := time.ParseDuration(s)
+			*into = &v
+			return err
+		})
+	}
+	rate(&o.AFR, "afr", "annual failure `rate` of a disk (default 0.02)")
+	rate(&o.BitRot, "bit-rot", "`rate` of silent corruption per shard and year (default 0.001)")
+	rate(&o.ZoneDestroyed, "zone-destroyed", "annual `probability` that a zone is destroyed (default 0.0001)")
+	duration(&o.Scrub, "scrub", "`interval` in which every shard is verified; 0 means never (default 336h)")
+	duration(&o.DiskRepair, "disk-repair", "mean `time` to rebuild a failed disk (default 6h)")
+	duration(&o.ZoneRepair, "zone-repair", "mean `time` to rebuild a destroyed zone (default 30h)")
 	return c
 }
 
-func runDurability(ctx context.Context, g *global, rates url.Values) error {
+func runDurability(ctx context.Context, g *global, o client.DurabilityOptions) error {
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var d admin.Durability
-	if err := api.get(ctx, "/v1/durability?"+rates.Encode(), &d); err != nil {
+	d, err := api.Durability(ctx, o)
+	if err != nil {
 		return err
 	}
 	if g.json {

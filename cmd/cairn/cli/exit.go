@@ -72,7 +72,7 @@ func exitCode(err error) int {
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted
 	}
-	switch store.KindOf(err) {
+	switch store.KindOf(asStoreError(err)) {
 	case store.KindInvalid, store.KindTooLarge:
 		return exitUsage
 	case store.KindUnavailable, store.KindTimeout:

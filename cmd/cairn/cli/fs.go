@@ -3,12 +3,11 @@ package cli
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSCommand(g *global) *cobra.Command {
@@ -23,19 +22,17 @@ func newFSCommand(g *global) *cobra.Command {
 	return c
 }
 
-func fsPath(nameOrID string) string { return "/v1/files/" + url.PathEscape(nameOrID) }
-
 // getFilesystem asks for one filesystem, with all that a mount needs beside an access key.
-func (g *global) getFilesystem(ctx context.Context, nameOrID string) (f admin.Filesystem, err error) {
+func (g *global) getFilesystem(ctx context.Context, nameOrID string) (*client.Filesystem, error) {
 	api, err := g.client()
 	if err != nil {
-		return f, err
+		return nil, err
 	}
-	return f, api.get(ctx, fsPath(nameOrID), &f)
+	return api.GetFilesystem(ctx, nameOrID)
 }
 
 func newFSCreateCommand(g *global) *cobra.Command {
-	var q admin.FilesystemRequest
+	var q client.CreateFilesystemRequest
 	c := &cobra.Command{
 		Use: "create NAME", Short: "Create a shared filesystem",
 		Long: `Create a shared filesystem with an empty root directory owned by uid 0. It has no
@@ -50,8 +47,8 @@ You cannot change this later.`,
 				return err
 			}
 			q.Name = args[0]
-			var f admin.Filesystem
-			if err := api.post(c.Context(), "/v1/files", &q, &f); err != nil {
+			f, err := api.CreateFilesystem(c.Context(), q)
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -67,7 +64,7 @@ You cannot change this later.`,
 }
 
 // addNewFilesystemFlags adds the flags for what cannot be changed later.
-func addNewFilesystemFlags(c *cobra.Command, q *admin.FilesystemRequest) {
+func addNewFilesystemFlags(c *cobra.Command, q *client.CreateFilesystemRequest) {
 	accountFlag(c.Flags(), &q.Account, "account that owns the filesystem (default root)")
 	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt the filesystem at rest")
 	c.Flags().StringVar(&q.Key, "key", "", "KMS key alias or ID (default alias/aws/elasticfilesystem)")
@@ -77,7 +74,8 @@ func newFSListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List shared filesystems", Example: "  cairn fs list --json", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/files", "NAME\tID\tDATA\tINODES\tSTATE\tACCOUNT", func(f *admin.Filesystem) string {
+			fetch := func(api *cluster) ([]client.Filesystem, error) { return api.ListFilesystems(c.Context()) }
+			return list(g, fetch, "NAME\tID\tDATA\tINODES\tSTATE\tACCOUNT", func(f *client.Filesystem) string {
 				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s", f.Name, f.ID, size(f.Bytes), f.Inodes, f.State, f.Account)
 			})
 		},
@@ -95,9 +93,11 @@ later. Deleting a filesystem that is mounted or exposed as a bucket requires
 		Example: "  cairn fs delete home@before-upgrade", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if name, snapshot, ok := strings.Cut(args[0], "@"); ok {
-				return g.remove(c, fsSnapshotPath(name, snapshot), args[0])
+				return g.remove(args[0], func(api *cluster) error { return api.DeleteFilesystemSnapshot(c.Context(), name, snapshot) })
 			}
-			return g.remove(c, fmt.Sprintf("%s?force=%t", fsPath(args[0]), force), args[0])
+			return g.remove(args[0], func(api *cluster) error {
+				return api.DeleteFilesystem(c.Context(), args[0], client.DeleteFilesystemOptions{Force: force})
+			})
 		},
 	}
 	c.Flags().BoolVar(&force, "force", false, "delete it even if it is in use; its mounts and buckets then fail")

@@ -3,16 +3,15 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSExposeCommand(g *global) *cobra.Command {
-	var q admin.ExposeRequest
+	var q client.CreateFilesystemBucketRequest
 	var uid, gid uint32
 	c := &cobra.Command{
 		Use: "expose NAME[:/PATH]", Short: "Expose a directory as an S3 bucket",
@@ -35,8 +34,8 @@ by default as the directory's owner.`,
 			}
 			name, path, _ := strings.Cut(args[0], ":")
 			q.Path = path
-			var b admin.FilesystemBucket
-			if err := api.post(c.Context(), fsPath(name)+"/buckets", &q, &b); err != nil {
+			b, err := api.CreateFilesystemBucket(c.Context(), name, q)
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -57,7 +56,10 @@ func newFSBucketsCommand(g *global) *cobra.Command {
 		Use: "buckets NAME", Short: "List the directories that are exposed as buckets",
 		Example: "  cairn fs buckets home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return list(g, c, fsPath(args[0])+"/buckets", "BUCKET\tUID\tGID\tDIRECTORY", func(b *admin.FilesystemBucket) string {
+			fetch := func(api *cluster) ([]client.FilesystemBucket, error) {
+				return api.ListFilesystemBuckets(c.Context(), args[0])
+			}
+			return list(g, fetch, "BUCKET\tUID\tGID\tDIRECTORY", func(b *client.FilesystemBucket) string {
 				return fmt.Sprintf("%s\t%d\t%d\t%s", b.Bucket, b.UID, b.GID, plain(cmp.Or(b.Path, "(gone)")))
 			})
 		},
@@ -73,7 +75,7 @@ func newFSUnexposeCommand(g *global) *cobra.Command {
 			if bucket == "" {
 				return usagef("--bucket is required (see `%s --help`)", c.CommandPath())
 			}
-			return g.remove(c, fsPath(args[0])+"/buckets/"+url.PathEscape(bucket), "bucket "+bucket+"; its files were kept")
+			return g.remove("bucket "+bucket+"; its files were kept", func(api *cluster) error { return api.DeleteFilesystemBucket(c.Context(), args[0], bucket) })
 		},
 	}
 	c.Flags().StringVar(&bucket, "bucket", "", "name of the bucket (required)")

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/mount"
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 func newFSCloneCommand(g *global) *cobra.Command {
@@ -42,8 +42,8 @@ func (w *treeWork) clone(ctx context.Context, name, snapshot, src, dst string) e
 	if err != nil {
 		return err
 	}
-	err = w.session(ctx, &f, func(fs *mount.FS) error {
-		return w.atSnapshot(ctx, &f, snapshot, "clone", func(s *admin.FilesystemSnapshot) error {
+	err = w.session(ctx, f, func(fs *mount.FS) error {
+		return w.atSnapshot(ctx, f, snapshot, "clone", func(s *client.FilesystemSnapshot) error {
 			defer w.follow("clone")()
 			return backup.Clone(ctx, fs, s.Name, src, dst, &w.progress)
 		})

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/mount"
-	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -42,7 +42,7 @@ with "openssl rand -hex 32 > FILE". The backup cannot be read without it.`,
 			if from.Key != "" && f.key == nil && !unsealed {
 				return usagef("%s is encrypted: encrypt the export with --key-file, or allow plaintext with --plain", name)
 			}
-			return w.exportTree(c.Context(), &from, snapshot, archive)
+			return w.exportTree(c.Context(), from, snapshot, archive)
 		},
 	}
 	f.add(c)
@@ -51,13 +51,13 @@ with "openssl rand -hex 32 > FILE". The backup cannot be read without it.`,
 	return c
 }
 
-func (w *treeWork) exportTree(ctx context.Context, f *admin.Filesystem, snapshot string, to *backup.Archive) error {
+func (w *treeWork) exportTree(ctx context.Context, f *client.Filesystem, snapshot string, to *backup.Archive) error {
 	if err := w.connect(ctx); err != nil {
 		return err
 	}
 	var b *backup.Backup
 	err := w.session(ctx, f, func(fs *mount.FS) error {
-		return w.atSnapshot(ctx, f, snapshot, "export", func(s *admin.FilesystemSnapshot) (err error) {
+		return w.atSnapshot(ctx, f, snapshot, "export", func(s *client.FilesystemSnapshot) (err error) {
 			defer w.follow("export of " + size(s.Bytes))()
 			b, err = to.Export(ctx, fs, backup.Backup{Filesystem: f.Name, Snapshot: s.Name, Taken: s.Created, Encrypted: f.Key != ""}, &w.progress)
 			return err
@@ -71,7 +71,7 @@ func (w *treeWork) exportTree(ctx context.Context, f *admin.Filesystem, snapshot
 
 func newFSImportCommand(g *global) *cobra.Command {
 	var f archiveFlags
-	var q admin.FilesystemRequest
+	var q client.CreateFilesystemRequest
 	w := &treeWork{global: g}
 	c := &cobra.Command{
 		Use: "import s3://BUCKET/PREFIX[/BACKUP] NAME", Short: "Restore a backup from an S3 store as a new filesystem",
@@ -97,21 +97,22 @@ IMPORT-INCOMPLETE-… and only root can enter it.`,
 	return c
 }
 
-func (w *treeWork) importTree(ctx context.Context, from *backup.Archive, b *backup.Backup, q *admin.FilesystemRequest) error {
+func (w *treeWork) importTree(ctx context.Context, from *backup.Archive, b *backup.Backup, q *client.CreateFilesystemRequest) error {
 	if err := w.connect(ctx); err != nil {
 		return err
 	}
-	f, err := w.getFilesystem(ctx, q.Name)
+	_, err := w.getFilesystem(ctx, q.Name)
 	if err == nil {
 		err = &store.Error{Op: "create filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "an import creates a new filesystem; choose another name"}
 	}
-	if !store.Is(err, store.KindNotFound) {
+	if !client.IsKind(err, client.KindNotFound) {
 		return err
 	}
-	if err := w.api.post(ctx, "/v1/files", q, &f); err != nil {
+	f, err := w.api.CreateFilesystem(ctx, *q)
+	if err != nil {
 		return err
 	}
-	err = w.session(ctx, &f, func(fs *mount.FS) error {
+	err = w.session(ctx, f, func(fs *mount.FS) error {
 		defer w.follow("import of " + size(b.Bytes))()
 		return from.Import(ctx, b, fs, &w.progress)
 	})

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/internal/offsite"
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 // openBackups takes s3://BUCKET/PREFIX/BACKUP apart; the id is empty if there is none.
@@ -96,5 +95,5 @@ func (w *treeWork) deleteBackup(ctx context.Context, f *archiveFlags, url string
 	if err := archive.Delete(ctx, id); err != nil {
 		return err
 	}
-	return w.done(admin.OK{OK: true}, "deleted %s", id)
+	return w.done(okResult, "deleted %s", id)
 }

@@ -5,11 +5,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSModifyCommand(g *global) *cobra.Command {
-	var q admin.FilesystemChange
+	var q client.FilesystemUpdate
 	days, policy := 0, ""
 	c := &cobra.Command{
 		Use: "modify NAME", Short: "Change a filesystem's trash, throughput, lifecycle or daily snapshots",
@@ -23,7 +23,7 @@ of MiB/s, elastic (no limit), or bursting (50 MiB/s per TiB stored, and more whi
 credits last). Reads count as one third of their size.
 
 --lifecycle sets after how many days without access files move to tiers that use
-less space, and whether they move back on access.
+less space, and whether they move back on access. See docs/files/space.md.
 
 --backup on takes a snapshot every day and keeps it for 35 days. These snapshots are
 stored in the cluster and deleted with the filesystem. For an independent copy, use
@@ -40,19 +40,18 @@ stored in the cluster and deleted with the filesystem. For an independent copy, 
 				}
 				q.Backup = &on
 			}
-			if q == (admin.FilesystemChange{}) {
+			if q == (client.FilesystemUpdate{}) {
 				return usagef("no change was specified (see `%s --help`)", c.CommandPath())
 			}
 			api, err := g.client()
 			if err != nil {
 				return err
 			}
-			var ok admin.OK
-			if err := api.patch(c.Context(), fsPath(args[0]), &q, &ok); err != nil {
+			if err := api.UpdateFilesystem(c.Context(), args[0], q); err != nil {
 				return err
 			}
 			if g.json {
-				return writeJSON(g.out, ok)
+				return writeJSON(g.out, okResult)
 			}
 			if q.TrashDays != nil {
 				fmt.Fprintf(g.out, "files deleted from %s can be restored for %d days\n", args[0], days)

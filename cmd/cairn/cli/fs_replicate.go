@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSReplicateCommand(g *global) *cobra.Command {
-	var q admin.FilesystemReplicationRequest
+	var q client.FilesystemReplicationRequest
 	end := false
 	c := &cobra.Command{
 		Use: "replicate NAME", Short: "Start or stop continuous replication to another filesystem",
@@ -23,16 +23,15 @@ reports the progress.`,
 			if end == (q.To != "") {
 				return usagef("use either --to or --end (see `%s --help`)", c.CommandPath())
 			}
-			path := fsPath(args[0]) + "/replication"
 			if end {
-				return g.remove(c, path, "the replication of "+args[0])
+				return g.remove("the replication of "+args[0], func(api *cluster) error { return api.StopFilesystemReplication(c.Context(), args[0]) })
 			}
 			api, err := g.client()
 			if err != nil {
 				return err
 			}
-			var r admin.FilesystemReplication
-			if err := api.post(c.Context(), path, &q, &r); err != nil {
+			r, err := api.StartFilesystemReplication(c.Context(), args[0], q)
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -48,7 +47,7 @@ reports the progress.`,
 }
 
 // replicationRows tell how the replication fares that the filesystem name belongs to.
-func replicationRows(name string, r *admin.FilesystemReplication) [][2]string {
+func replicationRows(name string, r *client.FilesystemReplication) [][2]string {
 	what, other := "replicated to", r.To
 	if name == r.To {
 		what, other = "replica of", r.From
@@ -64,12 +63,12 @@ func replicationRows(name string, r *admin.FilesystemReplication) [][2]string {
 	switch {
 	case r.Ending:
 		rows = append(rows, [2]string{"replication", "stopping"})
-	case r.Waits != "":
-		rows = append(rows, [2]string{"replication", plain("waiting: " + r.Waits)})
+	case r.Blocker != "":
+		rows = append(rows, [2]string{"replication", plain("waiting: " + r.Blocker)})
 	}
-	if left := "about " + size(r.LeftBytes); r.LeftChanges > 0 {
-		rows = append(rows, [2]string{"left to copy", fmt.Sprintf("%s in %d changes", left, r.LeftChanges)})
-	} else if r.LeftBytes > 0 {
+	if left := "about " + size(r.PendingBytes); r.PendingChanges > 0 {
+		rows = append(rows, [2]string{"left to copy", fmt.Sprintf("%s in %d changes", left, r.PendingChanges)})
+	} else if r.PendingBytes > 0 {
 		rows = append(rows, [2]string{"left to copy", left})
 	}
 	return rows

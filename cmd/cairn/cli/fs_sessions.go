@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSSessionsCommand(g *global) *cobra.Command {
@@ -20,13 +20,16 @@ A mount that has been silent for 20 seconds loses its locks to any mount that
 requests them.`,
 		Example: "  cairn fs sessions home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return list(g, c, fsPath(args[0])+"/sessions", "HOST\tVERSION\tSINCE\tLAST SEEN\tOPEN\tLOCKED\tWAITING\tCACHED\tUNCOMMITTED\tSTALLED", func(s *admin.FilesystemSession) string {
+			fetch := func(api *cluster) ([]client.FilesystemSession, error) {
+				return api.ListFilesystemSessions(c.Context(), args[0])
+			}
+			return list(g, fetch, "HOST\tVERSION\tSINCE\tLAST SEEN\tOPEN\tLOCKED\tWAITING\tCACHED\tUNCOMMITTED\tSTALLED", func(s *client.FilesystemSession) string {
 				stalled := "0"
 				if s.Stalled > 0 {
-					stalled = fmt.Sprintf("%d for up to %v", s.Stalled, time.Duration(s.Longest)*time.Second)
+					stalled = fmt.Sprintf("%d for up to %v", s.Stalled, time.Duration(s.LongestSeconds)*time.Second)
 				}
-				return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\t%s", plain(s.Host), plain(s.Version), s.Since.Format(time.RFC3339), s.Heard.Format(time.RFC3339),
-					s.Open, s.Locked, s.Waiting, size(s.Cached), size(s.Unwritten), stalled)
+				return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\t%s", plain(s.Host), plain(s.Version), s.Since.Format(time.RFC3339), s.LastSeen.Format(time.RFC3339),
+					s.Open, s.Locked, s.Waiting, size(s.CachedBytes), size(s.UnwrittenBytes), stalled)
 			})
 		},
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSShowCommand(g *global) *cobra.Command {
@@ -20,15 +20,15 @@ func newFSShowCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var f admin.Filesystem
-			if err := api.get(c.Context(), fsPath(args[0]), &f); err != nil {
+			f, err := api.GetFilesystem(c.Context(), args[0])
+			if err != nil {
 				return err
 			}
 			if g.json {
 				return writeJSON(g.out, f)
 			}
 			printTable(g.out, func(w *tabwriter.Writer) {
-				for _, row := range fsRows(&f) {
+				for _, row := range fsRows(f) {
 					fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
 				}
 			})
@@ -37,7 +37,7 @@ func newFSShowCommand(g *global) *cobra.Command {
 	}
 }
 
-func fsRows(f *admin.Filesystem) [][2]string {
+func fsRows(f *client.Filesystem) [][2]string {
 	rows := [][2]string{
 		{"name", f.Name}, {"id", f.ID}, {"account", f.Account}, {"state", f.State}, {"created", f.Created.Format(time.RFC3339)},
 		{"data", treeSize(f.Bytes, f.Inodes)},
@@ -65,29 +65,29 @@ func fsRows(f *admin.Filesystem) [][2]string {
 	return append(rows, [2]string{"mounts", mounts})
 }
 
-func throughputText(t *admin.FilesystemThroughput) string {
-	if t.Rate == 0 {
+func throughputText(t *client.FilesystemThroughput) string {
+	if t.BytesPerSecond == 0 {
 		return t.Mode
 	}
-	s := fmt.Sprintf("%s, currently %s/s", t.Mode, size(t.Rate))
+	s := fmt.Sprintf("%s, currently %s/s", t.Mode, size(t.BytesPerSecond))
 	if t.Credits > 0 {
-		s += fmt.Sprintf(", with credits of %s (%v at that rate)", size(t.Credits), time.Duration(t.Lasts)*time.Second)
+		s += fmt.Sprintf(", with credits of %s (%v at that rate)", size(t.Credits), time.Duration(t.BurstSeconds)*time.Second)
 	}
 	return s
 }
 
-func backupText(b *admin.FilesystemBackup) string {
+func backupText(b *client.FilesystemBackup) string {
 	s := "off"
 	if b.Enabled {
 		s = fmt.Sprintf("daily snapshots, kept for %d days", b.Days)
 	}
-	if b.Points > 0 {
-		s += fmt.Sprintf("; %d stored, the newest from %s", b.Points, b.Newest.Format(time.RFC3339))
+	if b.RecoveryPoints > 0 {
+		s += fmt.Sprintf("; %d stored, the newest from %s", b.RecoveryPoints, b.Newest.Format(time.RFC3339))
 	}
 	return s
 }
 
-func rulesText(l *admin.FilesystemLifecycle) string {
+func rulesText(l *client.FilesystemLifecycle) string {
 	var all []string
 	if l.IADays > 0 {
 		all = append(all, fmt.Sprintf("to IA after %d days without access", l.IADays))
@@ -95,7 +95,7 @@ func rulesText(l *admin.FilesystemLifecycle) string {
 	if l.ArchiveDays > 0 {
 		all = append(all, fmt.Sprintf("to the archive after %d days without access", l.ArchiveDays))
 	}
-	if l.Back {
+	if l.BackOnAccess {
 		all = append(all, "back on access")
 	}
 	if len(all) == 0 {
@@ -104,13 +104,13 @@ func rulesText(l *admin.FilesystemLifecycle) string {
 	return strings.Join(all, ", ")
 }
 
-func tiersText(l *admin.FilesystemLifecycle) string {
+func tiersText(l *client.FilesystemLifecycle) string {
 	if l.Counted == nil {
 		return "not counted yet"
 	}
-	s := fmt.Sprintf("%s in IA, %s in the archive, as of %s", size(l.IA), size(l.Archive), l.Counted.Format(time.RFC3339))
-	if l.Trouble != "" {
-		s += "; some files could not be moved: " + l.Trouble
+	s := fmt.Sprintf("%s in IA, %s in the archive, as of %s", size(l.IABytes), size(l.ArchiveBytes), l.Counted.Format(time.RFC3339))
+	if l.RetryError != "" {
+		s += "; some files could not be moved: " + l.RetryError
 	}
 	return s
 }

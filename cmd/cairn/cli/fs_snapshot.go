@@ -2,16 +2,15 @@ package cli
 
 import (
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSSnapshotCommand(g *global) *cobra.Command {
-	var q admin.FilesystemSnapshotRequest
+	var q client.CreateFilesystemSnapshotRequest
 	c := &cobra.Command{
 		Use: "snapshot NAME", Short: "Take a snapshot of a filesystem and print its name",
 		Long: `Take a snapshot of a shared filesystem while it is in use. The time that this takes
@@ -24,8 +23,8 @@ neither closed nor synced may be missing from it.`,
 			if err != nil {
 				return err
 			}
-			var s admin.FilesystemSnapshot
-			if err := api.post(c.Context(), fsPath(args[0])+"/snapshots", &q, &s); err != nil {
+			s, err := api.CreateFilesystemSnapshot(c.Context(), args[0], q)
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -43,14 +42,12 @@ func newFSSnapshotsCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "snapshots NAME", Short: "List a filesystem's snapshots", Example: "  cairn fs snapshots home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return list(g, c, fsPath(args[0])+"/snapshots", "SNAPSHOT\tTAKEN\tDATA\tINODES", func(s *admin.FilesystemSnapshot) string {
+			fetch := func(api *cluster) ([]client.FilesystemSnapshot, error) {
+				return api.ListFilesystemSnapshots(c.Context(), args[0])
+			}
+			return list(g, fetch, "SNAPSHOT\tTAKEN\tDATA\tINODES", func(s *client.FilesystemSnapshot) string {
 				return fmt.Sprintf("%s\t%s\t%s\t%d", plain(s.Name), s.Created.Format(time.RFC3339), size(s.Bytes), s.Inodes)
 			})
 		},
 	}
-}
-
-// fsSnapshotPath is where the API has a snapshot.
-func fsSnapshotPath(filesystem, snapshot string) string {
-	return fsPath(filesystem) + "/snapshots/" + url.PathEscape(snapshot)
 }

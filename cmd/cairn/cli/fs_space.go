@@ -2,12 +2,11 @@ package cli
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSDuCommand(g *global) *cobra.Command {
@@ -24,15 +23,15 @@ created, or to which that link was last moved.`,
 				return err
 			}
 			name, path, _ := strings.Cut(args[0], ":")
-			var s admin.Space
-			if err := api.get(c.Context(), fsPath(name)+"/space?path="+url.QueryEscape(path), &s); err != nil {
+			s, err := api.PathUsage(c.Context(), name, path)
+			if err != nil {
 				return err
 			}
 			if g.json {
 				return writeJSON(g.out, s)
 			}
 			fmt.Fprintf(g.out, "%s in %d inodes", size(s.Bytes), s.Inodes)
-			if s.Limits != (admin.Limits{}) {
+			if s.FileLimits != (client.FileLimits{}) {
 				fmt.Fprintf(g.out, "; limits: %s, %s", limited(s.MaxBytes, size), limited(s.MaxInodes, count))
 			}
 			_, err = fmt.Fprintln(g.out)
@@ -65,7 +64,7 @@ quota it fails with "No space left on device".`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			name, path, _ := strings.Cut(args[0], ":")
-			q := admin.LimitChange{Path: path}
+			q := client.FileLimitsUpdate{Path: path}
 			if c.Flags().Changed("uid") {
 				q.UID = &uid
 			}
@@ -90,12 +89,11 @@ quota it fails with "No space left on device".`,
 			if err != nil {
 				return err
 			}
-			var ok admin.OK
-			if err := api.patch(c.Context(), fsPath(name)+"/limits", &q, &ok); err != nil {
+			if err := api.UpdateFileLimits(c.Context(), name, q); err != nil {
 				return err
 			}
 			if g.json {
-				return writeJSON(g.out, ok)
+				return writeJSON(g.out, okResult)
 			}
 			_, err = fmt.Fprintln(g.out, "set the quota of "+args[0])
 			return err
@@ -112,7 +110,8 @@ func newFSUsersCommand(g *global) *cobra.Command {
 		Use: "users NAME", Short: "List usage and quotas by user",
 		Example: "  cairn fs users home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return list(g, c, fsPath(args[0])+"/users", "UID\tDATA\tLIMIT\tINODES\tLIMIT", func(u *admin.UserSpace) string {
+			fetch := func(api *cluster) ([]client.UserUsage, error) { return api.ListUserUsage(c.Context(), args[0]) }
+			return list(g, fetch, "UID\tDATA\tLIMIT\tINODES\tLIMIT", func(u *client.UserUsage) string {
 				return fmt.Sprintf("%d\t%s\t%s\t%d\t%s", u.UID, size(u.Bytes), limited(u.MaxBytes, size), u.Inodes, limited(u.MaxInodes, count))
 			})
 		},

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newFSTrashCommand(g *global) *cobra.Command {
@@ -16,11 +16,11 @@ func newFSTrashCommand(g *global) *cobra.Command {
 		Use: "trash NAME", Short: "List deleted files that can be restored",
 		Example: "  cairn fs trash home\n  cairn fs trash home --empty", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			path := fsPath(args[0]) + "/trash"
 			if empty {
-				return g.remove(c, path, "the trash of "+args[0])
+				return g.remove("the trash of "+args[0], func(api *cluster) error { return api.EmptyTrash(c.Context(), args[0]) })
 			}
-			return list(g, c, path, "REMOVED\tTYPE\tDATA\tPATH", func(f *admin.RemovedFile) string {
+			fetch := func(api *cluster) ([]client.TrashEntry, error) { return api.ListTrash(c.Context(), args[0]) }
+			return list(g, fetch, "REMOVED\tTYPE\tDATA\tPATH", func(f *client.TrashEntry) string {
 				return strings.Join([]string{f.Removed.Format(time.RFC3339), f.Type, size(f.Bytes), plain(f.Path)}, "\t")
 			})
 		},
@@ -42,8 +42,8 @@ replaced.`,
 			if err != nil {
 				return err
 			}
-			var r admin.Restored
-			if err := api.post(c.Context(), fsPath(args[0])+"/restore", &admin.RestoreRequest{Path: args[1]}, &r); err != nil {
+			r, err := api.RestoreFile(c.Context(), args[0], client.RestoreFileRequest{Path: args[1]})
+			if err != nil {
 				return err
 			}
 			if g.json {

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/mount"
-	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/server/remote"
 	"github.com/cairn-storage/cairn/store"
@@ -27,7 +27,7 @@ import (
 type treeWork struct {
 	*global
 	profile  string
-	api      *client
+	api      *cluster
 	key      remote.KeySource
 	progress backup.Progress
 }
@@ -53,7 +53,7 @@ func (w *treeWork) connect(ctx context.Context) (err error) {
 }
 
 // session runs do in a session with a filesystem.
-func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mount.FS) error) error {
+func (w *treeWork) session(ctx context.Context, f *client.Filesystem, do func(*mount.FS) error) error {
 	ca, err := hex.DecodeString(f.Fingerprint)
 	if err != nil {
 		return err
@@ -82,32 +82,31 @@ func (w *treeWork) session(ctx context.Context, f *admin.Filesystem, do func(*mo
 
 // atSnapshot runs do with the snapshot of a name. Without a name it takes one, which is called after
 // its purpose and deleted afterwards.
-func (w *treeWork) atSnapshot(ctx context.Context, f *admin.Filesystem, name, purpose string, do func(*admin.FilesystemSnapshot) error) error {
-	url := fsPath(f.ID) + "/snapshots"
+func (w *treeWork) atSnapshot(ctx context.Context, f *client.Filesystem, name, purpose string, do func(*client.FilesystemSnapshot) error) error {
 	if name != "" {
-		var all []admin.FilesystemSnapshot
-		if err := w.api.get(ctx, url, &all); err != nil {
+		all, err := w.api.ListFilesystemSnapshots(ctx, f.ID)
+		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(all, func(s admin.FilesystemSnapshot) bool { return s.Name == name })
+		i := slices.IndexFunc(all, func(s client.FilesystemSnapshot) bool { return s.Name == name })
 		if i < 0 {
 			return &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: f.Name + "@" + name, Hint: "see `cairn fs snapshots " + f.Name + "`"}
 		}
 		return do(&all[i])
 	}
-	var s admin.FilesystemSnapshot
 	name = purpose + time.Now().UTC().Format("-20060102T150405.000000Z")
-	if err := w.api.post(ctx, url, &admin.FilesystemSnapshotRequest{Name: name}, &s); err != nil {
+	s, err := w.api.CreateFilesystemSnapshot(ctx, f.ID, client.CreateFilesystemSnapshotRequest{Name: name})
+	if err != nil {
 		return err
 	}
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTime)
 		defer cancel()
-		if err := w.api.delete(ctx, fsSnapshotPath(f.ID, name), &admin.OK{}); err != nil {
+		if err := w.api.DeleteFilesystemSnapshot(ctx, f.ID, name); err != nil {
 			fmt.Fprintf(w.err, "a temporary snapshot may remain: %v; `cairn fs delete %s@%s` deletes it\n", err, f.Name, name)
 		}
 	}()
-	return do(&s)
+	return do(s)
 }
 
 // follow tells how far the work is, until the result is called.

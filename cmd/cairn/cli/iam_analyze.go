@@ -3,14 +3,14 @@ package cli
 import (
 	"fmt"
 	"io"
-	"net/url"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"unicode"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/account/iam/analyzer"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newAnalyzeCommand(g *global) *cobra.Command {
@@ -30,16 +30,16 @@ blocks it.`,
 			if err != nil {
 				return err
 			}
-			var r analyzer.Report
-			if err := api.get(c.Context(), "/v1/iam/findings?"+url.Values{"account": {account}, "arn": args}.Encode(), &r); err != nil {
+			r, err := api.AnalyzeAccess(c.Context(), account, strings.Join(args, ""))
+			if err != nil {
 				return err
 			}
 			if g.json {
 				err = writeJSON(g.out, r)
 			} else {
-				printFindings(g.out, &r)
+				printFindings(g.out, r)
 			}
-			if err == nil && r.Open() {
+			if err == nil && slices.ContainsFunc(r.Findings, func(f client.AccessFinding) bool { return f.BlockedBy == "" }) {
 				return silentError{exitFailed}
 			}
 			return err
@@ -49,7 +49,7 @@ blocks it.`,
 	return c
 }
 
-func printFindings(w io.Writer, r *analyzer.Report) {
+func printFindings(w io.Writer, r *client.AccessReport) {
 	for i, f := range r.Findings {
 		if i == 0 || r.Findings[i-1].Resource != f.Resource {
 			fmt.Fprintf(w, "%s (account %s)\n", f.Resource, f.Account)
@@ -58,7 +58,7 @@ func printFindings(w io.Writer, r *analyzer.Report) {
 		switch {
 		case f.Public:
 			who = "PUBLIC"
-		case who == analyzer.Everyone:
+		case who == "*":
 			who = "anyone who meets the conditions"
 		}
 		fmt.Fprintf(w, "  %s, by %s\n", harmless(who), harmless(f.Via))
@@ -71,7 +71,7 @@ func printFindings(w io.Writer, r *analyzer.Report) {
 		detail("on", ", ", f.Resources...)
 		detail("if", "; ", f.Conditions...)
 		detail("unless", ", ", f.Denies...)
-		detail("blocked", "", f.Blocked)
+		detail("blocked", "", f.BlockedBy)
 	}
 	for _, c := range r.Caveats {
 		fmt.Fprintf(w, "note: %s: %s\n", c.Resource, c.Text)
@@ -90,7 +90,7 @@ func harmless(s string) string {
 }
 
 func newExplainCommand(g *global) *cobra.Command {
-	var q analyzer.Query
+	var q client.AccessQuery
 	var keys []string
 	c := &cobra.Command{
 		Use: "explain --as ARN ACTION RESOURCE", Short: "Explain why a request would be allowed or denied",
@@ -106,7 +106,7 @@ The exit code is 0 if the request would be allowed, and 6 if it would be denied.
   cairn iam explain --as anonymous s3:ListBucket arn:aws:s3:::photos --key aws:SourceIp=10.0.0.7 --key s3:prefix=pub/`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			if q.Action, q.Resource, q.Keys = args[0], args[1], map[string][]string{}; q.As == "" {
+			if q.Action, q.Resource, q.ConditionKeys = args[0], args[1], map[string][]string{}; q.Principal == "" {
 				return usagef("--as is required: specify the caller")
 			}
 			for _, k := range keys {
@@ -114,20 +114,20 @@ The exit code is 0 if the request would be allowed, and 6 if it would be denied.
 				if !ok || !strings.Contains(name, ":") {
 					return usagef("--key %q is not SERVICE:NAME=VALUE", k)
 				}
-				q.Keys[name] = append(q.Keys[name], value)
+				q.ConditionKeys[name] = append(q.ConditionKeys[name], value)
 			}
 			api, err := g.client()
 			if err != nil {
 				return err
 			}
-			var e analyzer.Explanation
-			if err := api.post(c.Context(), "/v1/iam/explain", q, &e); err != nil {
+			e, err := api.ExplainAccess(c.Context(), q)
+			if err != nil {
 				return err
 			}
 			if g.json {
 				err = writeJSON(g.out, e)
 			} else {
-				printExplanation(g.out, &e)
+				printExplanation(g.out, e)
 			}
 			if err == nil && !e.Allowed {
 				return silentError{exitDenied}
@@ -135,12 +135,12 @@ The exit code is 0 if the request would be allowed, and 6 if it would be denied.
 			return err
 		},
 	}
-	c.Flags().StringVar(&q.As, "as", "", "caller: an ARN, an account, a service or anonymous (required)")
+	c.Flags().StringVar(&q.Principal, "as", "", "caller: an ARN, an account, a service or anonymous (required)")
 	c.Flags().StringArrayVar(&keys, "key", nil, "condition key as NAME=VALUE; repeatable (default none)")
 	return c
 }
 
-func printExplanation(w io.Writer, e *analyzer.Explanation) {
+func printExplanation(w io.Writer, e *client.AccessExplanation) {
 	verdict := "denied"
 	if e.Allowed {
 		verdict = "allowed"
@@ -157,7 +157,7 @@ func printExplanation(w io.Writer, e *analyzer.Explanation) {
 				if s.Applies {
 					mark = "*"
 				}
-				fmt.Fprintf(tw, "%s %d\t%s\t%s\t%s\n", mark, s.Number, harmless(s.Sid), s.Effect, harmless(s.Why))
+				fmt.Fprintf(tw, "%s %d\t%s\t%s\t%s\n", mark, s.Number, harmless(s.Sid), s.Effect, harmless(s.Reason))
 			}
 		})
 	}

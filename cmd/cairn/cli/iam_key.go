@@ -2,12 +2,12 @@ package cli
 
 import (
 	"fmt"
-	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newKeyAddCommand(g *global) *cobra.Command {
@@ -20,8 +20,8 @@ func newKeyAddCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var k admin.Key
-			if err := api.post(c.Context(), "/v1/iam/keys", map[string]string{"account": args[0]}, &k); err != nil {
+			k, err := api.CreateAccessKey(c.Context(), args[0])
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -38,11 +38,10 @@ func newKeyListCommand(g *global) *cobra.Command {
 		Use: "list [ACCOUNT]", Short: "List the access keys of one account or of all accounts",
 		Example: "  cairn iam key list alice", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			path := "/v1/iam/keys"
-			if len(args) == 1 {
-				path += "?account=" + url.QueryEscape(args[0])
+			fetch := func(api *cluster) ([]client.AccessKey, error) {
+				return api.ListAccessKeys(c.Context(), strings.Join(args, ""))
 			}
-			return list(g, c, path, "ACCESS KEY\tACCOUNT\tCREATED", func(k *admin.Key) string {
+			return list(g, fetch, "ACCESS KEY\tACCOUNT\tCREATED", func(k *client.AccessKey) string {
 				return fmt.Sprintf("%s\t%s\t%s", k.ID, k.Account, k.Created.Format(time.RFC3339))
 			})
 		},
@@ -56,7 +55,7 @@ func newKeyRemoveCommand(g *global) *cobra.Command {
 cluster's directory, delete that file too; the next start then creates a new key.`,
 		Example: "  cairn iam key remove AKIA…", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, "/v1/iam/keys/"+url.PathEscape(args[0]), "access key "+args[0])
+			return g.remove("access key "+args[0], func(api *cluster) error { return api.DeleteAccessKey(c.Context(), args[0]) })
 		},
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"net/url"
 
 	"github.com/spf13/cobra"
-
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 func newMFAAddCommand(g *global) *cobra.Command {
@@ -21,8 +19,8 @@ digits). The seed is shown only once.`,
 			if err != nil {
 				return err
 			}
-			var d admin.Device
-			if err := api.post(c.Context(), "/v1/iam/mfa", map[string]string{"account": args[0]}, &d); err != nil {
+			d, err := api.CreateMFADevice(c.Context(), args[0])
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -41,7 +39,7 @@ func newMFARemoveCommand(g *global) *cobra.Command {
 require one.`,
 		Example: "  cairn iam mfa remove alice", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, "/v1/iam/mfa/"+url.PathEscape(args[0]), "the MFA device of "+args[0])
+			return g.remove("the MFA device of "+args[0], func(api *cluster) error { return api.DeleteMFADevice(c.Context(), args[0]) })
 		},
 	}
 }

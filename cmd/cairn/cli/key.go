@@ -1,15 +1,14 @@
 package cli
 
 import (
+	"context"
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newKeyCommand(g *global) *cobra.Command {
@@ -18,14 +17,14 @@ func newKeyCommand(g *global) *cobra.Command {
 	c.PersistentFlags().String("account", "", "account that owns the key (default root; for list, all)")
 	c.AddCommand(
 		newMasterKeyCreateCommand(g), newMasterKeyListCommand(g),
-		newMasterKeyActionCommand(g, "rotate", "Rotate a key's material", `Generate new key material, which wraps all new data keys. Existing data stays
+		newMasterKeyActionCommand(g, (*client.Client).RotateKMSKey, "rotate", "Rotate a key's material", `Generate new key material, which wraps all new data keys. Existing data stays
 readable and is not re-encrypted.`),
-		newMasterKeyActionCommand(g, "disable", "Disable a key and block access to the data that it protects", `Disable a key until it is enabled again. Volumes, snapshots and filesystems that it
+		newMasterKeyActionCommand(g, (*client.Client).DisableKMSKey, "disable", "Disable a key and block access to the data that it protects", `Disable a key until it is enabled again. Volumes, snapshots and filesystems that it
 protects cannot be opened, and objects cannot be read. Volumes in use keep working
 until the process that serves them closes them. Existing mounts keep working for up
 to 5 minutes.`),
-		newMasterKeyActionCommand(g, "enable", "Enable a key, or cancel its deletion", `Enable a disabled key, or cancel a key's pending deletion.`),
-		newMasterKeyActionCommand(g, "reset-policy", "Reset a key's policy to the default", `Reset a key's policy to the default, which delegates access control to the account's
+		newMasterKeyActionCommand(g, (*client.Client).EnableKMSKey, "enable", "Enable a key, or cancel its deletion", `Enable a disabled key, or cancel a key's pending deletion.`),
+		newMasterKeyActionCommand(g, (*client.Client).ResetKMSKeyPolicy, "reset-policy", "Reset a key's policy to the default", `Reset a key's policy to the default, which delegates access control to the account's
 IAM policies. Use this when an account has locked itself out. The key's grants are
 kept.`),
 		newMasterKeyDeleteCommand(g),
@@ -33,10 +32,8 @@ kept.`),
 	return c
 }
 
-// inAccount returns the query that tells the API of --account.
-func inAccount(c *cobra.Command) string {
-	return "?account=" + url.QueryEscape(c.Flag("account").Value.String())
-}
+// inAccount returns the value of --account.
+func inAccount(c *cobra.Command) string { return c.Flag("account").Value.String() }
 
 func newMasterKeyCreateCommand(g *global) *cobra.Command {
 	return &cobra.Command{
@@ -50,8 +47,8 @@ automatically.`,
 			if err != nil {
 				return err
 			}
-			var k admin.MasterKey
-			if err := api.post(c.Context(), "/v1/keys"+inAccount(c), &admin.MasterKeyRequest{Alias: strings.Join(args, "")}, &k); err != nil {
+			k, err := api.CreateKMSKey(c.Context(), inAccount(c), client.CreateKMSKeyRequest{Alias: strings.Join(args, "")})
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -67,7 +64,8 @@ func newMasterKeyListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List keys", Example: "  cairn key list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/keys"+inAccount(c), "KEY\tALIASES\tSTATE\tVERSIONS\tCREATED\tACCOUNT\tROOT KEY", func(k *admin.MasterKey) string {
+			fetch := func(api *cluster) ([]client.KMSKey, error) { return api.ListKMSKeys(c.Context(), inAccount(c)) }
+			return list(g, fetch, "KEY\tALIASES\tSTATE\tVERSIONS\tCREATED\tACCOUNT\tROOT KEY", func(k *client.KMSKey) string {
 				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", k.ID, orDash(strings.Join(k.Aliases, " ")), keyState(k), k.Versions,
 					k.Created.Format(time.RFC3339), orDash(k.Account), k.RootKey)
 			})
@@ -75,9 +73,7 @@ func newMasterKeyListCommand(g *global) *cobra.Command {
 	}
 }
 
-func masterKeyPath(nameOrID string) string { return "/v1/keys/" + url.PathEscape(nameOrID) }
-
-func newMasterKeyActionCommand(g *global, action, short, long string) *cobra.Command {
+func newMasterKeyActionCommand(g *global, call func(*client.Client, context.Context, string, string) (*client.KMSKey, error), action, short, long string) *cobra.Command {
 	return &cobra.Command{
 		Use: action + " KEY", Short: short, Long: long, Example: "  cairn key " + action + " backups", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -85,17 +81,17 @@ func newMasterKeyActionCommand(g *global, action, short, long string) *cobra.Com
 			if err != nil {
 				return err
 			}
-			var k admin.MasterKey
-			if err := api.post(c.Context(), masterKeyPath(args[0])+"/"+action+inAccount(c), nil, &k); err != nil {
+			k, err := call(api.Client, c.Context(), inAccount(c), args[0])
+			if err != nil {
 				return err
 			}
-			return g.showKey(args[0], &k)
+			return g.showKey(args[0], k)
 		},
 	}
 }
 
 // showKey tells what has become of a key.
-func (g *global) showKey(name string, k *admin.MasterKey) error {
+func (g *global) showKey(name string, k *client.KMSKey) error {
 	if g.json {
 		return writeJSON(g.out, k)
 	}
@@ -103,7 +99,7 @@ func (g *global) showKey(name string, k *admin.MasterKey) error {
 	return err
 }
 
-func keyState(k *admin.MasterKey) string {
+func keyState(k *client.KMSKey) string {
 	if k.Deletion == nil {
 		return k.State
 	}
@@ -123,11 +119,11 @@ enable" cancels the deletion.`,
 			if err != nil {
 				return err
 			}
-			var k admin.MasterKey
-			if err := api.delete(c.Context(), masterKeyPath(args[0])+inAccount(c)+"&days="+strconv.Itoa(days), &k); err != nil {
+			k, err := api.DeleteKMSKey(c.Context(), inAccount(c), args[0], days)
+			if err != nil {
 				return err
 			}
-			return g.showKey(args[0], &k)
+			return g.showKey(args[0], k)
 		},
 	}
 	c.Flags().IntVar(&days, "days", 30, "waiting period in days, 7 to 30")

@@ -3,21 +3,16 @@ package cli
 import (
 	"fmt"
 	"text/tabwriter"
-
-	"github.com/spf13/cobra"
-
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
-// list prints what the API has at a path: as JSON, or a row of each below the heads of
-// the columns.
-func list[T any](g *global, c *cobra.Command, path, heads string, row func(*T) string) error {
+// list prints the result of fetch as JSON, or as a table with one row per item.
+func list[T any](g *global, fetch func(*cluster) ([]T, error), heads string, row func(*T) string) error {
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var all []T
-	if err := api.get(c.Context(), path, &all); err != nil {
+	all, err := fetch(api)
+	if err != nil {
 		return err
 	}
 	if g.json {
@@ -32,19 +27,22 @@ func list[T any](g *global, c *cobra.Command, path, heads string, row func(*T) s
 	return nil
 }
 
-// act has the API do what a path says, and tells that it was done.
-func (g *global) act(c *cobra.Command, path, done string) error {
+// okResult is the JSON output of a command that has no other result.
+var okResult = map[string]bool{"ok": true}
+
+// act makes a call that returns no result, and prints done if it succeeds.
+func (g *global) act(done string, call func(*cluster) error) error {
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var ok admin.OK
-	if err := api.post(c.Context(), path, nil, &ok); err != nil {
+	if err := call(api); err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, ok)
-	}
-	_, err = fmt.Fprintln(g.out, done)
-	return err
+	return g.result(okResult, done)
+}
+
+// remove is act for a call that deletes something.
+func (g *global) remove(what string, call func(*cluster) error) error {
+	return g.act("removed "+what, call)
 }

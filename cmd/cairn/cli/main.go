@@ -21,9 +21,10 @@ type streams struct {
 // global are the flags that all commands share.
 type global struct {
 	streams
-	args  []string // of the command line
-	json  bool
-	admin string
+	args        []string // of the command line
+	json        bool
+	admin       string
+	adminSource string // where the admin address came from, once a command has looked it up
 }
 
 // Main runs the command line and returns the exit code.
@@ -41,6 +42,9 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 	code := exitCode(err)
 	if err != nil && !isSilent(err) {
 		fmt.Fprintf(errw, "cairn: %v\n", err)
+		if isUnreachable(err) {
+			fmt.Fprintf(errw, "cairn: the address came from %s; select another cluster with --admin or CAIRN_ADMIN\n", g.adminSource)
+		}
 	}
 	return code
 }

@@ -3,23 +3,21 @@ package cli
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newNodeCommand(g *global) *cobra.Command {
 	c := group("node", "List nodes, create join tokens, and kill or start dev nodes")
 	c.Example = "  cairn node list"
 	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g),
-		newActCommand(g, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),
-		newActCommand(g, "node", "start", "Restart a killed node (cairn dev only)", "a1"))
+		newActCommand(g, (*client.Client).KillNode, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),
+		newActCommand(g, (*client.Client).StartNode, "node", "start", "Restart a killed node (cairn dev only)", "a1"))
 	return c
 }
 
@@ -27,8 +25,8 @@ func newZoneCommand(g *global) *cobra.Command {
 	c := group("zone", "Kill or start all nodes of a zone (cairn dev only)")
 	c.Example = "  cairn zone kill a && cairn status && cairn zone start a"
 	c.AddCommand(
-		newActCommand(g, "zone", "kill", "Stop all nodes of a zone abruptly (cairn dev only)", "a"),
-		newActCommand(g, "zone", "start", "Restart the nodes of a zone (cairn dev only)", "a"))
+		newActCommand(g, (*client.Client).KillZone, "zone", "kill", "Stop all nodes of a zone abruptly (cairn dev only)", "a"),
+		newActCommand(g, (*client.Client).StartZone, "zone", "start", "Restart the nodes of a zone (cairn dev only)", "a"))
 	return c
 }
 
@@ -52,8 +50,8 @@ func runNodeList(ctx context.Context, g *global) error {
 	if err != nil {
 		return err
 	}
-	var zones []health.Zone
-	if err := api.get(ctx, "/v1/nodes", &zones); err != nil {
+	zones, err := api.ListZones(ctx)
+	if err != nil {
 		return err
 	}
 	if g.json {
@@ -70,24 +68,27 @@ func runNodeList(ctx context.Context, g *global) error {
 	return nil
 }
 
+// nodeCall is a client method that kills or starts a node or a zone.
+type nodeCall func(*client.Client, context.Context, string) (*client.NodeAction, error)
+
 // newActCommand builds the four commands that stop and start nodes.
-func newActCommand(g *global, noun, verb, short, example string) *cobra.Command {
+func newActCommand(g *global, call nodeCall, noun, verb, short, example string) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " " + strings.ToUpper(noun),
 		Short:   short,
 		Example: fmt.Sprintf("  cairn %s %s %s", noun, verb, example),
 		Args:    cobra.ExactArgs(1),
-		RunE:    func(c *cobra.Command, args []string) error { return runAct(c.Context(), g, noun, verb, args[0]) },
+		RunE:    func(c *cobra.Command, args []string) error { return runAct(c.Context(), g, call, args[0]) },
 	}
 }
 
-func runAct(ctx context.Context, g *global, noun, verb, name string) error {
+func runAct(ctx context.Context, g *global, call nodeCall, name string) error {
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var done admin.Acted
-	if err := api.post(ctx, fmt.Sprintf("/v1/%ss/%s/%s", noun, url.PathEscape(name), verb), nil, &done); err != nil {
+	done, err := call(api.Client, ctx, name)
+	if err != nil {
 		return err
 	}
 	if g.json {
@@ -116,8 +117,8 @@ func runNodeToken(ctx context.Context, g *global, life time.Duration) error {
 	if err != nil {
 		return err
 	}
-	var t admin.Token
-	if err := api.post(ctx, "/v1/token", map[string]int64{"valid_s": int64(life.Seconds())}, &t); err != nil {
+	t, err := api.CreateJoinToken(ctx, life)
+	if err != nil {
 		return err
 	}
 	if g.json {

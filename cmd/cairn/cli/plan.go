@@ -8,7 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/node/topology"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const changeHelp = `Every plan rebalances the data, so that each disk holds its share, including disks
@@ -22,7 +23,7 @@ docs/operate/scale.md.`
 
 // changeFlags describe a change of topology.
 type changeFlags struct {
-	topology.Change
+	client.TopologyChange
 	replace  string
 	reencode bool
 }
@@ -37,24 +38,30 @@ func (f *changeFlags) addTo(c *cobra.Command) {
 }
 
 // send posts the change to a path of the admin API.
-func (f *changeFlags) send(ctx context.Context, g *global, path string) (plan topology.Plan, err error) {
+func (f *changeFlags) send(ctx context.Context, g *global, apply bool) (*client.Plan, error) {
 	if (f.replace == "") != (f.With == "") {
-		return plan, usagef("--replace and --with must be used together")
+		return nil, usagef("--replace and --with must be used together")
 	}
 	if f.replace != "" {
 		f.Drain = append(f.Drain, f.replace)
 	}
 	if f.reencode {
 		if len(f.Drain)+len(f.Cancel) > 0 || f.OneZone != "" {
-			return plan, usagef("--reencode cannot be combined with another change; apply that change first")
+			return nil, usagef("--reencode cannot be combined with another change; apply that change first")
 		}
-		path += "/reencode"
 	}
 	api, err := g.client()
-	if err == nil {
-		err = api.post(ctx, path, f.Change, &plan)
+	switch {
+	case err != nil:
+		return nil, err
+	case f.reencode && apply:
+		return api.ApplyReencode(ctx)
+	case f.reencode:
+		return api.PlanReencode(ctx)
+	case apply:
+		return api.Apply(ctx, f.TopologyChange)
 	}
-	return plan, err
+	return api.Plan(ctx, f.TopologyChange)
 }
 
 func newPlanCommand(g *global) *cobra.Command {
@@ -66,11 +73,11 @@ func newPlanCommand(g *global) *cobra.Command {
 		Example: "  cairn plan\n  cairn plan --reencode\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			plan, err := change.send(c.Context(), g, "/v1/plan")
+			plan, err := change.send(c.Context(), g, false)
 			if err != nil {
 				return err
 			}
-			return writeEither(g, plan, renderPlan(plan)+"Nothing was changed. To apply this plan, run `cairn apply` with the same flags.\n")
+			return writeEither(g, plan, renderPlan(*plan)+"Nothing was changed. To apply this plan, run `cairn apply` with the same flags.\n")
 		},
 	}
 	change.addTo(c)
@@ -97,14 +104,14 @@ func newApplyCommand(g *global) *cobra.Command {
 		Example: "  cairn apply\n  cairn apply --reencode\n  cairn apply --drain 7 --detach\n  cairn apply --cancel 7\n  cairn apply --replace c1 --with c4",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			plan, err := change.send(c.Context(), g, "/v1/apply")
+			plan, err := change.send(c.Context(), g, true)
 			if err != nil {
 				return err
 			}
 			if detach {
-				return writeEither(g, plan, renderPlan(plan)+"Applied; `cairn plan status` shows the progress.\n")
+				return writeEither(g, plan, renderPlan(*plan)+"Applied; `cairn plan status` shows the progress.\n")
 			}
-			fmt.Fprint(g.err, renderPlan(plan))
+			fmt.Fprint(g.err, renderPlan(*plan))
 			return followPlan(c.Context(), g, true)
 		},
 	}
@@ -130,24 +137,22 @@ func followPlan(ctx context.Context, g *global, wait bool) error {
 		return err
 	}
 	pt := newPaint(g.err)
-	for last := (topology.Progress{}); ; {
-		var p topology.Progress
-		if err := api.get(ctx, "/v1/plan", &p); err != nil {
+	for last := (client.PlanProgress{}); ; {
+		p, err := api.PlanProgress(ctx)
+		if err != nil {
 			return fmt.Errorf(goesOn, err)
 		}
-		switch text := renderProgress(p, pt); {
+		switch text := renderProgress(*p, pt); {
 		case last.Plan != 0 && p.Plan != last.Plan:
 			return fmt.Errorf(goesOn, fmt.Errorf("plan %d has replaced plan %d", p.Plan, last.Plan))
 		case p.Complete || !wait:
-			return writeEither(g, p, renderProgress(p, newPaint(g.out)))
+			return writeEither(g, p, renderProgress(*p, newPaint(g.out)))
 		case text != renderProgress(last, pt):
 			fmt.Fprint(g.err, text)
 		}
-		last = p
-		select {
-		case <-time.After(2 * time.Second):
-		case <-ctx.Done():
-			return fmt.Errorf(goesOn, ctx.Err())
+		last = *p
+		if err := retry.Sleep(ctx, 2*time.Second); err != nil {
+			return fmt.Errorf(goesOn, err)
 		}
 	}
 }

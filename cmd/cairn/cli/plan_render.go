@@ -6,25 +6,24 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/node/topology"
+	"github.com/cairn-storage/cairn/client"
 )
 
-func renderPlan(p topology.Plan) string {
+func renderPlan(p client.Plan) string {
 	w := &textBuffer{}
 	renderPolicies(w, p)
 	if p.Slots == 0 {
 		fmt.Fprintln(w, "No data needs to move.")
 	} else {
 		fmt.Fprintf(w, "To move: %d slots, about %s, taking at least %s\nIdeal:   %d slots, about %s%s\n",
-			p.Slots, size(uint64(p.Bytes)), p.AtLeast.Rough(), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
+			p.Slots, size(uint64(p.Bytes)), rough(p.MinDuration), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
 	}
 	printTable(w, func(tw *tabwriter.Writer) {
 		for _, d := range p.Disks {
 			fmt.Fprintf(tw, "  %s\tdisk %d\tfrom %d\tto %d slots\n", d.Node, d.Disk, d.Before, d.After)
 		}
 	})
-	for _, v := range p.Votes {
+	for _, v := range p.Replicas {
 		fmt.Fprintf(w, "The voting replica of %s in group %s moves to %s.\n", v.From, v.Group, v.To)
 	}
 	return w.String()
@@ -37,7 +36,7 @@ func overIdeal(slots, ideal int) string {
 	return fmt.Sprintf(" (the plan: %+.1f %%)", 100*float64(slots-ideal)/float64(ideal))
 }
 
-func renderProgress(p topology.Progress, pt paint) string {
+func renderProgress(p client.PlanProgress, pt paint) string {
 	if p.Plan == 0 {
 		return "No plan was applied.\n"
 	}
@@ -51,24 +50,24 @@ func renderProgress(p topology.Progress, pt paint) string {
 	}
 	if r := p.Reencoding; r != nil {
 		renderReencoding(w, r, pt)
-		p.Waits = slices.DeleteFunc(slices.Clone(p.Waits), func(s string) bool { return slices.Contains(r.Waits, s) })
+		p.Blockers = slices.DeleteFunc(slices.Clone(p.Blockers), func(s string) bool { return slices.Contains(r.Blockers, s) })
 	}
-	renderWaits(w, p.Waits)
+	renderWaits(w, p.Blockers)
 	for _, d := range p.Drains {
 		if d.Safe {
 			fmt.Fprintf(w, "  %s is safe to switch off: no data, Raft vote or journal depends on it\n", d.Name)
 		} else {
-			fmt.Fprintf(w, "  %s must stay on: %s\n", d.Name, plain(strings.Join(d.Waits, "; ")))
+			fmt.Fprintf(w, "  %s must stay on: %s\n", d.Name, plain(strings.Join(d.Blockers, "; ")))
 		}
 	}
 	return w.String()
 }
 
-func renderPolicies(w *textBuffer, p topology.Plan) {
+func renderPolicies(w *textBuffer, p client.Plan) {
 	if p.CanWiden {
 		fmt.Fprintln(w, "Other erasure codes now fit the cluster better: see `cairn plan --reencode`.")
 	}
-	for _, label := range p.Opens {
+	for _, label := range p.NewPolicies {
 		fmt.Fprintf(w, "New policy: %s\n", plain(label))
 	}
 	for _, r := range p.Reencode {
@@ -84,9 +83,9 @@ func renderPolicies(w *textBuffer, p topology.Plan) {
 	}
 }
 
-func renderReencoding(w *textBuffer, r *health.Reencoding, pt paint) {
+func renderReencoding(w *textBuffer, r *client.Reencoding, pt paint) {
 	if r != nil {
 		fmt.Fprintf(w, "policy   %d of %d placement groups are re-encoded\n         %s%s\n", r.Done, r.Total, pt.bar(r.Done, r.Total), paceWords(r.Pace))
-		renderWaits(w, r.Waits)
+		renderWaits(w, r.Blockers)
 	}
 }

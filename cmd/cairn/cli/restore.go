@@ -110,7 +110,7 @@ restored metadata does not reference.`,
 		Example: "  cairn restore accept",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return g.act(c, "/v1/restore/accept", "restore accepted; garbage collection has resumed")
+			return g.act("restore accepted; garbage collection has resumed", func(api *cluster) error { return api.AcceptRestore(c.Context()) })
 		},
 	}
 }

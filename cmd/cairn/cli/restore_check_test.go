@@ -1,13 +1,13 @@
 package cli
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cairn-storage/cairn/node/backup"
 )
 
 func TestCheckIsWholeOnlyWithAllGroups(t *testing.T) {
@@ -15,13 +15,18 @@ func TestCheckIsWholeOnlyWithAllGroups(t *testing.T) {
 		first = `{"groups_done": 1, "groups": 2, "dangling": [{"in": "bucket b", "what": "key k", "gone": true}]}`
 		last  = `{"groups_done": 2, "groups": 2, "dangling": [{"in": "filesystem f", "what": "inode 7", "error": "no answer"}]}`
 	)
-	var sum atomic.Pointer[backup.Checked]
-	receive := func(answer string) error {
-		sum.Store(&backup.Checked{})
-		return receiveCheck(strings.NewReader(answer), &sum)
+	check := func(answer string) (code int, output string) {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }))
+		defer api.Close()
+		var out strings.Builder
+		return Main([]string{"--admin", api.URL, "restore", "check"}, nil, &out, &out), out.String()
 	}
-	require.ErrorContains(t, receive(first), "run it again")
-	require.ErrorContains(t, receive(first+`{"error": {"error": "no quorum"}}`), "no quorum")
-	require.NoError(t, receive(first+last))
-	require.Contains(t, renderCheck(sum.Load()), "bucket b, key k: missing\nfilesystem f, inode 7: currently unreadable: no answer\n")
+	code, output := check(first)
+	require.Equal(t, exitUnavailable, code)
+	require.NotContains(t, output, "key k")
+	_, output = check(first + `{"error": {"error": "no quorum"}}`)
+	require.Contains(t, output, "no quorum")
+	code, output = check(first + last)
+	require.Equal(t, exitFailed, code)
+	require.Contains(t, output, "bucket b, key k: missing\nfilesystem f, inode 7: currently unreadable: no answer\n")
 }

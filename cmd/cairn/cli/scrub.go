@@ -10,9 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/placement"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 func newScrubCommand(g *global) *cobra.Command {
@@ -63,20 +62,20 @@ differs from the majority, or cannot read its state, is replaced from a good one
 }
 
 func runScrubSpeed(ctx context.Context, g *global, args []string, full, wait bool) error {
-	req := admin.ScrubSpeed{FullSpeed: full}
+	req := client.ScrubSpeedRequest{FullSpeed: full}
 	for _, arg := range args {
 		id, err := strconv.ParseUint(arg, 10, 32)
 		if err != nil {
 			return usagef("%q is not a disk number; `cairn scrub` lists them", arg)
 		}
-		req.Disks = append(req.Disks, placement.DiskID(id))
+		req.Disks = append(req.Disks, uint32(id))
 	}
 	api, err := g.client()
 	if err != nil {
 		return err
 	}
-	var answers []admin.ScrubAnswer
-	if err := api.post(ctx, "/v1/scrub", req, &answers); err != nil {
+	answers, err := api.SetScrubSpeed(ctx, req)
+	if err != nil {
 		return err
 	}
 	var missed error
@@ -93,17 +92,16 @@ func runScrubSpeed(ctx context.Context, g *global, args []string, full, wait boo
 }
 
 // runScrub shows some disks, or all and the metadata; with wait, once they have come to rest.
-func runScrub(ctx context.Context, g *global, disks []placement.DiskID, wait bool) error {
-	var all []health.Scrub
-	var groups []health.MetadataScrub
-	err := followScrub(ctx, g, wait, func(api *client) (progress string, err error) {
-		all, groups = nil, nil
-		if err := api.get(ctx, "/v1/scrub", &all); err != nil {
+func runScrub(ctx context.Context, g *global, disks []uint32, wait bool) error {
+	var all []client.DiskScrub
+	var groups []client.MetadataScrub
+	err := followScrub(ctx, g, wait, func(api *cluster) (progress string, err error) {
+		if all, err = api.ListDiskScrubs(ctx); err != nil {
 			return "", err
 		}
-		all = slices.DeleteFunc(all, func(s health.Scrub) bool { return len(disks) > 0 && !slices.Contains(disks, s.Disk) })
+		all = slices.DeleteFunc(all, func(s client.DiskScrub) bool { return len(disks) > 0 && !slices.Contains(disks, s.Disk) })
 		if len(disks) == 0 {
-			err = api.get(ctx, "/v1/scrub/metadata", &groups)
+			groups, err = api.ListMetadataScrubs(ctx)
 		}
 		switch {
 		case slices.ContainsFunc(all, scrubBusy):
@@ -135,7 +133,7 @@ func runScrub(ctx context.Context, g *global, disks []placement.DiskID, wait boo
 
 // followScrub calls poll once or, with wait, until it reports no more work in progress. It
 // shows the progress: on a terminal in one line that changes, else in a line a minute.
-func followScrub(ctx context.Context, g *global, wait bool, poll func(*client) (progress string, err error)) error {
+func followScrub(ctx context.Context, g *global, wait bool, poll func(*cluster) (progress string, err error)) error {
 	api, err := g.client()
 	if err != nil {
 		return err
@@ -153,28 +151,26 @@ func followScrub(ctx context.Context, g *global, wait bool, poll func(*client) (
 		if i%every == 0 {
 			fmt.Fprintf(g.err, format, progress)
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-			return fmt.Errorf("%w; the scrub continues, and `cairn scrub throttle` slows it down", ctx.Err())
+		if err := retry.Sleep(ctx, time.Second); err != nil {
+			return fmt.Errorf("%w; the scrub continues, and `cairn scrub throttle` slows it down", err)
 		}
 	}
 }
 
-func scrubBusy(s health.Scrub) bool {
+func scrubBusy(s client.DiskScrub) bool {
 	if j := s.Journal; j != nil && (j.FullSpeed || j.Damaged > j.Unrepaired) {
 		return true
 	}
-	return s.State == health.ScrubFullSpeed || s.Comparison.Running || s.Bad > s.Unmended
+	return s.State == client.ScrubFullSpeed || s.Comparison.Running || s.BadShards > s.UnrepairedShards
 }
 
 // scrubOutcome is the exit code of a scrub that was followed.
-func scrubOutcome(all []health.Scrub) (err error) {
+func scrubOutcome(all []client.DiskScrub) (err error) {
 	for _, s := range all {
 		switch {
-		case s.Bad > 0, s.Journal != nil && s.Journal.Damaged > 0:
+		case s.BadShards > 0, s.Journal != nil && s.Journal.Damaged > 0:
 			return silentError{exitFailed}
-		case s.State == health.ScrubUnknown, s.State == health.ScrubBlocked, s.Comparison.Waits != "", s.Journal != nil && s.Journal.Waits != "":
+		case s.State == client.ScrubUnknown, s.State == client.ScrubBlocked, s.Comparison.Blocker != "", s.Journal != nil && s.Journal.Blocker != "":
 			err = silentError{exitUnavailable}
 		}
 	}

@@ -8,14 +8,13 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func runMetadataScrub(ctx context.Context, g *global, wait bool) error {
-	var groups []health.MetadataScrub
-	err := followScrub(ctx, g, wait, func(api *client) (progress string, err error) {
-		groups = nil
-		if err = api.get(ctx, "/v1/scrub/metadata", &groups); slices.ContainsFunc(groups, metadataScrubBusy) {
+	var groups []client.MetadataScrub
+	err := followScrub(ctx, g, wait, func(api *cluster) (progress string, err error) {
+		if groups, err = api.ListMetadataScrubs(ctx); slices.ContainsFunc(groups, metadataScrubBusy) {
 			progress = metadataScrubProgress(groups)
 		}
 		return progress, err
@@ -34,62 +33,62 @@ func runMetadataScrub(ctx context.Context, g *global, wait bool) error {
 	return metadataScrubOutcome(groups)
 }
 
-func metadataScrubBusy(s health.MetadataScrub) bool {
-	return s.State == health.ScrubFullSpeed || slices.ContainsFunc(s.Replicas, func(r health.ReplicaScrub) bool {
-		return r.State == health.ReplicaReplacing && r.Waits == ""
+func metadataScrubBusy(s client.MetadataScrub) bool {
+	return s.State == client.ScrubFullSpeed || slices.ContainsFunc(s.Replicas, func(r client.ReplicaScrub) bool {
+		return r.State == "replacing" && r.Blocker == ""
 	})
 }
 
 // metadataScrubOutcome is the exit code of a scrub that was followed.
-func metadataScrubOutcome(groups []health.MetadataScrub) (err error) {
+func metadataScrubOutcome(groups []client.MetadataScrub) (err error) {
 	for _, s := range groups {
-		leftOut := slices.ContainsFunc(s.Replicas, func(r health.ReplicaScrub) bool { return r.State == health.ReplicaLeftOut })
+		leftOut := slices.ContainsFunc(s.Replicas, func(r client.ReplicaScrub) bool { return r.State == "left-out" })
 		switch {
-		case s.Damaged() > 0:
+		case damagedReplicas(s) > 0:
 			return silentError{exitFailed}
-		case leftOut, s.State == health.ScrubUnknown, s.State == health.ScrubBlocked:
+		case leftOut, s.State == client.ScrubUnknown, s.State == client.ScrubBlocked:
 			err = silentError{exitUnavailable}
 		}
 	}
 	return err
 }
 
-func metadataScrubProgress(groups []health.MetadataScrub) string {
+func metadataScrubProgress(groups []client.MetadataScrub) string {
 	var done, damaged int
 	var read uint64
 	for _, s := range groups {
-		if s.State != health.ScrubFullSpeed {
+		if s.State != client.ScrubFullSpeed {
 			done++
 		}
-		damaged, read = damaged+s.Damaged(), read+s.Read
+		damaged, read = damaged+damagedReplicas(s), read+s.ReadBytes
 	}
 	return fmt.Sprintf("metadata: compared %d of %d groups, read %s of those in progress, %d replicas to replace", done, len(groups), size(read), damaged)
 }
 
-func renderMetadataScrubs(groups []health.MetadataScrub, now time.Time) string {
+func renderMetadataScrubs(groups []client.MetadataScrub, now time.Time) string {
 	b := &textBuffer{}
 	printTable(b, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "GROUP\tSTATE\tCOMPARED\tAT INDEX\tEQUAL\tWAITING")
 		for _, s := range groups {
 			figures := "-\t-"
 			if s.Index > 0 {
-				equal := slices.DeleteFunc(slices.Clone(s.Replicas), func(r health.ReplicaScrub) bool { return r.State != health.ReplicaEqual })
+				equal := slices.DeleteFunc(slices.Clone(s.Replicas), func(r client.ReplicaScrub) bool { return r.State != "equal" })
 				figures = fmt.Sprintf("%d\t%d of %d", s.Index, len(equal), len(s.Replicas))
 			}
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", s.Name, s.State, ago(now, s.Compared), figures, orDash(s.Waits))
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", s.Name, s.State, ago(now, s.Compared), figures, orDash(s.Blocker))
 		}
 	})
 	for _, s := range groups {
 		for _, r := range s.Replicas {
 			var notes []string
-			if r.Why != "" {
-				notes = append(notes, fmt.Sprintf("%s: %s", r.State, r.Why))
+			if r.Reason != "" {
+				notes = append(notes, fmt.Sprintf("%s: %s", r.State, r.Reason))
 			}
-			if r.Waits != "" {
-				notes = append(notes, "repair waiting: "+r.Waits)
+			if r.Blocker != "" {
+				notes = append(notes, "repair waiting: "+r.Blocker)
 			}
 			if r.Replaced > 0 {
-				notes = append(notes, fmt.Sprintf("replaced %s (%d in all): %s", ago(now, r.ReplacedAt), r.Replaced, r.ReplacedWhy))
+				notes = append(notes, fmt.Sprintf("replaced %s (%d in all): %s", ago(now, r.ReplacedAt), r.Replaced, r.ReplacedReason))
 			}
 			if len(notes) > 0 {
 				fmt.Fprintf(b, "\n%s on %s\n", s.Name, r.Node)
@@ -100,4 +99,15 @@ func renderMetadataScrubs(groups []health.MetadataScrub, now time.Time) string {
 		}
 	}
 	return b.String()
+}
+
+// damagedReplicas counts the replicas of a group that still need to be replaced.
+func damagedReplicas(s client.MetadataScrub) (n int) {
+	for _, r := range s.Replicas {
+		switch r.State {
+		case "replacing", "differs", "unreadable", "disputed":
+			n++
+		}
+	}
+	return n
 }

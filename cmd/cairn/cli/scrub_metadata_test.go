@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/prototext"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -32,7 +33,7 @@ func TestMetadataScrubTranscript(t *testing.T) {
 			}
 			return ""
 		}
-		root, status, b := f.MetadataScrubs()[:1], health.Compute(f.Facts), &textBuffer{}
+		root, status, b := overWire[[]client.MetadataScrub](t, f.MetadataScrubs()[:1]), overWire[client.Status](t, health.Compute(f.Facts)), &textBuffer{}
 		fmt.Fprintf(b, "%sbusy %t, exit code %d, %s\n", renderMetadataScrubs(root, f.Now), metadataScrubBusy(root[0]), exitCode(metadataScrubOutcome(root)), status.Verdict)
 		renderConditions(b, status.Conditions, false)
 		return b.String()

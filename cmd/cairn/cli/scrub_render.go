@@ -6,21 +6,21 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/client"
 )
 
-func renderScrubs(all []health.Scrub, now time.Time) string {
+func renderScrubs(all []client.DiskScrub, now time.Time) string {
 	b := &textBuffer{}
 	printTable(b, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "NODE\tDISK\tSTATE\tDONE\tRATE\tLEFT\tLAST PASS\tCOMPARED\tFOUND\tWAITING")
 		for _, s := range all {
-			fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", s.Node, s.Disk, s.State, scrubFigures(s, now), orDash(s.Waits))
+			fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", s.Node, s.Disk, s.State, scrubFigures(s, now), orDash(s.Blocker))
 		}
 	})
 	for _, s := range all {
 		notes := scrubNotes(s, now)
 		if len(notes) > 0 {
-			fmt.Fprintf(b, "\n%s\n", s.Name())
+			fmt.Fprintf(b, "\ndisk %d of %s\n", s.Disk, s.Node)
 		}
 		for _, note := range notes {
 			fmt.Fprintf(b, "  %s\n", plain(note))
@@ -29,21 +29,21 @@ func renderScrubs(all []health.Scrub, now time.Time) string {
 	return b.String()
 }
 
-func scrubFigures(s health.Scrub, now time.Time) string {
-	if s.State == health.ScrubUnknown {
+func scrubFigures(s client.DiskScrub, now time.Time) string {
+	if s.State == client.ScrubUnknown {
 		return "-\t-\t-\t-\t-\t-"
 	}
 	rate, compared := "-", ago(now, s.Comparison.Completed)
-	if s.Rate > 0 {
-		rate = size(uint64(s.Rate)) + "/s"
+	if s.BytesPerSecond > 0 {
+		rate = size(uint64(s.BytesPerSecond)) + "/s"
 	}
-	if c := s.Comparison; c.Running || c.Waits != "" {
-		compared = fmt.Sprintf("%d of %d groups", c.Done, c.Total)
+	if c := s.Comparison; c.Running || c.Blocker != "" {
+		compared = fmt.Sprintf("%d of %d groups", c.GroupsDone, c.GroupsTotal)
 	}
-	return fmt.Sprintf("%s of %s\t%s\t%s\t%s\t%s\t%d", size(s.Done), size(s.Total), rate, timeRange(s.Left), ago(now, s.Completed), compared, s.Found)
+	return fmt.Sprintf("%s of %s\t%s\t%s\t%s\t%s\t%d", size(s.DoneBytes), size(s.TotalBytes), rate, timeRange(s.Remaining), ago(now, s.Completed), compared, s.Found)
 }
 
-func scrubNotes(s health.Scrub, now time.Time) (notes []string) {
+func scrubNotes(s client.DiskScrub, now time.Time) (notes []string) {
 	if n := int(s.Found) - len(s.Findings); n > 0 {
 		notes = append(notes, fmt.Sprintf("%d earlier findings: see the node's log", n))
 	}
@@ -52,19 +52,19 @@ func scrubNotes(s health.Scrub, now time.Time) (notes []string) {
 		if f.Open {
 			state = "not repaired yet"
 		}
-		notes = append(notes, fmt.Sprintf("%s: %s; %s", ago(now, &f.At), f, state))
+		notes = append(notes, fmt.Sprintf("%s: %s; %s", ago(now, &f.At), findingText(f), state))
 	}
 	for _, blob := range s.LostBlobs {
 		notes = append(notes, "lost: "+blob)
 	}
-	if n := int(s.Lost) - len(s.LostBlobs); n > 0 {
+	if n := int(s.LostShards) - len(s.LostBlobs); n > 0 {
 		notes = append(notes, fmt.Sprintf("lost: %d more blobs", n))
 	}
-	if s.Unmended > s.Lost {
-		notes = append(notes, "repair waiting: "+s.Why)
+	if s.UnrepairedShards > s.LostShards {
+		notes = append(notes, "repair waiting: "+s.Reason)
 	}
-	if s.Comparison.Waits != "" {
-		notes = append(notes, "comparison waiting: "+s.Comparison.Waits)
+	if s.Comparison.Blocker != "" {
+		notes = append(notes, "comparison waiting: "+s.Comparison.Blocker)
 	}
 	if s.Journal != nil {
 		notes = append(notes, journalScrubNotes(s.Journal, now)...)
@@ -72,60 +72,60 @@ func scrubNotes(s health.Scrub, now time.Time) (notes []string) {
 	return notes
 }
 
-func journalScrubNotes(j *health.JournalScrub, now time.Time) (notes []string) {
-	if j.Running && j.Total > 0 {
-		notes = append(notes, fmt.Sprintf("journal: verified %s of %s", size(j.Done), size(j.Total)))
+func journalScrubNotes(j *client.JournalScrub, now time.Time) (notes []string) {
+	if j.Running && j.TotalBytes > 0 {
+		notes = append(notes, fmt.Sprintf("journal: verified %s of %s", size(j.DoneBytes), size(j.TotalBytes)))
 	}
 	if j.Found > 0 {
-		notes = append(notes, fmt.Sprintf("journal: %d found, %d not repaired yet; last %s: %s", j.Found, j.Damaged, ago(now, j.FoundAt), j.Last))
+		notes = append(notes, fmt.Sprintf("journal: %d found, %d not repaired yet; last %s: %s", j.Found, j.Damaged, ago(now, j.FoundAt), j.LastFinding))
 	}
-	for _, volume := range j.Lost {
+	for _, volume := range j.LostVolumes {
 		notes = append(notes, "lost: recent writes of "+volume)
 	}
-	if j.Why != "" {
-		notes = append(notes, "journal repair waiting: "+j.Why)
+	if j.Reason != "" {
+		notes = append(notes, "journal repair waiting: "+j.Reason)
 	}
-	if j.Waits != "" {
-		notes = append(notes, "journal check waiting: "+j.Waits)
+	if j.Blocker != "" {
+		notes = append(notes, "journal check waiting: "+j.Blocker)
 	}
 	return notes
 }
 
 // scrubProgress sums up the disks in a line. The time left is that of the slowest.
-func scrubProgress(all []health.Scrub) string {
-	var sum health.Scrub
+func scrubProgress(all []client.DiskScrub) string {
+	var sum client.DiskScrub
 	for _, s := range all {
-		sum.Bad += s.Bad
+		sum.BadShards += s.BadShards
 		if j := s.Journal; j != nil {
-			sum.Bad += uint64(j.Damaged)
-			sum.Done, sum.Total = sum.Done+j.Done, sum.Total+j.Total
+			sum.BadShards += uint64(j.Damaged)
+			sum.DoneBytes, sum.TotalBytes = sum.DoneBytes+j.DoneBytes, sum.TotalBytes+j.TotalBytes
 		}
-		sum.Comparison.Done += s.Comparison.Done
-		sum.Comparison.Total += s.Comparison.Total
-		if s.State == health.ScrubFullSpeed || s.State == health.ScrubIdle {
-			sum.Done, sum.Total, sum.Rate = sum.Done+s.Done, sum.Total+s.Total, sum.Rate+s.Rate
-			if slices.Compare(s.Left, sum.Left) > 0 {
-				sum.Left = s.Left
+		sum.Comparison.GroupsDone += s.Comparison.GroupsDone
+		sum.Comparison.GroupsTotal += s.Comparison.GroupsTotal
+		if s.State == client.ScrubFullSpeed || s.State == client.ScrubIdle {
+			sum.DoneBytes, sum.TotalBytes, sum.BytesPerSecond = sum.DoneBytes+s.DoneBytes, sum.TotalBytes+s.TotalBytes, sum.BytesPerSecond+s.BytesPerSecond
+			if slices.Compare(s.Remaining, sum.Remaining) > 0 {
+				sum.Remaining = s.Remaining
 			}
 		}
 	}
-	line := fmt.Sprintf("read %s of %s", size(sum.Done), size(sum.Total))
-	if sum.Left != nil {
-		line += fmt.Sprintf(", %s/s, %s left", size(uint64(sum.Rate)), timeRange(sum.Left))
+	line := fmt.Sprintf("read %s of %s", size(sum.DoneBytes), size(sum.TotalBytes))
+	if sum.Remaining != nil {
+		line += fmt.Sprintf(", %s/s, %s left", size(uint64(sum.BytesPerSecond)), timeRange(sum.Remaining))
 	} else {
-		line += fmt.Sprintf(", compared %d of %d groups", sum.Comparison.Done, sum.Comparison.Total)
+		line += fmt.Sprintf(", compared %d of %d groups", sum.Comparison.GroupsDone, sum.Comparison.GroupsTotal)
 	}
-	return fmt.Sprintf("%s, %d to repair", line, sum.Bad)
+	return fmt.Sprintf("%s, %d to repair", line, sum.BadShards)
 }
 
-func timeRange(r []health.Seconds) string {
+func timeRange(r []client.Seconds) string {
 	if len(r) != 2 {
 		return "-"
 	}
-	if from, to := r[0].Rough(), r[1].Rough(); from != to {
+	if from, to := rough(r[0]), rough(r[1]); from != to {
 		return from + " to " + to
 	}
-	return "about " + r[0].Rough()
+	return "about " + rough(r[0])
 }
 
 func ago(now time.Time, t *time.Time) string {
@@ -133,4 +133,11 @@ func ago(now time.Time, t *time.Time) string {
 		return "not yet"
 	}
 	return since(now, t) + " ago"
+}
+
+func findingText(f client.ScrubFinding) string {
+	if f.Segment == "" {
+		return fmt.Sprintf("%s shard %s, found by %s", f.Cause, f.Shard, f.FoundBy)
+	}
+	return fmt.Sprintf("%s in %s at offset %d, found by %s", f.Cause, f.Segment, f.Offset, f.FoundBy)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/prototext"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -29,7 +30,7 @@ func TestScrubTranscript(t *testing.T) {
 			setStoryTimes(r.Scrub)
 			return ""
 		}
-		all, status, b := f.Scrubs(), health.Compute(f.Facts), &textBuffer{}
+		all, status, b := overWire[[]client.DiskScrub](t, f.Scrubs()), overWire[client.Status](t, health.Compute(f.Facts)), &textBuffer{}
 		fmt.Fprintf(b, "%s\n%s\nexit code %d, %s\n", renderScrubs(all, f.Now), scrubProgress(all), exitCode(scrubOutcome(all)), status.Verdict)
 		renderConditions(b, status.Conditions, false)
 		return b.String()

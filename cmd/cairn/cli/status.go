@@ -8,7 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // statusOptions are the flags of `cairn status`.
@@ -37,16 +38,14 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 	}
 	p := newPaint(g.out)
 	for {
-		var s health.Status
-		if err := api.get(ctx, "/v1/status", &s); err != nil {
+		s, err := api.Status(ctx)
+		if err != nil {
 			return err
 		}
-		if err := showStatus(g, p, &s, o.watch > 0); err != nil || o.watch <= 0 {
+		if err := showStatus(g, p, s, o.watch > 0); err != nil || o.watch <= 0 {
 			return err
 		}
-		select {
-		case <-time.After(o.watch):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, o.watch) != nil {
 			return nil
 		}
 	}
@@ -54,7 +53,7 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 
 // showStatus writes one status; one that is watched on a terminal replaces the
 // one before.
-func showStatus(g *global, p paint, s *health.Status, again bool) error {
+func showStatus(g *global, p paint, s *client.Status, again bool) error {
 	if g.json {
 		return writeJSON(g.out, s)
 	}
@@ -68,22 +67,22 @@ func showStatus(g *global, p paint, s *health.Status, again bool) error {
 }
 
 // verdictWord colours a verdict.
-func verdictWord(p paint, v health.Verdict) string {
+func verdictWord(p paint, v client.Verdict) string {
 	switch v {
-	case health.Healthy:
+	case client.VerdictHealthy:
 		return p.green(string(v))
-	case health.Unavailable:
+	case client.VerdictUnavailable:
 		return p.red(string(v))
 	}
 	return p.yellow(string(v))
 }
 
-func severityWord(p paint, s health.Severity) string {
+func severityWord(p paint, s client.Severity) string {
 	word := fmt.Sprintf("%-8s", s)
 	switch s {
-	case health.Critical:
+	case client.SeverityCritical:
 		return p.red(word)
-	case health.Warning:
+	case client.SeverityWarning:
 		return p.yellow(word)
 	}
 	return word

@@ -7,14 +7,12 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/node/root"
-	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // renderStatus writes a status for people. It is pure: times are relative to the
 // status's own.
-func renderStatus(s *health.Status, p paint) string {
+func renderStatus(s *client.Status, p paint) string {
 	var b textBuffer
 	fmt.Fprintf(&b, "%s: %s\n", p.bold(verdictWord(p, s.Verdict)), s.Summary)
 	if s.LivenessAge > 5 {
@@ -28,17 +26,17 @@ func renderStatus(s *health.Status, p paint) string {
 	return b.String()
 }
 
-func renderConditions(b *textBuffer, all []health.Condition, p paint) {
+func renderConditions(b *textBuffer, all []client.Condition, p paint) {
 	for _, c := range all {
-		if c.Severity == health.Info {
+		if c.Severity == client.SeverityInfo {
 			continue
 		}
-		fmt.Fprintf(b, "\n%s %s: %s\n         → %s\n", severityWord(p, c.Severity), c.Name, c.What, c.Next)
+		fmt.Fprintf(b, "\n%s %s: %s\n         → %s\n", severityWord(p, c.Severity), c.Name, c.Message, c.Remedy)
 	}
 }
 
 // renderTree shows zones, nodes and disks.
-func renderTree(b *textBuffer, s *health.Status) {
+func renderTree(b *textBuffer, s *client.Status) {
 	b.WriteString("\n")
 	printTable(b, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "ZONE\tNODE\tSTATE\tSINCE\tDISK\tHEALTH\tUSED\tSIZE\tSHARDS\tLEADS")
@@ -54,9 +52,9 @@ func renderTree(b *textBuffer, s *health.Status) {
 	})
 }
 
-func renderNode(w *tabwriter.Writer, s *health.Status, zone string, n health.Node) {
+func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Node) {
 	state := n.State
-	if n.State == root.Up.String() && !n.Answers {
+	if n.State == "up" && !n.Reachable {
 		state = "up, not responding"
 	}
 	head := fmt.Sprintf("%s\t%s\t%s\t%s", zone, n.Name, state, since(s.At, n.Since))
@@ -69,14 +67,14 @@ func renderNode(w *tabwriter.Writer, s *health.Status, zone string, n health.Nod
 		if d.State != "in" {
 			health = d.State
 		}
-		if d.Class == placement.DiskArchive.String() {
+		if d.Class == "archive" {
 			health += ", archive"
 		}
 		used, shards := "?", "?"
 		if d.Health != "unknown" {
 			used = fmt.Sprintf("%s (%s)", size(d.Used), percent(1-ratio(d.Free, d.Bytes)))
 		}
-		if n.Answers {
+		if n.Reachable {
 			shards = fmt.Sprint(d.Shards)
 		}
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", head, d.ID, health, used, size(d.Bytes), shards, leads)
@@ -97,7 +95,7 @@ func leadNames(groups []uint32) string {
 	return strings.Join(names, ", ")
 }
 
-func renderData(b *textBuffer, s *health.Status) {
+func renderData(b *textBuffer, s *client.Status) {
 	if len(s.Data.Policies) == 0 {
 		return
 	}
@@ -111,14 +109,14 @@ func renderData(b *textBuffer, s *health.Status) {
 }
 
 // complete tells how many groups have all their shards.
-func complete(p health.Policy) string {
+func complete(p client.PlacementPolicy) string {
 	if p.Groups == 0 {
 		return "-"
 	}
-	return percent(float64(p.ByLeft[len(p.ByLeft)-1]) / float64(p.Groups))
+	return percent(float64(p.GroupsByRedundancy[len(p.GroupsByRedundancy)-1]) / float64(p.Groups))
 }
 
-func renderMetadata(b *textBuffer, s *health.Status) {
+func renderMetadata(b *textBuffer, s *client.Status) {
 	if len(s.Metadata.Groups) == 0 {
 		return
 	}
@@ -143,26 +141,26 @@ func renderMetadata(b *textBuffer, s *health.Status) {
 	})
 }
 
-func renderWork(b *textBuffer, s *health.Status, p paint) {
+func renderWork(b *textBuffer, s *client.Status, p paint) {
 	fmt.Fprintf(b, "\nspace    %s of %s used; about %s more can be stored (× %.3g raw)\n",
-		size(s.Space.Used), size(s.Space.Raw), size(s.Space.Usable), s.Space.Overhead)
-	if s.Space.Reclaimable > 0 {
-		fmt.Fprintf(b, "         about %s of the used space is reclaimable: see deletes and compact\n", size(s.Space.Reclaimable))
+		size(s.Capacity.Used), size(s.Capacity.Raw), size(s.Capacity.Usable), s.Capacity.Overhead)
+	if s.Capacity.Reclaimable > 0 {
+		fmt.Fprintf(b, "         about %s of the used space is reclaimable: see deletes and compact\n", size(s.Capacity.Reclaimable))
 	}
 	renderReencoding(b, s.Reencoding, p)
 	r := s.Repairs
-	if r.Slots+r.Lost == 0 {
+	if r.SlotsMoving+r.SlotsLost == 0 {
 		b.WriteString("repair   nothing is moving\n")
 	} else {
 		fmt.Fprintf(b, "repair   %d of %d placement groups are settled; %d shards moving (%s copied), %d waiting for a disk\n",
-			r.Done, r.Total, r.Slots, size(r.Copied), r.Lost)
-		fmt.Fprintf(b, "         %s%s\n", p.bar(r.Done, r.Total), paceWords(r.Pace))
+			r.GroupsDone, r.GroupsTotal, r.SlotsMoving, size(r.CopiedBytes), r.SlotsLost)
+		fmt.Fprintf(b, "         %s%s\n", p.bar(r.GroupsDone, r.GroupsTotal), paceWords(r.Pace))
 	}
-	renderWaits(b, r.Waits)
+	renderWaits(b, r.Blockers)
 	j, d := s.Jobs, s.Deletes
-	renderJob(b, p, j.Debts, "backlog", fmt.Sprintf("%d blobs have missing shards", s.Debts.Blobs))
-	renderJob(b, p, j.Deletes, "deletes", fmt.Sprintf("%d waiting, %d overdue, %s", d.Waiting, d.Overdue, size(d.Bytes)))
-	renderJob(b, p, j.Compaction, "compact", size(d.Uncompacted)+" of deleted shards still take space")
+	renderJob(b, p, j.Backlog, "backlog", fmt.Sprintf("%d blobs have missing shards", s.Backlog.Blobs))
+	renderJob(b, p, j.Deletes, "deletes", fmt.Sprintf("%d waiting, %d overdue, %s", d.Waiting, d.Overdue, size(d.PayloadBytes)))
+	renderJob(b, p, j.Compaction, "compact", size(d.UncompactedBytes)+" of deleted shards still take space")
 	renderJob(b, p, j.Orphans, "orphans", passWords(j.Orphans))
 	renderJob(b, p, j.Scrub, "scrub", passWords(j.Scrub))
 	fmt.Fprintf(b, "names    %d buckets, %d accounts\n", s.Names["buckets"], s.Names["accounts"])
@@ -172,7 +170,7 @@ func since(now time.Time, t *time.Time) string {
 	if t == nil {
 		return "-"
 	}
-	return health.Seconds(now.Sub(*t).Seconds()).Rough()
+	return rough(client.Seconds(now.Sub(*t).Seconds()))
 }
 
 // size writes bytes with the binary units that tools use.

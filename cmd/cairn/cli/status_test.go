@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/root"
@@ -49,13 +51,13 @@ func TestStatusTranscripts(t *testing.T) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			switch d.Cmd {
 			case "status":
-				return renderStatus(health.Compute(f.Facts), false)
+				return renderStatus(overWire[*client.Status](t, health.Compute(f.Facts)), false)
 			case "work":
 				var b textBuffer
-				renderWork(&b, health.Compute(f.Facts), false)
+				renderWork(&b, overWire[*client.Status](t, health.Compute(f.Facts)), false)
 				return b.String()[1:]
 			case "doctor":
-				return renderDoctor(health.Doctor(f.Facts), false)
+				return renderDoctor(overWire[[]client.CheckResult](t, health.Doctor(f.Facts)), false)
 			}
 			var args []string
 			for _, a := range d.CmdArgs {
@@ -65,6 +67,14 @@ func TestStatusTranscripts(t *testing.T) {
 			return ""
 		})
 	})
+}
+
+// overWire returns a server-side value as the client decodes it.
+func overWire[T any](t *testing.T, v any) (decoded T) {
+	b, err := json.Marshal(v)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(b, &decoded))
+	return decoded
 }
 
 // story is the facts of a cluster, as a test changes them.

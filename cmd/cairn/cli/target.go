@@ -3,22 +3,16 @@ package cli
 import (
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/objectapi/targets"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // targetAccount is the flag --account of the commands about targets.
 type targetAccount string
-
-func (u targetAccount) path(rest string) string {
-	return "/v1/targets" + rest + "?account=" + url.QueryEscape(string(u))
-}
 
 func newTargetCommand(g *global) *cobra.Command {
 	c := group("target", "Manage destinations for S3 events and replication")
@@ -31,7 +25,7 @@ func newTargetCommand(g *global) *cobra.Command {
 
 func newTargetAddCommand(g *global, account *targetAccount) *cobra.Command {
 	var secrets, ca string
-	var req admin.TargetRequest
+	var req client.CreateTargetRequest
 	c := &cobra.Command{
 		Use: "add NAME KIND [URL]", Short: "Add a target",
 		Long: `Add a target. These are the kinds of target, with their URL formats and secrets:
@@ -53,16 +47,16 @@ url=. Non-public addresses must be allowed by the egress_allow setting.`,
   cairn target add orders kafka kafkas://kafka.example.com/orders --secrets kafka.secrets --account alice`,
 		Args: cobra.RangeArgs(2, 3),
 		RunE: func(c *cobra.Command, args []string) error {
-			req.Name, req.Kind, req.URL = args[0], targets.Kind(args[1]), strings.Join(args[2:], "")
-			if err := readTargetFiles(&req.Spec, g.in, secrets, ca); err != nil {
+			req.Name, req.Kind, req.URL = args[0], args[1], strings.Join(args[2:], "")
+			if err := readTargetFiles(&req, g.in, secrets, ca); err != nil {
 				return err
 			}
 			api, err := g.client()
 			if err != nil {
 				return err
 			}
-			var t admin.Target
-			if err := api.post(c.Context(), account.path(""), &req, &t); err != nil {
+			t, err := api.CreateTarget(c.Context(), string(*account), req)
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -82,7 +76,7 @@ url=. Non-public addresses must be allowed by the egress_allow setting.`,
 const maxSecrets = 16 << 10
 
 // readTargetFiles completes a spec from the files that are named.
-func readTargetFiles(s *targets.Spec, stdin io.Reader, secrets, ca string) (err error) {
+func readTargetFiles(s *client.CreateTargetRequest, stdin io.Reader, secrets, ca string) (err error) {
 	var b []byte
 	if ca != "" {
 		if b, err = os.ReadFile(ca); err != nil {
@@ -107,7 +101,7 @@ func readTargetFiles(s *targets.Spec, stdin io.Reader, secrets, ca string) (err 
 	return parseSecrets(s, string(b))
 }
 
-func parseSecrets(s *targets.Spec, text string) error {
+func parseSecrets(s *client.CreateTargetRequest, text string) error {
 	s.Secrets = map[string]string{}
 	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
@@ -132,7 +126,8 @@ func newTargetListCommand(g *global, account *targetAccount) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List targets, without their secrets", Example: "  cairn target list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, account.path(""), "TARGET\tACCOUNT\tKIND\tADDRESS\tSECRETS", func(t *admin.Target) string {
+			fetch := func(api *cluster) ([]client.Target, error) { return api.ListTargets(c.Context(), string(*account)) }
+			return list(g, fetch, "TARGET\tACCOUNT\tKIND\tADDRESS\tSECRETS", func(t *client.Target) string {
 				return fmt.Sprintf("%s\t%s\t%s\t%s\t%s", t.Name, orDash(t.Account), t.Kind, t.Address, orDash(strings.Join(t.Secrets, " ")))
 			})
 		},
@@ -146,7 +141,7 @@ func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {
 s3:TestEvent.`,
 		Example: "  cairn target test thumbnails", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.act(c, account.path("/"+url.PathEscape(args[0])+"/test"), args[0]+" works")
+			return g.act(args[0]+" works", func(api *cluster) error { return api.TestTarget(c.Context(), string(*account), args[0]) })
 		},
 	}
 }
@@ -161,11 +156,10 @@ func newTargetRemoveCommand(g *global, account *targetAccount) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var ok admin.OK
-			if err := api.delete(c.Context(), account.path("/"+url.PathEscape(args[0])), &ok); err != nil || !g.json {
+			if err := api.DeleteTarget(c.Context(), string(*account), args[0]); err != nil || !g.json {
 				return err
 			}
-			return writeJSON(g.out, ok)
+			return writeJSON(g.out, okResult)
 		},
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
-	"github.com/cairn-storage/cairn/server/admin"
 )
 
 func newUmountCommand(g *global) *cobra.Command {
@@ -47,7 +46,7 @@ mounted.`,
 				return fmt.Errorf("%s is unmounted, but %v", m.Dir, lost) // not wrapped: the exit code is 1 whatever the cause
 			}
 			if g.json {
-				return writeJSON(g.out, admin.OK{OK: true})
+				return writeJSON(g.out, okResult)
 			}
 			_, err = fmt.Fprintf(g.out, "unmounted %s from %s\n", m.Source, m.Dir)
 			return err

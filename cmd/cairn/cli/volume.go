@@ -2,13 +2,12 @@ package cli
 
 import (
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newVolumeCommand(g *global) *cobra.Command {
@@ -26,7 +25,7 @@ func newVolumeCommand(g *global) *cobra.Command {
 
 // volumeFlags are the flags of what a volume can be.
 type volumeFlags struct {
-	admin.VolumeRequest
+	client.CreateVolumeRequest
 	size string
 	tags []string
 }
@@ -38,7 +37,7 @@ func (f *volumeFlags) performance(c *cobra.Command, existing bool) {
 	}
 	c.Flags().StringVar(&f.Type, "type", "", "volume type: gp3, gp2, io2, io1, st1, sc1 or standard (default "+typ+")")
 	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "provisioned IOPS, for gp3, io1 and io2 (default "+iops+")")
-	c.Flags().Uint32Var(&f.Throughput, "throughput", 0, "throughput in MiB/s, for gp3 (default "+throughput+")")
+	c.Flags().Uint32Var(&f.ThroughputMiB, "throughput", 0, "throughput in MiB/s, for gp3 (default "+throughput+")")
 }
 
 func (f *volumeFlags) encryption(c *cobra.Command) {
@@ -88,8 +87,6 @@ func parseTags(pairs []string) (map[string]string, error) {
 	return tags, nil
 }
 
-func volumePath(nameOrID string) string { return "/v1/volumes/" + url.PathEscape(nameOrID) }
-
 func newVolumeCreateCommand(g *global) *cobra.Command {
 	var f volumeFlags
 	c := &cobra.Command{
@@ -127,8 +124,8 @@ func (g *global) createVolume(c *cobra.Command, f *volumeFlags) error {
 	if err != nil {
 		return err
 	}
-	var v admin.Volume
-	if err := api.post(c.Context(), "/v1/volumes", &f.VolumeRequest, &v); err != nil {
+	v, err := api.CreateVolume(c.Context(), f.CreateVolumeRequest)
+	if err != nil {
 		return err
 	}
 	if g.json {
@@ -161,8 +158,9 @@ func newVolumeListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List volumes, including those in the recycle bin", Example: "  cairn volume list --json", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/volumes", "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT", func(v *admin.Volume) string {
-				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.Data)), v.Type, progress(v.State, v.Progress), v.Account)
+			fetch := func(api *cluster) ([]client.Volume, error) { return api.ListVolumes(c.Context()) }
+			return list(g, fetch, "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT", func(v *client.Volume) string {
+				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.DataBytes)), v.Type, progress(v.State, v.Progress), v.Account)
 			})
 		},
 	}

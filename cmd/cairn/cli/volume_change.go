@@ -3,13 +3,12 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -18,12 +17,12 @@ func noNBD() error {
 }
 
 // modifyVolume changes a volume and tells what it is then.
-func (g *global) modifyVolume(c *cobra.Command, name string, x *admin.VolumeRequest) (v admin.Volume, err error) {
+func (g *global) modifyVolume(c *cobra.Command, name string, update client.VolumeUpdate) (*client.Volume, error) {
 	api, err := g.client()
 	if err != nil {
-		return v, err
+		return nil, err
 	}
-	return v, api.patch(c.Context(), volumePath(name), x, &v)
+	return api.UpdateVolume(c.Context(), name, update)
 }
 
 func newVolumeResizeCommand(g *global) *cobra.Command {
@@ -38,7 +37,7 @@ Afterwards, grow the filesystem on the volume with resize2fs or xfs_growfs.`,
 			if err != nil {
 				return err
 			}
-			v, err := g.modifyVolume(c, args[0], &admin.VolumeRequest{SizeGiB: size})
+			v, err := g.modifyVolume(c, args[0], client.VolumeUpdate{SizeGiB: size})
 			if err != nil {
 				return err
 			}
@@ -62,17 +61,17 @@ func newVolumeModifyCommand(g *global) *cobra.Command {
 		Use: "modify VOLUME", Short: "Change a volume's type or performance while it is in use",
 		Example: "  cairn volume modify db --iops 6000 --throughput 500", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if f.Type == "" && f.IOPS == 0 && f.Throughput == 0 {
+			if f.Type == "" && f.IOPS == 0 && f.ThroughputMiB == 0 {
 				return usagef("no change was specified (see `%s --help`)", c.CommandPath())
 			}
-			v, err := g.modifyVolume(c, args[0], &f.VolumeRequest)
+			v, err := g.modifyVolume(c, args[0], client.VolumeUpdate{Type: f.Type, IOPS: f.IOPS, ThroughputMiB: f.ThroughputMiB})
 			if err != nil {
 				return err
 			}
 			if g.json {
 				return writeJSON(g.out, v)
 			}
-			_, err = fmt.Fprintf(g.out, "%s is %s with %d IOPS and %d MiB/s\n", args[0], v.Type, v.IOPS, v.Throughput)
+			_, err = fmt.Fprintf(g.out, "%s is %s with %d IOPS and %d MiB/s\n", args[0], v.Type, v.IOPS, v.ThroughputMiB)
 			return err
 		},
 	}
@@ -81,7 +80,7 @@ func newVolumeModifyCommand(g *global) *cobra.Command {
 }
 
 func newVolumeSnapshotCommand(g *global) *cobra.Command {
-	var x admin.SnapshotRequest
+	var x client.CreateSnapshotRequest
 	var tags []string
 	c := &cobra.Command{
 		Use: "snapshot VOLUME", Short: "Take a snapshot of a volume and print its ID",
@@ -94,8 +93,8 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var s admin.Snapshot
-			if err := api.post(c.Context(), volumePath(args[0])+"/snapshots", &x, &s); err != nil {
+			s, err := api.CreateSnapshot(c.Context(), args[0], x)
+			if err != nil {
 				return err
 			}
 			if g.json {
@@ -114,27 +113,21 @@ func newVolumeSnapshotsCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "snapshots [VOLUME]", Short: "List the snapshots of one volume or of all volumes", Example: "  cairn volume snapshots db", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			path := "/v1/snapshots"
-			if len(args) == 1 {
-				path += "?volume=" + url.QueryEscape(args[0])
+			fetch := func(api *cluster) ([]client.Snapshot, error) {
+				return api.ListSnapshots(c.Context(), strings.Join(args, ""))
 			}
-			return list(g, c, path, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(s *admin.Snapshot) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", s.ID, cmp.Or(s.Name, s.Volume), s.Created.Format(time.RFC3339), s.SizeGiB, size(uint64(s.Data)), progress(s.State, s.Progress), plain(s.Description))
+			return list(g, fetch, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(s *client.Snapshot) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", s.ID, cmp.Or(s.VolumeName, s.Volume), s.Created.Format(time.RFC3339), s.SizeGiB, size(uint64(s.DataBytes)), progress(s.State, s.Progress), plain(s.Description))
 			})
 		},
 	}
 }
 
-// eitherPath is where the API has a volume or a snapshot.
-func eitherPath(nameOrID string) string {
-	if strings.HasPrefix(nameOrID, "snap-") {
-		return "/v1/snapshots/" + url.PathEscape(nameOrID)
-	}
-	return volumePath(nameOrID)
-}
+// isSnapshot reports whether an argument names a snapshot rather than a volume.
+func isSnapshot(nameOrID string) bool { return strings.HasPrefix(nameOrID, "snap-") }
 
 func newVolumeDeleteCommand(g *global) *cobra.Command {
-	keep, force := 0, false
+	keep, force := uint32(0), false
 	c := &cobra.Command{
 		Use: "delete VOLUME|SNAPSHOT", Short: "Delete a volume or a snapshot",
 		Long: `Delete a volume or a snapshot. A volume's snapshots and clones are kept. With
@@ -142,10 +135,15 @@ func newVolumeDeleteCommand(g *global) *cobra.Command {
 meanwhile. Deleting a volume with connected clients requires --force.`,
 		Example: "  cairn volume delete db --keep 7", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, fmt.Sprintf("%s?keep_days=%d&force=%t", eitherPath(args[0]), keep, force), args[0])
+			return g.remove(args[0], func(api *cluster) error {
+				if isSnapshot(args[0]) {
+					return api.DeleteSnapshot(c.Context(), args[0], client.DeleteSnapshotOptions{KeepDays: keep})
+				}
+				return api.DeleteVolume(c.Context(), args[0], client.DeleteVolumeOptions{KeepDays: keep, Force: force})
+			})
 		},
 	}
-	c.Flags().IntVar(&keep, "keep", 0, "days to keep it in the recycle bin (default 0, or as the retention rules specify)")
+	c.Flags().Uint32Var(&keep, "keep", 0, "days to keep it in the recycle bin (default 0, or as the retention rules specify)")
 	c.Flags().BoolVar(&force, "force", false, "delete a volume even if clients are connected; their requests fail")
 	return c
 }
@@ -155,7 +153,12 @@ func newVolumeRestoreCommand(g *global) *cobra.Command {
 		Use: "restore VOLUME|SNAPSHOT", Short: "Restore a volume or a snapshot from the recycle bin",
 		Example: "  cairn volume restore db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.act(c, eitherPath(args[0])+"/restore", "restored "+args[0])
+			return g.act("restored "+args[0], func(api *cluster) error {
+				if isSnapshot(args[0]) {
+					return api.RestoreSnapshot(c.Context(), args[0])
+				}
+				return api.RestoreVolume(c.Context(), args[0])
+			})
 		},
 	}
 }
@@ -167,7 +170,7 @@ func newVolumeDisconnectCommand(g *global) *cobra.Command {
 continue and see the volume's current size. Other clients get I/O errors.`,
 		Example: "  cairn volume disconnect db", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.act(c, volumePath(args[0])+"/disconnect", "disconnected the clients of "+args[0])
+			return g.act("disconnected the clients of "+args[0], func(api *cluster) error { return api.DisconnectVolume(c.Context(), args[0]) })
 		},
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/blockapi/transfer"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -43,7 +43,7 @@ rand -hex 32 > FILE". The export cannot be read without it.`,
 			if err != nil {
 				return err
 			}
-			src := &source{chunks: newChunks(api, id)}
+			src := &source{chunks: chunks{api, id}}
 			snap, err := src.find(c.Context(), volume)
 			if err != nil {
 				return err
@@ -82,11 +82,11 @@ func (g *global) export(ctx context.Context, archive *transfer.Archive, snap *tr
 }
 
 // find returns the snapshot, which must be one of a volume.
-func (s *source) find(ctx context.Context, volume string) (*transfer.Snapshot, error) {
-	if err := s.api.get(ctx, "/v1/snapshots", &s.snapshots); err != nil {
+func (s *source) find(ctx context.Context, volume string) (_ *transfer.Snapshot, err error) {
+	if s.snapshots, err = s.api.ListSnapshots(ctx, ""); err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(s.snapshots, func(x admin.Snapshot) bool { return x.ID == s.id && (x.Name == volume || x.Volume == volume) })
+	i := slices.IndexFunc(s.snapshots, func(x client.Snapshot) bool { return x.ID == s.id && (x.VolumeName == volume || x.Volume == volume) })
 	if i < 0 {
 		return nil, &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: volume + "@" + s.id, Hint: "see `cairn volume snapshots`"}
 	}
@@ -97,8 +97,8 @@ func (s *source) find(ctx context.Context, volume string) (*transfer.Snapshot, e
 }
 
 // exported is how an archive describes a snapshot.
-func exported(s *admin.Snapshot) *transfer.Snapshot {
+func exported(s *client.Snapshot) *transfer.Snapshot {
 	return &transfer.Snapshot{
-		ID: s.ID, Volume: s.Volume, Name: s.Name, Taken: s.Created, SizeGiB: s.SizeGiB, Encrypted: s.Key != "", Description: s.Description,
+		ID: s.ID, Volume: s.Volume, Name: s.VolumeName, Taken: s.Created, SizeGiB: s.SizeGiB, Encrypted: s.Key != "", Description: s.Description,
 	}
 }

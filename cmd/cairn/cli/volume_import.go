@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/blockapi/transfer"
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -35,7 +35,7 @@ encrypted, so is the new volume, with the default key or --key.`,
 				return err
 			}
 			f.Name = args[1]
-			if err := api.get(c.Context(), volumePath(f.Name), nil); !store.Is(err, store.KindNotFound) {
+			if _, err := api.GetVolume(c.Context(), f.Name); !client.IsKind(err, client.KindNotFound) {
 				if err == nil {
 					err = &store.Error{Op: "import volume", Kind: store.KindExists, Resource: f.Name, Hint: "choose another name"}
 				}
@@ -55,19 +55,19 @@ encrypted, so is the new volume, with the default key or --key.`,
 }
 
 // importVolume copies a snapshot, makes the volume of the copy, and drops that.
-func (g *global) importVolume(c *cobra.Command, api *client, archive *transfer.Archive, x *transfer.Entry, f *volumeFlags) error {
+func (g *global) importVolume(c *cobra.Command, api *cluster, archive *transfer.Archive, x *transfer.Entry, f *volumeFlags) error {
 	ctx := c.Context()
 	f.Encrypted = f.Encrypted || x.Encrypted
-	upload := admin.SnapshotUpload{SizeGiB: x.SizeGiB, Encrypted: f.Encrypted, Key: f.Key}
+	upload := client.SnapshotUploadRequest{SizeGiB: x.SizeGiB, Encrypted: f.Encrypted, Key: f.Key}
 	upload.Description = "import of " + x.Export
 	// The same import finds what it has done already.
 	upload.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "import %q %q %v %q", x.Export, f.Name, f.Encrypted, f.Key)))
-	var made admin.Snapshot
-	if err := api.post(ctx, "/v1/snapshots", &upload, &made); err != nil {
+	made, err := api.StartSnapshotUpload(ctx, upload)
+	if err != nil {
 		return err
 	}
 	if made.State != "completed" {
-		if err := g.fill(ctx, &target{chunks: newChunks(api, made.ID)}, archive, x); err != nil {
+		if err := g.fill(ctx, &target{chunks: chunks{api, made.ID}}, archive, x); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func (g *global) importVolume(c *cobra.Command, api *client, archive *transfer.A
 	if err := g.createVolume(c, f); err != nil {
 		return err
 	}
-	return api.delete(ctx, snapshotPath(made.ID), nil)
+	return api.DeleteSnapshot(ctx, made.ID, client.DeleteSnapshotOptions{})
 }
 
 // fill copies what is missing, and completes the snapshot.
@@ -90,5 +90,5 @@ func (g *global) fill(ctx context.Context, t *target, archive *transfer.Archive,
 	if err != nil {
 		return err
 	}
-	return t.api.post(ctx, fmt.Sprintf("%s/complete?blocks=%d", snapshotPath(t.id), t.blocks.Load()), nil, nil)
+	return t.api.CompleteSnapshotUpload(ctx, t.id, int(t.blocks.Load()))
 }

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newVolumeReserveCommand(g *global) *cobra.Command {
-	var x admin.ReservationStep
+	var x client.ReservationRequest
 	c := &cobra.Command{
 		Use: "reserve VOLUME [STEP]", Short: "Show or change the reservations of a shared volume",
 		Long: `Show or change which hosts may access a shared volume. The model is that of NVMe
@@ -37,28 +37,27 @@ returns, no request that the new state forbids is still running.`,
 			if err != nil {
 				return err
 			}
-			var now admin.Reservations
-			path := volumePath(args[0]) + "/reservations"
+			var now *client.Reservations
 			if len(args) == 1 {
-				err = api.get(c.Context(), path, &now)
+				now, err = api.GetReservations(c.Context(), args[0])
 			} else {
-				x.Step = args[1]
-				err = api.post(c.Context(), path, &x, &now)
+				x.Action = args[1]
+				now, err = api.UpdateReservations(c.Context(), args[0], x)
 			}
 			if err != nil {
 				return err
 			}
-			return g.showReservations(&now)
+			return g.showReservations(now)
 		},
 	}
 	c.Flags().StringVar(&x.Host, "host", "", "host that performs the step (required with STEP)")
 	c.Flags().StringVar(&x.Key, "key", "", "the host's reservation key, a number (required with STEP)")
-	c.Flags().StringVar(&x.Other, "other", "", "new key, or the key to preempt (required for replace and preempt)")
+	c.Flags().StringVar(&x.OtherKey, "other", "", "new key, or the key to preempt (required for replace and preempt)")
 	c.Flags().StringVar(&x.Type, "type", "", "reservation type (required to acquire, take over or release)")
 	return c
 }
 
-func (g *global) showReservations(r *admin.Reservations) error {
+func (g *global) showReservations(r *client.Reservations) error {
 	if g.json {
 		return writeJSON(g.out, r)
 	}

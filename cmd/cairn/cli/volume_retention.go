@@ -2,12 +2,11 @@ package cli
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newRetentionCommand(g *global) *cobra.Command {
@@ -18,7 +17,7 @@ func newRetentionCommand(g *global) *cobra.Command {
 }
 
 func newRetentionAddCommand(g *global) *cobra.Command {
-	var x admin.Retention
+	var x client.RetentionRule
 	var tag string
 	c := &cobra.Command{
 		Use: "add NAME --days N", Short: "Add a rule that keeps deleted volumes and snapshots in the recycle bin",
@@ -39,7 +38,7 @@ period wins.`,
 			if err != nil {
 				return err
 			}
-			if err := api.post(c.Context(), "/v1/retentions", &x, nil); err != nil {
+			if _, err := api.CreateRetentionRule(c.Context(), x); err != nil {
 				return err
 			}
 			if g.json {
@@ -58,7 +57,8 @@ func newRetentionListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List retention rules", Example: "  cairn volume retention list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/retentions", "RULE\tAPPLIES TO\tDAYS", func(x *admin.Retention) string {
+			fetch := func(api *cluster) ([]client.RetentionRule, error) { return api.ListRetentionRules(c.Context()) }
+			return list(g, fetch, "RULE\tAPPLIES TO\tDAYS", func(x *client.RetentionRule) string {
 				of := "all"
 				if x.TagKey != "" {
 					of = x.TagKey + "=" + x.TagValue
@@ -73,7 +73,7 @@ func newRetentionRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove a rule; items in the recycle bin keep their expiry", Example: "  cairn volume retention remove important", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, "/v1/retentions/"+url.PathEscape(args[0]), "retention rule "+args[0])
+			return g.remove("retention rule "+args[0], func(api *cluster) error { return api.DeleteRetentionRule(c.Context(), args[0]) })
 		},
 	}
 }

@@ -2,13 +2,12 @@ package cli
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 func newScheduleCommand(g *global) *cobra.Command {
@@ -19,7 +18,7 @@ func newScheduleCommand(g *global) *cobra.Command {
 }
 
 func newScheduleAddCommand(g *global) *cobra.Command {
-	var x admin.Schedule
+	var x client.Schedule
 	var tag string
 	var every, keepFor time.Duration
 	c := &cobra.Command{
@@ -41,7 +40,7 @@ newest --keep, or those older than --keep-for. It never deletes other snapshots.
 			if err != nil {
 				return err
 			}
-			if err := api.post(c.Context(), "/v1/schedules", &x, nil); err != nil {
+			if _, err := api.CreateSchedule(c.Context(), x); err != nil {
 				return err
 			}
 			if g.json {
@@ -62,7 +61,8 @@ func newScheduleListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List schedules", Example: "  cairn volume schedule list", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list(g, c, "/v1/schedules", "SCHEDULE\tVOLUMES\tEVERY\tKEEPS", func(x *admin.Schedule) string {
+			fetch := func(api *cluster) ([]client.Schedule, error) { return api.ListSchedules(c.Context()) }
+			return list(g, fetch, "SCHEDULE\tVOLUMES\tEVERY\tKEEPS", func(x *client.Schedule) string {
 				keeps := fmt.Sprintf("%d snapshots", x.Keep)
 				if x.Keep == 0 {
 					keeps = fmt.Sprintf("%d h", x.KeepForHours)
@@ -77,7 +77,7 @@ func newScheduleRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove a schedule, keeping its snapshots", Example: "  cairn volume schedule remove nightly", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.remove(c, "/v1/schedules/"+url.PathEscape(args[0]), "schedule "+args[0])
+			return g.remove("schedule "+args[0], func(api *cluster) error { return api.DeleteSchedule(c.Context(), args[0]) })
 		},
 	}
 }

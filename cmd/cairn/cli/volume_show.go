@@ -9,16 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // getVolume asks for one volume.
-func (g *global) getVolume(c *cobra.Command, name string) (v admin.Volume, err error) {
+func (g *global) getVolume(c *cobra.Command, name string) (*client.Volume, error) {
 	api, err := g.client()
 	if err != nil {
-		return v, err
+		return nil, err
 	}
-	return v, api.get(c.Context(), volumePath(name), &v)
+	return api.GetVolume(c.Context(), name)
 }
 
 func newVolumeShowCommand(g *global) *cobra.Command {
@@ -33,7 +33,7 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 				return writeJSON(g.out, v)
 			}
 			printTable(g.out, func(w *tabwriter.Writer) {
-				for _, row := range volumeRows(&v) {
+				for _, row := range volumeRows(v) {
 					if row[1] != "" {
 						fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
 					}
@@ -44,11 +44,11 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 	}
 }
 
-func volumeRows(v *admin.Volume) [][2]string {
+func volumeRows(v *client.Volume) [][2]string {
 	rows := [][2]string{
 		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
-		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %d snapshots", v.SizeGiB, size(uint64(v.Data)), size(uint64(v.Stored)), v.Snapshots)},
-		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.Throughput)},
+		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %d snapshots", v.SizeGiB, size(uint64(v.DataBytes)), size(uint64(v.StoredBytes)), v.Snapshots)},
+		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.ThroughputMiB)},
 		{"source", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
 	}
 	if v.Impaired {
@@ -57,7 +57,7 @@ func volumeRows(v *admin.Volume) [][2]string {
 	if v.Until != nil {
 		rows = append(rows, [2]string{"kept until", v.Until.Format(time.RFC3339)})
 	}
-	for _, x := range v.Clients {
+	for _, x := range v.Connections {
 		who := x.Address
 		if !strings.HasPrefix(who, x.Host) {
 			who = x.Host + " at " + who
