@@ -53,7 +53,7 @@ overwrites the data in that export.`,
 	}
 	f := c.Flags()
 	f.StringVar(&o.uri, "uri", "", "export of another NBD server, which is overwritten (default a temporary volume)")
-	f.IntVar(&o.pid, "pid", 0, "ID of that server's process, to measure its CPU time (required with --uri)")
+	f.IntVar(&o.pid, "pid", 0, "process ID of the server at --uri, to measure its CPU time (required with --uri)")
 	f.IntVar(&o.rounds, "rounds", 5, "number of rounds")
 	f.IntVar(&o.small, "small", 20_000, "4 KiB requests per round and workload")
 	f.IntVar(&o.large, "large", 200, "1 MiB requests per round and workload")

@@ -57,7 +57,7 @@ func clusterIn(dir string) (*cluster, error) {
 	info, err := client.ReadServerInfo(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, &store.Error{
-			Op: "find the cluster", Kind: store.KindUnavailable, Resource: dir, Err: errors.New("no cairn runs there"),
+			Op: "find the cluster", Kind: store.KindUnavailable, Resource: dir, Err: errors.New("no server is running there"),
 			Hint: "start one with `cairn dev`, or select another with --admin or CAIRN_ADMIN",
 		}
 	}

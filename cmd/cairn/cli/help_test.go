@@ -62,3 +62,18 @@ func TestHelp(t *testing.T) {
 		}
 	}
 }
+
+// Every flag says what it means. Every flag that takes a value also states its
+// default, or that it is required.
+func TestFlagUsage(t *testing.T) {
+	for _, c := range visibleCommands(newRootCommand(&global{})) {
+		for _, f := range visibleFlags(c) {
+			name := c.CommandPath() + " --" + f.Name
+			assert.Contains(t, f.Usage, " ", "%s needs a description", name)
+			assert.NotRegexp(t, `^setting `, f.Usage, "%s only names a setting", name)
+			if f.Value.Type() != "bool" && !printsDefault(f) {
+				assert.Regexp(t, `\((default|required)\b`, f.Usage, "%s does not state its default", name)
+			}
+		}
+	}
+}

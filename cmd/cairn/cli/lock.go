@@ -51,7 +51,7 @@ func inUse(dir, path string) error {
 	}
 	return &store.Error{
 		Op: "start", Kind: store.KindConflict, Resource: dir,
-		Err:  fmt.Errorf("process %s already runs it", pid),
+		Err:  fmt.Errorf("process %s is already using it", pid),
 		Hint: "stop that one, or choose another directory",
 	}
 }
