@@ -77,7 +77,7 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	if err == nil {
 		err = r.heal(ctx)
 	} else if limited.Err() != nil {
-		err = fmt.Errorf("not over after %v: %w", (r.log.Now() - began).Round(time.Second), err)
+		err = fmt.Errorf("not finished after %v: %w", (r.log.Now() - began).Round(time.Second), err)
 	}
 	ended, ops := r.log.Now(), r.log.Ops()[before:]
 	row.Injected++
@@ -125,12 +125,12 @@ func (r *run) heal(ctx context.Context) error {
 	defer cancel()
 	for _, n := range r.cluster.Nodes() {
 		if !n.Running() {
-			return fmt.Errorf("node %s has ended by itself: see %s", n.Name, n.Log)
+			return fmt.Errorf("node %s exited unexpectedly: see %s", n.Name, n.Log)
 		}
 	}
 	for _, m := range r.mounts() {
 		if !m.Running() {
-			return fmt.Errorf("mount %s has ended by itself: see %s", m.Dir, m.Log)
+			return fmt.Errorf("mount %s exited unexpectedly: see %s", m.Dir, m.Log)
 		}
 	}
 	if err := r.cluster.WaitReady(ctx); err != nil {

@@ -128,7 +128,7 @@ func (r *Report) String() string {
 	fmt.Fprintf(b, "FAILED with seed %d:\n  %s\n", r.Seed, strings.Join(r.Failures, "\n  "))
 	for i, op := range r.Shortest {
 		if i == 0 {
-			fmt.Fprintf(b, "The shortest history that no order explains, of %s key %d:\n", op.Workload, op.Key)
+			fmt.Fprintf(b, "The shortest non-linearizable history, of %s key %d:\n", op.Workload, op.Key)
 		}
 		fmt.Fprintf(b, "  %v\n", op)
 	}

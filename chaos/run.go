@@ -56,7 +56,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		r.say("%v", l)
 	}
 	if len(r.Nemeses) == 0 {
-		return nil, errors.New("this host can do none of the nemeses: choose others, or give it what they need")
+		return nil, errors.New("this host cannot run any of the selected nemeses: choose others, or provide what they need")
 	}
 	r.say("seed %d: starting six nodes in %s", o.Seed, o.Dir)
 	r.cluster, err = testproc.Start(ctx, testproc.Options{
@@ -239,7 +239,7 @@ func (r *run) watch(ctx context.Context, wait func()) error {
 	for _, m := range r.mounts() {
 		m.Quit()
 	}
-	return fmt.Errorf("a client hangs: no answer for %v; the logs of the mounts have their stacks", r.Patience)
+	return fmt.Errorf("a client hangs: no response for %v; the logs of the mounts contain their stack traces", r.Patience)
 }
 
 // shutDown kills first, which frees clients that hang, and unmounts last, so that none of

@@ -117,7 +117,7 @@ func (s *Service) AccountByID(ctx context.Context, accountID string) (Account, e
 }
 
 func noAccount(id string) error {
-	return &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", id), Hint: "`cairn account list` shows those that exist"}
+	return &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", id), Hint: "`cairn account list` shows the existing accounts"}
 }
 
 // RemoveAccount removes an account with its access keys and all that it has in IAM. An account
@@ -138,7 +138,7 @@ func (s *Service) RemoveAccount(ctx context.Context, name string) error {
 	if owned || name == RootAccount {
 		return &store.Error{
 			Op: "remove account", Kind: store.KindNotEmpty, Resource: name,
-			Hint: "delete the account's buckets, filesystems and targets first; root stays",
+			Hint: "delete the account's buckets, filesystems and targets first; the root account cannot be removed",
 		}
 	}
 	if n.State != store.NameDeleting {

@@ -79,13 +79,13 @@ func (s *Service) admit(ctx context.Context, key budgetKey) (*Pass, error) {
 	r := b.ratesOf(q)
 	over := ""
 	if n := b.running.Add(1); q.Concurrency > 0 && n > q.Concurrency {
-		over = "requests at a time"
+		over = "concurrent requests"
 	} else if r.requests != nil && !r.requests.Allow() {
 		over = "requests a second"
 	}
 	if over != "" {
 		b.running.Add(-1)
-		return nil, &store.Error{Op: "admit request", Kind: store.KindUnavailable, Reason: ReasonBudget, Hint: "the account is at its budget of " + over + "; slow down"}
+		return nil, &store.Error{Op: "admit request", Kind: store.KindUnavailable, Reason: ReasonBudget, Hint: "the account has reached its limit of " + over + "; slow down"}
 	}
 	return &Pass{b, r.bytes}, nil
 }

@@ -115,7 +115,7 @@ func Encode(entity any) []byte {
 // Decode reads what [Encode] wrote. Errors: [store.KindUnknownFormat], [store.KindCorrupt].
 func Decode(n store.Name, entity any) error {
 	if len(n.Attrs) == 0 || n.Attrs[0] != jsonFormat {
-		return &store.Error{Op: "read", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
+		return &store.Error{Op: "read", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "it was written by a newer version; upgrade this node"}
 	}
 	if err := json.Unmarshal(n.Attrs[1:], entity); err != nil {
 		return &store.Error{Op: "read", Kind: store.KindCorrupt, Resource: n.Name, Err: err}

@@ -42,7 +42,7 @@ func (s *Service) Attempt(ctx context.Context, who *Identity, verify func() erro
 	g := &s.guessing
 	if len(who.Secret) < strongSecret {
 		if l, ok := g.keys.Load(who.AccessKey); ok && l.(*rate.Limiter).Tokens() < 1 {
-			return &store.Error{Op: "authenticate", Kind: store.KindUnavailable, Resource: who.AccessKey, Hint: "there were too many wrong signatures; try again, or use a key from `cairn iam key add`"}
+			return &store.Error{Op: "authenticate", Kind: store.KindUnavailable, Resource: who.AccessKey, Hint: "too many requests had invalid signatures; try again later, or use a key from `cairn iam key add`"}
 		}
 	}
 	err := verify()

@@ -92,7 +92,7 @@ func (s *Service) seal(id string, accountID uint64, secret string) []byte {
 func (s *Service) open(key store.Name) (accountID uint64, secret string, err error) {
 	b := key.Attrs
 	if len(b) > 0 && b[0] != keyFormat {
-		return 0, "", &store.Error{Op: "open access key", Kind: store.KindUnknownFormat, Resource: key.Name, Hint: "a newer version made this key; upgrade this node"}
+		return 0, "", &store.Error{Op: "open access key", Kind: store.KindUnknownFormat, Resource: key.Name, Hint: "this key was created by a newer version; upgrade this node"}
 	}
 	at := sealedAt + s.sealed.NonceSize()
 	if len(b) < at {
@@ -109,7 +109,7 @@ func (s *Service) open(key store.Name) (accountID uint64, secret string, err err
 func corruptKey(id string) error {
 	return &store.Error{
 		Op: "open access key", Kind: store.KindCorrupt, Resource: id,
-		Hint: "the secret was sealed under another cluster key; give every node the same one",
+		Hint: "the secret was encrypted with a different cluster key; configure the same cluster key on every node",
 	}
 }
 

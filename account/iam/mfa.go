@@ -59,7 +59,7 @@ func (s *Service) CheckCode(ctx context.Context, who *Identity, serial, code str
 }
 
 func (s *Service) deviceOf(ctx context.Context, who *Identity, account store.Name, serial string) (n store.Name, d DeviceRow, err error) {
-	none := badCode("the caller has no MFA device of that serial number")
+	none := badCode("the caller has no MFA device with that serial number")
 	_, _, name, ok := SplitARN(serial)
 	userID := ""
 	if p := who.Principal; p != nil {
@@ -82,7 +82,7 @@ func (c *codeState) try(seed []byte, code string, now time.Time) error {
 		c.Window, c.Wrong = window, 0
 	}
 	if c.Wrong >= guesses {
-		return badCode("there were too many wrong MFA codes; wait five minutes")
+		return badCode("too many wrong MFA codes; wait five minutes")
 	}
 	step := stepOf(now) + c.Drift
 	for at := max(step-1, c.Used+1); at <= step+1; at++ {
@@ -92,7 +92,7 @@ func (c *codeState) try(seed []byte, code string, now time.Time) error {
 		}
 	}
 	c.Wrong++
-	return badCode("the MFA code is wrong or was used; wait for the next one")
+	return badCode("the MFA code is wrong or was already used; wait for the next one")
 }
 
 // Synchronize sets a device to the clock that shows two unused codes one after the other, within
@@ -110,7 +110,7 @@ func (s *Service) Synchronize(account store.Name, d *DeviceRow, first, second st
 			return nil
 		}
 	}
-	return badCode("the MFA codes are wrong or were used")
+	return badCode("the MFA codes are wrong or were already used")
 }
 
 func shows(seed []byte, step int64, code string) bool {

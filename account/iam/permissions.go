@@ -61,7 +61,7 @@ func prepareManaged(n store.Name) (*Source, error) {
 func compile(name, document string) (*Source, error) {
 	p, err := policy.Parse(policy.OfIdentity, []byte(document))
 	if err != nil {
-		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Resource: name, Err: err, Hint: "a newer version accepted it; upgrade this node"}
+		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Resource: name, Err: err, Hint: "it was accepted by a newer version; upgrade this node"}
 	}
 	return &Source{name, p}, nil
 }
@@ -133,7 +133,7 @@ func (s *Service) policiesOf(ctx context.Context, accountID string, h *holder) (
 
 func overtaken(err error) error {
 	if store.Is(err, store.KindNotFound) {
-		return &store.Error{Op: "read permissions", Kind: store.KindConflict, Err: err, Hint: "they are being changed; try again"}
+		return &store.Error{Op: "read permissions", Kind: store.KindConflict, Err: err, Hint: "the permissions are being changed; try again"}
 	}
 	return err
 }

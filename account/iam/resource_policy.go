@@ -23,7 +23,7 @@ type ResourcePolicy struct {
 func (r *ResourcePolicy) Compile(kind policy.Kind) (*policy.Policy, error) {
 	p, err := policy.Parse(kind, []byte(r.Text))
 	if err != nil {
-		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Err: err, Hint: "a newer version accepted it; upgrade this node"}
+		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Err: err, Hint: "it was accepted by a newer version; upgrade this node"}
 	}
 	return p.Bind(r.Bound), nil
 }

@@ -81,7 +81,7 @@ func (s *Service) AuthenticateSession(ctx context.Context, accessKey, token stri
 		}
 	}
 	if !ok || c.Session.AccessKey != accessKey {
-		return nil, &store.Error{Op: "authenticate", Kind: store.KindDenied, Reason: ReasonToken, Hint: "the session token is not that of the access key"}
+		return nil, &store.Error{Op: "authenticate", Kind: store.KindDenied, Reason: ReasonToken, Hint: "the session token does not belong to the access key"}
 	}
 	who, err := s.Resolve(ctx, c.Reference, now)
 	if err != nil {

@@ -123,7 +123,7 @@ func (s *Service) SetPublicAccessBlock(ctx context.Context, who *Identity, b *Pu
 // A change by another in the meantime is [store.KindConflict].
 func (s *Service) SetQuota(ctx context.Context, a Account, q Quota) error {
 	if min(q.Bytes, q.Objects, q.Volumes, q.VolumeBytes, q.Filesystems, q.FileBytes, q.Requests, q.Bandwidth, q.Concurrency) < 0 {
-		return &store.Error{Op: "set quota", Kind: store.KindInvalid, Resource: a.Name, Hint: "a limit is not negative; 0 is none"}
+		return &store.Error{Op: "set quota", Kind: store.KindInvalid, Resource: a.Name, Hint: "a limit cannot be negative; 0 means unlimited"}
 	}
 	return s.changeSettings(ctx, a.Name, a.CanonicalID, func(s *Settings) { s.Quota = q })
 }

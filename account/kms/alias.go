@@ -118,7 +118,7 @@ func (s *Service) DeleteAlias(ctx context.Context, owner string, a Alias) error 
 func (s *Service) unchanged(ctx context.Context, owner string, a Alias) (store.Name, error) {
 	n, err := s.readAlias(ctx, owner, a.Name)
 	if err == nil && n.Owner != a.Key {
-		err = store.Errorf(store.KindConflict, "change alias", "%s was given to another key meanwhile; try again", a.Name)
+		err = store.Errorf(store.KindConflict, "change alias", "%s was moved to another key during the request; try again", a.Name)
 	}
 	return n, err
 }
@@ -134,7 +134,7 @@ func (s *Service) nameable(ctx context.Context, id string) (*entry, error) {
 	}
 	have, err := s.names.ListNames(ctx, store.NameKeyAlias, id, "", maxAliases)
 	if len(have) == maxAliases {
-		err = store.Errorf(store.KindTooLarge, "name key", "a key may have %d aliases", maxAliases)
+		err = store.Errorf(store.KindTooLarge, "name key", "a key can have at most %d aliases", maxAliases)
 	}
 	return e, err
 }

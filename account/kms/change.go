@@ -42,7 +42,7 @@ func (s *Service) turn(ctx context.Context, id string, to State) (Key, error) {
 // All that was sealed under it is lost then.
 func (s *Service) Delete(ctx context.Context, id string, window time.Duration) (Key, error) {
 	if window < MinWindow || window > MaxWindow {
-		return Key{}, &store.Error{Op: "delete key", Kind: store.KindInvalid, Resource: id, Hint: "a key goes after 7 to 30 days"}
+		return Key{}, &store.Error{Op: "delete key", Kind: store.KindInvalid, Resource: id, Hint: "the waiting period must be 7 to 30 days"}
 	}
 	now, err := s.clock(ctx)
 	if err != nil {

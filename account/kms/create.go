@@ -43,7 +43,7 @@ func (s *Service) Create(ctx context.Context, spec Spec) (Key, error) {
 		return Key{}, err
 	}
 	if len(have) >= maxKeys {
-		return Key{}, store.Errorf(store.KindTooLarge, "create key", "an account may have %d keys", maxKeys)
+		return Key{}, store.Errorf(store.KindTooLarge, "create key", "an account can have at most %d keys", maxKeys)
 	}
 	k, fresh, err := s.create(ctx, want, alias)
 	if err == nil && !fresh {
@@ -94,7 +94,7 @@ func (k *Key) tag(tags map[string]string) error {
 		k.Tags = map[string]string{}
 	}
 	if maps.Copy(k.Tags, tags); len(k.Tags) > maxTags {
-		return store.Errorf(store.KindTooLarge, "tag key", "it may have %d tags", maxTags)
+		return store.Errorf(store.KindTooLarge, "tag key", "a key can have at most %d tags", maxTags)
 	}
 	return k.fits()
 }

@@ -79,7 +79,7 @@ func (s *Service) Decrypt(ctx context.Context, sealed []byte, u Use) ([]byte, er
 // KeyOf returns the id of the key that a sealed message claims to be of.
 func KeyOf(sealed []byte) (string, error) {
 	if len(sealed) > 0 && sealed[0] != sealedFormat {
-		return "", &store.Error{Op: "decrypt", Kind: store.KindUnknownFormat, Hint: "a newer version sealed it; upgrade this node"}
+		return "", &store.Error{Op: "decrypt", Kind: store.KindUnknownFormat, Hint: "it was encrypted by a newer version; upgrade this node"}
 	}
 	if len(sealed) < sealedHead {
 		return "", notSealed("")

@@ -71,7 +71,7 @@ func marshal(v any) []byte {
 func (k *Key) fits() error {
 	settings := *k
 	if settings.Rotations = nil; len(marshal(&settings)) > maxSettings {
-		return store.Errorf(store.KindTooLarge, "change key", "its policy, grants and tags together may have %d KiB", maxSettings>>10)
+		return store.Errorf(store.KindTooLarge, "change key", "its policy, grants and tags can have at most %d KiB in total", maxSettings>>10)
 	}
 	return nil
 }
@@ -85,10 +85,10 @@ func decodeEntry(n store.Name) (*entry, error) {
 	case b[0] == firstFormat:
 		ok = e.decodeFirst(b)
 	default:
-		return nil, &store.Error{Op: "open key", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version made this key; upgrade this node"}
+		return nil, &store.Error{Op: "open key", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "this key was created by a newer version; upgrade this node"}
 	}
 	if !ok || e.State < Enabled || e.State > Deleted || e.State != Deleted && len(e.Versions) != len(e.Rotations)+1 {
-		return nil, store.Errorf(store.KindCorrupt, "open key", "%s does not decode", n.Name)
+		return nil, store.Errorf(store.KindCorrupt, "open key", "%s cannot be decoded", n.Name)
 	}
 	e.ID, e.Owner, e.Created = n.Name, n.Owner, n.Created
 	e.rules = new(rules)

@@ -38,6 +38,6 @@ func (k *Key) unusable() error {
 func notSealed(id string) error {
 	return &store.Error{
 		Op: "decrypt", Kind: store.KindCorrupt, Reason: ReasonSealed, Resource: id,
-		Hint: "it was changed, or sealed for something else",
+		Hint: "the ciphertext was modified, or was encrypted with a different key or context",
 	}
 }

@@ -55,7 +55,7 @@ func NewPrincipal(ctx context.Context, users *iam.Service, name string) (Princip
 	statement := map[string]any{"Effect": "Allow", "Action": "*", "Resource": "*", "Principal": map[string]string{p.kind(): name}}
 	r, err := users.NewResourcePolicy(ctx, policy.OfKey, string(marshal(map[string]any{"Statement": statement})))
 	if store.Is(err, store.KindInvalid) {
-		return p, store.Errorf(store.KindInvalid, "make grant", "there is no principal %.256q", name)
+		return p, store.Errorf(store.KindInvalid, "create grant", "there is no principal %.256q", name)
 	}
 	if err == nil && r.Bound[name] != "" {
 		p.Bound = r.Bound[name]
@@ -149,7 +149,7 @@ func (s *Service) CreateGrant(ctx context.Context, id string, g Grant) (grantID 
 			grantID = k.Grants[old].ID
 			return nil
 		case len(k.Grants) >= maxGrants:
-			return store.Errorf(store.KindTooLarge, "make grant", "a key may have %d grants", maxGrants)
+			return store.Errorf(store.KindTooLarge, "create grant", "a key can have at most %d grants", maxGrants)
 		}
 		grantID, k.Grants = g.ID, append(k.Grants, g)
 		return k.fits()

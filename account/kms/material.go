@@ -59,7 +59,7 @@ func (s *Service) material(ctx context.Context, e *entry, version int) (material
 	if !ok || len(b) != xgcm.KeySize {
 		return material, &store.Error{
 			Op: "open key", Kind: store.KindCorrupt, Resource: e.ID,
-			Hint: "it was sealed under another cluster key; give every node the same one",
+			Hint: "it was encrypted with a different cluster key; configure the same cluster key on every node",
 		}
 	}
 	return [xgcm.KeySize]byte(b), nil

@@ -111,7 +111,7 @@ func (k *Key) permit(ctx context.Context, u Use) error {
 	case !ok:
 		return nil
 	case who == nil:
-		return denied(errors.New("keys are not for anonymous callers"))
+		return denied(errors.New("anonymous callers cannot use keys"))
 	case k.Owner == "" && u.Via == "":
 		return noKey(k.ID)
 	case k.Owner == "":

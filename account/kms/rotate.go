@@ -35,7 +35,7 @@ func (s *Service) Rotate(ctx context.Context, id string) (Key, error) {
 			}
 		}
 		if asked >= maxOnDemand {
-			return store.Errorf(store.KindTooLarge, "rotate key", "%s was rotated on demand %d times; have it rotate by itself, or make another key", id, asked)
+			return store.Errorf(store.KindTooLarge, "rotate key", "%s was already rotated on demand %d times; enable automatic rotation, or create another key", id, asked)
 		}
 		return s.rotate(ctx, e, false)
 	})
@@ -46,7 +46,7 @@ func (s *Service) rotate(ctx context.Context, e *entry, automatic bool) error {
 		return e.unusable()
 	}
 	if len(e.Versions) >= maxVersions {
-		return store.Errorf(store.KindTooLarge, "rotate key", "%s has %d versions; make another key", e.ID, maxVersions)
+		return store.Errorf(store.KindTooLarge, "rotate key", "%s already has %d versions; create another key", e.ID, maxVersions)
 	}
 	e.Rotations = append(e.Rotations, Rotation{store.TimeOf(s.now()), automatic})
 	return s.reseal(ctx, e, 1)

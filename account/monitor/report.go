@@ -53,13 +53,13 @@ func (s *Service) report(ctx context.Context, at time.Time, limit time.Duration)
 		asking, cancel := context.WithTimeout(ctx, limit/8) // so that one that hangs leaves time for the rest
 		reports, err := s.collect(asking, source, at)
 		cancel()
-		s.warn(ctx, "some of CloudWatch's metrics were not measured", err)
+		s.warn(ctx, "cannot collect some CloudWatch metrics", err)
 		s.reports = append(s.reports, reports...)
 	}
 	s.shed()
 	var err error
 	s.reports, err = s.add(ctx, s.reports)
-	s.warn(ctx, "points of CloudWatch's metrics were not stored; they wait for an hour", err)
+	s.warn(ctx, "cannot store CloudWatch data points; they are buffered for up to an hour", err)
 }
 
 // shed drops the oldest reports, if they are too old or too many wait.

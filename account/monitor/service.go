@@ -53,10 +53,10 @@ func New(cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		Metrics: metric.Open(cfg.Store, cfg.Now), cfg: cfg, turns: table.Open(cfg.Store, "monitor"),
-		points: counter("points_total", "Points of CloudWatch's metrics that this process has measured.", "result"),
-		runs:   counter("jobs_total", "Runs of the jobs behind CloudWatch.", "job", "result"),
+		points: counter("points_total", "CloudWatch data points that this process has collected.", "result"),
+		runs:   counter("jobs_total", "Runs of CloudWatch background jobs.", "job", "result"),
 	}
-	messages := counter("messages_total", "Messages of alarms.", "result")
+	messages := counter("messages_total", "CloudWatch alarm notifications.", "result")
 	s.Alarms = alarm.Open(alarm.Config{
 		Store: cfg.Store, Metrics: s.Metrics, Targets: cfg.Targets, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Messages: messages,
 	})
@@ -88,7 +88,7 @@ func (s *Service) Run(ctx context.Context) {
 	for _, j := range s.jobs {
 		wg.Go(func() {
 			for s.await(ctx, late) {
-				s.warn(ctx, "a job of CloudWatch failed; it is tried again", s.tend(ctx, j), "job", j.name)
+				s.warn(ctx, "a CloudWatch background job failed and will be retried", s.tend(ctx, j), "job", j.name)
 			}
 		})
 	}

@@ -56,7 +56,7 @@ func (c *Catalog) Keep(ctx context.Context, f Family) error {
 		n, err := c.names.ReadName(ctx, store.NameVolume, f.entry.Name)
 		switch {
 		case err == nil && n.ID != f.entry.ID, store.Is(err, store.KindNotFound):
-			return &store.Error{Op: "make volume", Kind: store.KindUnavailable, Resource: f.entry.Name, Hint: "its family was removed meanwhile; try again"}
+			return &store.Error{Op: "create volume", Kind: store.KindUnavailable, Resource: f.entry.Name, Hint: "the source volume and its snapshots were removed during the request; try again"}
 		case err != nil || n.State == store.NameActive:
 			return err
 		}

@@ -47,7 +47,7 @@ func (c *Catalog) tryLease(ctx context.Context, owner, name string, length time.
 	case err != nil:
 		return nil, err
 	case len(n.Attrs) != 9 || n.Attrs[0] != leaseFormat:
-		return nil, &store.Error{Op: "read lease", Kind: store.KindUnknownFormat, Resource: name, Hint: "a newer version wrote it; upgrade this node"}
+		return nil, &store.Error{Op: "read lease", Kind: store.KindUnknownFormat, Resource: name, Hint: "it was written by a newer version; upgrade this node"}
 	case now().UnixMilli() < int64(binary.BigEndian.Uint64(n.Attrs[1:])):
 		return nil, nil
 	}

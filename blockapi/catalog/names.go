@@ -51,7 +51,7 @@ func encodeExport(id VolumeID) []byte { return append([]byte{exportFormat}, id.S
 
 func decodeExport(n store.Name) (VolumeID, error) {
 	if len(n.Attrs) > 0 && n.Attrs[0] != exportFormat {
-		return VolumeID{}, &store.Error{Op: "read volume name", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version made it; upgrade this node"}
+		return VolumeID{}, &store.Error{Op: "read volume name", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "it was created by a newer version; upgrade this node"}
 	}
 	id, err := ParseVolumeID(strings.TrimPrefix(string(n.Attrs), string(rune(exportFormat))))
 	if err != nil {
@@ -96,7 +96,7 @@ func (c *Catalog) Free(ctx context.Context, name string) error {
 }
 
 func taken(name string) error {
-	return &store.Error{Op: "name volume", Kind: store.KindExists, Resource: fmt.Sprintf("%q", name), Hint: "choose another name; one in the recycle bin is taken, too"}
+	return &store.Error{Op: "name volume", Kind: store.KindExists, Resource: fmt.Sprintf("%q", name), Hint: "choose another name; volumes in the recycle bin keep their names"}
 }
 
 // release frees a name whose volume is gone. Whoever is faster, it is free then.

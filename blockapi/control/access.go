@@ -50,7 +50,7 @@ func noSnapshot(id catalog.SnapshotID) error {
 func (s *Service) own(ctx context.Context, who string, id catalog.SnapshotID) (*Snapshot, error) {
 	snap, err := s.Snapshot(ctx, who, id)
 	if err == nil && !owns(who, snap.Owner) {
-		err = &store.Error{Op: "change snapshot", Kind: store.KindDenied, Resource: id.String(), Hint: "it is another user's; make a copy"}
+		err = &store.Error{Op: "change snapshot", Kind: store.KindDenied, Resource: id.String(), Hint: "it belongs to another account; make a copy"}
 	}
 	return snap, err
 }

@@ -136,7 +136,7 @@ func (s *Service) failCopy(ctx context.Context, to catalog.VolumeID, x *machine.
 	case err != nil:
 		return err
 	}
-	s.log.Warn("a copy has failed", "into", to, "err", why)
+	s.log.Warn("a volume or snapshot copy failed", "into", to, "err", why)
 	s.letGo(ctx, to.Family, x)
 	s.host.Tidy(to.Family)
 	return nil

@@ -64,7 +64,7 @@ func (s *Service) startCopy(ctx context.Context, user string, want Encrypt, hold
 			return err
 		}
 		if held = s.Complete(ctx, Operator, held); held.State != machine.SnapshotCompleted {
-			return &store.Error{Op: "copy", Kind: store.KindUnavailable, Resource: id.String(), Hint: "the volume's last writes are not in their place yet; try again"}
+			return &store.Error{Op: "copy", Kind: store.KindUnavailable, Resource: id.String(), Hint: "the volume's latest writes have not been flushed from its journal yet; try again"}
 		}
 		x.Family, x.Held, x.Size, x.Pages = id.Family, id.Number, held.Size, held.Mapped
 		if x.Volume.Size == 0 {

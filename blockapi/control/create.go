@@ -68,7 +68,7 @@ func (s *Service) checkCreate(ctx context.Context, user string, x *CreateVolume)
 		return err
 	}
 	if x.Token != "" {
-		return store.Errorf(store.KindInvalid, "create volume", "a name and a token exclude each other")
+		return store.Errorf(store.KindInvalid, "create volume", "specify either a name or a client token, not both")
 	}
 	if err := catalog.CheckName(x.Name); err != nil {
 		return err

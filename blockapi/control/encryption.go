@@ -50,7 +50,7 @@ func decodeByDefault(note string, b []byte) (x EncryptByDefault, err error) {
 	case b == nil:
 		return x, nil
 	case b[0] != encryptFormat:
-		return x, &store.Error{Op: "read encryption by default", Kind: store.KindUnknownFormat, Resource: note, Hint: "a newer version wrote it; upgrade this node"}
+		return x, &store.Error{Op: "read encryption by default", Kind: store.KindUnknownFormat, Resource: note, Hint: "it was written by a newer version; upgrade this node"}
 	case len(b) < 2 || b[1] > 1:
 		return x, &store.Error{Op: "read encryption by default", Kind: store.KindCorrupt, Resource: note}
 	}
@@ -93,7 +93,7 @@ func (s *Service) Key(ctx context.Context, user, name string) (string, error) {
 // checkKey refuses a wish that no key can fulfil, before anything is made.
 func (s *Service) checkKey(ctx context.Context, user string, want Encrypt) error {
 	if !want.On && (want.Key != "" || want.NewDataKey) {
-		return &store.Error{Op: "encrypt", Kind: store.KindInvalid, Resource: want.Key, Hint: "a key goes with encryption"}
+		return &store.Error{Op: "encrypt", Kind: store.KindInvalid, Resource: want.Key, Hint: "a key can be specified only if encryption is enabled"}
 	}
 	if want.Key == "" {
 		return nil
@@ -120,7 +120,7 @@ func (s *Service) encryption(ctx context.Context, family store.NS, user string, 
 	}
 	switch {
 	case src != nil && !src.On() && want.On:
-		return e, &store.Error{Op: "encrypt", Kind: store.KindInvalid, Reason: machine.ReasonEncryption, Hint: "what the token made before was not encrypted; use another one"}
+		return e, &store.Error{Op: "encrypt", Kind: store.KindInvalid, Reason: machine.ReasonEncryption, Hint: "the client token was already used for an unencrypted resource; use a new token"}
 	case src != nil && want.Key == "":
 		return *src, nil
 	case !want.On:

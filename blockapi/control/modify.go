@@ -31,7 +31,7 @@ func (s *Service) Modify(ctx context.Context, who string, id catalog.VolumeID, x
 		return nil, err
 	}
 	if err := s.host.Reload(ctx, id); err != nil {
-		s.log.Warn("a volume hears of its modification later", "volume", id, "err", err)
+		s.log.Warn("cannot notify the volume's owner of a modification; it takes effect later", "volume", id, "err", err)
 	}
 	if v, err := s.Volume(ctx, who, id); err == nil {
 		m = &v.Modification

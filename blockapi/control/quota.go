@@ -59,7 +59,7 @@ func (s *Service) withinQuota(ctx context.Context, owner string, size uint32, vo
 	ctx, cancel = undoing(ctx)
 	defer cancel()
 	if err := s.catalog.Release(ctx, lease); err != nil {
-		s.log.Warn("an account's volumes can be changed again within a minute", "owner", owner, "err", err)
+		s.log.Warn("cannot release the account's volume lease; its volumes can be changed again within a minute", "owner", owner, "err", err)
 	}
 	return err
 }
@@ -83,9 +83,9 @@ func (s *Service) fits(ctx context.Context, owner string, quota iam.Quota, size 
 	}
 	switch {
 	case quota.Volumes != 0 && volumes > quota.Volumes && !exists:
-		return beyondQuota("the account may have %d volumes, and has %d", quota.Volumes, volumes-1)
+		return beyondQuota("the account's quota is %d volumes, and it has %d", quota.Volumes, volumes-1)
 	case quota.VolumeBytes != 0 && gib > quota.VolumeBytes>>30:
-		return beyondQuota("the account's volumes may have %d GiB, and would have %d", quota.VolumeBytes>>30, gib)
+		return beyondQuota("the account's quota is %d GiB of volumes, and it would have %d", quota.VolumeBytes>>30, gib)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (s *Service) AddRetention(ctx context.Context, x *Retention) error {
 		return err
 	}
 	if x.Days < 1 || x.Days > machine.MaxRetain || x.Tag.Key == "" && x.Tag.Value != "" {
-		return &store.Error{Op: "make retention", Kind: store.KindInvalid, Resource: x.Name, Hint: "1 to 3,650 days, for a tag with a key or for all"}
+		return &store.Error{Op: "create retention", Kind: store.KindInvalid, Resource: x.Name, Hint: "specify 1 to 3,650 days, and either a tag with a key or no tag"}
 	}
 	return s.addRule(ctx, retentionPrefix+x.Name, x)
 }

@@ -32,7 +32,7 @@ func rules[T any](ctx context.Context, s *Service, prefix string) (list []*T, er
 	}
 	for _, n := range notes {
 		if len(n.Value) == 0 || n.Value[0] != ruleFormat {
-			return nil, &store.Error{Op: "read rule", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
+			return nil, &store.Error{Op: "read rule", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "it was written by a newer version; upgrade this node"}
 		}
 		x := new(T)
 		if err := json.Unmarshal(n.Value[1:], x); err != nil {

@@ -35,7 +35,7 @@ func (x *Schedule) check() error {
 		return err
 	}
 	if x.Tag.Key == "" || x.Every < time.Hour || x.Keep < 0 || x.KeepFor < 0 || (x.Keep > 0) == (x.KeepFor > 0) {
-		return &store.Error{Op: "make schedule", Kind: store.KindInvalid, Resource: x.Name, Hint: "it needs a tag, a time of an hour or more between snapshots, and how many or how long to keep"}
+		return &store.Error{Op: "create schedule", Kind: store.KindInvalid, Resource: x.Name, Hint: "specify a tag, an interval of at least one hour, and how many snapshots to keep or for how long"}
 	}
 	return nil
 }

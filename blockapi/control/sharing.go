@@ -30,7 +30,7 @@ func (s *Service) PublicSharing(ctx context.Context, user string) (Sharing, erro
 	case err != nil || n.Value == nil:
 		return SharingAllowed, err
 	case n.Value[0] != sharingFormat:
-		return SharingBlocked, &store.Error{Op: "read sharing", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
+		return SharingBlocked, &store.Error{Op: "read sharing", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "it was written by a newer version; upgrade this node"}
 	case len(n.Value) != 2 || Sharing(n.Value[1]) > SharingBlocked:
 		return SharingBlocked, &store.Error{Op: "read sharing", Kind: store.KindCorrupt, Resource: n.Name}
 	}

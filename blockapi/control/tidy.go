@@ -17,7 +17,7 @@ const tidyEvery = 10 * time.Minute
 func (s *Service) Run(ctx context.Context) {
 	if s.registerer != nil {
 		if err := s.registerer.Register(s.copiedBytes); err != nil {
-			s.log.Warn("copies are not counted", "err", err)
+			s.log.Warn("cannot register the metric of copied bytes", "err", err)
 		} else {
 			defer s.registerer.Unregister(s.copiedBytes)
 		}
@@ -33,7 +33,7 @@ func (s *Service) Run(ctx context.Context) {
 			continue // the root has no leader, or another process did it
 		}
 		if err := s.Tidy(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("tidying volumes goes on later", "err", err)
+			s.log.Warn("volume housekeeping failed and will be retried", "err", err)
 		}
 	}
 }

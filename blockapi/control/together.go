@@ -44,8 +44,8 @@ func (s *Service) TakeSnapshots(ctx context.Context, who string, ids []catalog.V
 		first = second
 	}
 	return nil, errors.Join(&store.Error{
-		Op: "take snapshots of one instant", Kind: store.KindConflict, Reason: machine.ReasonState,
-		Hint: "the volumes are written to all the time; freeze their file systems for a moment",
+		Op: "take crash-consistent snapshots", Kind: store.KindConflict, Reason: machine.ReasonState,
+		Hint: "the volumes are being written continuously; freeze their file systems briefly and try again",
 	}, s.dropAll(ctx, first))
 }
 

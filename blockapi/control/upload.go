@@ -57,7 +57,7 @@ func (s *Service) checkParent(ctx context.Context, who string, id catalog.Snapsh
 	}
 	always, err := s.EncryptByDefault(ctx, who)
 	if err == nil && always.On {
-		err = &store.Error{Op: "start snapshot", Kind: store.KindInvalid, Reason: machine.ReasonEncryption, Resource: id.String(), Hint: "the parent is not encrypted, and all that you make is to be; start without a parent"}
+		err = &store.Error{Op: "start snapshot", Kind: store.KindInvalid, Reason: machine.ReasonEncryption, Resource: id.String(), Hint: "the parent snapshot is not encrypted, but encryption by default is on; start without a parent"}
 	}
 	return err
 }
@@ -153,7 +153,7 @@ func (s *Service) putPages(ctx context.Context, snap *Snapshot, chunk uint32, p 
 func (s *Service) filling(ctx context.Context, who string, id catalog.SnapshotID) (*Snapshot, error) {
 	snap, err := s.own(ctx, who, id)
 	if err == nil && snap.State != machine.SnapshotPending {
-		err = &store.Error{Op: "put block", Kind: store.KindConflict, Reason: machine.ReasonState, Resource: id.String(), Hint: "the snapshot is complete, or nothing was put into it for too long"}
+		err = &store.Error{Op: "put block", Kind: store.KindConflict, Reason: machine.ReasonState, Resource: id.String(), Hint: "the snapshot is complete, or timed out waiting for blocks"}
 	}
 	return snap, err
 }
@@ -188,9 +188,9 @@ func (s *Service) CompleteSnapshot(ctx context.Context, who string, id catalog.S
 	case err != nil:
 		return nil, about(id, err)
 	case got != blocks:
-		return nil, store.Errorf(store.KindInvalid, "complete snapshot", "%d blocks were put, not %d", got, blocks)
+		return nil, store.Errorf(store.KindInvalid, "complete snapshot", "%d blocks were uploaded, not %d", got, blocks)
 	case sum != nil && !bytes.Equal(all.Sum(nil), sum):
-		return nil, store.Errorf(store.KindInvalid, "complete snapshot", "the checksum is not that of the blocks that were put")
+		return nil, store.Errorf(store.KindInvalid, "complete snapshot", "the checksum does not match the uploaded blocks")
 	}
 	row, err := s.families.CompleteSnapshot(ctx, id.Family, id.Number)
 	return &Snapshot{id, *row}, about(id, err)

@@ -96,6 +96,6 @@ func (p Pages) open(plain []byte, parts [][]byte, r Run) bool {
 func notOurs(ref store.Ref) error {
 	return &store.Error{
 		Op: "read pages", Kind: store.KindCorrupt, Reason: machine.ReasonEncryption, Resource: ref.Blob.String(),
-		Hint: "the blob was not written there, or under another data key",
+		Hint: "the blob was written for a different location, or with a different data key",
 	}
 }

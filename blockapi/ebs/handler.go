@@ -114,7 +114,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		a.Operation = op.name
 		return a
 	}
-	return refusal("", access.Errorf(http.StatusNotFound, "UnknownOperationException", "%s %s is none of the EBS direct APIs.", r.Method, r.Path))
+	return refusal("", access.Errorf(http.StatusNotFound, "UnknownOperationException", "%s %s is not an operation of the EBS direct APIs.", r.Method, r.Path))
 }
 
 // run carries an operation out if the caller has its action on the snapshot in the path.

@@ -131,7 +131,7 @@ func listChangedBlocks(q *request) (*access.Reply, error) {
 
 func getBlock(q *request) (*access.Reply, error) {
 	if t, ok := parseToken(q.Query.Get("blockToken"), blockToken, q.id, q.now()); !ok || t.index != q.index {
-		return nil, invalid("INVALID_BLOCK_TOKEN", "The block token is not one of this block, or has expired.")
+		return nil, invalid("INVALID_BLOCK_TOKEN", "The block token does not belong to this block, or has expired.")
 	}
 	p := q.volumes.BlockBuffer()
 	if err := q.volumes.ReadBlock(q.Context(), q.who(), q.id, q.index, p); err != nil {

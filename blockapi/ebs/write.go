@@ -48,7 +48,7 @@ func startSnapshot(q *request) (*access.Reply, error) {
 	d := json.NewDecoder(bytes.NewReader(q.Body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&x); err != nil {
-		return nil, invalid("INVALID_PARAMETER_VALUE", "The body is not as it should be: %v", err)
+		return nil, invalid("INVALID_PARAMETER_VALUE", "The request body is not valid: %v", err)
 	}
 	var parent catalog.SnapshotID
 	if x.ParentSnapshotID != "" {
@@ -59,13 +59,13 @@ func startSnapshot(q *request) (*access.Reply, error) {
 	}
 	switch {
 	case x.ParentSnapshotID != "" && x.Encrypted != nil:
-		return nil, invalid("INVALID_PARAMETER_VALUE", "A snapshot is encrypted as its parent is; leave Encrypted out.")
+		return nil, invalid("INVALID_PARAMETER_VALUE", "A snapshot inherits the encryption of its parent. Omit Encrypted.")
 	case x.KmsKeyArn != "" && (x.Encrypted == nil || !*x.Encrypted):
-		return nil, invalid("INVALID_PARAMETER_VALUE", "KmsKeyArn needs Encrypted.")
+		return nil, invalid("INVALID_PARAMETER_VALUE", "KmsKeyArn requires Encrypted.")
 	case x.Timeout != nil && (*x.Timeout < 10 || *x.Timeout > 4320):
 		return nil, invalid("INVALID_PARAMETER_VALUE", "Timeout must be 10 to 4320 minutes.")
 	case len(x.ClientToken) > 255:
-		return nil, invalid("INVALID_PARAMETER_VALUE", "ClientToken may have 255 characters.")
+		return nil, invalid("INVALID_PARAMETER_VALUE", "ClientToken can have at most 255 characters.")
 	}
 	timeout := uint32(60)
 	if x.Timeout != nil {
@@ -124,9 +124,9 @@ func putBlock(q *request) (*access.Reply, error) {
 	case err != nil:
 		return nil, err
 	case len(q.Body) != machine.BlockSize || q.Header.Get("x-amz-Data-Length") != "524288":
-		return nil, invalid("INVALID_BLOCK", "A block has 524288 bytes.")
+		return nil, invalid("INVALID_BLOCK", "A block must be 524288 bytes long.")
 	case !bytes.Equal(sum, q.Sum[:]):
-		return nil, invalid("INVALID_BLOCK", "The checksum is not that of the block that arrived.")
+		return nil, invalid("INVALID_BLOCK", "The checksum does not match the block that was received.")
 	}
 	if err := q.volumes.PutBlock(q.Context(), q.who(), q.id, q.index, q.Body); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func attachVolume(q *request) (result, error) {
 			return &attachment{attachmentItem: attachmentOf(id, &a, "attached")}, nil
 		}
 	}
-	return nil, apiError("IncorrectState", "The volume '"+id.String()+"' was detached meanwhile.")
+	return nil, apiError("IncorrectState", "The volume '"+id.String()+"' was detached during the request.")
 }
 
 func detachVolume(q *request) (result, error) {

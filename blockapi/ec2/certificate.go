@@ -41,7 +41,7 @@ func createClientCertificate(q *request) (result, error) {
 		return nil, err
 	}
 	if q.nbd == nil {
-		return nil, apiError("UnsupportedOperation", "This node does not serve NBD with TLS, so it has no use for certificates. See nbd_tls in its configuration.")
+		return nil, apiError("UnsupportedOperation", "This node does not serve NBD with TLS, so it does not issue certificates. See nbd_tls in its configuration.")
 	}
 	who := q.may.Request.Who
 	c, err := q.nbd.Authority.Issue(who, key, life)

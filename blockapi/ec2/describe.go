@@ -22,7 +22,7 @@ func (p *params) page(ids bool) page {
 	most := p.num("MaxResults")
 	x := page{p.str("NextToken"), int(min(most, maxPage))}
 	if most != 0 && ids {
-		p.fail("InvalidParameterCombination", "MaxResults and ids exclude each other")
+		p.fail("InvalidParameterCombination", "MaxResults cannot be combined with resource IDs")
 	}
 	if most == 0 {
 		x.most = maxPage

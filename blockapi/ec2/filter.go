@@ -32,7 +32,7 @@ func (f filters[T]) read(p *params) (keep func(T) bool) {
 		name := p.need("Name")
 		patterns := p.list("Value")
 		if count += len(patterns); count > maxValues || slices.ContainsFunc(patterns, func(s string) bool { return len(s) > maxValue }) {
-			p.fail("FilterLimitExceeded", "Filters have at most %d values of %d bytes", maxValues, maxValue)
+			p.fail("FilterLimitExceeded", "Filters can have at most %d values of %d bytes", maxValues, maxValue)
 		}
 		values, ok := f[name]
 		if key, isTag := strings.CutPrefix(name, tagged); isTag && f[tagged] != nil {

@@ -78,7 +78,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 	action := p.str("Action")
 	run, ok := operations[action]
 	if !ok {
-		return refusal(r, "", apiError("InvalidAction", "The action "+action+" is not valid for this web service, or not offered by Cairn."))
+		return refusal(r, "", apiError("InvalidAction", "The action "+action+" is not valid for this web service, or Cairn does not support it."))
 	}
 	p.str("Version")
 	may := &permit.Check{Request: r, Volumes: h.volumes, Region: h.region, Action: Service + ":" + action}

@@ -46,7 +46,7 @@ func parse(r *access.Request) (*params, error) {
 			return !strings.HasPrefix(next.Name, "X-Amz-"), nil // those are the signature of a presigned request
 		}
 		if next.Repeated {
-			return false, apiError("InvalidParameterCombination", "The parameter "+next.Name+" is there twice.")
+			return false, apiError("InvalidParameterCombination", "The parameter "+next.Name+" is specified more than once.")
 		}
 		if inBody++; inBody > maxParams {
 			return false, store.Errorf(store.KindTooLarge, "read parameters", "more than %d", maxParams)
@@ -72,7 +72,7 @@ func (p *params) mistake() error {
 	}
 	for _, name := range slices.Sorted(p.values.Names()) {
 		if !p.all.names[name] {
-			return apiError("UnknownParameter", "The parameter "+name+" is not recognized, or what it asks for is not offered by Cairn.")
+			return apiError("UnknownParameter", "The parameter "+name+" is not recognized, or Cairn does not support it.")
 		}
 	}
 	return nil

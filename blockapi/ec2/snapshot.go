@@ -101,7 +101,7 @@ func copySnapshot(q *request) (result, error) {
 	q.str("PresignedUrl") // for another region, which would have to be asked
 	q.num("CompletionDurationMinutes")
 	if to := q.str("DestinationRegion"); from != q.region || to != "" && to != q.region {
-		q.fail("InvalidParameterValue", "Snapshots can be copied within the region %s.", q.region)
+		q.fail("InvalidParameterValue", "Snapshots can be copied only within the region %s.", q.region)
 	}
 	if err := q.ready(q.onCopy(id, want, a.Tags)); err != nil {
 		return nil, err

@@ -38,7 +38,7 @@ type restoredTier struct {
 func restoreSnapshotTier(q *request) (result, error) {
 	id, days, permanent := q.snapshotID("SnapshotId"), q.num("TemporaryRestoreDays"), q.flag("PermanentRestore")
 	if permanent == (days > 0) {
-		q.fail("InvalidParameterCombination", "Ask for a permanent restore, or for a number of days")
+		q.fail("InvalidParameterCombination", "Specify either a permanent restore or a number of days")
 	}
 	if err := q.ready(q.onSnapshot(id)); err != nil {
 		return nil, err

@@ -82,9 +82,9 @@ func createSnapshots(q *request) (result, error) {
 func checkTogether(host string, volumes int) error {
 	switch {
 	case volumes > maxTogether:
-		return apiError("InvalidParameterValue", "Snapshots can be taken of "+strconv.Itoa(maxTogether)+" volumes at once; leave some out")
+		return apiError("InvalidParameterValue", "Snapshots can be taken of at most "+strconv.Itoa(maxTogether)+" volumes at once; exclude some")
 	case volumes == 0:
-		return apiError("InvalidParameterValue", "No volume is attached to the instance '"+host+"', or all are left out")
+		return apiError("InvalidParameterValue", "No volume is attached to the instance '"+host+"', or all are excluded")
 	}
 	return nil
 }

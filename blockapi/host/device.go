@@ -67,7 +67,7 @@ type device struct {
 }
 
 // errReleased ends the devices of a volume that was released for good.
-var errReleased = &store.Error{Op: "use volume", Kind: store.KindMoved, Hint: "it was released to be deleted; connect again if it was not"}
+var errReleased = &store.Error{Op: "use volume", Kind: store.KindMoved, Hint: "the volume was released for deletion; connect again if it was not deleted"}
 
 func (d *device) do(ctx context.Context, q *request) error {
 	if d.life.over.Load() {

@@ -87,7 +87,7 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	v := &row.Volume
 	var ok bool
 	if f.attachment, ok = attached(v, host, peer.Remote); !ok {
-		return nil, &store.Error{Op: "attach volume", Kind: store.KindDenied, Reason: machine.ReasonAttachment, Resource: name, Hint: "it is not attached to this host; one that is attached by name says that behind the volume's, as in db:i-1"}
+		return nil, &store.Error{Op: "attach volume", Kind: store.KindDenied, Reason: machine.ReasonAttachment, Resource: name, Hint: "the volume is not attached to this host; if it is attached to a named host, append that name, as in db:i-1"}
 	}
 	f.info.Size, f.info.Description = int64(v.Size)<<30, fmt.Sprintf("%d GiB %v", v.Size, v.Type)
 	f.encryption = &v.Encryption

@@ -42,7 +42,7 @@ func (p *place) letGo(s *site) {
 		p.site.CompareAndSwap(s, nil)
 	case s.own.counts.quietFor() >= idleFor:
 		if err := p.giveUp(p.host.life, s, false); err != nil && err != errElsewhere {
-			p.host.log.Warn("an idle volume was not flushed; its next owner will", "volume", p.id, "err", err)
+			p.host.log.Warn("cannot flush an idle volume; its next owner will flush it", "volume", p.id, "err", err)
 		}
 	}
 }

@@ -32,15 +32,15 @@ var (
 		counter("write_ops_total", "Writes.", func(s *Stats) float64 { return float64(s.Writes) }),
 		counter("read_bytes_total", "Bytes read.", func(s *Stats) float64 { return float64(s.ReadBytes) }),
 		counter("write_bytes_total", "Bytes written.", func(s *Stats) float64 { return float64(s.WriteBytes) }),
-		counter("read_seconds_total", "Time that reads took.", func(s *Stats) float64 { return s.ReadTime.Seconds() }),
-		counter("write_seconds_total", "Time that writes took.", func(s *Stats) float64 { return s.WriteTime.Seconds() }),
-		counter("failed_ops_total", "Requests that failed or were given up.", func(s *Stats) float64 { return float64(s.Failed) }),
-		counter("idle_seconds_total", "Time without any request.", func(s *Stats) float64 { return s.Idle.Seconds() }),
-		gauge("queue_length", "Requests that wait or run.", func(s *Stats) float64 { return float64(s.Queue) }),
-		gauge("burst_balance", "Share of the credits for bursts that is left.", func(s *Stats) float64 { return s.Balance }),
-		gauge("dirty_bytes", "Memory that writes take until they are in blobs.", func(s *Stats) float64 { return float64(s.Dirty) }),
+		counter("read_seconds_total", "Total time spent on reads.", func(s *Stats) float64 { return s.ReadTime.Seconds() }),
+		counter("write_seconds_total", "Total time spent on writes.", func(s *Stats) float64 { return s.WriteTime.Seconds() }),
+		counter("failed_ops_total", "Requests that failed or were canceled.", func(s *Stats) float64 { return float64(s.Failed) }),
+		counter("idle_seconds_total", "Total time without any request.", func(s *Stats) float64 { return s.Idle.Seconds() }),
+		gauge("queue_length", "Requests that are queued or running.", func(s *Stats) float64 { return float64(s.Queue) }),
+		gauge("burst_balance", "Share of the burst credits that is left.", func(s *Stats) float64 { return s.Balance }),
+		gauge("dirty_bytes", "Memory used by writes that are not yet flushed to blobs.", func(s *Stats) float64 { return float64(s.Dirty) }),
 		gauge("journal_lag_bytes", "Bytes that are in the journal and not in blobs yet.", func(s *Stats) float64 { return float64(s.Lag) }),
-		gauge("journal_holders", "Disks that keep the journal.", func(s *Stats) float64 { return float64(len(s.Holders)) }),
+		gauge("journal_holders", "Disks that hold a replica of the journal.", func(s *Stats) float64 { return float64(len(s.Holders)) }),
 	}
 )
 

@@ -48,7 +48,7 @@ func newOwned(v engine, limit *qos.Limiter) *owned {
 
 // errElsewhere ends a request that the volume was not there for, or not any more.
 // Whether it was carried out is unknown.
-var errElsewhere = errors.New("the volume is not here any more")
+var errElsewhere = errors.New("this node no longer serves the volume")
 
 // do carries a request out.
 func (o *owned) do(ctx context.Context, q *request) error {

@@ -24,7 +24,7 @@ func (h *Host) OpenSnapshot(ctx context.Context, id catalog.SnapshotID) (Device,
 // snapshot is a device that nobody can write to.
 type snapshot struct{ *volume.View }
 
-var errReadOnly = &store.Error{Op: "write to snapshot", Kind: store.KindDenied, Hint: "make a volume of it"}
+var errReadOnly = &store.Error{Op: "write to snapshot", Kind: store.KindDenied, Hint: "create a volume from the snapshot"}
 
 func (snapshot) Write(_ context.Context, p []byte, _ int64, _ bool) error {
 	arena.Put(p)

@@ -65,7 +65,7 @@ func (h *Host) tidy() {
 // later notes why something is not tidy yet.
 func (h *Host) later(err error) {
 	if err != nil && h.life.Err() == nil {
-		h.log.Warn("freeing the space of volumes goes on later", "err", err)
+		h.log.Warn("reclaiming volume space failed and will be retried", "err", err)
 	}
 }
 

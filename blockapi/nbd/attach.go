@@ -43,7 +43,7 @@ func (n *negotiation) attachment(export Export, info Info, name string) (*attach
 	setDefault(&info.MinBlock, 1)
 	setDefault(&info.PreferredBlock, max(4096, info.MinBlock))
 	if err := checkInfo(info); err != nil {
-		n.srv.cfg.Logger.Error("nbd: an export describes itself wrongly", "export", name, "error", err)
+		n.srv.cfg.Logger.Error("nbd: an export has an invalid description", "export", name, "error", err)
 		return nil, optionErrorOf(err)
 	}
 	a := &attachment{export: export, info: info, style: n.agreed.style}

@@ -25,7 +25,7 @@ func (s *session) check(h *header) error {
 	rule, known := rules[h.cmd]
 	switch {
 	case !known:
-		return refuse(eInval, "%s is not known here", h.cmd)
+		return refuse(eInval, "%s is not supported", h.cmd)
 	case h.flags&^s.allowed(h.cmd, rule.flags) != 0:
 		return refuse(eInval, "%s with flags %#x", h.cmd, h.flags)
 	case rule.writes && s.info.ReadOnly:
@@ -64,7 +64,7 @@ func (s *session) checkRange(h *header) error {
 	size, align := uint64(s.export.Size()), uint64(s.info.MinBlock)
 	switch {
 	case h.length == 0:
-		return refuse(eInval, "%s of no bytes", h.cmd)
+		return refuse(eInval, "%s of zero bytes", h.cmd)
 	case h.offset > size || h.length > size-h.offset:
 		return refuse(rules[h.cmd].beyond, "%s beyond the end at %d", h.cmd, size)
 	case h.offset%align != 0 || h.length%align != 0:

@@ -70,7 +70,7 @@ func (c *Client) handshake(export string, secure *tls.Config) error {
 		return err
 	}
 	if binary.BigEndian.Uint64(greeting[:]) != magicGreeting || binary.BigEndian.Uint64(greeting[8:]) != magicOption {
-		return errors.New("it is no NBD server of the newstyle")
+		return errors.New("the server does not speak newstyle NBD")
 	}
 	if _, err := c.conn.Write(binary.BigEndian.AppendUint32(nil, flagFixedNewstyle|flagNoZeroes)); err != nil {
 		return err
@@ -215,7 +215,7 @@ func (c *Client) reply() error {
 	a := c.waiting[cookie]
 	c.mu.Unlock()
 	if binary.BigEndian.Uint32(head[:]) != magicSimpleReply || a == nil {
-		return violation("reply to no request")
+		return violation("reply to an unknown request")
 	}
 	var result error
 	if e := binary.BigEndian.Uint32(head[4:]); e != 0 {

@@ -57,7 +57,7 @@ func (s *session) perform(r *request) error {
 	case cmdWriteZeroes:
 		how := ZeroMode{MayTrim: !r.has(cmdFlagNoHole), Fast: r.has(cmdFlagFastZero), FUA: fua}
 		if err = s.export.Zero(s.ctx, off, n, how); errors.Is(err, ErrSlowZero) && !how.Fast {
-			return store.Errorf(store.KindInternal, "write zeroes", "refused as slow, but need not be fast")
+			return store.Errorf(store.KindInternal, "write zeroes", "reported as too slow, although the client did not ask for fast zeroing")
 		}
 	}
 	if err != nil {

@@ -25,7 +25,7 @@ const (
 )
 
 // errSilent ends the connection of a client that may have gone elsewhere.
-var errSilent = &store.Error{Op: "serve nbd", Kind: store.KindCanceled, Hint: "the client was silent while its requests had to wait"}
+var errSilent = &store.Error{Op: "serve nbd", Kind: store.KindCanceled, Hint: "the client sent nothing while its requests were waiting"}
 
 type connectionKey struct{}
 

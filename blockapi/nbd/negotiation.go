@@ -78,7 +78,7 @@ func (n *negotiation) greet() error {
 	}
 	flags := binary.BigEndian.Uint32(b[:])
 	if flags&flagFixedNewstyle == 0 {
-		return violation("the client does not speak fixed newstyle, the only handshake there is here")
+		return violation("the client does not speak fixed newstyle, the only supported handshake")
 	}
 	if unknown := flags &^ (flagFixedNewstyle | flagNoZeroes); unknown != 0 {
 		return violation("unknown client flags %#x", unknown)
@@ -144,7 +144,7 @@ func (n *negotiation) mayAsk() *optionError {
 	case n.srv.draining.Load():
 		return badOption(repErrShutdown, "the server is shutting down")
 	case n.srv.cfg.TLS.Policy == TLSRequired && !n.peer.TLS && n.opt != optStartTLS:
-		return badOption(repErrTLSReqd, "this server wants TLS: send STARTTLS first")
+		return badOption(repErrTLSReqd, "this server requires TLS: send STARTTLS first")
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (n *negotiation) handle(ctx context.Context, data []byte) error {
 	case optSetMetaContext:
 		return n.setMetaContext(ctx, data)
 	}
-	return badOption(repErrUnsup, "option %d is not known here", n.opt)
+	return badOption(repErrUnsup, "option %d is not supported", n.opt)
 }
 
 // read fills p within the time for an option.

@@ -39,7 +39,7 @@ func (n *negotiation) structuredReply(data []byte) error {
 		return err
 	}
 	if n.agreed.style == styleExtended {
-		return badOption(repErrExtendedHdrReqd, "extended headers are agreed on, and include structured replies")
+		return badOption(repErrExtendedHdrReqd, "extended headers were already negotiated, and include structured replies")
 	}
 	n.agreed.style = styleStructured
 	return n.reply(repAck, nil)
@@ -58,7 +58,7 @@ func (n *negotiation) extendedHeaders(data []byte) error {
 // or by hanging up.
 func (n *negotiation) exportName(ctx context.Context, data []byte) error {
 	if n.agreed.style == styleExtended {
-		return violation("EXPORT_NAME after extended headers were agreed on")
+		return violation("EXPORT_NAME after extended headers were negotiated")
 	}
 	name, err := parseString(data)
 	if err != nil {

@@ -135,7 +135,7 @@ func (s *Server) register(conn net.Conn) *connection {
 		return c
 	case entered:
 		s.running.Done()
-		s.cfg.Logger.Warn("nbd: connection refused: too many", "limit", s.cfg.Limits.Connections, "remote", remoteOf(conn))
+		s.cfg.Logger.Warn("nbd: connection rejected: too many connections", "limit", s.cfg.Limits.Connections, "remote", remoteOf(conn))
 	}
 	conn.Close()
 	return nil

@@ -16,7 +16,7 @@ const (
 )
 
 // errGaveUp ends the connection of a client that hung up during a stall.
-var errGaveUp = &store.Error{Op: "serve nbd", Kind: store.KindCanceled, Hint: "the client hung up while this process did not run"}
+var errGaveUp = &store.Error{Op: "serve nbd", Kind: store.KindCanceled, Hint: "the client hung up while this process was paused"}
 
 // pulse notices that the process did not run for a while. Clients may have given
 // up meanwhile, had their requests answered by another process, and written over

@@ -25,9 +25,9 @@ func (n *negotiation) startTLS(ctx context.Context, data []byte) error {
 	}
 	switch {
 	case n.peer.TLS:
-		return badOption(repErrInvalid, "TLS is on already")
+		return badOption(repErrInvalid, "TLS is already active")
 	case n.srv.cfg.TLS.Policy == TLSOff:
-		return badOption(repErrPolicy, "this server has no TLS")
+		return badOption(repErrPolicy, "this server is not configured for TLS")
 	}
 	if err := n.reply(repAck, nil); err != nil {
 		return err

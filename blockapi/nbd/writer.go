@@ -47,7 +47,7 @@ func (s *session) send(batch []*request) error {
 	switch {
 	case err == nil:
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		s.cut(store.Errorf(store.KindTimeout, "serve nbd", "the client takes no replies: %w", err))
+		s.cut(store.Errorf(store.KindTimeout, "serve nbd", "the client is not reading replies: %w", err))
 	default:
 		s.deadline.drain(time.Now().Add(s.srv.cfg.Limits.Linger))
 	}

@@ -39,7 +39,7 @@ const (
 // The key is a SubjectPublicKeyInfo in DER. Error: [store.KindInvalid].
 func (a *Authority) Issue(who *iam.Identity, publicKey []byte, life time.Duration) (*x509.Certificate, error) {
 	if life < MinLife || life > MaxLife {
-		return nil, store.Errorf(store.KindInvalid, "issue certificate", "it can be valid for 15 minutes to 30 days, not %v", life)
+		return nil, store.Errorf(store.KindInvalid, "issue certificate", "a certificate can be valid for 15 minutes to 30 days, not %v", life)
 	}
 	key, err := x509.ParsePKIXPublicKey(publicKey)
 	if err == nil && strong(key) {
@@ -123,7 +123,7 @@ func (a *Authority) account(ctx context.Context, c *x509.Certificate) (*iam.Iden
 		return nil, err
 	}
 	if account.Name != c.Subject.CommonName {
-		return nil, nobody(c, "an account is called by its name")
+		return nil, nobody(c, "its common name must be the name of the account")
 	}
 	return a.users.Resolve(ctx, iam.Reference{Account: account.Name, CanonicalID: account.CanonicalID}, clustertime.Now())
 }
@@ -131,6 +131,6 @@ func (a *Authority) account(ctx context.Context, c *x509.Certificate) (*iam.Iden
 func nobody(c *x509.Certificate, why string) error {
 	return &store.Error{
 		Op: "identify client", Kind: store.KindDenied, Resource: fmt.Sprintf("%.80q", c.Subject.CommonName),
-		Hint: "the certificate stands for nobody: " + why,
+		Hint: "the certificate does not identify a principal: " + why,
 	}
 }

@@ -40,7 +40,7 @@ func (v *visitor) identify(ctx context.Context) (err error) {
 		return nil
 	}
 	if v.peer.Certificate == nil {
-		return &store.Error{Op: "identify client", Kind: store.KindDenied, Hint: "connect with a certificate; `cairn volume certificate` gets one"}
+		return &store.Error{Op: "identify client", Kind: store.KindDenied, Hint: "connect with a client certificate; `cairn volume certificate` issues one"}
 	}
 	if v.who, err = v.Authority.Identify(ctx, v.peer.Certificate); err != nil {
 		return err

@@ -124,7 +124,7 @@ func (a *Archive) get(ctx context.Context, r ref, as string, packed, plain []byt
 func (a *Archive) damaged(r ref, err error) error {
 	return &store.Error{
 		Op: "read exported data", Kind: store.KindCorrupt, Resource: a.bucket.Where(a.dataKey(r)), Err: err,
-		Hint: "delete this object and export the snapshot again, if the cluster still has it; else use another one",
+		Hint: "if the cluster still has the snapshot, delete this object and export again; otherwise use another export",
 	}
 }
 

@@ -37,7 +37,7 @@ func (a *Archive) Delete(ctx context.Context, name string) error {
 		}
 	}
 	if len(found) > 1 {
-		return &store.Error{Op: "delete export", Kind: store.KindInvalid, Resource: name, Err: errors.New("several match"), Hint: "write all of its name, as `cairn volume exports list` shows it"}
+		return &store.Error{Op: "delete export", Kind: store.KindInvalid, Resource: name, Err: errors.New("several match"), Hint: "give the full name, as `cairn volume exports list` shows it"}
 	}
 	for _, pointer := range found {
 		return a.bucket.Delete(ctx, a.root+pointer)

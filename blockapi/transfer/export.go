@@ -113,6 +113,6 @@ func (e *export) late() error {
 	}
 	return &store.Error{
 		Op: "export", Kind: store.KindTimeout, Resource: e.m.Snapshot.ID, Err: errors.New("nothing was saved for more than a day"),
-		Hint: "run the command again: it goes on where it stopped",
+		Hint: "run the command again to resume",
 	}
 }

@@ -20,7 +20,7 @@ func (a *Archive) getMap(ctx context.Context, at ref) ([]ref, error) {
 	var m []ref
 	err := a.getDocument(ctx, at, asMap, &m)
 	if err == nil && len(m) != chunksAMap {
-		err = a.damaged(at, errors.New("it is not a map"))
+		err = a.damaged(at, errors.New("it is not a chunk map"))
 	}
 	return m, err
 }

@@ -55,7 +55,7 @@ func (a *Archive) fetch(ctx context.Context, r ref, chunk int, dst Target, p *Pr
 		return err
 	}
 	if len(b) != ChunkSize {
-		return a.damaged(r, errors.New("it is no chunk of 4 MiB"))
+		return a.damaged(r, errors.New("it is not a 4 MiB chunk"))
 	}
 	p.Read.Add(ChunkSize)
 	if err := dst.Write(ctx, chunk, b); err != nil {

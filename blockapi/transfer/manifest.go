@@ -136,7 +136,7 @@ func (a *Archive) Find(ctx context.Context, name string) (*Entry, error) {
 		switch {
 		case name == "" && e.State != Complete, name != "" && e.Export != name && !strings.HasPrefix(e.Export, name+"-"):
 		case e.State != Complete:
-			err = &store.Error{Op: "find export", Kind: store.KindConflict, Resource: e.Export, Err: errors.New("it is " + e.State), Hint: "export it again: that goes on where it stopped, and replaces what is missing"}
+			err = &store.Error{Op: "find export", Kind: store.KindConflict, Resource: e.Export, Err: errors.New("it is " + e.State), Hint: "export it again; the export resumes and replaces what is missing"}
 		case found != nil && (name != "" && found.Export != e.Export || name == "" && (found.Volume != e.Volume || found.Name != e.Name)):
 			return nil, &store.Error{Op: "find export", Kind: store.KindInvalid, Resource: a.bucket.Where(a.prefix), Err: errors.New("several match"), Hint: "add /SNAPSHOT, as `cairn volume exports list` shows them"}
 		default:
@@ -160,7 +160,7 @@ func (a *Archive) none(ctx context.Context, name string) error {
 			return err
 		}
 		if !strings.HasPrefix(a.prefix+"cairn-"+o.Key, a.root) {
-			e.Hint = "what is there was exported with another key, or without one: see --key-file"
+			e.Hint = "the existing exports were written with a different key, or without one: see --key-file"
 		}
 		break // the first one tells
 	}

@@ -273,7 +273,7 @@ func TestKeys(t *testing.T) {
 	for _, other := range []*offsite.Key{nil, offsite.NewKey([]byte("other"))} {
 		_, err := e.archive("backups", other).Find(t.Context(), s.ID)
 		require.Equal(t, store.KindNotFound, store.KindOf(err))
-		require.ErrorContains(t, err, "another key")
+		require.ErrorContains(t, err, "a different key")
 	}
 	plain := make([]byte, ChunkSize)
 	content(plain, 1)

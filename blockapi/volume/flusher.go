@@ -67,7 +67,7 @@ func (v *Volume) report(err error) {
 	switch {
 	case v.ctx.Err() != nil:
 	case err != nil && !was:
-		log.Warn("writes of a volume stay in its journal: flushing fails, and is tried again", "err", err)
+		log.Warn("flushing a volume failed and will be retried; its writes stay in the journal", "err", err)
 	case err == nil && was:
 		log.Info("a volume is flushed again")
 	}

@@ -23,7 +23,7 @@ func (v *Volume) recover(ctx context.Context, t *machine.Takeover) (gap bool, er
 	v.flush.done = t.Volume.Flushed
 	replay, why := v.replay, "was on retired disks only"
 	if r.Restored() {
-		replay, why = v.replayRestored, "needs what was deleted after the backup"
+		replay, why = v.replayRestored, "needs data that was deleted after the backup"
 	}
 	if err := replay(ctx, r, t.Pending); err != nil {
 		return false, err

@@ -21,7 +21,7 @@ type View struct {
 // OpenAt opens a completed snapshot.
 func OpenAt(ctx context.Context, cfg Config, family store.NS, t machine.Target) (*View, error) {
 	if t.Branch != 0 || t.Snapshot == 0 {
-		return nil, &store.Error{Op: "open snapshot", Kind: store.KindInvalid, Reason: machine.ReasonSnapshot, Hint: "volumes are read by their owner"}
+		return nil, &store.Error{Op: "open snapshot", Kind: store.KindInvalid, Reason: machine.ReasonSnapshot, Hint: "a volume can be read only through the node that owns it"}
 	}
 	v := &View{image: newImage(&cfg, family, t)}
 	s, err := v.rows.Snapshot(ctx, family, t.Snapshot)

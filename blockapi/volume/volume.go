@@ -171,7 +171,7 @@ func (v *Volume) lose(cause error) {
 func (v *Volume) gone(cause error) *store.Error {
 	return &store.Error{
 		Op: "use volume", Kind: store.KindPrecondition, Reason: machine.ReasonEpoch, Resource: v.branch.String(),
-		Err: cause, Hint: "it is not served here any more; ask for its owner",
+		Err: cause, Hint: "this node no longer serves the volume; look up its current owner",
 	}
 }
 

@@ -26,7 +26,7 @@ func (v Value) String() string {
 	case Absent:
 		return "nothing"
 	case Garbled:
-		return "bytes that nobody wrote"
+		return "bytes that no client wrote"
 	}
 	return fmt.Sprintf("#%d", int64(v))
 }

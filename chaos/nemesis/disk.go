@@ -24,7 +24,7 @@ func (f *Fault) diskFull(ctx context.Context) error {
 		return nil
 	}
 	f.Victim.Kill()
-	f.Say("%s has ended or given up its disk, and is started again", f.Victim.Name)
+	f.Say("%s has exited or marked its disk out, and is restarted", f.Victim.Name)
 	return f.Victim.Start()
 }
 

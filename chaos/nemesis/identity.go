@@ -78,7 +78,7 @@ func (f *Fault) staleNode(ctx context.Context) error {
 	zone := oneOf(f, f.allBut(f.zone())...).Zone
 	lagging := slices.DeleteFunc(f.allBut(nil), func(n *testproc.Node) bool { return n.Zone != zone })
 	rest := f.allBut(append(nodes{victim}, lagging...))
-	f.Say("%s goes back to an old image, and runs for %v with only %v, which missed writes", victim.Name, leaseTime+f.Hold, lagging)
+	f.Say("%s is rolled back to an old image, and runs for %v with only %v, which missed writes", victim.Name, leaseTime+f.Hold, lagging)
 	if err := f.offline(ctx, func() error { return replaceDir(ctx, image, victim.Dir) }); err != nil {
 		return err
 	}

@@ -81,7 +81,7 @@ func Names() (names []string) {
 func Choose(names []string) ([]Nemesis, error) {
 	for _, name := range names {
 		if !slices.Contains(Names(), name) {
-			return nil, fmt.Errorf("there is no nemesis %q: choose from %s", name, strings.Join(Names(), ", "))
+			return nil, fmt.Errorf("unknown nemesis %q: choose from %s", name, strings.Join(Names(), ", "))
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(n Nemesis) bool { return !slices.Contains(names, n.Name) }), nil

@@ -30,7 +30,7 @@ func (c *Cluster) Mount(ctx context.Context, filesystem, dir string, flags ...st
 			return c.MountAs(ctx, env, filesystem, dir, append([]string{"--admin", n.Dir}, flags...)...)
 		}
 	}
-	return nil, errors.New("no node runs")
+	return nil, errors.New("no node is running")
 }
 
 // MountAs mounts a filesystem by a process that knows nothing but env and flags.

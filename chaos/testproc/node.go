@@ -34,7 +34,7 @@ func (n *Node) Start() error { return n.run("server") }
 
 func (n *Node) run(args ...string) error {
 	if n.Running() {
-		return n.failed("start", errors.New("it runs already"))
+		return n.failed("start", errors.New("it is already running"))
 	}
 	bin, args := n.commandLine(args...)
 	p, err := run(bin, n.Log, args, environ())
@@ -101,7 +101,7 @@ func (n *Node) Stop() error {
 	case <-n.proc.exited:
 	case <-time.After(stopTime):
 		n.Kill()
-		return n.failed("stop", fmt.Errorf("it did not end within %v", stopTime))
+		return n.failed("stop", fmt.Errorf("it did not exit within %v", stopTime))
 	}
 	if n.proc.err != nil {
 		return n.failed("stop", fmt.Errorf("%w\n%s", n.proc.err, lastLines(n.Log, 5)))

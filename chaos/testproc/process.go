@@ -116,7 +116,7 @@ func (p *process) ended() bool {
 // signal fails if there is no process to take it.
 func (p *process) signal(s os.Signal) error {
 	if p == nil || p.ended() {
-		return errors.New("it does not run")
+		return errors.New("it is not running")
 	}
 	return p.cmd.Process.Signal(s)
 }

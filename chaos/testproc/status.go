@@ -81,7 +81,7 @@ func (s *Status) Dirt() string {
 	case s.Verdict != "healthy":
 		return s.Verdict + ": " + s.Summary + s.warnings()
 	case s.Debts.Blobs > 0 || len(s.Debts.Unknown) > 0:
-		return fmt.Sprintf("%d blobs lack shards, groups %v do not tell", s.Debts.Blobs, s.Debts.Unknown)
+		return fmt.Sprintf("%d blobs have missing shards, groups %v did not report", s.Debts.Blobs, s.Debts.Unknown)
 	case s.Repairs.Done != s.Repairs.Total || s.Repairs.Slots > 0 || s.Repairs.Lost > 0:
 		return fmt.Sprintf("%d of %d placement groups complete, %d slots moving, %d lost",
 			s.Repairs.Done, s.Repairs.Total, s.Repairs.Slots, s.Repairs.Lost)
@@ -137,7 +137,7 @@ func (n *Node) waitStatus(ctx context.Context, missing func(*Status) string) (ti
 	began := time.Now()
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
-	last := "no status was had"
+	last := "no status was received"
 	for {
 		s, err := n.Status(ctx)
 		switch {

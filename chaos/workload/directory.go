@@ -16,7 +16,7 @@ import (
 )
 
 // ErrLost marks a difference between a directory and the calls that returned 0 in it.
-var ErrLost = errors.New("calls that returned 0 are not in effect")
+var ErrLost = errors.New("calls that succeeded did not take effect")
 
 // smallSizes fit into the metadata, except for the values that need a blob.
 type smallSizes struct{}

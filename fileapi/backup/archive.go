@@ -77,7 +77,7 @@ func (a *Archive) get(ctx context.Context, name string) ([]byte, error) {
 func (a *Archive) damaged(name string, err error) error {
 	return &store.Error{
 		Op: "read backup", Kind: store.KindCorrupt, Resource: a.bucket.Where(a.root + name), Err: err,
-		Hint: "put back a good copy of this object, or use another backup",
+		Hint: "restore an intact copy of this object, or use another backup",
 	}
 }
 

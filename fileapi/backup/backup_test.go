@@ -118,7 +118,7 @@ func TestDeletionBesideAnExport(t *testing.T) {
 		return true
 	}
 	_, err := s.export(newFiles(t, false).snapshot())
-	require.ErrorContains(t, err, "deleted it meanwhile")
+	require.ErrorContains(t, err, "deleted during the export")
 	require.Equal(t, Incomplete, must(s.List(ctx))[0].State)
 }
 

@@ -40,12 +40,12 @@ func newBuilder(fs *mount.FS, dir machine.Ino, r *record) *builder {
 func (b *builder) top() *unfinished { return b.open[len(b.open)-1] }
 
 func malformed(what string) error {
-	return &store.Error{Op: "import", Kind: store.KindCorrupt, Resource: what, Hint: "no export writes that; use another backup"}
+	return &store.Error{Op: "import", Kind: store.KindCorrupt, Resource: what, Hint: "the backup is not valid; use another backup"}
 }
 
 func (b *builder) apply(ctx context.Context, r *record) (err error) {
 	if len(b.open) == 0 {
-		return malformed("records behind the end")
+		return malformed("records after the end")
 	}
 	if err := ctx.Err(); err != nil {
 		return err

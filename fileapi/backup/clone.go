@@ -28,7 +28,7 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 		return err
 	}
 	if _, err := resolve(ctx, fs, machine.Root, dst); err == nil {
-		return &store.Error{Op: "clone to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", dst), Hint: "name the copy itself, which is not there yet"}
+		return &store.Error{Op: "clone to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", dst), Hint: "give the path of the copy itself, which must not exist yet"}
 	} else if !store.Is(err, store.KindNotFound) {
 		return err
 	}
@@ -48,7 +48,7 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir.Ino, Name: staged, Directory: true})
 	}
 	if err != nil {
-		return fmt.Errorf("%w; remove %q, which is left", err, path.Join(path.Dir(dst), staged))
+		return fmt.Errorf("%w; remove the leftover %q", err, path.Join(path.Dir(dst), staged))
 	}
 	return fs.Sync(ctx)
 }

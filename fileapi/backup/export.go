@@ -39,7 +39,7 @@ func (a *Archive) Export(ctx context.Context, fs *mount.FS, b Backup, p *Progres
 		return nil, err
 	}
 	if _, err = a.get(ctx, b.ID+begun); store.Is(err, store.KindNotFound) {
-		err = &store.Error{Op: "export", Kind: store.KindConflict, Resource: b.ID, Hint: "somebody has deleted it meanwhile; delete the rest, and export again"}
+		err = &store.Error{Op: "export", Kind: store.KindConflict, Resource: b.ID, Hint: "the backup was deleted during the export; delete what is left of it, and export again"}
 	}
 	return &b, err
 }

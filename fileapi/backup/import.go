@@ -70,7 +70,7 @@ func claim(ctx context.Context, fs *mount.FS, marker string) error {
 	}
 	if root.Size > 1 {
 		_, err := fs.Remove(ctx, &machine.Remove{Dir: machine.Root, Name: marker})
-		return &store.Error{Op: "import", Kind: store.KindNotEmpty, Err: err, Hint: "somebody else uses the filesystem; choose another name"}
+		return &store.Error{Op: "import", Kind: store.KindNotEmpty, Err: err, Hint: "another client is using the filesystem; choose another name"}
 	}
 	_, err = fs.SetAttr(ctx, &machine.SetAttr{Ino: machine.Root, Set: machine.SetMode, Mode: private})
 	return err

@@ -104,7 +104,7 @@ func (a *Archive) Find(ctx context.Context, id string) (*Backup, error) {
 		return nil, a.none(id)
 	}
 	b := &all[len(all)-1]
-	e := &store.Error{Op: "find backup", Hint: "name a complete one behind the prefix, as `cairn fs exports list` shows them"}
+	e := &store.Error{Op: "find backup", Hint: "append the name of a complete backup to the prefix, as `cairn fs exports list` shows them"}
 	switch {
 	case b.State != Complete:
 		e.Kind, e.Resource, e.Err = store.KindConflict, b.ID, errors.New("it is "+b.State)

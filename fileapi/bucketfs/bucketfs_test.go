@@ -93,7 +93,7 @@ func TestOtherClientsChangesAreNotOverwritten(t *testing.T) {
 		e.put(name, "theirs")
 		err := f.Flush(ctx, 0)
 		require.True(t, store.Is(err, store.KindPrecondition), "%v", err)
-		require.ErrorContains(t, err, "another client has changed it")
+		require.ErrorContains(t, err, "another client changed the object")
 		require.Error(t, f.Close())
 		require.Equal(t, "theirs", e.get(name))
 		f = e.create(e.fs, name)

@@ -217,7 +217,7 @@ func (fs *FS) keepDir(d *node) {
 		o.tag, err = fs.put(fs.ctx, key, bytes.NewReader(nil), &o, condition{})
 	}
 	if err != nil {
-		fs.cfg.Logger.Warn("a directory whose last file was removed may be gone", "directory", fs.where(key), "err", err)
+		fs.cfg.Logger.Warn("a directory may have disappeared because its last file was removed", "directory", fs.where(key), "err", err)
 		return
 	}
 	fs.mu.Lock()

@@ -74,7 +74,7 @@ func Open(ctx context.Context, cfg Config) (*FS, error) {
 	_, err := cfg.Client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &cfg.Bucket, Prefix: &cfg.Prefix, MaxKeys: aws.Int32(1)})
 	if err = fs.failed("mount", cfg.Prefix, err); err != nil {
 		e := err.(*store.Error)
-		e.Hint = cmp.Or(e.Hint, "see the endpoint, and whether the bucket is there: `aws s3 ls`")
+		e.Hint = cmp.Or(e.Hint, "check the endpoint, and that the bucket exists: `aws s3 ls`")
 		return nil, err
 	}
 	fs.ctx, fs.stop = context.WithCancel(context.Background())

@@ -15,7 +15,7 @@ import (
 
 // codes are the errors of S3 that say more than their status.
 var codes = map[string]store.Error{
-	"NoSuchBucket": {Kind: store.KindNotFound, Hint: "make the bucket first, or look at the endpoint"},
+	"NoSuchBucket": {Kind: store.KindNotFound, Hint: "create the bucket first, or check the endpoint"},
 	// What S3 finds out while it copies is told behind a status of 200.
 	"PreconditionFailed":           {Kind: store.KindPrecondition},
 	"NoSuchKey":                    {Kind: store.KindNotFound, Reason: machine.ReasonName},
@@ -26,9 +26,9 @@ var codes = map[string]store.Error{
 	"QuotaExceeded":                {Kind: store.KindNoSpace, Reason: machine.ReasonQuota},
 	"InvalidRange":                 {Kind: store.KindPrecondition},
 	"ConditionalRequestConflict":   {Kind: store.KindPrecondition},
-	"SignatureDoesNotMatch":        {Kind: store.KindDenied, Hint: "the secret of the access key is another one"},
+	"SignatureDoesNotMatch":        {Kind: store.KindDenied, Hint: "the secret access key is wrong"},
 	"InvalidAccessKeyId":           {Kind: store.KindDenied, Hint: "there is no such access key: see --profile and AWS_ACCESS_KEY_ID"},
-	"AuthorizationHeaderMalformed": {Kind: store.KindDenied, Hint: "see the region: --region or AWS_REGION"},
+	"AuthorizationHeaderMalformed": {Kind: store.KindDenied, Hint: "check the region: --region or AWS_REGION"},
 }
 
 // statuses are those of all others. What is not here was tried again by the client, and is
@@ -74,12 +74,12 @@ func spoolFailed(err error) error {
 	if err == nil {
 		return nil
 	}
-	e := &store.Error{Op: "keep what is written", Kind: store.KindInternal, Err: err}
+	e := &store.Error{Op: "buffer writes", Kind: store.KindInternal, Err: err}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		e.Kind, e.Reason, e.Hint = store.KindNoSpace, machine.ReasonSpace, "set TMPDIR to a directory with more space before mounting"
 	}
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) {
-		e.Hint = "set TMPDIR to a directory that can be written to before mounting"
+		e.Hint = "set TMPDIR to a writable directory before mounting"
 	}
 	return e
 }

@@ -116,7 +116,7 @@ func (fs *FS) unreadable(action, key string, err error) error {
 		return nil
 	case store.ReasonOf(err) == machine.ReasonAccess:
 		if _, logged := fs.deniedReads.LoadOrStore(action, true); !logged {
-			fs.cfg.Logger.Warn("objects that this mount rewrites lose a property that it may not read; allow the action to keep it",
+			fs.cfg.Logger.Warn("objects that this mount rewrites lose a property that it is not allowed to read; allow the action to preserve it",
 				"action", action, "object", fs.where(key))
 		}
 		return nil

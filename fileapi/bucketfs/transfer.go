@@ -176,7 +176,7 @@ func (fs *FS) answered(ctx context.Context, key string, o *object, err error) (t
 	}
 	return "", &store.Error{
 		Op: "write", Kind: store.KindPrecondition, Resource: fs.where(key), Err: err,
-		Hint: "another client has changed it since it was opened here, and that stays: open it again",
+		Hint: "another client changed the object after it was opened here, and that version is kept: open it again",
 	}
 }
 

@@ -40,7 +40,7 @@ func (c *Catalog) Attend(ctx context.Context, what string, wants func(*Settings)
 			working.Go(func() error { // which waits while many are attended to: the last ones get their turn
 				defer busy.Delete(fs.NS)
 				if err := f(ctx, fs); err != nil && ctx.Err() == nil {
-					c.log.Warn(what+" goes on later", "filesystem", fs.Name, "err", err)
+					c.log.Warn(what+" failed and will be retried", "filesystem", fs.Name, "err", err)
 				}
 				return nil
 			})

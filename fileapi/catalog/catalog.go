@@ -125,7 +125,7 @@ func (c *Catalog) Create(ctx context.Context, name, owner string, s *Settings) (
 func (f *Filesystem) belongs(owner string) error {
 	switch {
 	case f.Owner != owner:
-		return taken(f.Name, "another account has it; choose another name")
+		return taken(f.Name, "another account owns this name; choose another name")
 	case f.Deleting:
 		return taken(f.Name, onItsWay)
 	}
@@ -135,7 +135,7 @@ func (f *Filesystem) belongs(owner string) error {
 const onItsWay = "it is being deleted; try again in a moment"
 
 func taken(name, hint string) error {
-	return &store.Error{Op: "make filesystem", Kind: store.KindExists, Resource: fmt.Sprintf("%q", name), Hint: hint}
+	return &store.Error{Op: "create filesystem", Kind: store.KindExists, Resource: fmt.Sprintf("%q", name), Hint: hint}
 }
 
 // format makes the root directory, if there is none.

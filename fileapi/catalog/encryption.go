@@ -55,5 +55,5 @@ func (f *Filesystem) as(want *Encryption) error {
 	if err != nil || want == nil || s.Encryption != nil && s.Encryption.KeyID == want.KeyID {
 		return err
 	}
-	return taken(f.Name, "it is there and not encrypted, or under another key, and stays so; choose another name")
+	return taken(f.Name, "it already exists unencrypted or with a different key, which cannot be changed; choose another name")
 }

@@ -37,8 +37,8 @@ func (c *Catalog) room(ctx context.Context, owner, name string, before uint64) e
 		return err
 	}
 	return &store.Error{
-		Op: "make filesystem", Kind: store.KindTooLarge, Reason: ReasonFilesystems, Resource: fmt.Sprintf("%q", name),
-		Hint: fmt.Sprintf("the account %s may have %d; delete one, or have its quota raised", s.Name, s.Quota.Filesystems),
+		Op: "create filesystem", Kind: store.KindTooLarge, Reason: ReasonFilesystems, Resource: fmt.Sprintf("%q", name),
+		Hint: fmt.Sprintf("the account %s can have at most %d filesystems; delete one, or ask for a larger quota", s.Name, s.Quota.Filesystems),
 	}
 }
 

@@ -49,7 +49,7 @@ func (c *Catalog) Replicate(ctx context.Context, keys *kms.Service, f *Filesyste
 	}
 	return to, c.Change(ctx, f, func(s *Settings) error {
 		if s.Replication != nil && s.Replication.To != to.ID() {
-			return refusal(nil, f, "it is replicated to "+s.Replication.To+"; end both replications, and begin one")
+			return refusal(nil, f, "it is replicated to "+s.Replication.To+"; end both replications, and start a new one")
 		}
 		s.Replication = &Replication{To: to.ID(), Created: store.TimeOf(c.now())}
 		return nil
@@ -133,7 +133,7 @@ func absent(err error) error {
 func (c *Catalog) EndReplication(ctx context.Context, f *Filesystem) error {
 	from, to, r, err := c.Replicated(ctx, f)
 	if err == nil && r == nil {
-		err = &store.Error{Op: "end replication", Kind: store.KindNotFound, Reason: machine.ReasonReplica, Resource: fmt.Sprintf("%q", f.Name), Hint: "it has no replica, and is none"}
+		err = &store.Error{Op: "end replication", Kind: store.KindNotFound, Reason: machine.ReasonReplica, Resource: fmt.Sprintf("%q", f.Name), Hint: "it has no replica and is not a replica"}
 	}
 	if err != nil {
 		return err

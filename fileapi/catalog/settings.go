@@ -123,7 +123,7 @@ func (f *Filesystem) Settings() (*Settings, error) {
 	d := json.NewDecoder(bytes.NewReader(b[1:]))
 	d.DisallowUnknownFields()
 	if err := d.Decode(s); err != nil || b[0] != settingsFormat {
-		return nil, &store.Error{Op: "read settings", Kind: store.KindUnknownFormat, Resource: f.ID(), Err: err, Hint: "a newer version wrote them; upgrade this node"}
+		return nil, &store.Error{Op: "read settings", Kind: store.KindUnknownFormat, Resource: f.ID(), Err: err, Hint: "they were written by a newer version; upgrade this node"}
 	}
 	s.Formerly = ""
 	return s, nil

@@ -61,11 +61,11 @@ func (t Throughput) With(mode string, rate float64) (Throughput, error) {
 	hint := ""
 	switch {
 	case t.Name() != Elastic && !t.Limited():
-		hint = "the mode is elastic, bursting or provisioned"
+		hint = "the mode must be elastic, bursting or provisioned"
 	case t.Mode == Provisioned && !(t.MiBps >= 1 && t.MiBps <= maxMiBps):
 		hint = fmt.Sprintf("provision 1 to %d MiB/s", maxMiBps)
 	case t.Mode != Provisioned && t.MiBps != 0:
-		hint = "only the mode provisioned has MiB/s"
+		hint = "a throughput in MiB/s can be set only in provisioned mode"
 	}
 	if hint != "" {
 		return t, &store.Error{Op: "set throughput", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.20q, %v MiB/s", t.Name(), t.MiBps), Hint: hint}
@@ -87,13 +87,13 @@ func (c *Catalog) SetThroughput(ctx context.Context, fs *Filesystem, mode string
 			return err
 		}
 		if s.MaxIO && !to.Limited() {
-			return &store.Error{Op: "set throughput", Kind: store.KindInvalid, Resource: fs.ID(), Hint: "its performance mode maxIO does not go with elastic; provision as much as it needs"}
+			return &store.Error{Op: "set throughput", Kind: store.KindInvalid, Resource: fs.ID(), Hint: "the performance mode maxIO cannot be combined with elastic throughput; use provisioned throughput"}
 		}
 		if to.Mode != is.Mode || to.MiBps < is.MiBps {
 			if next := is.Lowered.Std().Add(lowerEvery); owner && c.now().Before(next) {
 				return &store.Error{
 					Op: "set throughput", Kind: store.KindConflict, Reason: ReasonSoon, Resource: fs.ID(),
-					Hint: "the mode can be changed, or less provisioned, once in 24 hours: again after " + next.Format(time.RFC3339),
+					Hint: "the mode can be changed, or provisioned throughput reduced, only once in 24 hours; try again after " + next.Format(time.RFC3339),
 				}
 			}
 			to.Lowered = store.TimeOf(c.now())

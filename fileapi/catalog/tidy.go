@@ -22,7 +22,7 @@ func (c *Catalog) Run(ctx context.Context) {
 			return
 		}
 		if err := c.Tidy(ctx); err != nil && ctx.Err() == nil {
-			c.log.Warn("tidying filesystems goes on later", "err", err)
+			c.log.Warn("filesystem housekeeping failed and will be retried", "err", err)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (c *Catalog) Users(ctx context.Context, fs *Filesystem) (all []machine.User
 func (c *Catalog) Directory(ctx context.Context, f *Filesystem, path string) (*machine.Attr, error) {
 	at, err := locate(ctx, c.Rows(f), path)
 	if err == nil && at.Type != machine.TypeDir {
-		err = &store.Error{Op: "find directory", Kind: store.KindInvalid, Resource: path, Hint: "it is no directory"}
+		err = &store.Error{Op: "find directory", Kind: store.KindInvalid, Resource: path, Hint: "it is not a directory"}
 	}
 	return at, err
 }

@@ -27,7 +27,7 @@ const (
 	busyRest = 3
 )
 
-var errClaimed = errors.New("another worker compacts the filesystem")
+var errClaimed = errors.New("another worker is compacting the filesystem")
 
 // pass is one worker's run through the backlog of one filesystem.
 type pass struct {

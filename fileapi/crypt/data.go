@@ -21,7 +21,7 @@ type Data struct {
 const ReasonSealed = "sealed"
 
 func notSealed(what string) error {
-	return &store.Error{Op: "decrypt", Kind: store.KindCorrupt, Reason: ReasonSealed, Resource: what, Hint: "it was changed on its way or on the disks"}
+	return &store.Error{Op: "decrypt", Kind: store.KindCorrupt, Reason: ReasonSealed, Resource: what, Hint: "the data was modified in transit or on disk"}
 }
 
 // Len returns how many bytes of files a blob has.

@@ -51,7 +51,7 @@ func openPrivate(dir string) (*os.Root, error) {
 	}
 	info, err := root.Stat(".")
 	if err == nil && (info.Mode().Perm()&0o077 != 0 || int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid()) {
-		err = errors.New("other users could read or change what is in it")
+		err = errors.New("other users could read or change its contents")
 	}
 	if err != nil {
 		return nil, errors.Join(err, root.Close())
@@ -116,7 +116,7 @@ func (c *Cache) fetch(ctx context.Context, u unit, p []byte, off int) error {
 	copy(p, data[off:])
 	if err := errors.Join(c.makeRoom(len(data)), u.write(c.dir, data)); err != nil {
 		c.warnings.Do(func() {
-			c.log.Warn("the cache cannot keep what is read, which comes from the cluster then; look at its disk", "dir", c.dir.Name(), "err", err)
+			c.log.Warn("cannot write to the disk cache, so reads go to the cluster; check the cache's disk", "dir", c.dir.Name(), "err", err)
 		})
 	}
 	return nil

@@ -75,7 +75,7 @@ func (u *posixUser) user() (*catalog.User, error) {
 		return nil, nil
 	}
 	if u.Uid == nil || u.Gid == nil || len(u.SecondaryGids) > maxGroups {
-		return nil, bad("PosixUser has a Uid, a Gid, and up to %d SecondaryGids.", maxGroups)
+		return nil, bad("PosixUser must have a Uid, a Gid, and at most %d SecondaryGids.", maxGroups)
 	}
 	return &catalog.User{UID: *u.Uid, GID: *u.Gid, Groups: u.SecondaryGids}, nil
 }
@@ -87,14 +87,14 @@ func (d *rootDirectory) place() (path string, o *catalog.Owner, err error) {
 	}
 	parts := strings.Split(d.Path, "/")[1:]
 	if d.Path[0] != '/' || len(d.Path) > maxPath || len(parts) > maxPathParts || d.Path != "/" && slices.ContainsFunc(parts, func(p string) bool { return p == "" || p == "." || p == ".." }) {
-		return "", nil, bad("RootDirectory.Path begins with a slash, and has up to %d bytes and %d directories.", maxPath, maxPathParts)
+		return "", nil, bad("RootDirectory.Path must begin with a slash, and have at most %d bytes and %d directories.", maxPath, maxPathParts)
 	}
 	c := d.CreationInfo
 	if c == nil {
 		return d.Path, nil, nil
 	}
 	if c.OwnerUid == nil || c.OwnerGid == nil || !validMode.MatchString(c.Permissions) {
-		return "", nil, bad("RootDirectory.CreationInfo has an OwnerUid, an OwnerGid, and Permissions of 3 or 4 octal digits.")
+		return "", nil, bad("RootDirectory.CreationInfo must have an OwnerUid, an OwnerGid, and Permissions of 3 or 4 octal digits.")
 	}
 	mode, err := strconv.ParseUint(c.Permissions, 8, 16)
 	return d.Path, &catalog.Owner{UID: *c.OwnerUid, GID: *c.OwnerGid, Mode: uint16(mode)}, err
@@ -112,7 +112,7 @@ func createAccessPoint(q *request) (any, error) {
 		return nil, err
 	}
 	if in.ClientToken == "" || len(in.ClientToken) > 64 {
-		return nil, bad("ClientToken has 1 to 64 characters.")
+		return nil, bad("ClientToken must have 1 to 64 characters.")
 	}
 	p := catalog.AccessPoint{ID: newID(accessPointPrefix), Token: in.ClientToken, Tags: in.Tags}
 	err := checkTags(in.Tags)
@@ -193,7 +193,7 @@ func (q *request) accessPoints() (all []*accessPoint, err error) {
 
 func describeAccessPoints(q *request) (any, error) {
 	if q.Query.Get("AccessPointId") != "" && q.Query.Get("FileSystemId") != "" {
-		return nil, bad("Name an AccessPointId or a FileSystemId, not both.")
+		return nil, bad("Specify an AccessPointId or a FileSystemId, not both.")
 	}
 	all, err := q.accessPoints()
 	if err != nil {

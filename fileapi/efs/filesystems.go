@@ -118,13 +118,13 @@ func createFileSystem(q *request) (any, error) {
 	case !validToken.MatchString(in.CreationToken) || strings.HasPrefix(in.CreationToken, "fs-"):
 		err = bad(`CreationToken is the filesystem's name here: use 1 to 64 letters, digits and "._-", beginning with a letter or digit and not with "fs-".`)
 	case in.PerformanceMode != "" && in.PerformanceMode != generalPurpose && in.PerformanceMode != maxIO:
-		err = bad("PerformanceMode is generalPurpose or maxIO.")
+		err = bad("PerformanceMode must be generalPurpose or maxIO.")
 	case in.PerformanceMode == maxIO && !limit.Limited():
-		err = bad("PerformanceMode maxIO does not go with elastic throughput: use generalPurpose, which is as fast.")
+		err = bad("PerformanceMode maxIO cannot be combined with elastic throughput. Use generalPurpose, which is equally fast.")
 	case !in.Encrypted && in.KmsKeyId != "":
 		err = bad("Encrypted must be true if KmsKeyId is given.")
 	case in.AvailabilityZoneName != "":
-		err = &access.Error{Status: 400, Code: "UnsupportedAvailabilityZone", Message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
+		err = &access.Error{Status: 400, Code: "UnsupportedAvailabilityZone", Message: "A filesystem spans all zones. Omit AvailabilityZoneName."}
 	default:
 		err = checkTags(in.Tags)
 	}

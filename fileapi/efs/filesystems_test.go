@@ -49,7 +49,7 @@ func TestFileSystems(t *testing.T) {
 	for _, request := range []string{"GET file-systems?FileSystemId=" + id, "DELETE file-systems/" + id, "PUT file-systems/" + id, "GET resource-tags/" + id} {
 		require.Equal(t, "FileSystemNotFound", e.as("bob", 404, request, "")["ErrorCode"])
 	}
-	require.Contains(t, e.as("bob", 400, "POST file-systems", `{"CreationToken":"home"}`)["Message"], "another account has it")
+	require.Contains(t, e.as("bob", 400, "POST file-systems", `{"CreationToken":"home"}`)["Message"], "another account owns this name")
 
 	e.do(204, "DELETE file-systems/"+id, "")
 	require.NoError(t, e.files.Tidy(t.Context()))

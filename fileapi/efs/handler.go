@@ -95,7 +95,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		a.Operation = op.name
 		return a
 	}
-	return refusal("", &access.Error{Status: http.StatusNotFound, Code: "UnknownOperationException", Message: r.Method + " " + r.Path + " is no operation of EFS, or not offered by Cairn."})
+	return refusal("", &access.Error{Status: http.StatusNotFound, Code: "UnknownOperationException", Message: r.Method + " " + r.Path + " is not an operation of EFS, or Cairn does not support it."})
 }
 
 // matches reports whether a method and a path ask for the operation, and returns the id in the
@@ -129,7 +129,7 @@ func (q *request) body(v any) error {
 	d := json.NewDecoder(bytes.NewReader(q.Body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(v); err != nil && !errors.Is(err, io.EOF) {
-		return bad("The request is malformed, or asks for what Cairn does not offer: %v.", err)
+		return bad("The request is malformed, or uses a feature that Cairn does not support: %v.", err)
 	}
 	return nil
 }

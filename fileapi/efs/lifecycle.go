@@ -36,7 +36,7 @@ func daysOf(text string) (uint32, error) {
 			return days, nil
 		}
 	}
-	return 0, bad("%q is no time after which a file moves: use AFTER_1_DAY, or AFTER_n_DAYS with 7, 14, 30, 60, 90, 180, 270 or 365.", text)
+	return 0, bad("%q is not a valid transition time. Use AFTER_1_DAY, or AFTER_n_DAYS with 7, 14, 30, 60, 90, 180, 270 or 365.", text)
 }
 
 func rulesOf(all []transition) (r machine.Rules, err error) {
@@ -49,7 +49,7 @@ func rulesOf(all []transition) (r machine.Rules, err error) {
 		case t == transition{TransitionToPrimaryStorageClass: afterAccess} && !r.Back:
 			r.Back = true
 		default:
-			err = bad("Each of LifecyclePolicies has one transition, and each transition is there once.")
+			err = bad("Each entry of LifecyclePolicies must have one transition, and each transition can appear only once.")
 		}
 		if err != nil {
 			return r, err

@@ -15,7 +15,7 @@ func page[T any](q *request, most, token string, all []T, key func(T) string) (p
 	n := maxPage
 	if s := q.Query.Get(most); s != "" {
 		if n, err = strconv.Atoi(s); err != nil || n < 1 {
-			return nil, "", bad("%s must be a number from 1 on, not %.40q.", most, s)
+			return nil, "", bad("%s must be a positive number, not %.40q.", most, s)
 		}
 		n = min(n, maxPage)
 	}

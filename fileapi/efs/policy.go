@@ -33,7 +33,7 @@ func describePolicy(q *request) (any, error) {
 	case s.FormerPolicy != "":
 		return filePolicy{f.ID(), s.FormerPolicy}, nil
 	}
-	return nil, &access.Error{Status: 404, Code: "PolicyNotFound", Message: "The filesystem has no policy: those of its account's users and roles decide."}
+	return nil, &access.Error{Status: 404, Code: "PolicyNotFound", Message: "The filesystem has no policy. The policies of its account's users and roles control access."}
 }
 
 func invalidPolicy(format string, args ...any) error {
@@ -72,7 +72,7 @@ func putPolicy(q *request) (any, error) {
 		return nil, err
 	}
 	if strings.Contains(in.Policy, guard.FormerAccount) {
-		return nil, invalidPolicy("ARNs have the number of their account, as in %s.", f.ARN(q.cfg.Region))
+		return nil, invalidPolicy("An ARN must contain the account number, as in %s.", f.ARN(q.cfg.Region))
 	}
 	return filePolicy{f.ID(), in.Policy}, q.setPolicy(f, bound)
 }
@@ -97,7 +97,7 @@ func (h *Handler) checkActions(patterns []string) error {
 			ok, _ := path.Match(strings.ToLower(pattern), action) // a malformed one matches nothing
 			return ok
 		}) {
-			return invalidPolicy("%.80q is no action on a filesystem.", pattern)
+			return invalidPolicy("%.80q is not a filesystem action.", pattern)
 		}
 	}
 	return nil
@@ -131,7 +131,7 @@ func (q *request) checkLockout(f *catalog.Filesystem, p *policy.Policy) error {
 	if asked.Policy = p; err != nil || q.Who.Principal == nil || q.Who.Decide(&asked).Allowed() {
 		return err
 	}
-	return invalidPolicy("The policy would keep you from changing it. Set BypassPolicyLockoutSafetyCheck if that is meant.")
+	return invalidPolicy("The policy would prevent you from changing it. Set BypassPolicyLockoutSafetyCheck if that is intended.")
 }
 
 func (q *request) setPolicy(f *catalog.Filesystem, p *iam.ResourcePolicy) error {

@@ -119,7 +119,7 @@ func createReplication(q *request) (any, error) {
 		return nil, err
 	}
 	if len(in.Destinations) != 1 {
-		return nil, invalid("A file system has one destination.")
+		return nil, invalid("A file system can have only one destination.")
 	}
 	name, err := q.replicaFor(f, &in.Destinations[0])
 	if err != nil {
@@ -148,9 +148,9 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 	case d.Region != "" && d.Region != q.cfg.Region:
 		return "", invalid("Cairn replicates within the cluster: Region can only be " + q.cfg.Region + ".")
 	case d.AvailabilityZoneName != "":
-		return "", &access.Error{Status: http.StatusBadRequest, Code: "UnsupportedAvailabilityZone", Message: "A filesystem is in all zones: leave AvailabilityZoneName out."}
+		return "", &access.Error{Status: http.StatusBadRequest, Code: "UnsupportedAvailabilityZone", Message: "A filesystem spans all zones. Omit AvailabilityZoneName."}
 	case d.KmsKeyId != "" || d.RoleArn != "":
-		return "", invalid("Leave KmsKeyId and RoleArn out: the replica is encrypted as the original is, and no role is needed.")
+		return "", invalid("Omit KmsKeyId and RoleArn: the replica uses the encryption of its source, and no role is needed.")
 	case d.FileSystemId == "":
 		return f.Name + "-replica", q.mayMakeReplica(f, f.Name+"-replica")
 	}
@@ -239,7 +239,7 @@ func putProtection(q *request) (any, error) {
 		return nil, err
 	}
 	if want := in.ReplicationOverwriteProtection; want != enabled && want != disabled {
-		return nil, bad("ReplicationOverwriteProtection is ENABLED or DISABLED.")
+		return nil, bad("ReplicationOverwriteProtection must be ENABLED or DISABLED.")
 	}
 	r, err := q.cfg.Files.Rows(f).Replica(q.Context())
 	if err == nil && r.Of != 0 {

@@ -20,16 +20,16 @@ func checkTags(tags []catalog.Tag) error {
 	for _, t := range tags {
 		switch {
 		case t.Key == "" || utf8.RuneCountInString(t.Key) > maxTagKey || utf8.RuneCountInString(t.Value) > maxTagValue:
-			return bad("A tag's key has 1 to %d characters, and its value up to %d.", maxTagKey, maxTagValue)
+			return bad("A tag key must have 1 to %d characters, and its value at most %d.", maxTagKey, maxTagValue)
 		case strings.HasPrefix(strings.ToLower(t.Key), "aws:"):
-			return bad("Keys of tags do not begin with aws:.")
+			return bad("Tag keys must not begin with aws:.")
 		case seen[t.Key]:
-			return bad("The tag %q is there twice.", t.Key)
+			return bad("The tag %q is specified more than once.", t.Key)
 		}
 		seen[t.Key] = true
 	}
 	if len(tags) > maxTags {
-		return bad("A resource has at most %d tags.", maxTags)
+		return bad("A resource can have at most %d tags.", maxTags)
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func noSecurityGroups(groups []string) error {
 	if len(groups) == 0 {
 		return nil
 	}
-	return &access.Error{Status: 400, Code: "SecurityGroupNotFound", Message: "There are no security groups: who may mount is up to policies."}
+	return &access.Error{Status: 400, Code: "SecurityGroupNotFound", Message: "Cairn does not support security groups. Use policies to control who may mount."}
 }
 
 func describeMountTargets(q *request) (any, error) {
@@ -131,7 +131,7 @@ func describeMountTargets(q *request) (any, error) {
 	case filesystem != "":
 		f, err = q.find(filesystem)
 	default:
-		err = bad("Name a FileSystemId, a MountTargetId or an AccessPointId.")
+		err = bad("Specify a FileSystemId, a MountTargetId or an AccessPointId.")
 	}
 	if err == nil && zones == nil {
 		var s *catalog.Settings

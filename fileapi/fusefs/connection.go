@@ -85,7 +85,7 @@ func (c *connection) agree(m *message) error {
 		return fmt.Errorf("the kernel begins with request %d", op)
 	}
 	if _, status := c.protocol.HandleRequest([][]byte{m.in}, [][]byte{m.out}); !status.Ok() || m.answer().Status != 0 {
-		return errors.New("the kernel speaks another version of FUSE")
+		return errors.New("the kernel uses an unsupported version of FUSE")
 	}
 	in, out := (*fuse.InitIn)(unsafe.Pointer(&m.in[0])), (*fuse.InitOut)(unsafe.Pointer(&m.out[answerSize]))
 	in.Flags, in.Flags2 = in.Flags&out.Flags, in.Flags2&out.Flags2
@@ -103,7 +103,7 @@ func (c *connection) inherit(st *State) error {
 		return err
 	}
 	if !bytes.Equal(c.init, st.Init) {
-		return errors.New("the kernel was promised what this release does not do")
+		return errors.New("the mount negotiated FUSE features that this release does not support")
 	}
 	c.back = st.Waiting
 	return nil
@@ -197,7 +197,7 @@ func (c *connection) serve(m *message) {
 	}
 	// The kernel knows nothing any more of a request whose caller was killed.
 	if err := c.write(m.out[:n]); err != nil && !errors.Is(err, unix.ENOENT) {
-		c.log.Error("the kernel does not take an answer", "request", m.header().Opcode, "err", err)
+		c.log.Error("the kernel rejected a reply", "request", m.header().Opcode, "err", err)
 	}
 }
 

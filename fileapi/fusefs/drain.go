@@ -67,7 +67,7 @@ func (b *bridge) drain(cancel <-chan struct{}, in *fuse.InHeader, name string, p
 func notDrained(dir string) error {
 	return &store.Error{
 		Op: "unmount", Kind: store.KindUnavailable, Resource: dir, Err: errors.New("buffered changes could not be committed in time"),
-		Hint: "it stays mounted; check the network and `cairn status` and try again, or give the changes up with --force",
+		Hint: "the filesystem is still mounted; check the network and `cairn status` and try again, or discard the changes with --force",
 	}
 }
 

@@ -46,7 +46,7 @@ func Find(dir string) (*Mounted, error) {
 	}
 	source, ok := sourceOf(string(table), dir)
 	if !ok {
-		return nil, &store.Error{Op: "find mount", Kind: store.KindNotFound, Resource: dir, Hint: "no filesystem of cairn is mounted there; `findmnt -t " + filesystemType + "` lists them"}
+		return nil, &store.Error{Op: "find mount", Kind: store.KindNotFound, Resource: dir, Hint: "no Cairn filesystem is mounted there; `findmnt -t " + filesystemType + "` lists them"}
 	}
 	m := &Mounted{Dir: dir, Source: source}
 	m.PID, m.process, err = processOf(dir)

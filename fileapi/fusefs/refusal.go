@@ -50,14 +50,14 @@ func mountable(dir, device string, super bool) error {
 	i, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, syscall.ENOTCONN):
-		return cannot(dir, err, "the process of another filesystem there has died: run `umount "+dir+"` first")
+		return cannot(dir, err, "the process of the filesystem mounted there has died: run `umount "+dir+"` first")
 	case err != nil:
-		return cannot(dir, err, "make the directory: `mkdir -p "+dir+"`")
+		return cannot(dir, err, "create the directory: `mkdir -p "+dir+"`")
 	case !i.IsDir():
 		return cannot(dir, syscall.ENOTDIR, "name a directory")
 	}
 	if _, err := os.Stat(device); err != nil {
-		return cannot(dir, err, "load the kernel's module: `modprobe fuse`; a container needs `--device /dev/fuse --cap-add SYS_ADMIN`")
+		return cannot(dir, err, "load the kernel module: `modprobe fuse`; a container needs `--device /dev/fuse --cap-add SYS_ADMIN`")
 	}
 	if _, err := exec.LookPath("fusermount3"); err != nil && !super {
 		return cannot(dir, err, "install the package fuse3, or mount as root")
@@ -72,7 +72,7 @@ func empty(dir string) error {
 		return cannot(dir, err, "")
 	}
 	if len(names) > 0 {
-		return &store.Error{Op: "mount", Kind: store.KindNotEmpty, Resource: dir, Hint: "the mount would hide what is in it: name an empty directory, or allow that with --nonempty"}
+		return &store.Error{Op: "mount", Kind: store.KindNotEmpty, Resource: dir, Hint: "the mount would hide the directory's contents: use an empty directory, or pass --nonempty"}
 	}
 	return nil
 }

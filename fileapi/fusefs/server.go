@@ -63,7 +63,7 @@ const capabilities = fuse.CAP_ATOMIC_O_TRUNC | fuse.CAP_HANDLE_KILLPRIV_V2 | fus
 func Mount(dir string, fs Filesystem, o Options) (*Server, error) {
 	dir, err := resolve(dir)
 	if err != nil {
-		return nil, cannot(dir, err, "make the directory: `mkdir -p "+dir+"`")
+		return nil, cannot(dir, err, "create the directory: `mkdir -p "+dir+"`")
 	}
 	super := os.Geteuid() == 0
 	err = Vacate(dir)

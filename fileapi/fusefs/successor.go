@@ -32,7 +32,7 @@ type OpenFile struct {
 // or it fails, the server goes on.
 func (s *Server) Pause(ctx context.Context) (*State, []mount.File, error) {
 	if err := s.kernel.pause(ctx); err != nil {
-		return nil, nil, &store.Error{Op: "pause mount", Kind: store.KindTimeout, Resource: s.dir, Err: err, Hint: "a request takes long; see `cairn status`"}
+		return nil, nil, &store.Error{Op: "pause mount", Kind: store.KindTimeout, Resource: s.dir, Err: err, Hint: "a request is taking too long; see `cairn status`"}
 	}
 	st, files := &State{Init: s.kernel.init, Waiting: s.kernel.back}, []mount.File(nil)
 	for at, h := range s.bridge.open.list {
@@ -66,7 +66,7 @@ func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, 
 	}
 	if err := s.kernel.inherit(st); err != nil {
 		s.Leave()
-		return nil, cannot(dir, err, "this release cannot go on with it: unmount it, and mount it again")
+		return nil, cannot(dir, err, "this release cannot take over the mount: unmount it, and mount it again")
 	}
 	for i, f := range st.Files {
 		s.bridge.open.place(f.Place, &handle{File: files[i], ino: f.Ino, owners: f.Owners})

@@ -29,7 +29,7 @@ func unmount(dir string, lazily bool) error {
 	}
 	e := &store.Error{Op: "unmount", Kind: store.KindInternal, Resource: dir, Err: err}
 	if by := users(dir); len(by) > 0 || errors.Is(err, unix.EBUSY) {
-		e.Kind, e.Hint = store.KindConflict, "`fuser -vm "+dir+"` names who uses it; `cairn umount --force` lets them go on"
+		e.Kind, e.Hint = store.KindConflict, "`fuser -vm "+dir+"` lists the processes that use it; `cairn umount --force` detaches it while they keep running"
 		if len(by) > 0 {
 			e.Err = fmt.Errorf("in use by %s", strings.Join(by, ", "))
 		}

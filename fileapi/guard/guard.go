@@ -79,7 +79,7 @@ func denied(op, hint string) error { return &store.Error{Op: op, Kind: store.Kin
 // Command returns a command of a mount as it is to be done, or refuses it.
 func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, error) {
 	if machine.Administrative(cmd) {
-		return nil, denied("run command", "mounts do not make, limit or delete filesystems; use `cairn fs`")
+		return nil, denied("run command", "a mount cannot create, limit or delete filesystems; use `cairn fs`")
 	}
 	if m.Free() && m.Limit == 0 && !machine.OpensSession(cmd) {
 		return cmd, nil
@@ -110,7 +110,7 @@ func (g *Guard) room(ctx context.Context, m *Mount, s *machine.Sent) error {
 	}
 	switch {
 	case s.Borrows(): // programs would be told that something is written which is then refused
-		return denied("borrow directory", "the account has a quota")
+		return denied("delegate directory", "the account has a quota")
 	case s.Grows():
 		return g.quota.Check(ctx, m.Owner, m.Limit)
 	}
@@ -160,7 +160,7 @@ func (g *Guard) Read(m *Mount, b store.BlobID) error {
 	if m.Free() || g.blobs.has(blob{m.holder(), b}) {
 		return nil
 	}
-	return &store.Error{Op: "get blob", Kind: store.KindNotFound, Resource: b.String(), Hint: "ask where the file's bytes are"}
+	return &store.Error{Op: "get blob", Kind: store.KindNotFound, Resource: b.String(), Hint: "look up the file's current blobs"}
 }
 
 // allow puts the mount's user into what it sent, and checks all that this is about.
@@ -198,7 +198,7 @@ func (g *Guard) session(ctx context.Context, m *Mount, id machine.SessionID) err
 		return err
 	}
 	if len(l.List) == 1 && l.List[0].ID == id && l.List[0].Peer != m.peer() {
-		return denied("use session", "it is another mount's")
+		return denied("use session", "the session belongs to another mount")
 	}
 	g.used.put(key, memory)
 	return nil

@@ -22,7 +22,7 @@ type mover struct {
 // keepTurn is how often a worker says so in a large file.
 const keepTurn = 20 * time.Second
 
-var errTurn = errors.New("another worker has the turn")
+var errTurn = errors.New("another worker holds the lease for this job")
 
 // pass says how far the pass is, and keeps the turn.
 func (m *mover) pass(ctx context.Context, x *machine.Pass) (*machine.Lifecycle, error) {

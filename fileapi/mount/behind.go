@@ -284,7 +284,7 @@ func (b *behind) next(s machine.SessionID) ([]*promise, *machine.Commit, error) 
 	if len(x.Parts) == 0 {
 		return b.queue[:1], nil, &store.Error{
 			Op: b.queue[0].String(), Kind: store.KindPrecondition, Reason: machine.ReasonSession,
-			Hint: "the mount was cut off for longer than its lease, and others may have used the directory",
+			Hint: "the mount was disconnected for longer than its lease, and other mounts may have used the directory",
 		}
 	}
 	return b.queue[:len(x.Parts)], x, nil

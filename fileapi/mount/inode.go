@@ -230,6 +230,6 @@ func (n *inode) report(errs int) {
 func lostLocks(n machine.Ino) error {
 	return &store.Error{
 		Op: "use file", Kind: store.KindPrecondition, Reason: ReasonLost, Resource: n.String(),
-		Hint: "its locks were lost with the session of the mount; open it again",
+		Hint: "the file's locks were lost when the mount's session expired; open it again",
 	}
 }

@@ -101,7 +101,7 @@ func (fs *FS) Close(ctx context.Context) error {
 		err = fs.behind.settle(ctx)
 	}
 	if err != nil {
-		err = &store.Error{Op: "close mount", Kind: store.KindTimeout, Err: err, Hint: "what was written last is lost"}
+		err = &store.Error{Op: "close mount", Kind: store.KindTimeout, Err: err, Hint: "the most recent writes are lost"}
 	}
 	err = errors.Join(err, fs.behind.lost())
 	fs.uses.tell(ctx)

@@ -91,7 +91,7 @@ func (s *session) replace(ctx context.Context, old machine.SessionID) error {
 	if s.id() != old {
 		return nil
 	}
-	s.fs.log.Warn("the session of a mount was over: it had been silent, and others wanted what it held. Files on which it had locks must be opened again", "session", old)
+	s.fs.log.Warn("the mount's session expired and other mounts claimed its leases or locks; files on which it held locks must be opened again", "session", old)
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (s *session) run(life context.Context) {
 		}
 		if denied := store.Is(err, store.KindDenied); denied != refused {
 			if refused = denied; denied {
-				s.fs.log.Error("the cluster refuses this mount; programs are refused, too, until that has been put right", "err", err)
+				s.fs.log.Error("the cluster denies this mount access; file operations fail until its credentials or permissions are fixed", "err", err)
 			}
 		}
 		if wait = s.fs.cfg.Lease / 3; err != nil {

@@ -115,7 +115,7 @@ func (h *handle) Copy(ctx context.Context, to File, from, at, n int64) (int64, e
 			return done, nil
 		}
 		if store.ReasonOf(err) == machine.ReasonExtents {
-			return 0, refuse(store.KindInvalid, machine.ReasonSupport, "%v is too scattered to be copied by reference", h.n.no)
+			return 0, refuse(store.KindInvalid, machine.ReasonSupport, "%v is too fragmented to be copied by reference", h.n.no)
 		}
 		if err != nil || r.Len == 0 {
 			return done, err

@@ -72,7 +72,7 @@ func (fs *FS) Pause(ctx context.Context, files []File) (*State, error) {
 	}
 	number, until := fs.session.lease()
 	if until.Before(began.Add(fs.cfg.Lease)) {
-		return nil, &store.Error{Op: "pause mount", Kind: store.KindUnavailable, Hint: "the cluster does not answer; see `cairn status`"}
+		return nil, &store.Error{Op: "pause mount", Kind: store.KindUnavailable, Hint: "the cluster does not respond; see `cairn status`"}
 	}
 	st := &State{Session: number, Lease: fs.cfg.Lease, Said: fs.session.said, Skew: fs.session.skew}
 	for _, f := range files {

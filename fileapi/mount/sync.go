@@ -87,5 +87,5 @@ func (n *inode) unreported() error {
 	if n.mu.errs <= n.mu.reported {
 		return nil
 	}
-	return notKept("bytes written to "+n.no.String()+" are lost", n.mu.err, "no program was told; write the file again")
+	return notKept("bytes written to "+n.no.String()+" are lost", n.mu.err, "no application received this error; write the file again")
 }

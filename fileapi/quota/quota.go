@@ -108,7 +108,7 @@ func (m *Meter) Check(ctx context.Context, owner string, limit int64) error {
 	if used := s.bytes.Load(); used >= limit {
 		return &store.Error{
 			Op: "write", Kind: store.KindNoSpace, Reason: machine.ReasonQuota, Resource: fmt.Sprintf("account %s with %d of %d bytes in files", iam.AccountID(owner), used, limit),
-			Hint: "remove files, or have the account's quota raised",
+			Hint: "remove files, or ask for a larger account quota",
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func CheckLeaks(t TB) {
 	before := ReadStats().InUse
 	t.Cleanup(func() {
 		if leaked := ReadStats().InUse - before; leaked > 0 {
-			t.Errorf("arena: %d buffers were not given back", leaked)
+			t.Errorf("arena: %d buffers were not released", leaked)
 		}
 	})
 }

@@ -66,7 +66,7 @@ func Dial(name string, pid int) (*Conn, error) {
 	}
 	peer, err := credentials(c)
 	if err == nil && (int(peer.Uid) != os.Geteuid() || int(peer.Pid) != pid) {
-		err = fmt.Errorf("it is process %d of user %d who listens, not %d of %d: %w", peer.Pid, peer.Uid, pid, os.Geteuid(), os.ErrPermission)
+		err = fmt.Errorf("the listener is process %d of user %d, not %d of %d: %w", peer.Pid, peer.Uid, pid, os.Geteuid(), os.ErrPermission)
 	}
 	if err != nil {
 		c.Close()
@@ -200,7 +200,7 @@ func (c *Conn) Give(v any, file *os.File) (given bool) {
 func (c *Conn) Take(v any) (*os.File, error) {
 	file, err := c.receive(v)
 	if err == nil && file == nil {
-		err = errors.New("no file came with it")
+		err = errors.New("the message carried no file descriptor")
 	}
 	if err != nil && file != nil {
 		file.Close()
@@ -219,7 +219,7 @@ func (c *Conn) Confirm() error {
 		err = c.Receive(&decided)
 	}
 	if err == nil && !decided {
-		err = errors.New("the other process goes on")
+		err = errors.New("the other process continues to serve")
 	}
 	return err
 }

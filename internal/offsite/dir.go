@@ -19,7 +19,7 @@ type Dir string
 func (d Dir) Put(_ context.Context, key string, body []byte) error {
 	top, err := os.Open(string(d))
 	if err != nil {
-		return &store.Error{Op: "write", Kind: store.KindNotFound, Err: err, Hint: "make or mount the directory first"}
+		return &store.Error{Op: "write", Kind: store.KindNotFound, Err: err, Hint: "create or mount the directory first"}
 	}
 	defer top.Close()
 	if err := os.MkdirAll(filepath.Dir(d.Where(key)), 0o700); err != nil {

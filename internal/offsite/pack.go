@@ -25,7 +25,7 @@ type Key struct {
 	nonces []byte
 }
 
-const keyHint = "make one with `openssl rand -hex 32 > FILE`, and keep a copy where the cluster is not"
+const keyHint = "generate one with `openssl rand -hex 32 > FILE`, and keep a copy outside the cluster"
 
 // ReadKey reads a file with a key: 64 hex digits.
 func ReadKey(file string) (*Key, error) {
@@ -35,7 +35,7 @@ func ReadKey(file string) (*Key, error) {
 	}
 	secret, err := hex.DecodeString(strings.TrimSpace(string(b)))
 	if err != nil || len(secret) != xgcm.KeySize {
-		return nil, &store.Error{Op: "read key", Kind: store.KindInvalid, Resource: file, Err: errors.New("it has not 64 hex digits"), Hint: keyHint}
+		return nil, &store.Error{Op: "read key", Kind: store.KindInvalid, Resource: file, Err: errors.New("it is not 64 hex digits"), Hint: keyHint}
 	}
 	return NewKey(secret), nil
 }
@@ -105,7 +105,7 @@ func (k *Key) Unpack(buf, packed []byte, as string) ([]byte, error) {
 		nonce, sealed := packed[:xgcm.NonceSize], packed[xgcm.NonceSize:]
 		var err error
 		if packed, err = k.seal.Derive(nonce).Open(sealed[:0], nonce[len(nonce)/2:], sealed, []byte(as)); err != nil {
-			return nil, errors.New("it was not sealed for this")
+			return nil, errors.New("it was modified, or encrypted with a different key or name")
 		}
 	}
 	return decoder().DecodeAll(packed, buf[:0])

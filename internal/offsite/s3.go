@@ -28,10 +28,10 @@ import (
 func NewClient(ctx context.Context, endpoint string) (*s3.Client, error) {
 	cfg, err := awsconfig.Load(ctx)
 	if err != nil {
-		return nil, &store.Error{Op: "read the configuration of S3", Kind: store.KindInvalid, Err: err, Hint: "see AWS_PROFILE, AWS_CONFIG_FILE and ~/.aws"}
+		return nil, &store.Error{Op: "read the S3 configuration", Kind: store.KindInvalid, Err: err, Hint: "see AWS_PROFILE, AWS_CONFIG_FILE and ~/.aws"}
 	}
 	if _, err := cfg.Credentials.Retrieve(ctx); err != nil {
-		return nil, &store.Error{Op: "find credentials of S3", Kind: store.KindDenied, Err: err, Hint: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"}
+		return nil, &store.Error{Op: "find S3 credentials", Kind: store.KindDenied, Err: err, Hint: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"}
 	}
 	return s3.NewFromConfig(cfg, func(o *s3.Options) {
 		if endpoint != "" {
@@ -157,20 +157,20 @@ func (b *Bucket) failed(what, key string, err error) error {
 	}
 	e := &store.Error{
 		Op: what, Kind: store.KindUnavailable, Resource: b.Where(key), Err: err,
-		Hint: "run the command again when the store answers",
+		Hint: "run the command again when the store is reachable",
 	}
 	var api smithy.APIError
 	var answer interface{ HTTPStatusCode() int }
 	switch {
 	case errors.As(err, &api) && api.ErrorCode() == "NoSuchBucket":
-		e.Kind, e.Hint = store.KindInvalid, "make the bucket first, or look at the endpoint"
+		e.Kind, e.Hint = store.KindInvalid, "create the bucket first, or check the endpoint"
 	case !errors.As(err, &answer):
 	case answer.HTTPStatusCode() == http.StatusNotFound:
 		e.Kind, e.Hint = store.KindNotFound, ""
 	case answer.HTTPStatusCode() == http.StatusForbidden:
-		e.Kind, e.Hint = store.KindDenied, "see AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY or AWS_PROFILE, and what the key may do"
+		e.Kind, e.Hint = store.KindDenied, "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY or AWS_PROFILE, and the key's permissions"
 	case answer.HTTPStatusCode() < http.StatusInternalServerError && answer.HTTPStatusCode() >= http.StatusMultipleChoices:
-		e.Kind, e.Hint = store.KindInvalid, "look at the endpoint and at the region"
+		e.Kind, e.Hint = store.KindInvalid, "check the endpoint and the region"
 	}
 	return e
 }

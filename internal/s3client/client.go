@@ -108,7 +108,7 @@ func (c Client) Do(ctx context.Context, r Request, result any) (http.Header, err
 	}
 	if result != nil {
 		if err := xml.Unmarshal(doc, result); err != nil {
-			return nil, fmt.Errorf("read the answer to %s: %w", r.Method, err)
+			return nil, fmt.Errorf("read the response to %s: %w", r.Method, err)
 		}
 	}
 	return resp.Header, nil

@@ -88,7 +88,7 @@ func (r *Reader) fetch() error {
 	defer resp.Body.Close()
 	got := resp.ContentLength
 	if got <= 0 || got > n || got < n && r.Len > 0 {
-		return fmt.Errorf("%d bytes were answered for %d", got, n)
+		return fmt.Errorf("received %d bytes instead of %d", got, n)
 	}
 	r.buffer = slices.Grow(r.buffer[:0], int(got))[:got]
 	if _, err := io.ReadFull(resp.Body, r.buffer); err != nil {

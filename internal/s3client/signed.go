@@ -12,7 +12,7 @@ import (
 )
 
 // ErrStalled says that a store has neither taken nor sent a byte for too long.
-var ErrStalled = errors.New("the store has stopped answering")
+var ErrStalled = errors.New("the store has stopped responding")
 
 // Signed is a transport to another store. It signs with Signature Version 4, leaving the body to
 // its checksum and to TLS, and gives up a request that makes no progress, however long it is.

@@ -81,9 +81,9 @@ func parse(doc []byte) (*Config, error) {
 	case t.Bucket == "", f != nil && f.Simple != nil && f.Partitioned != nil:
 		return nil, s3err.New(s3err.MalformedXML)
 	case t.partitioned() && f.Partitioned.Date != "" && f.Partitioned.Date != "DeliveryTime" && !t.byEvent():
-		return nil, s3err.Msg(s3err.MalformedXML, "The PartitionDateSource is EventTime or DeliveryTime.")
+		return nil, s3err.Msg(s3err.MalformedXML, "PartitionDateSource must be EventTime or DeliveryTime.")
 	case len(t.Prefix) > maxPrefix:
-		return nil, s3err.Msg(s3err.InvalidArgument, fmt.Sprintf("The TargetPrefix has at most %d bytes.", maxPrefix))
+		return nil, s3err.Msg(s3err.InvalidArgument, fmt.Sprintf("TargetPrefix can have at most %d bytes.", maxPrefix))
 	}
 	_, err := t.ACL()
 	return c, err
@@ -113,7 +113,7 @@ func (t *Target) headers() http.Header {
 func (t *Target) ACL() (acl.List, error) {
 	h := t.headers()
 	if h[""] != nil {
-		return nil, s3err.Msg(s3err.MalformedXML, "The Permission of a grant is READ, WRITE or FULL_CONTROL.")
+		return nil, s3err.Msg(s3err.MalformedXML, "The Permission of a grant must be READ, WRITE or FULL_CONTROL.")
 	}
 	return acl.FromHeaders(h, "", "")
 }

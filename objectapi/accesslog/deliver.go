@@ -30,7 +30,7 @@ const (
 // NewLineCounter returns the metric of a log, for the caller to register.
 func NewLineCounter() *prometheus.CounterVec {
 	lines := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_s3_access_log_lines_total", Help: "Lines of server access logs, by what became of them.",
+		Name: "cairn_s3_access_log_lines_total", Help: "Server access log lines, by outcome.",
 	}, []string{"outcome"})
 	for _, outcome := range []string{delivered, refused, dropped} {
 		lines.WithLabelValues(outcome)
@@ -73,7 +73,7 @@ func (l *Log) deliver(ctx context.Context, b *batch) {
 		l.opts.Logger.Warn("an access log was not written", "bucket", b.source.Name, "target", b.target.Bucket, "cause", err)
 	default:
 		l.opts.Lines.WithLabelValues(refused).Add(float64(b.lines))
-		l.opts.Logger.Warn("an access log was refused; the policy of its target must allow s3:PutObject to "+iam.LoggingService,
+		l.opts.Logger.Warn("the target bucket rejected an access log; its policy must allow s3:PutObject to "+iam.LoggingService,
 			"bucket", b.source.Name, "target", b.target.Bucket, "lost_lines", b.lines, "cause", err)
 	}
 	l.mu.Lock()

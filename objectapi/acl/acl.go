@@ -107,7 +107,7 @@ func Decode(b []byte, owner string) (l List, err error) {
 		return Private(owner), nil
 	}
 	if b[0] != format {
-		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "a newer version wrote it; upgrade this node"}
+		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "it was written by a newer version; upgrade this node"}
 	}
 	for b = b[1:]; len(b) > 0; {
 		if len(b) < 2 || Group(b[1]) > LogDelivery || b[1] == 0 && len(b) < 2+idSize {

@@ -127,11 +127,11 @@ func grantee(kind, value string) (Grantee, error) {
 	case kind == "emailaddress":
 		return Grantee{}, s3err.New(s3err.UnresolvableGrantByEmailAddress)
 	}
-	return Grantee{}, invalid("Grantee", value, "A grantee is the canonical id of a user or the URI of a group.")
+	return Grantee{}, invalid("Grantee", value, "A grantee must be the canonical ID of a user or the URI of a group.")
 }
 
 func invalid(name, value, message string) error {
 	return s3err.Msg(s3err.InvalidArgument, message).With("ArgumentName", name).With("ArgumentValue", value)
 }
 
-func tooMany() error { return s3err.Msg(s3err.MalformedACL, "An ACL may have 100 grants.") }
+func tooMany() error { return s3err.Msg(s3err.MalformedACL, "An ACL can have at most 100 grants.") }

@@ -88,7 +88,7 @@ func NewPolicy(ctx context.Context, principals *iam.Service, text []byte, bucket
 func checkNames(o policy.Outline, bucketName string) error {
 	for _, name := range o.Principals {
 		if name.Type == policy.Federated {
-			return malformed("Invalid principal in policy: name the role that %.100q leads to.", name.Name)
+			return malformed("Invalid principal in policy: instead of %.100q, name the role that its users assume.", name.Name)
 		}
 	}
 	for _, action := range o.Actions {

@@ -100,7 +100,7 @@ func decode(n store.Name) (*Job, error) {
 	j := &Job{}
 	switch err := json.Unmarshal(n.Attrs, j); {
 	case j.Format > roleFormat:
-		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "a newer version wrote it; upgrade this node"}
+		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "it was written by a newer version; upgrade this node"}
 	case err != nil || j.Format < rootFormat:
 		return nil, &store.Error{Op: op, Kind: store.KindCorrupt, Resource: n.Name, Err: err}
 	}

@@ -75,7 +75,7 @@ func (s Jobs) makeRoom(ctx context.Context, j *Job) error {
 	}
 	all = slices.DeleteFunc(all, func(o *Job) bool { return !o.Status.ended() })
 	if len(all) == 0 {
-		return s3err.Msg(s3err.TooManyRequestsException, fmt.Sprintf("An account may have %d jobs that have not ended. Cancel some, or wait.", maxJobs))
+		return s3err.Msg(s3err.TooManyRequestsException, fmt.Sprintf("An account can have at most %d unfinished jobs. Cancel some, or wait.", maxJobs))
 	}
 	return s.drop(ctx, slices.MinFunc(all, func(a, b *Job) int { return a.Ended.Compare(b.Ended) }))
 }
@@ -172,7 +172,7 @@ func (s Jobs) update(ctx context.Context, creator, id string, change func(*Job) 
 // until its running tasks have ended and its report is written.
 func (s Jobs) SetStatus(ctx context.Context, creator, id string, to Status, reason string) (*Job, error) {
 	if !to.in(Ready, Cancelled) || len(reason) > 256 {
-		return nil, badRequest("requestedJobStatus must be Ready or Cancelled, and the reason may have 256 characters.")
+		return nil, badRequest("requestedJobStatus must be Ready or Cancelled, and the reason can have at most 256 characters.")
 	}
 	return s.update(ctx, creator, id, func(j *Job) error {
 		switch j.Reason = reason; {

@@ -112,7 +112,7 @@ func (g *tagging) check() error { return checkTags(g.Tags) }
 
 func checkTags(tags []tag) error {
 	if len(tags) > 10 {
-		return badRequest("An object may have 10 tags.")
+		return badRequest("An object can have at most 10 tags.")
 	}
 	return nil
 }

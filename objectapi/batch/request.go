@@ -63,12 +63,12 @@ var unoffered = []string{"ManifestGenerator", "Tags", "S3PutObjectAcl", "S3Compu
 // ParseRequest reads and checks a CreateJobRequest. Errors are [s3err.Error]s.
 func ParseRequest(doc []byte) (*Request, error) {
 	if len(doc) > maxRequest {
-		return nil, badRequest("The request may have %d bytes.", maxRequest)
+		return nil, badRequest("The request can have at most %d bytes.", maxRequest)
 	}
 	if root, err := s3xml.Parse(doc); err == nil {
 		for _, name := range unoffered {
 			if op := root.Child("Operation"); root.Child(name) != nil || op != nil && op.Child(name) != nil {
-				return nil, s3err.Msg(s3err.NotImplemented, name+" of a job is not offered by this version of Cairn.")
+				return nil, s3err.Msg(s3err.NotImplemented, name+" of a job is not supported by this version of Cairn.")
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func ParseRequest(doc []byte) (*Request, error) {
 	case !strings.HasPrefix(r.RoleArn, "arn:"):
 		return nil, badRequest("RoleArn must be an ARN.")
 	case len(r.Description) > 256:
-		return nil, badRequest("Description may have 256 characters.")
+		return nil, badRequest("Description can have at most 256 characters.")
 	}
 	return r, cmp.Or(checkPriority(r.Priority), r.Operation.check(), r.Manifest.check(), r.Report.check())
 }
@@ -140,7 +140,7 @@ func (r *Report) check() error {
 	case r.Scope != "" && r.Scope != allTasks && r.Scope != failedTasksOnly:
 		return badRequest("The ReportScope must be %s or %s.", allTasks, failedTasksOnly)
 	case len(r.Prefix) > 512:
-		return badRequest("The report's Prefix may have 512 characters.")
+		return badRequest("The report's Prefix can have at most 512 characters.")
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func (w *Worker) Run(ctx context.Context) {
 			err = w.Jobs.Expire(ctx)
 		}
 		if err != nil && ctx.Err() == nil {
-			w.log.Warn("batch jobs are held up and will be tried again", "err", err)
+			w.log.Warn("batch jobs are delayed by an error and will be retried", "err", err)
 		}
 	}
 }

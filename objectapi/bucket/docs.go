@@ -98,7 +98,7 @@ func cutBytes(b []byte) (s, rest []byte, ok bool) {
 const reading = "read bucket settings"
 
 func unknown() error {
-	return &store.Error{Op: reading, Kind: store.KindUnknownFormat, Hint: "a newer version wrote them; upgrade this node"}
+	return &store.Error{Op: reading, Kind: store.KindUnknownFormat, Hint: "they were written by a newer version; upgrade this node"}
 }
 
 // corrupt keeps only the text of the cause, which would else be taken for a client's mistake.

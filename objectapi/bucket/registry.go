@@ -109,7 +109,7 @@ func (r *Registry) changed(ctx context.Context, b *Bucket, change func(*Bucket, 
 	case len(attrs) > maxAttrs:
 		return n, &store.Error{
 			Op: op, Kind: store.KindTooLarge, Reason: ReasonSettings, Resource: b.Name,
-			Hint: "All settings of a bucket together may have 256 KiB. Use fewer or shorter rules.",
+			Hint: "The settings of a bucket can have at most 256 KiB in total. Use fewer or shorter rules.",
 		}
 	case bytes.Equal(attrs, n.Attrs):
 		n.Attrs = nil

@@ -55,7 +55,7 @@ func parse(doc []byte) (*Config, error) {
 		return nil, err
 	}
 	if len(c.Rules) == 0 || len(c.Rules) > maxRules {
-		return nil, s3err.Msg(s3err.MalformedXML, fmt.Sprintf("A CORS configuration has 1 to %d rules.", maxRules))
+		return nil, s3err.Msg(s3err.MalformedXML, fmt.Sprintf("A CORS configuration must have 1 to %d rules.", maxRules))
 	}
 	size := 0
 	for i := range c.Rules {
@@ -67,14 +67,14 @@ func parse(doc []byte) (*Config, error) {
 	}
 	// Of the text and not of doc, which is longer once it is stored with its namespace.
 	if size > maxDocument {
-		return nil, s3err.Msg(s3err.MalformedXML, "A CORS configuration has at most 64 KiB.")
+		return nil, s3err.Msg(s3err.MalformedXML, "A CORS configuration can have at most 64 KiB.")
 	}
 	return c, nil
 }
 
 func (r *Rule) check() error {
 	if len(r.Origins) == 0 || len(r.Methods) == 0 || len(r.ID) > maxID || r.MaxAge != nil && *r.MaxAge < 0 {
-		return s3err.Msg(s3err.MalformedXML, "A CORS rule needs an AllowedOrigin and an AllowedMethod; its ID has at most 255 characters, and MaxAgeSeconds is not negative.")
+		return s3err.Msg(s3err.MalformedXML, "A CORS rule needs an AllowedOrigin and an AllowedMethod. Its ID can have at most 255 characters, and MaxAgeSeconds must not be negative.")
 	}
 	for _, m := range r.Methods {
 		if !IsMethod(m) {

@@ -90,17 +90,17 @@ func (o *Opener) Next(buf []byte) ([]byte, error) {
 		rest := o.stored - chunk*sealedChunk
 		n := min(rest, sealedChunk)
 		if n <= Overhead {
-			return nil, damaged("it is shorter than its row says")
+			return nil, damaged("it is shorter than its metadata says")
 		}
 		if filled+n > len(buf) {
 			if filled == 0 {
-				return nil, damaged("it is longer than its row says")
+				return nil, damaged("it is longer than its metadata says")
 			}
 			break
 		}
 		room := buf[filled : filled+n]
 		if _, err := o.aead.Open(room[:0], o.nonceOf(chunk, n == rest), o.take(room), o.bound[:]); err != nil {
-			return nil, damaged("it was changed, or sealed for another place")
+			return nil, damaged("it was modified, or belongs to a different object or offset")
 		}
 		filled += n - Overhead
 	}

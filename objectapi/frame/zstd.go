@@ -39,7 +39,7 @@ func Compress(buf, run []byte) ([]byte, Codec) {
 func Expand(buf, payload []byte) error {
 	run, err := decoder().DecodeAll(payload, buf[:0])
 	if err != nil || len(run) != len(buf) {
-		return damaged("it does not expand to the size that its row says")
+		return damaged("it does not decompress to the size in its metadata")
 	}
 	copy(buf, run) // nothing to do, unless the decoder wanted more room
 	return nil

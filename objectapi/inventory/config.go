@@ -76,7 +76,7 @@ func (c *Config) validate() error {
 			return invalid("Inventories have no optional field %.64q.", name)
 		}
 		if slices.Contains(fields[:i], name) {
-			return invalid("The optional field %s is there twice.", name)
+			return invalid("The optional field %s is specified more than once.", name)
 		}
 	}
 	return c.Destination.S3.validate()
@@ -86,7 +86,7 @@ func (d *Destination) validate() error {
 	const inNames = "abcdefghijklmnopqrstuvwxyz0123456789.-"
 	switch name, e := d.bucket(), d.Encryption; {
 	case d.Format == "ORC":
-		return s3err.Msg(s3err.NotImplemented, "Inventories in ORC are not offered. Use Parquet or CSV.")
+		return s3err.Msg(s3err.NotImplemented, "Inventories in ORC are not supported. Use Parquet or CSV.")
 	case formats[d.Format] == nil:
 		return s3err.Msg(s3err.MalformedXML, "The Format of an inventory must be CSV or Parquet.")
 	case name == d.ARN || len(name) < 3 || len(name) > 63 || strings.Trim(name, inNames) != "":

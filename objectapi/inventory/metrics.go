@@ -18,7 +18,7 @@ type Metrics struct {
 func NewMetrics() *Metrics {
 	m := &Metrics{
 		reports: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cairn_s3_inventory_reports_total", Help: "Inventory reports that were delivered, or refused by their destination.",
+			Name: "cairn_s3_inventory_reports_total", Help: "Inventory reports that were delivered, or rejected by their destination.",
 		}, []string{"result"}),
 		entries: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "cairn_s3_inventory_entries_total", Help: "Objects and versions written to inventory reports.",

@@ -100,7 +100,7 @@ func (r *Runner) scan() {
 			return nil
 		})
 		if err != nil && r.life.Err() == nil {
-			r.Logger.Warn("looking for the background work of buckets failed; it is tried again", "cause", err)
+			r.Logger.Warn("scanning buckets for background jobs failed and will be retried", "cause", err)
 		}
 		if pause = scanEvery; err == nil {
 			pause = max(pause, min(scanShare*time.Since(began), lease*4))

@@ -71,7 +71,7 @@ func (t *task) tend() {
 
 func (t *task) failed(err error) (pause time.Duration) {
 	if t.r.life.Err() == nil && store.ReasonOf(err) != machine.ReasonBucket {
-		t.r.Logger.Warn("background work of a bucket failed; it is tried again", "job", t.Name, "bucket", t.name, "cause", err)
+		t.r.Logger.Warn("a bucket's background job failed and will be retried", "job", t.Name, "bucket", t.name, "cause", err)
 	}
 	return t.backoff.Next()
 }

@@ -51,7 +51,7 @@ func (t *Turn) move(ctx context.Context, m *machine.Move) error {
 		return err
 	}
 	if row.Holder != r.id {
-		return &store.Error{Op: m.Job, Kind: store.KindConflict, Resource: t.t.name, Hint: "another node does it now"}
+		return &store.Error{Op: m.Job, Kind: store.KindConflict, Resource: t.t.name, Hint: "another node has taken over the job"}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -23,7 +23,7 @@ const marksFormat = 1
 var marksSetting = bucket.Setting[marks]{Field: bucket.FieldTiered, Parse: func(doc []byte) (*marks, error) {
 	m := &marks{}
 	if n, err := binary.Decode(doc[1:], binary.BigEndian, m); doc[0] != marksFormat || err != nil || n != len(doc)-1 {
-		return nil, errors.New("the marks of lifecycle have an unknown format")
+		return nil, errors.New("the saved lifecycle progress has an unknown format")
 	}
 	return m, nil
 }}

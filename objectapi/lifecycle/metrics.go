@@ -15,11 +15,11 @@ func NewMetrics() *Metrics {
 	}
 	m := &Metrics{
 		passes:   prometheus.NewCounter(opts("lifecycle_passes", "Lifecycle passes finished.")),
-		examined: prometheus.NewCounter(opts("lifecycle_examined", "Versions and uploads that passes looked at.")),
+		examined: prometheus.NewCounter(opts("lifecycle_examined", "Versions and uploads that lifecycle passes examined.")),
 		actions:  prometheus.NewCounterVec(opts("lifecycle_actions", "Lifecycle actions carried out."), []string{"action"}),
 		failures: prometheus.NewCounterVec(opts("lifecycle_failures", "Lifecycle actions that failed and wait for the next pass."), []string{"action"}),
-		restores: prometheus.NewCounterVec(opts("restores", "Restores that were begun, were completed, or expired."), []string{"step"}),
-		reads:    prometheus.NewCounterVec(opts("tiering_reads", "First reads of a day of objects in INTELLIGENT_TIERING."), []string{"result"}),
+		restores: prometheus.NewCounterVec(opts("restores", "Restores that were started, completed or expired."), []string{"step"}),
+		reads:    prometheus.NewCounterVec(opts("tiering_reads", "Reads of objects in INTELLIGENT_TIERING that were the object's first of the day."), []string{"result"}),
 	}
 	// A rate needs the zero before the first event.
 	for _, k := range Kinds {

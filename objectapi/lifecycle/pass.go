@@ -219,7 +219,7 @@ func (r *run) fail(a *Action, err error) {
 	r.counting.Lock()
 	defer r.counting.Unlock()
 	if r.pass.Failed == 0 {
-		r.Logger.Warn("a lifecycle action failed; the next pass tries it again", "bucket", r.b.Name, "action", a.Kind, "key", a.Key, "cause", err)
+		r.Logger.Warn("a lifecycle action failed; the next pass will retry it", "bucket", r.b.Name, "action", a.Kind, "key", a.Key, "cause", err)
 	}
 	r.pass.Failed++
 	r.pass.Failure = fmt.Sprintf("%s of %q: %.2000v", a.Kind, a.Key, err)

@@ -98,9 +98,9 @@ func decodeProgress(b []byte) (p Progress, err error) {
 	switch {
 	case len(b) == 0:
 	case b[0] != progressFormat:
-		return p, store.Errorf(store.KindUnknownFormat, op, "format %d is that of a newer version of Cairn", b[0])
+		return p, store.Errorf(store.KindUnknownFormat, op, "format %d was written by a newer version of Cairn", b[0])
 	case json.Unmarshal(b[1:], &p) != nil:
-		return p, store.Errorf(store.KindCorrupt, op, "it is not what was written")
+		return p, store.Errorf(store.KindCorrupt, op, "the saved progress is corrupt")
 	}
 	return p, nil
 }

@@ -49,7 +49,7 @@ func (w *Worker) Ask(ctx context.Context, name string) (asked uint64, err error)
 	if !wantsPasses(b) {
 		return 0, &store.Error{
 			Op: "run lifecycle", Kind: store.KindPrecondition, Resource: name,
-			Hint: "the bucket has no rules; give it some with `aws s3api put-bucket-lifecycle-configuration`",
+			Hint: "the bucket has no lifecycle rules; add them with `aws s3api put-bucket-lifecycle-configuration`",
 		}
 	}
 	if b, err = w.mark(ctx, b, func(m *marks) { m.Asked++ }); err != nil {

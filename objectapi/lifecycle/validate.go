@@ -44,9 +44,9 @@ func (r *Rule) validate() *s3err.Error {
 	case utf8.RuneCountInString(r.ID) > maxID:
 		return badArgument("ID length should not exceed allowed limit of %d.", maxID)
 	case r.Status != "Enabled" && r.Status != "Disabled":
-		return malformed("A rule's Status is Enabled or Disabled.")
+		return malformed("A rule's Status must be Enabled or Disabled.")
 	case (r.Filter == nil) == (r.Prefix == nil):
-		return malformed("A rule has either a Filter or a Prefix; an empty Filter selects the whole bucket.")
+		return malformed("A rule must have either a Filter or a Prefix. An empty Filter selects the whole bucket.")
 	case !r.actsOnVersions() && !r.actsOnUploads():
 		return badRequest("At least one action needs to be specified in a rule.")
 	}
@@ -55,7 +55,7 @@ func (r *Rule) validate() *s3err.Error {
 
 func (r *Rule) validateFilter() *s3err.Error {
 	if f := r.Filter; f != nil && len(f.Tags)+count(f.Prefix != nil, f.Greater != nil, f.Less != nil, f.And != nil) > 1 {
-		return malformed("A Filter has one of Prefix, Tag, ObjectSizeGreaterThan, ObjectSizeLessThan and And; put several conditions into And.")
+		return malformed("A Filter can have only one of Prefix, Tag, ObjectSizeGreaterThan, ObjectSizeLessThan and And. Use And to combine conditions.")
 	}
 	c := r.conditions()
 	switch {
@@ -66,11 +66,11 @@ func (r *Rule) validateFilter() *s3err.Error {
 	case c.Greater != nil && c.Less != nil && *c.Greater >= *c.Less:
 		return badRequest("'ObjectSizeLessThan' has to be a value greater than 'ObjectSizeGreaterThan'.")
 	case len(c.Tags) > machine.MaxTags:
-		return badRequest("A filter has at most %d tags, as an object has.", machine.MaxTags)
+		return badRequest("A filter can have at most %d tags.", machine.MaxTags)
 	}
 	for i, t := range c.Tags {
 		if n := utf8.RuneCountInString(t.Key); n == 0 || n > machine.MaxTagKey || utf8.RuneCountInString(t.Value) > machine.MaxTagValue {
-			return badRequest("A tag's Key has 1 to %d characters, its Value at most %d.", machine.MaxTagKey, machine.MaxTagValue)
+			return badRequest("A tag's Key must have 1 to %d characters, and its Value at most %d.", machine.MaxTagKey, machine.MaxTagValue)
 		}
 		if slices.ContainsFunc(c.Tags[:i], func(u Tag) bool { return u.Key == t.Key }) {
 			return badRequest("Duplicate Tag Keys are not allowed.")
@@ -171,7 +171,7 @@ func (s step) validate(days string) *s3err.Error {
 	case s.depth() == 0:
 		return malformed("There is no transition to the StorageClass %q.", s.class)
 	case (s.Date == nil) == (s.Days == nil):
-		return malformed("The %s must say when it is due, in one way: see '%s'.", s, days)
+		return malformed("The %s must specify when it is due in exactly one way: see '%s'.", s, days)
 	case s.Date != nil && !s.Date.Equal(calendar.Real.Start(*s.Date)):
 		return badArgument("'Date' must be at midnight GMT.")
 	case s.Days != nil && *s.Days < s.leastDays():

@@ -66,7 +66,7 @@ func (c *courier) failed(err error) time.Duration {
 	c.failures++
 	c.Metrics.failed.Inc()
 	if n := c.failures; n&(n-1) == 0 || n%64 == 0 { // ever more rarely, and then about hourly
-		c.Logger.Warn("events could not be delivered; they are kept and tried again",
+		c.Logger.Warn("cannot deliver events; they are kept and will be retried",
 			"bucket", c.bucket.Name, "target", c.name, "attempts", n, "cause", err)
 	}
 	return c.backoff.Next()

@@ -113,7 +113,7 @@ func TestADeadTargetHoldsUpNobodyAndIsOwedAcrossRestarts(t *testing.T) {
 			require.Zero(c.t, requireInOrder(c.t, c.a, "a", put))
 			require.Zero(c.t, requireInOrder(c.t, c.z, "z", put))
 			require.EqualValues(c.t, -1, c.metric("pending", "b", "a"))
-			require.Contains(c.t, fmt.Sprint(c.log.events()), "could not be delivered")
+			require.Contains(c.t, fmt.Sprint(c.log.events()), "cannot deliver events")
 			require.NotContains(c.t, fmt.Sprint(c.log.events()), "planted")
 		})
 	}

@@ -19,8 +19,8 @@ func NewMetrics() *Metrics {
 	feed := []string{"bucket", "target"}
 	m := &Metrics{
 		delivered: prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_s3_events_delivered_total", Help: "Events that targets have acknowledged."}),
-		failed:    prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_s3_events_failures_total", Help: "Attempts to deliver events that failed and are repeated."}),
-		dropped:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cairn_s3_events_dropped_total", Help: "Events given up undelivered."}, []string{"reason"}),
+		failed:    prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_s3_events_failures_total", Help: "Event deliveries that failed and will be retried."}),
+		dropped:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cairn_s3_events_dropped_total", Help: "Events that were dropped without being delivered."}, []string{"reason"}),
 		pending:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "cairn_s3_events_pending", Help: "Events that wait for a target."}, feed),
 		age:       prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "cairn_s3_events_oldest_seconds", Help: "Age of the oldest event that waits for a target."}, feed),
 	}

@@ -38,7 +38,7 @@ type Connector func(context.Context, *targets.Target) (Sink, error)
 // open is for a Connector that may be nil, and scrubs its error.
 func (connect Connector) open(ctx context.Context, t *targets.Target) (Sink, error) {
 	if connect == nil {
-		return nil, errors.New("this gateway connects to no targets")
+		return nil, errors.New("this gateway is not configured to connect to targets")
 	}
 	s, err := connect(ctx, t)
 	return s, t.Scrub(err)

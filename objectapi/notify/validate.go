@@ -51,7 +51,7 @@ func (n *Notifier) Validate(ctx context.Context, b *bucket.Bucket, c *Config, re
 		case err != nil:
 			return err
 		case t.Kind == targets.S3, t.Kind == targets.EventBridge && byARN:
-			return unable(name, fmt.Sprintf("a target of kind %s cannot be named here", t.Kind))
+			return unable(name, fmt.Sprintf("a target of kind %s cannot be used here", t.Kind))
 		case wanted[name]:
 			found = append(found, t)
 		}
@@ -68,7 +68,7 @@ func (n *Notifier) test(ctx context.Context, b *bucket.Bucket, all []*targets.Ta
 		g.Go(func() error {
 			if err := n.Connect.Test(ctx, t, b.Name, requestID); err != nil {
 				// The cause may tell of the network behind the cluster.
-				return unable(t.Name, "it did not take a test event; `cairn target test` tells the operator why").Because(err)
+				return unable(t.Name, "it did not accept a test event; the operator can see why with `cairn target test`").Because(err)
 			}
 			return nil
 		})

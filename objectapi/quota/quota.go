@@ -189,6 +189,6 @@ func refusal(limit, held, write usage.Count) error {
 	}
 	return &store.Error{
 		Op: "check quota", Kind: store.KindNoSpace, Reason: Reason,
-		Hint: "The bucket's account would pass its quota of " + what + ". Delete objects, old versions or unfinished uploads, or have the quota raised.",
+		Hint: "The bucket's account would exceed its quota of " + what + ". Delete objects, old versions or unfinished uploads, or have the quota raised.",
 	}
 }

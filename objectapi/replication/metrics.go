@@ -16,7 +16,7 @@ var (
 	labels         = []string{"bucket", "destination"}
 	pendingOpsDesc = prometheus.NewDesc("cairn_s3_replication_pending_operations", "Operations that wait for a destination (OperationsPendingReplication).", labels, nil)
 	pendingDesc    = prometheus.NewDesc("cairn_s3_replication_pending_bytes", "Bytes that wait for a destination (BytesPendingReplication).", labels, nil)
-	latencyDesc    = prometheus.NewDesc("cairn_s3_replication_latency_seconds", "How long the oldest of them has waited (ReplicationLatency).", labels, nil)
+	latencyDesc    = prometheus.NewDesc("cairn_s3_replication_latency_seconds", "Age of the oldest operation that waits for a destination (ReplicationLatency).", labels, nil)
 )
 
 // Metrics is a prometheus.Collector of the replication that one gateway runs (RP-8).
@@ -37,7 +37,7 @@ type shown struct {
 func NewMetrics() *Metrics {
 	return &Metrics{
 		operations: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cairn_s3_replication_operations_total", Help: "Operations of replication that were completed, or have failed for good (OperationsFailedReplication).",
+			Name: "cairn_s3_replication_operations_total", Help: "Replication operations that completed or failed permanently (OperationsFailedReplication).",
 		}, append(labels, "result")),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cairn_s3_replication_bytes_total", Help: "Bytes of the versions that were replicated.",

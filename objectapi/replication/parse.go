@@ -52,9 +52,9 @@ func Parse(doc []byte) (*Config, error) {
 	case !strings.HasPrefix(c.Role, "arn:"):
 		return nil, s3err.Msg(s3err.InvalidArgument, "Invalid ARN").With("ArgumentName", "Role")
 	case len(c.Rules) > maxRules:
-		return nil, invalid("A configuration may have %d rules.", maxRules)
+		return nil, invalid("A configuration can have at most %d rules.", maxRules)
 	case len(c.Destinations()) > maxDestinations:
-		return nil, invalid("A configuration may have %d destinations.", maxDestinations)
+		return nil, invalid("A configuration can have at most %d destinations.", maxDestinations)
 	}
 	for i := range c.Rules {
 		r := &c.Rules[i]
@@ -90,7 +90,7 @@ func (r *Rule) checkForm() error {
 		}
 	}
 	if len(r.ID) > maxID {
-		return s3err.Msg(s3err.InvalidArgument, "The ID of a rule may have 255 characters.").With("ArgumentName", "ID")
+		return s3err.Msg(s3err.InvalidArgument, "The ID of a rule can have at most 255 characters.").With("ArgumentName", "ID")
 	}
 	return nil
 }
@@ -118,14 +118,14 @@ func (r *Rule) checkFilter() error {
 	tags := r.tags()
 	switch {
 	case len(r.prefix()) > machine.MaxKey || len(tags) > machine.MaxTags:
-		return invalid("The filter of the rule %s can select no object: its prefix is too long, or it has too many tags.", r.ID)
+		return invalid("The filter of the rule %s cannot match any object: its prefix is too long, or it has too many tags.", r.ID)
 	case len(tags) > 0 && r.Markers.on():
 		return invalid("Delete marker replication is not supported if any Tag filter is specified.")
 	}
 	seen := map[string]bool{}
 	for _, t := range tags {
 		if t.Key == "" || seen[t.Key] {
-			return invalid("The tags of a filter must have keys, and different ones.")
+			return invalid("The tags of a filter must have distinct, non-empty keys.")
 		}
 		seen[t.Key] = true
 	}

@@ -41,7 +41,7 @@ func decodeState(b []byte) (s state, err error) {
 	}
 	switch err := json.Unmarshal(b, &s); {
 	case s.Format > stateFormat:
-		return s, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "a newer version wrote it; upgrade this node"}
+		return s, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "it was written by a newer version; upgrade this node"}
 	case err != nil || s.Format != stateFormat:
 		return s, &store.Error{Op: op, Kind: store.KindCorrupt, Err: err}
 	}

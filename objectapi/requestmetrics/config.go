@@ -55,11 +55,11 @@ func parse(doc []byte) (*Config, error) {
 	t := c.terms()
 	switch and := c.Filter.And; {
 	case t.AccessPoint != nil:
-		return nil, s3err.Msg(s3err.NotImplemented, "Cairn has no access points to filter by.")
+		return nil, s3err.Msg(s3err.NotImplemented, "Cairn does not support filtering by access point.")
 	case and == nil && t.count() > 1, and != nil && (and.count() == 0 || c.Filter.count() > 0):
-		return nil, s3err.Msg(s3err.MalformedXML, "A filter is a Prefix, a Tag, or an And of several.")
+		return nil, s3err.Msg(s3err.MalformedXML, "A filter must be a Prefix, a Tag, or an And that combines them.")
 	case len(t.Tags) > machine.MaxTags, slices.ContainsFunc(t.Tags, func(t Tag) bool { return t.Key == "" }):
-		return nil, s3err.Msg(s3err.InvalidTag, "A filter has at most 10 tags, each with a key.")
+		return nil, s3err.Msg(s3err.InvalidTag, "A filter can have at most 10 tags, each with a key.")
 	}
 	return c, nil
 }

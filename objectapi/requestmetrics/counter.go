@@ -109,12 +109,12 @@ func describe(name, help string, more ...string) *prometheus.Desc {
 }
 
 var (
-	requestsDesc  = describe("requests_total", "Requests that a bucket's filter matches.", "kind")
-	errorsDesc    = describe("errors_total", "Those of them that failed.", "class")
-	receivedDesc  = describe("received_bytes_total", "Bytes of their bodies.")
-	sentDesc      = describe("sent_bytes_total", "Bytes of the bodies of their answers.")
-	secondsDesc   = describe("request_seconds", "Time from their headers to the end of their answers.")
-	uncountedDesc = prometheus.NewDesc("cairn_s3_bucket_uncounted_total", "Matches of filters beyond those that a gateway keeps.", nil, nil)
+	requestsDesc  = describe("requests_total", "Requests that match a bucket's metrics filter.", "kind")
+	errorsDesc    = describe("errors_total", "Failed requests that match a bucket's metrics filter.", "class")
+	receivedDesc  = describe("received_bytes_total", "Request body bytes of requests that match a bucket's metrics filter.")
+	sentDesc      = describe("sent_bytes_total", "Response body bytes of requests that match a bucket's metrics filter.")
+	secondsDesc   = describe("request_seconds", "Time from the request headers to the end of the response, for requests that match a bucket's metrics filter.")
+	uncountedDesc = prometheus.NewDesc("cairn_s3_bucket_uncounted_total", "Filter matches that were not counted because the gateway tracks too many filters.", nil, nil)
 )
 
 // Describe implements [prometheus.Collector].

@@ -87,7 +87,7 @@ func (g *Gateway) runResumes(ctx context.Context) {
 		}
 		var err error
 		if seen, err = g.resumeDeletes(ctx, seen); err != nil && ctx.Err() == nil {
-			g.observer.log.Warn("finishing the deletion of buckets failed; it is tried again", "cause", err)
+			g.observer.log.Warn("completing bucket deletions failed and will be retried", "cause", err)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func (g *Gateway) contentsOf(b *bucket.Bucket, cause machine.Cause) (c contents,
 // refuseInDirectory refuses what a bucket cannot have whose objects are files.
 func (c *contents) refuseInDirectory(what string) error {
 	if c.home != nil {
-		return s3err.Msg(s3err.NotImplemented, what+" is not offered in a bucket that is a directory of a filesystem.")
+		return s3err.Msg(s3err.NotImplemented, what+" is not supported in a bucket that is a directory of a filesystem.")
 	}
 	return nil
 }
@@ -93,14 +93,14 @@ type DirectoryBucket struct {
 func CreateDirectory(ctx context.Context, names store.Names, b *DirectoryBucket) error {
 	if !validBucketName(b.Name) {
 		return &store.Error{
-			Op: "make bucket", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.80q", b.Name), Err: s3err.New(s3err.InvalidBucketName),
+			Op: "create bucket", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.80q", b.Name), Err: s3err.New(s3err.InvalidBucketName),
 			Hint: "use 3 to 63 lower-case letters, digits, dots and hyphens, beginning and ending with a letter or digit",
 		}
 	}
 	docs := bucket.Docs{bucket.FieldDirectory: b.Directory}
 	n, err := names.CreateName(ctx, store.Name{Kind: store.NameBucket, Name: b.Name, Owner: b.Owner, Attrs: docs.Encode()})
 	if store.Is(err, store.KindExists) {
-		return &store.Error{Op: "make bucket", Kind: store.KindExists, Resource: b.Name, Hint: "choose another name"}
+		return &store.Error{Op: "create bucket", Kind: store.KindExists, Resource: b.Name, Hint: "choose another name"}
 	}
 	b.Created = n.Created
 	return err

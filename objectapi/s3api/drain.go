@@ -47,7 +47,7 @@ func (g *Gateway) runDrains(ctx context.Context) {
 		case d := <-g.drains:
 			dctx, cancel := context.WithTimeout(ctx, drainTimeout)
 			if err := g.objects.Drain(dctx, d.ns, d.key); err != nil && ctx.Err() == nil && store.ReasonOf(err) != machine.ReasonBucket {
-				g.observer.log.Warn("freeing the data of a replaced object failed; the sweep will do it", "key", d.key, "cause", err)
+				g.observer.log.Warn("cannot free the data of a replaced object; garbage collection will free it later", "key", d.key, "cause", err)
 			}
 			cancel()
 		}

@@ -27,7 +27,7 @@ func (q *request) encryptNew(h http.Header) ([]byte, error) {
 	case c.Mode == sse.None:
 		c.Mode = sse.S3
 	case q.home != nil:
-		return nil, q.refuseInDirectory("Server-side encryption other than the filesystem's own")
+		return nil, q.refuseInDirectory("Server-side encryption")
 	}
 	if c.Mode == sse.KMS && q.who == nil {
 		return nil, errUnsignedKMS

@@ -12,7 +12,7 @@ import (
 // updateObjectEncryption answers UpdateObjectEncryption: the version's key is wrapped under
 // another KMS key, and its data, ETag and time stay.
 func (q *request) updateObjectEncryption() error {
-	if err := q.refuseInDirectory("Server-side encryption other than the filesystem's own"); err != nil {
+	if err := q.refuseInDirectory("Server-side encryption"); err != nil {
 		return err
 	}
 	to, err := readSetting(q, sse.ParseUpdate)

@@ -59,7 +59,7 @@ func (q *request) checkLogTarget(t *accesslog.Target) error {
 	}
 	grants, err := t.ACL()
 	if err == nil && !grants.Only(target.Owner) && !authz.HasACLs(target) {
-		return s3err.Msg(s3err.AccessControlListNotSupported, "The target bucket does not allow ACLs, so it takes no TargetGrants.")
+		return s3err.Msg(s3err.AccessControlListNotSupported, "The target bucket does not allow ACLs, so TargetGrants cannot be used.")
 	}
 	return err
 }

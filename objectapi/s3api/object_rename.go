@@ -58,7 +58,7 @@ func (q *request) checkNothingNew() error {
 	}
 	doc, err := q.readDocument(false)
 	if len(doc) > 0 {
-		return invalidRequest("This request has no body.")
+		return invalidRequest("This request must not have a body.")
 	}
 	return err
 }

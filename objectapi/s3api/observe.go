@@ -66,17 +66,17 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Re
 			Name: "cairn_s3_errors_total", Help: "S3 errors answered.",
 		}, []string{"operation", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cairn_s3_request_seconds", Help: "Time from a request's headers to the end of its answer.",
+			Name: "cairn_s3_request_seconds", Help: "Time from a request's headers to the end of its response.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 2.5, 14), // 0.5 ms to 75 s
 		}, []string{"operation"}),
 		received: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "cairn_s3_received_bytes_total", Help: "Bytes of request bodies read.",
 		}),
 		sent: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "cairn_s3_sent_bytes_total", Help: "Bytes of answers' bodies sent.",
+			Name: "cairn_s3_sent_bytes_total", Help: "Bytes of response bodies sent.",
 		}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "cairn_s3_requests_in_flight", Help: "S3 requests that run.",
+			Name: "cairn_s3_requests_in_flight", Help: "S3 requests in progress.",
 		}),
 		events:   notify.NewMetrics(),
 		logLines: accesslog.NewLineCounter(),
@@ -85,7 +85,7 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Re
 			Name: "cairn_s3_moved_bytes_total", Help: "Bytes of blobs written by moves between storage classes.",
 		}),
 		rewrapped: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "cairn_s3_rewrapped_keys_total", Help: "Keys of objects wrapped anew after a rotation of their bucket's.",
+			Name: "cairn_s3_rewrapped_keys_total", Help: "Object keys that were rewrapped after a rotation of their bucket's key.",
 		}),
 		lifecycle: lifecycle.NewMetrics(),
 	}

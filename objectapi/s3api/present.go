@@ -28,7 +28,7 @@ func Present(r store.Rows) store.Rows { return present{r} }
 // Do implements [store.Rows].
 func (p present) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
 	if c, ok := ctx.Value(connKey{}).(net.Conn); ok && sockio.HungUp(c) {
-		return nil, &store.Error{Op: "change object", Kind: store.KindCanceled, Hint: "the client hung up before it was done"}
+		return nil, &store.Error{Op: "change object", Kind: store.KindCanceled, Hint: "the client disconnected before the request was complete"}
 	}
 	return p.Rows.Do(ctx, ns, key, cmd, placed...)
 }

@@ -65,7 +65,7 @@ func transferError(err error) error {
 	if known := bodyError(err); known != err || err == io.EOF {
 		return known
 	}
-	return s3err.Msg(s3err.IncompleteBody, "The body broke off, or its transfer encoding is malformed.").Because(err)
+	return s3err.Msg(s3err.IncompleteBody, "The body is truncated, or its transfer encoding is malformed.").Because(err)
 }
 
 // bodyError gives the failures of reading a body their S3 form.

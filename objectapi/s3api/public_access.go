@@ -21,7 +21,7 @@ func (q *request) effectiveBlock(b *bucket.Bucket) (iam.PublicAccessBlock, error
 }
 
 func blockedBy(flag, what string) error {
-	return s3err.Msg(s3err.AccessDenied, "The setting "+flag+" of the bucket or of its account refuses "+what+". Change it with PutPublicAccessBlock.")
+	return s3err.Msg(s3err.AccessDenied, "The setting "+flag+" of the bucket or of its account blocks "+what+". Change it with PutPublicAccessBlock.")
 }
 
 // getBlock answers GetPublicAccessBlock.

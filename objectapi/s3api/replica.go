@@ -28,7 +28,7 @@ func (q *request) readOrigin() error {
 	}
 	named, offered := ofReplicas[q.op.name]
 	if id, has := q.query.Lookup("versionId"); !offered || has != named || named && id != o.Version.String() {
-		return invalidRequest("This request cannot be that of a replica.")
+		return invalidRequest("This request is not a valid replication request.")
 	}
 	q.origin = &o
 	return nil
@@ -42,7 +42,7 @@ func (q *request) refuseSecondReplica() error {
 	_, err := q.g.objects.Get(q.ctx(), q.ns, q.key, machine.Window{Of: q.origin.Version})
 	switch {
 	case err == nil:
-		return s3err.Msg(s3err.PreconditionFailed, "The version is here already.")
+		return s3err.Msg(s3err.PreconditionFailed, "The version already exists.")
 	case store.Is(err, store.KindNotFound):
 		return nil
 	}

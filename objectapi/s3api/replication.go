@@ -51,7 +51,7 @@ func (q *request) checkDestination(ctx context.Context, arn string) error {
 	if to.Target != "" {
 		_, err := replication.OpenTarget(ctx, q.g.replicator.Targets, q.b.Owner, to.Target)
 		if store.Is(err, store.KindNotFound) || store.Is(err, store.KindInvalid) {
-			return invalidRequest("The bucket's owner has no target of the kind s3 that is named %s. Add it with: cairn target add", to.Target)
+			return invalidRequest("The bucket's owner has no s3 target named %s. Add it with: cairn target add", to.Target)
 		}
 		return err
 	}

@@ -122,5 +122,5 @@ func invalidRequest(format string, args ...any) error {
 }
 
 func notImplemented(what string) error {
-	return s3err.Msg(s3err.NotImplemented, what+" is not offered by this version of Cairn.")
+	return s3err.Msg(s3err.NotImplemented, what+" is not supported by this version of Cairn.")
 }

@@ -14,7 +14,7 @@ import (
 
 // errCut says that the answer has begun and cannot be finished: the connection
 // is cut, so that the client does not take a part for the whole.
-var errCut = errors.New("the connection was cut in the middle of the answer")
+var errCut = errors.New("the connection was closed in the middle of the response")
 
 // ServeHTTP implements http.Handler.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {

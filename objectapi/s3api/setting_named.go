@@ -69,7 +69,7 @@ func (s namedSetting[T]) put(q *request) error {
 	}
 	id := q.query.Get("id")
 	if !validSettingID(id) || id != s.id(v) {
-		return invalidArgument("id", id, "The id must be that of the configuration: 1 to 64 letters, digits, periods, dashes and underscores.")
+		return invalidArgument("id", id, "The id must match the configuration's Id: 1 to 64 letters, digits, periods, dashes and underscores.")
 	}
 	return q.changeBucket(http.StatusOK, func(now *bucket.Bucket, docs *bucket.Docs) error {
 		all, err := s.Of(now)

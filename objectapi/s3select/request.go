@@ -175,7 +175,7 @@ func choice(s *string, code s3err.Code, element string, values ...string) error 
 // characters gives *s its default and checks its length.
 func characters(s *string, element, byDefault string, most int) error {
 	if *s = cmp.Or(*s, byDefault); utf8.RuneCountInString(*s) > most {
-		return s3err.Errorf(s3err.InvalidRequestParameter, "%s has %d characters; the most is %d.", element, utf8.RuneCountInString(*s), most)
+		return s3err.Errorf(s3err.InvalidRequestParameter, "%s has %d characters; the maximum is %d.", element, utf8.RuneCountInString(*s), most)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (s *Select) Run(ctx context.Context, object io.ReaderAt, size int64, w io.W
 		return err
 	}
 	if len(query.From) > 0 && s.Input.JSON == nil {
-		return s3err.Errorf(s3err.UnsupportedSQLStructure, "A path behind S3Object[*] is for JSON only.")
+		return s3err.Errorf(s3err.UnsupportedSQLStructure, "A path after S3Object[*] is valid only for JSON.")
 	}
 	r := &run{
 		Select: s, ctx: ctx, query: query, object: object, size: size, deadline: began.Add(maxDuration),

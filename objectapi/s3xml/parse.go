@@ -142,7 +142,7 @@ func (p *parser) element(parent *Node, depth int) error {
 		name = body[:i]
 	}
 	if name == "" || len(name) > maxName || strings.ContainsAny(name, "&\"'=/") {
-		return fmt.Errorf("xml: <%.40s> has no good name", tag)
+		return fmt.Errorf("xml: <%.40s> is not a valid name", tag)
 	}
 	n := &Node{Name: localName(name)}
 	parent.Children = append(parent.Children, n)
@@ -204,7 +204,7 @@ func addText(text *strings.Builder, s string) error {
 		}
 		r, ok := reference(after[:i])
 		if !ok {
-			return fmt.Errorf("xml: &%s; is no known reference", after[:i])
+			return fmt.Errorf("xml: &%s; is not a known reference", after[:i])
 		}
 		text.WriteRune(r)
 		s = after[i+1:]

@@ -40,11 +40,11 @@ type Signer struct {
 
 func decodeSigner(doc []byte) (*Signer, error) {
 	if len(doc) == 0 || doc[0] != signerFormat {
-		return nil, errors.New("a signer is of an unknown format")
+		return nil, errors.New("a signer has an unknown format")
 	}
 	n, w := binary.Uvarint(doc[1:])
 	if w <= 0 || n > uint64(len(doc)-1-w) {
-		return nil, errors.New("a signer is cut short")
+		return nil, errors.New("a signer is truncated")
 	}
 	rest := doc[1+w:]
 	key, err := x509.ParsePKIXPublicKey(rest[n:])
@@ -104,9 +104,9 @@ func Add(ctx context.Context, buckets *bucket.Registry, b *bucket.Bucket, public
 		case err != nil:
 			return err
 		case found:
-			return refuse(store.KindExists, "the key is there as "+e.ID+"; remove it first to give it another prefix")
+			return refuse(store.KindExists, "the key is already registered as "+e.ID+"; remove it first to give it another prefix")
 		case len(all) >= maxSigners:
-			return refuse(store.KindTooLarge, fmt.Sprintf("a bucket may have %d signers; remove one", maxSigners))
+			return refuse(store.KindTooLarge, fmt.Sprintf("a bucket can have at most %d signers; remove one", maxSigners))
 		}
 		docs[Signers.Field] = bucket.With(all, e.ID, e.Doc)
 		return nil

@@ -99,14 +99,14 @@ func (u *URL) Verify(b *bucket.Bucket, key string, from netip.Addr, now time.Tim
 	}
 	at, found := bucket.Find(signers, u.KeyID)
 	if !found {
-		return denied("The bucket has no signer of that Key-Pair-Id.")
+		return denied("The bucket has no signer with that Key-Pair-Id.")
 	}
 	signer := signers[at].Value
 	if !signer.signed(u.hash, u.policy, u.signature) {
-		return denied("The signature is not that of this URL or policy.")
+		return denied("The signature does not match this URL or policy.")
 	}
 	if !strings.HasPrefix(key, signer.Prefix) {
-		return denied("The object is not below the prefix of the signer.")
+		return denied("The object is outside the signer's prefix.")
 	}
 	if u.expires != nil {
 		return statement{Condition: condition{Before: &moment{u.expires}}}.check(u.resource, from, now)

@@ -119,7 +119,7 @@ func (d *decoder) u32() uint32 {
 }
 
 func unknownFormat(what string) error {
-	return &store.Error{Op: "decode", Kind: store.KindUnknownFormat, Resource: what, Hint: "a newer version wrote it; upgrade this node"}
+	return &store.Error{Op: "decode", Kind: store.KindUnknownFormat, Resource: what, Hint: "it was written by a newer version; upgrade this node"}
 }
 
 func malformed(what string) error {

@@ -147,7 +147,7 @@ func modeOf(algorithm string, unknown error) (Mode, error) {
 	case awsKMS:
 		return KMS, nil
 	case awsDSSE:
-		return None, s3err.Msg(s3err.NotImplemented, "Two layers of encryption (aws:kms:dsse) are not offered by this version of Cairn. Use aws:kms.")
+		return None, s3err.Msg(s3err.NotImplemented, "Dual-layer encryption (aws:kms:dsse) is not supported by this version of Cairn. Use aws:kms.")
 	}
 	return None, unknown
 }

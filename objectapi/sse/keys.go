@@ -157,7 +157,7 @@ func (k *Keys) disclose(ctx context.Context, b *bucket.Bucket, name string, wrap
 	}
 	inner, ok := key.Open(e.sealed, e.bound(b, name))
 	if !ok {
-		return info, nil, store.Errorf(store.KindCorrupt, "open object", "the key of %q was changed, or is another object's", name)
+		return info, nil, store.Errorf(store.KindCorrupt, "open object", "the key of %q was modified, or belongs to another object", name)
 	}
 	return e.Info, inner, nil
 }

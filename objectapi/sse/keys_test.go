@@ -109,7 +109,7 @@ func TestTheRootKeyIsReplacedAndAskedOnce(t *testing.T) {
 	}
 	require.Equal(t, 1, root.calls)
 	_, err := old.Open(ctx, old.now(t), "x", o.Envelope, nil)
-	require.ErrorContains(t, err, "has not the root key")
+	require.ErrorContains(t, err, "does not have the root key")
 }
 
 func TestErasureLeavesNothingOfTheKey(t *testing.T) {

@@ -42,7 +42,7 @@ func (k *Keys) Buckets() *bucket.Registry { return k.buckets }
 func (k *Keys) Rotate(ctx context.Context, b *bucket.Bucket) (*bucket.Bucket, error) {
 	return k.change(ctx, b, func(_ *bucket.Bucket, r *keyring) error {
 		if len(r.wrapped) == maxVersions {
-			return store.Errorf(store.KindTooLarge, "rotate key", "that of %s has %d versions; copy the objects to a new bucket", b.Name, maxVersions)
+			return store.Errorf(store.KindTooLarge, "rotate key", "the key of %s already has %d versions; copy the objects to a new bucket", b.Name, maxVersions)
 		}
 		return k.addVersion(ctx, b.Name, r)
 	})

@@ -38,7 +38,7 @@ func (e *entry) encode() []byte {
 func decode(n store.Name) (Info, *entry, error) {
 	name := strings.TrimPrefix(n.Name, n.Owner+"/")
 	if len(n.Attrs) > 0 && n.Attrs[0] != entryFormat {
-		return Info{}, nil, &store.Error{Op: "read target", Kind: store.KindUnknownFormat, Resource: name, Hint: "a newer version added it; upgrade this node"}
+		return Info{}, nil, &store.Error{Op: "read target", Kind: store.KindUnknownFormat, Resource: name, Hint: "it was added by a newer version; upgrade this node"}
 	}
 	e := &entry{}
 	if len(n.Attrs) == 0 || json.Unmarshal(n.Attrs[1:], e) != nil {

@@ -63,7 +63,7 @@ func (r *Registry) seal(ctx context.Context, name string, s Spec, u *url.URL) ([
 	e := entry{Kind: s.Kind, Address: f.shown(u), Secrets: slices.Sorted(maps.Keys(s.Secrets)), CA: s.CA}
 	plain, _ := json.Marshal(sealed{s.URL, s.Secrets}) // strings
 	if e.Sealed, err = r.keys.Encrypt(kms.AsCluster(ctx), key, plain, e.use(name)); err != nil {
-		return nil, fmt.Errorf("seal the URL and secrets of target %s: %w", s.Name, err)
+		return nil, fmt.Errorf("encrypt the URL and secrets of target %s: %w", s.Name, err)
 	}
 	return e.encode(), nil
 }
@@ -85,7 +85,7 @@ func (r *Registry) Open(ctx context.Context, owner, name string) (*Target, error
 	}
 	plain, err := r.keys.Decrypt(kms.AsCluster(ctx), e.Sealed, e.use(n.Name))
 	if err != nil {
-		return nil, fmt.Errorf("open the secrets of target %s: %w", name, err)
+		return nil, fmt.Errorf("decrypt the secrets of target %s: %w", name, err)
 	}
 	var s sealed
 	if json.Unmarshal(plain, &s) != nil {

@@ -33,10 +33,10 @@ type Spec struct {
 func (s *Spec) check() (*url.URL, error) {
 	f, ok := forms[s.Kind]
 	if !ok {
-		return nil, fmt.Errorf("the kind %.20q is none of %v", s.Kind, slices.Sorted(maps.Keys(forms)))
+		return nil, fmt.Errorf("the kind %.20q is not one of %v", s.Kind, slices.Sorted(maps.Keys(forms)))
 	}
 	if !validName.MatchString(s.Name) || strings.Trim(s.Name, ".") == "" {
-		return nil, errors.New("a name has 1 to 80 letters, digits and _.-")
+		return nil, errors.New("a name must have 1 to 80 letters, digits and _.-")
 	}
 	u, err := f.parse(s.URL)
 	if err != nil {
@@ -45,9 +45,9 @@ func (s *Spec) check() (*url.URL, error) {
 	switch {
 	case s.CA == "":
 	case u.Scheme != f.tls.name:
-		return nil, fmt.Errorf("authorities are for TLS, which is %s://", f.tls.name)
+		return nil, fmt.Errorf("CA certificates require TLS: use %s://", f.tls.name)
 	case len(s.CA) > maxCA || !x509.NewCertPool().AppendCertsFromPEM([]byte(s.CA)):
-		return nil, errors.New("the authorities are not certificates in PEM of at most 32 KiB")
+		return nil, errors.New("the CA certificates must be in PEM format and at most 32 KiB")
 	}
 	return u, f.checkSecrets(s.Secrets)
 }
@@ -60,7 +60,7 @@ func (f *form) parse(raw string) (*url.URL, error) {
 	case u.Scheme != f.plain.name && u.Scheme != f.tls.name:
 		return nil, errors.New("the URL has the wrong scheme")
 	case u.User != nil:
-		return nil, errors.New("user and password belong with the secrets, not in the URL")
+		return nil, errors.New("pass the user and password as secrets, not in the URL")
 	case f.opaque:
 		return u, nil
 	case !matches(f.path, u.Path):
@@ -89,14 +89,14 @@ func matches(pattern, s string) bool {
 func (f *form) checkSecrets(secrets map[string]string) error {
 	for name, value := range secrets {
 		if !slices.Contains(f.secrets, name) {
-			return fmt.Errorf("the secrets of this kind are %s, and no others", strings.Join(f.secrets, ", "))
+			return fmt.Errorf("this kind of target accepts only the secrets %s", strings.Join(f.secrets, ", "))
 		}
 		if value == "" || strings.ContainsFunc(value, unicode.IsControl) {
 			return fmt.Errorf("the secret %s is empty or has control characters", name)
 		}
 	}
 	if (secrets[AccessKey] == "") != (secrets[SecretKey] == "") || secrets[SessionToken] != "" && secrets[AccessKey] == "" {
-		return errors.New("access_key and secret_key go together, and a session_token with both")
+		return errors.New("access_key and secret_key must be given together, and session_token requires both")
 	}
 	if secrets[Token] != "" && secrets[User]+secrets[Password] != "" {
 		return errors.New("give a token, or user and password, but not both")

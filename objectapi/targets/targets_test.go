@@ -77,19 +77,19 @@ func TestSecretsStandNowhere(t *testing.T) {
 func TestWrongTargetsAreRefused(t *testing.T) {
 	r, _ := newRegistry()
 	for want, s := range map[string]targets.Spec{
-		"none of":        {Name: "t", Kind: "smtp", URL: "smtp://host"},
-		"a name has":     {Name: "a/b", Kind: targets.Webhook, URL: "http://host"},
-		"malformed":      {Name: "t", Kind: targets.Webhook, URL: "http://planted\x00"},
-		"scheme":         {Name: "t", Kind: targets.Webhook, URL: "file://host/planted"},
-		"belong with":    {Name: "t", Kind: targets.Redis, URL: "redis://:planted@host?key=k"},
-		"path":           {Name: "t", Kind: targets.NATS, URL: "nats://host/a.*"},
-		"option key":     {Name: "t", Kind: targets.Redis, URL: "redis://host"},
-		"unknown option": {Name: "t", Kind: targets.Redis, URL: "redis://host?key=k&password=planted"},
-		"no others":      {Name: "t", Kind: targets.MQTT, URL: "mqtt://host/t", Secrets: map[string]string{"planted": "x"}},
-		"go together":    {Name: "t", Kind: targets.S3, URL: "http://host", Secrets: map[string]string{targets.SecretKey: "planted"}},
-		"control":        {Name: "t", Kind: targets.Webhook, URL: "http://host", Secrets: map[string]string{targets.Token: "planted\r\n"}},
-		"for TLS":        {Name: "t", Kind: targets.Webhook, URL: "http://host", CA: "x"},
-		"PEM":            {Name: "t", Kind: targets.Webhook, URL: "https://host", CA: "x"},
+		"not one of":               {Name: "t", Kind: "smtp", URL: "smtp://host"},
+		"a name must have":         {Name: "a/b", Kind: targets.Webhook, URL: "http://host"},
+		"malformed":                {Name: "t", Kind: targets.Webhook, URL: "http://planted\x00"},
+		"scheme":                   {Name: "t", Kind: targets.Webhook, URL: "file://host/planted"},
+		"as secrets":               {Name: "t", Kind: targets.Redis, URL: "redis://:planted@host?key=k"},
+		"path":                     {Name: "t", Kind: targets.NATS, URL: "nats://host/a.*"},
+		"option key":               {Name: "t", Kind: targets.Redis, URL: "redis://host"},
+		"unknown option":           {Name: "t", Kind: targets.Redis, URL: "redis://host?key=k&password=planted"},
+		"accepts only the secrets": {Name: "t", Kind: targets.MQTT, URL: "mqtt://host/t", Secrets: map[string]string{"planted": "x"}},
+		"given together":           {Name: "t", Kind: targets.S3, URL: "http://host", Secrets: map[string]string{targets.SecretKey: "planted"}},
+		"control":                  {Name: "t", Kind: targets.Webhook, URL: "http://host", Secrets: map[string]string{targets.Token: "planted\r\n"}},
+		"require TLS":              {Name: "t", Kind: targets.Webhook, URL: "http://host", CA: "x"},
+		"PEM":                      {Name: "t", Kind: targets.Webhook, URL: "https://host", CA: "x"},
 	} {
 		_, err := r.Add(t.Context(), "alice", s, false)
 		require.True(t, store.Is(err, store.KindInvalid), want)

@@ -72,11 +72,11 @@ func (t Tiering) tier() Tier {
 func (c *Config) validate() error {
 	switch f := c.Filter; {
 	case c.Status != "Enabled" && c.Status != "Disabled":
-		return s3err.Msg(s3err.MalformedXML, "The Status of a configuration is Enabled or Disabled.")
+		return s3err.Msg(s3err.MalformedXML, "The Status of a configuration must be Enabled or Disabled.")
 	case len(c.Tierings) == 0:
 		return s3err.Msg(s3err.MalformedXML, "A configuration needs a Tiering.")
 	case f != nil && len(f.Tags)+min(len(f.Prefix), 1) > 1, f != nil && f.And != nil && len(f.Tags)+len(f.Prefix) > 0:
-		return s3err.Msg(s3err.MalformedXML, "A Filter has one of Prefix, Tag and And; put several conditions into And.")
+		return s3err.Msg(s3err.MalformedXML, "A Filter can have only one of Prefix, Tag and And. Use And to combine conditions.")
 	case len(c.conditions().Prefix) > machine.MaxKey || len(c.conditions().Tags) > machine.MaxTags:
 		return s3err.Msg(s3err.InvalidArgument, "The Filter has a longer prefix or more tags than an object can have.")
 	}
@@ -84,7 +84,7 @@ func (c *Config) validate() error {
 	for _, t := range c.Tierings {
 		switch tier := t.tier(); {
 		case tier == Frequent || days[tier] != 0:
-			return s3err.Msg(s3err.MalformedXML, "An AccessTier is ARCHIVE_ACCESS or DEEP_ARCHIVE_ACCESS, each at most once.")
+			return s3err.Msg(s3err.MalformedXML, "An AccessTier must be ARCHIVE_ACCESS or DEEP_ARCHIVE_ACCESS, and each can appear only once.")
 		case t.Days < leastDays[tier] || t.Days > maxDays:
 			return s3err.Msg(s3err.InvalidArgument, fmt.Sprintf("The Days of %s must be between %d and %d.", tier, leastDays[tier], maxDays))
 		}

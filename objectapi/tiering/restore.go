@@ -131,7 +131,7 @@ func (r *Request) speed() (Speed, error) {
 	case r.Type != "" || r.SelectParameters != nil || r.OutputLocation != nil:
 		return 0, s3err.Msg(s3err.NotImplemented, "A restore cannot run a query or write elsewhere; restore the object, then use SelectObjectContent.")
 	case !ok:
-		return 0, s3err.Msg(s3err.MalformedXML, "The Tier of a restore is Expedited, Standard or Bulk.")
+		return 0, s3err.Msg(s3err.MalformedXML, "The Tier of a restore must be Expedited, Standard or Bulk.")
 	case r.Days != nil && *r.Days < 1:
 		return 0, s3err.Msg(s3err.InvalidArgument, "Days must be a positive integer.")
 	}

@@ -40,7 +40,7 @@ func Parse(b []byte) (s State, err error) {
 		return s, nil
 	}
 	if b[0] != formatV1 {
-		return s, store.Errorf(store.KindUnknownFormat, op, "format %d is that of a newer version of Cairn", b[0])
+		return s, store.Errorf(store.KindUnknownFormat, op, "format %d was written by a newer version of Cairn", b[0])
 	}
 	if n, err := binary.Decode(b[1:], binary.BigEndian, &s); err != nil || n != len(b)-1 || s.Tier > DeepArchive || s.Restore.Speed > Expedited {
 		return State{}, store.Errorf(store.KindCorrupt, op, "%x is none", b)

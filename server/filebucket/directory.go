@@ -37,7 +37,7 @@ func Decode(b []byte) (*Directory, error) {
 
 func decodeJSON(b []byte, v any) error {
 	unknown := func(err error) error {
-		return &store.Error{Op: "read bucket", Kind: store.KindUnknownFormat, Err: err, Hint: "a newer version wrote it; upgrade this node"}
+		return &store.Error{Op: "read bucket", Kind: store.KindUnknownFormat, Err: err, Hint: "it was written by a newer version; upgrade this node"}
 	}
 	if len(b) == 0 || b[0] != directoryFormat {
 		return unknown(nil)

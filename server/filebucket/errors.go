@@ -20,12 +20,12 @@ var codes = map[string]s3err.Code{
 
 // messages say what S3's own do not.
 var messages = map[string]string{
-	machine.ReasonStale:   "The directory that this bucket stands for is gone.",
-	machine.ReasonDeleted: "The filesystem that this bucket stands for was deleted.",
-	machine.ReasonNotDir:  "A file, or a link, has the name of a directory in the key.",
+	machine.ReasonStale:   "The directory that backs this bucket no longer exists.",
+	machine.ReasonDeleted: "The filesystem that backs this bucket was deleted.",
+	machine.ReasonNotDir:  "A directory in the key's path is a file or a link.",
 	machine.ReasonIsDir:   "A directory has this name.",
-	machine.ReasonType:    "What has this name is no file.",
-	machine.ReasonLinks:   "The directory has too many directories.",
+	machine.ReasonType:    "The entry with this name is not a regular file.",
+	machine.ReasonLinks:   "The directory has too many subdirectories.",
 	machine.ReasonAccess:  "The user of this bucket has no permission in the filesystem.",
 	machine.ReasonOwner:   "The user of this bucket has no permission in the filesystem.",
 }

@@ -24,7 +24,7 @@ func NewAnalyzer(region string, users *iam.Service, keys *kms.Service, s3 *Serve
 
 // anonymous explains a request without a signature to a service that takes none.
 func anonymous(q *analyzer.Question) *analyzer.Explanation {
-	return q.Ask(iam.Request{Action: q.Action, Resource: q.Resource}, "This service takes only requests that are signed.")
+	return q.Ask(iam.Request{Action: q.Action, Resource: q.Resource}, "This service accepts only signed requests.")
 }
 
 type volumeAnalysis struct {
@@ -175,7 +175,7 @@ func (a keyAnalysis) Explain(ctx context.Context, q *analyzer.Question) (*analyz
 		return nil, err
 	}
 	if k.Owner == "" {
-		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Resource: q.Resource, Hint: "the key is the cluster's and has no policy"}
+		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Resource: q.Resource, Hint: "the key belongs to the cluster and has no policy"}
 	}
 	r, err := k.Request(kms.Use{Action: action}, q.Who, q.Origin)
 	if err != nil {

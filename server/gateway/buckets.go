@@ -28,8 +28,8 @@ func (f *Files) Expose(ctx context.Context, fs *catalog.Filesystem, at, bucket s
 	}
 	if s.Encryption != nil {
 		return nil, &store.Error{
-			Op: "make bucket", Kind: store.KindInvalid, Resource: fs.Name,
-			Hint: "it is encrypted, and nodes cannot read what is in its files; use a filesystem that is not",
+			Op: "create bucket", Kind: store.KindInvalid, Resource: fs.Name,
+			Hint: "the filesystem is encrypted, so nodes cannot read its files; use an unencrypted filesystem",
 		}
 	}
 	a, err := f.Directory(ctx, fs, at)

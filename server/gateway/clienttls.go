@@ -27,10 +27,10 @@ func LoadClientTLS(cert *Certificate, clientsFile string) (*ClientTLS, error) {
 	}
 	pem, err := os.ReadFile(clientsFile)
 	if err != nil {
-		return nil, fmt.Errorf("authorities of clients: %w (see nbd_tls in the configuration)", err)
+		return nil, fmt.Errorf("client CA certificates: %w (see nbd_tls in the configuration)", err)
 	}
 	if t.clients = x509.NewCertPool(); !t.clients.AppendCertsFromPEM(pem) {
-		return nil, &store.Error{Op: "read authorities of clients", Kind: store.KindInvalid, Resource: clientsFile, Hint: "it has no certificate in PEM"}
+		return nil, &store.Error{Op: "read client CA certificates", Kind: store.KindInvalid, Resource: clientsFile, Hint: "it contains no PEM certificate"}
 	}
 	return t, nil
 }

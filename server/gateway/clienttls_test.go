@@ -70,7 +70,7 @@ func TestClientsAreUsers(t *testing.T) {
 	cert, err := gateway.LoadCertificate(file("server.pem"), file("server.key"))
 	require.NoError(t, err)
 	_, err = gateway.LoadClientTLS(cert, file("server.key"))
-	require.ErrorContains(t, err, "no certificate in PEM")
+	require.ErrorContains(t, err, "no PEM certificate")
 	tls, err := gateway.LoadClientTLS(cert, file("ca.pem"))
 	require.NoError(t, err)
 

@@ -73,7 +73,7 @@ func parseCredentials(path, text string) (c Credentials, err error) {
 	if c.AccessKey == "" || c.Secret == "" {
 		return c, &store.Error{
 			Op: "read credentials", Kind: store.KindCorrupt, Resource: path,
-			Hint: "remove the file to have new root keys made at the next start",
+			Hint: "remove the file to generate new root keys at the next start",
 		}
 	}
 	return c, nil

@@ -92,7 +92,7 @@ func (a alarmTargets) open(ctx context.Context, owner, name string) (*targets.Ta
 	case store.Is(err, store.KindNotFound):
 		return nil, metric.Invalid("The account has no target %q. The operator adds it with `cairn target add`.", name)
 	case err == nil && (t.Kind == targets.S3 || t.Kind == targets.EventBridge):
-		return nil, metric.Invalid("The target %q is of kind %s, which takes no messages of alarms.", name, t.Kind)
+		return nil, metric.Invalid("The target %q is of kind %s, which does not accept alarm notifications.", name, t.Kind)
 	}
 	return t, err
 }

@@ -41,7 +41,7 @@ func (t *targetFinder) serve(self target) {
 	t.self = self
 	t.peers.Serve(store.KindFile, func(_ context.Context, _ string, q *store.PeerMessage) (*store.PeerMessage, error) {
 		if len(q.Head) != 1 || q.Head[0] != addressFormat {
-			return nil, store.Errorf(store.KindUnknownFormat, "tell address", "a question of %d bytes", len(q.Head))
+			return nil, store.Errorf(store.KindUnknownFormat, "look up address", "a request of %d bytes", len(q.Head))
 		}
 		return &store.PeerMessage{Head: append([]byte{addressFormat}, self.addr...), Body: store.NewBytes([][]byte{[]byte(self.zone)}, nil)}, nil
 	})

@@ -63,7 +63,7 @@ func signedFor(authorization string) string {
 // clients read errors: XML for those that send forms, JSON for the others.
 func refuse(w http.ResponseWriter, r *http.Request, service string) {
 	const code = "NotImplemented"
-	message := "Cairn does not offer the service " + service + "."
+	message := "Cairn does not support the service " + service + "."
 	if isForm(r) {
 		w.Header().Set("Content-Type", "text/xml")
 		w.WriteHeader(http.StatusNotImplemented)

@@ -66,7 +66,7 @@ func TestAWSCommandLine(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "InvalidVolume.NotFound")
-	require.Contains(t, string(out), "Cairn does not offer the service iam")
+	require.Contains(t, string(out), "Cairn does not support the service iam")
 
 	var volumes struct {
 		Volumes []struct {

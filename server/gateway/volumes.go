@@ -100,7 +100,7 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	}
 	v.running.Go(func() {
 		if err := v.server.Serve(v.listener); err != nil {
-			cfg.Logger.Error("volumes are not served over NBD any more", "err", err)
+			cfg.Logger.Error("volumes are no longer served over NBD", "err", err)
 		}
 	})
 	return nil

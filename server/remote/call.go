@@ -36,7 +36,7 @@ func (c *call) head(m proto.Message) error {
 	}
 	size := binary.BigEndian.Uint32(n[:])
 	if size > maxHead {
-		return store.Errorf(store.KindTooLarge, "read call", "a head of %d bytes; %d are allowed", size, maxHead)
+		return store.Errorf(store.KindTooLarge, "read call", "a header of %d bytes; at most %d are allowed", size, maxHead)
 	}
 	b := make([]byte, size)
 	if err := c.read(b); err != nil {

@@ -85,7 +85,7 @@ const (
 // good, or the server is of another cluster. Close the client.
 func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 	if len(cfg.Nodes) == 0 {
-		return nil, store.Errorf(store.KindInvalid, "open filesystem", "no address of a node is given")
+		return nil, store.Errorf(store.KindInvalid, "open filesystem", "no node address was given")
 	}
 	c := newClient(cfg, transport(cfg.CA))
 	if err := c.open(ctx); err != nil {
@@ -197,5 +197,5 @@ func (c *Client) mine(op string, ns store.NS) error {
 }
 
 func denied(op string) error {
-	return &store.Error{Op: op, Kind: store.KindDenied, Hint: "a mount reaches its own filesystem only"}
+	return &store.Error{Op: op, Kind: store.KindDenied, Hint: "a mount can access only its own filesystem"}
 }

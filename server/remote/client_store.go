@@ -119,7 +119,7 @@ func getOf(ref store.Ref, off, n int) *pb.RemoteGet {
 
 // damaged is the error of bytes that another node may send, or take, unchanged.
 func damaged(op string, blob store.BlobID) error {
-	return &store.Error{Op: op, Kind: store.KindCorrupt, Resource: blob.String(), Err: fmt.Errorf("what came is not what was sent")}
+	return &store.Error{Op: op, Kind: store.KindCorrupt, Resource: blob.String(), Err: fmt.Errorf("the data was corrupted in transit")}
 }
 
 // Buffer implements [store.Blobs]. The node encodes, so no capacity is spared.

@@ -96,12 +96,12 @@ func (c *Client) signIn(ctx context.Context, node string) (string, error) {
 		return "", err
 	}
 	if n := len(s.DataKey); n != 0 && n != xgcm.KeySize {
-		return "", &store.Error{Op: "sign in", Kind: store.KindUnknownFormat, Resource: c.cfg.Filesystem, Hint: "a newer version encrypted it; upgrade this machine"}
+		return "", &store.Error{Op: "sign in", Kind: store.KindUnknownFormat, Resource: c.cfg.Filesystem, Hint: "it was encrypted by a newer version; upgrade Cairn on this host"}
 	}
 	c.entry.mu.Lock()
 	defer c.entry.mu.Unlock()
 	if c.entry.ns != 0 && c.entry.ns != store.NS(s.Ns) {
-		return "", &store.Error{Op: "sign in", Kind: store.KindNotFound, Resource: c.cfg.Filesystem, Hint: "it was deleted, and another one has its name; mount that"}
+		return "", &store.Error{Op: "sign in", Kind: store.KindNotFound, Resource: c.cfg.Filesystem, Hint: "the filesystem was deleted, and a new one has its name; mount it again"}
 	}
 	c.entry.token, c.entry.ns, c.entry.key = s.Token, store.NS(s.Ns), s.DataKey
 	c.entry.renew = began.Add(time.Duration(s.LifeMs) * time.Millisecond * 2 / 3)

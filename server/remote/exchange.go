@@ -88,7 +88,7 @@ func gaveUp(ctx context.Context, unknown bool, last error) error {
 	if ctx.Err() != nil {
 		kind = store.KindOf(ctx.Err())
 	}
-	return &store.Error{Op: "call", Kind: kind, Err: last, Hint: "no node answers as it should; see `cairn status`"}
+	return &store.Error{Op: "call", Kind: kind, Err: last, Hint: "no node is responding correctly; see `cairn status`"}
 }
 
 // attempt sends q to one node. After a call that broke off, the next one signs in
@@ -187,7 +187,7 @@ func (c *Client) connections(q *request) *http.Transport {
 func (q *request) read(node string, resp *http.Response) error {
 	n := resp.ContentLength
 	if n < 0 || n > maxAnswer {
-		return broken(node, errors.New("an answer without a length, or too long"))
+		return broken(node, errors.New("the response has no length, or is too long"))
 	}
 	if resp.StatusCode != http.StatusOK {
 		b, err := io.ReadAll(io.LimitReader(resp.Body, maxHead))
@@ -203,7 +203,7 @@ func (q *request) read(node string, resp *http.Response) error {
 	size := int64(binary.BigEndian.Uint32(prefix[:]))
 	tail := n - headPrefix - size
 	if size > maxHead || tail < 0 || q.into != nil && tail != int64(len(q.into)) {
-		return broken(node, errors.New("an answer of another length"))
+		return broken(node, errors.New("the response has an unexpected length"))
 	}
 	head := make([]byte, size)
 	if _, err := io.ReadFull(resp.Body, head); err != nil {

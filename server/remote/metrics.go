@@ -21,10 +21,10 @@ type metrics struct {
 func newMetrics() *metrics {
 	return &metrics{
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cairn_files_call_seconds", Help: "From a call's headers to the end of its answer.", Buckets: prometheus.ExponentialBuckets(0.0005, 4, 9),
+			Name: "cairn_files_call_seconds", Help: "Time from a call's headers to the end of its response.", Buckets: prometheus.ExponentialBuckets(0.0005, 4, 9),
 		}, []string{"call"}),
 		failed: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cairn_files_failed_calls_total", Help: "Calls that failed for want of nodes, time or space.",
+			Name: "cairn_files_failed_calls_total", Help: "Calls that failed because nodes were unavailable, time ran out or space was exhausted.",
 		}, []string{"call"}),
 		received: prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_files_received_bytes_total", Help: "Bytes of data that mounts have written."}),
 		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: "cairn_files_sent_bytes_total", Help: "Bytes of data that mounts have read."}),

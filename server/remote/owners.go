@@ -31,7 +31,7 @@ func (o *owners) check(ctx context.Context, blob store.BlobID, ns store.NS) erro
 		o.know(blob, has)
 	}
 	if has != ns {
-		return &store.Error{Op: "get blob", Kind: store.KindDenied, Resource: blob.String(), Hint: "it is not of this filesystem"}
+		return &store.Error{Op: "get blob", Kind: store.KindDenied, Resource: blob.String(), Hint: "the blob does not belong to this filesystem"}
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (r *reviews) keep(b bearer, found review, period time.Time) {
 func (s *Server) admit(ctx context.Context, c *call) (*session, error) {
 	v, err := s.review(ctx, c)
 	if err == nil && !s.cfg.Clock().Before(v.Expires) {
-		return nil, signInAgain(nil, "the session is over; sign in again")
+		return nil, signInAgain(nil, "the session has expired; sign in again")
 	}
 	return v, err
 }

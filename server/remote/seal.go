@@ -97,7 +97,7 @@ func (s seals) prove(ns store.NS, p *store.Placed) (proof store.ReceiptProof) {
 // check refuses a receipt that was not given for a blob of ns.
 func (s seals) check(ns store.NS, p *store.Placed) error {
 	if want := s.prove(ns, p); !hmac.Equal(want[:], p.Proof[:]) {
-		return &store.Error{Op: "check receipt", Kind: store.KindDenied, Resource: p.Blob.String(), Hint: "it was not given for a blob of this filesystem"}
+		return &store.Error{Op: "check receipt", Kind: store.KindDenied, Resource: p.Blob.String(), Hint: "the receipt was not issued for a blob of this filesystem"}
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func refuse(op string, err error) error {
 	}
 	hint := "check access key, session token, region and clock"
 	if bad.Code == sigv4.ExpiredToken {
-		hint = "the temporary credentials have expired; mount with ones that renew themselves: see `cairn mount --help`"
+		hint = "the temporary credentials have expired; mount with credentials that refresh automatically: see `cairn mount --help`"
 	}
 	return &store.Error{Op: op, Kind: store.KindDenied, Reason: string(bad.Code), Hint: hint}
 }
@@ -115,7 +115,7 @@ func (s *Server) take(ctx context.Context, c *call) (b []byte, release func(), e
 
 // busy is the error of a call that found no room in time. It had no effect.
 func busy(err error) error {
-	return &store.Error{Op: "call", Kind: store.KindUnavailable, Err: err, Hint: "the node has too many calls; try another"}
+	return &store.Error{Op: "call", Kind: store.KindUnavailable, Err: err, Hint: "the node is handling too many calls; try another node"}
 }
 
 func (s *Server) do(ctx context.Context, c *call, v *session) error {
@@ -124,7 +124,7 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	if q.Seq == 0 {
-		return store.Errorf(store.KindInvalid, "run command", "it has no number")
+		return store.Errorf(store.KindInvalid, "run command", "the command has no sequence number")
 	}
 	placed := make([]store.Placed, len(q.Placed))
 	for i, r := range q.Placed {

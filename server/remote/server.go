@@ -88,7 +88,7 @@ type Server struct {
 func Start(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("listen for clients of filesystems: %w", err)
+		return nil, fmt.Errorf("listen for filesystem clients: %w", err)
 	}
 	s := newServer(cfg)
 	if err := s.metrics.register(cfg.Registerer); err != nil {

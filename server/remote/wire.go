@@ -60,7 +60,7 @@ func encodeHead(m proto.Message) ([]byte, error) {
 		return nil, store.Errorf(store.KindInvalid, "encode call", "%w", err)
 	}
 	if len(b)-headPrefix > maxHead {
-		return nil, store.Errorf(store.KindTooLarge, "encode call", "a head of %d bytes; %d are allowed", len(b), maxHead)
+		return nil, store.Errorf(store.KindTooLarge, "encode call", "a header of %d bytes; at most %d are allowed", len(b), maxHead)
 	}
 	binary.BigEndian.PutUint32(b, uint32(len(b)-headPrefix))
 	return b, nil

@@ -67,7 +67,7 @@ func New(cfg Config) (*Gate, error) {
 	g := &Gate{
 		cfg: cfg, auth: sigv4.NewAuthenticator(cfg.IAM, cfg.Region, cfg.Service), slots: make(chan struct{}, maxRunning),
 		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cairn_" + cfg.Service + "_requests_total", Help: "Requests answered by the " + cfg.Service + " API.",
+			Name: "cairn_" + cfg.Service + "_requests_total", Help: "Requests handled by the " + cfg.Service + " API.",
 		}, []string{"operation", "status"}),
 	}
 	g.auth.Global, g.guests = cfg.Global, make(chan struct{}, maxRunning)

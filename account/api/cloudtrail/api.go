@@ -67,7 +67,7 @@ var (
 
 func checkName(name string) error {
 	if len(name) < 3 || len(name) > 128 || !trailName.MatchString(name) || ipAddress.MatchString(name) {
-		return refuse("InvalidTrailName", "The name of a trail has 3 to 128 letters and digits, with single periods, underscores or dashes between them, and is no IP address.")
+		return refuse("InvalidTrailName", "A trail name must have 3 to 128 letters and digits, with single periods, underscores or dashes between them, and must not be an IP address.")
 	}
 	return nil
 }

@@ -56,11 +56,11 @@ func (in *lookupInput) filter() (f history.Filter, err error) {
 		case a.AttributeKey == "ReadOnly" && (a.AttributeValue == "true" || a.AttributeValue == "false"):
 			f.ReadOnly = new(a.AttributeValue == "true")
 		default:
-			return f, refuse("InvalidLookupAttributes", "%.64q is no attribute of events, or cannot have that value.", a.AttributeKey)
+			return f, refuse("InvalidLookupAttributes", "%.64q is not an event attribute, or cannot have that value.", a.AttributeKey)
 		}
 	}
 	if in.EventCategory != "" {
-		return f, refuse("InvalidEventCategory", "Cairn has no Insights events; leave the category out.")
+		return f, refuse("InvalidEventCategory", "Cairn does not support Insights events. Omit the category.")
 	}
 	return f, checkSpan(f.Since, f.Until)
 }
@@ -79,7 +79,7 @@ func (s *Service) lookupEvents(q *access.Request, in *lookupInput) (*lookupOutpu
 	}
 	page, err := s.Search(q.Context(), q.Who.AccountID(), f, in.NextToken, limit)
 	if store.Is(err, store.KindInvalid) {
-		return nil, refuse("InvalidNextToken", "The token is not that of a page.")
+		return nil, refuse("InvalidNextToken", "The pagination token is not valid.")
 	}
 	out := &lookupOutput{NextToken: page.Next}
 	for i := range page.Records {

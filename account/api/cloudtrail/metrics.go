@@ -15,7 +15,7 @@ type metrics struct {
 
 func newMetrics(w *history.Writer) *metrics {
 	records := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_audit_records_total", Help: "Audit records: kept, omitted from the history in a flood, or lost for want of memory.",
+		Name: "cairn_audit_records_total", Help: "Audit records by outcome: stored, omitted from the event history under overload, or lost because the buffer was full.",
 	}, []string{"outcome"})
 	held := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "cairn_audit_waiting_bytes", Help: "Bytes of audit records that are only in memory.",
@@ -23,7 +23,7 @@ func newMetrics(w *history.Writer) *metrics {
 	m := &metrics{
 		kept: records.WithLabelValues("kept"), omitted: records.WithLabelValues("omitted"), lost: records.WithLabelValues("lost"),
 		late: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "cairn_audit_late_total", Help: "Changes that were answered before their audit record was durable.",
+			Name: "cairn_audit_late_total", Help: "Changes that were acknowledged before their audit record was durable.",
 		}),
 		deliveries: trail.NewCounter(),
 	}

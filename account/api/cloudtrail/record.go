@@ -63,7 +63,7 @@ func (s *Service) Record(ctx context.Context, c *audit.Call) {
 	}
 	if change && (!s.writer.Sync(accounts...) || late) {
 		s.metrics.late.Inc()
-		s.cfg.Logger.Warn("a change is answered although its audit record is not durable", "event", records[0].ID,
+		s.cfg.Logger.Warn("a change was acknowledged before its audit record was durable", "event", records[0].ID,
 			"source", records[0].Source, "name", records[0].Name, "caller", records[0].Caller.ARN, "request", c.RequestID)
 	}
 }

@@ -38,7 +38,7 @@ func addTags(to *trail.Trail, list []tag) error {
 		// Conditions name keys without their case, so there must be no two that differ only in it.
 		maps.DeleteFunc(to.Tags, func(key, _ string) bool { return strings.EqualFold(key, t.Key) })
 		if to.Tags[t.Key] = t.Value; len(to.Tags) > maxTags {
-			return refuse("TagsLimitExceeded", "A trail may have %d tags.", maxTags)
+			return refuse("TagsLimitExceeded", "A trail can have at most %d tags.", maxTags)
 		}
 	}
 	return nil

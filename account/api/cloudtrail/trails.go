@@ -50,15 +50,15 @@ func (in *settings) apply(t *trail.Trail) error {
 	set(&t.Validation, in.EnableLogFileValidation)
 	switch {
 	case in.SnsTopicName != "":
-		return refuse("UnsupportedOperation", "Cairn has no SNS topics. To learn of new log files, give the bucket a notification.")
+		return refuse("UnsupportedOperation", "Cairn does not support SNS topics. To be notified of new log files, configure event notifications on the bucket.")
 	case in.CloudWatchLogsLogGroupArn+in.CloudWatchLogsRoleArn != "" || in.IsOrganizationTrail:
-		return refuse("UnsupportedOperation", "Cairn offers neither CloudWatch Logs nor organizations.")
+		return refuse("UnsupportedOperation", "Cairn does not support CloudWatch Logs or organizations.")
 	case !bucketName.MatchString(t.Bucket):
 		return refuse("InvalidS3BucketName", "%.80q is not the name of a bucket.", t.Bucket)
 	case len(t.Prefix) > 200 || !keyPrefix.MatchString(t.Prefix):
 		return refuse("InvalidS3Prefix", "A prefix has up to 200 letters, digits and !*'()=+@,.-_ with single slashes between them.")
 	case !keyID.MatchString(t.KeyID):
-		return refuse("InvalidKmsKeyId", "A key is named by its id, its ARN or an alias.")
+		return refuse("InvalidKmsKeyId", "Specify the key by its ID, its ARN or an alias.")
 	case t.MultiRegion && !t.GlobalEvents:
 		return refuse("InvalidParameterCombination", "Multi-Region trail must include global service events.")
 	}
@@ -132,7 +132,7 @@ func (s *Service) createTrail(q *access.Request, in *createInput) (*summary, err
 		case indexOf(all, t.Name) >= 0:
 			return nil, refuse("TrailAlreadyExists", "Trail %s already exists for customer: %s", t.Name, t.Account())
 		case len(live) >= maxTrails || len(all) >= 2*maxTrails:
-			return nil, refuse("MaximumNumberOfTrailsExceeded", "An account may have %d trails, and as many that are deleted and still deliver.", maxTrails)
+			return nil, refuse("MaximumNumberOfTrailsExceeded", "An account can have at most %d trails, and the same number of deleted trails that are still delivering.", maxTrails)
 		}
 		return append(all, *t), nil
 	}

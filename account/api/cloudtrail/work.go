@@ -37,7 +37,7 @@ func (s *Service) work(ctx context.Context) {
 		round, cancel := context.WithTimeout(ctx, startTime)
 		err := s.trails.Refresh(round)
 		if cancel(); !failing {
-			s.warn(ctx, "the trails cannot be read; the audit goes by what it has read before", err)
+			s.warn(ctx, "cannot read the trails; auditing continues with the cached configuration", err)
 		}
 		failing = err != nil
 		for account, gen := range s.trails.Generations() {
@@ -53,7 +53,7 @@ func (s *Service) work(ctx context.Context) {
 			v.running.Store(true)
 			s.running.Go(func() {
 				places <- struct{}{}
-				s.warn(ctx, "a trail could not deliver; it tries again; see `aws cloudtrail get-trail-status`", s.deliver(ctx, account))
+				s.warn(ctx, "trail delivery failed and will be retried; see `aws cloudtrail get-trail-status`", s.deliver(ctx, account))
 				<-places
 				v.running.Store(false)
 			})
@@ -90,7 +90,7 @@ func (s *Service) deleteIfOrphan(ctx context.Context, t *trail.Trail) error {
 
 func (s *Service) expire(ctx context.Context) {
 	for pause := firstExpiry; retry.Sleep(ctx, pause) == nil; pause = expireEvery {
-		s.warn(ctx, "old audit records could not be deleted; it is tried again in an hour", history.Expire(ctx, s.table, s.cfg.Now()))
+		s.warn(ctx, "cannot delete expired audit records; retrying in an hour", history.Expire(ctx, s.table, s.cfg.Now()))
 	}
 }
 

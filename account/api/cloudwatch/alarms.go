@@ -75,7 +75,7 @@ func (in *putMetricAlarmInput) check() (alarm.Definition, error) {
 	case len(in.Metrics) > 0 || in.ThresholdMetricId != "" || in.EvaluationCriteria != nil:
 		return d, notOffered("alarms on metric math, anomalies or queries; name one metric with Namespace and MetricName")
 	case in.ExtendedStatistic != "" || in.EvaluateLowSampleCountPercentile != "":
-		return d, notOffered("percentiles: it keeps no single samples")
+		return d, notOffered("percentiles, because it does not store individual samples")
 	}
 	return d, access.Validate(&d)
 }

@@ -58,7 +58,7 @@ func (h *Handler) runCBOR(q *access.Request, refused error) error {
 	case q.Who == nil:
 		return access.Errorf(http.StatusForbidden, "MissingAuthenticationToken", "Request is missing Authentication Token")
 	case !known || q.Method != http.MethodPost:
-		return access.Errorf(http.StatusNotFound, "UnknownOperationException", "%.128q is no operation of this service, or not offered by Cairn.", q.Path)
+		return access.Errorf(http.StatusNotFound, "UnknownOperationException", "%.128q is not an operation of this service, or Cairn does not support it.", q.Path)
 	}
 	in := op.NewInput()
 	if len(q.Body) > maxCBOR || len(q.Body) > 0 && decoding.Unmarshal(q.Body, in) != nil {

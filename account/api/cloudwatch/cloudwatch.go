@@ -124,7 +124,7 @@ func invalidCombination(format string, args ...any) *access.Error {
 }
 
 func notOffered(what string) *access.Error {
-	return access.Errorf(http.StatusBadRequest, "ValidationError", "Cairn does not offer %s.", what)
+	return access.Errorf(http.StatusBadRequest, "ValidationError", "Cairn does not support %s.", what)
 }
 
 // authorize asks for the request's operation.
@@ -132,7 +132,7 @@ func authorize(q *access.Request, resource string, keys iam.Keys) error {
 	return q.Authorize(iam.Request{Action: "cloudwatch:" + q.Operation, Resource: resource, Keys: keys})
 }
 
-var errToken = access.Errorf(http.StatusBadRequest, "InvalidNextToken", "The NextToken is not one that this operation gave.")
+var errToken = access.Errorf(http.StatusBadRequest, "InvalidNextToken", "The NextToken was not returned by this operation.")
 
 // A token is a place in the caller's own account, so one that is made up shows nothing more.
 func token(cursor []byte) string { return base64.RawURLEncoding.EncodeToString(cursor) }

@@ -121,7 +121,7 @@ func (in *getMetricDataInput) queries(q *access.Request) (all []metric.Query, _ 
 		case s == nil:
 			return nil, invalidCombination("The query %s has no MetricStat.", d.ID)
 		case ids[d.ID]:
-			return nil, invalid("The Id %s is that of two queries.", d.ID)
+			return nil, invalid("The Id %s is used by more than one query.", d.ID)
 		}
 		query, err := newQuery(s.Metric, s.Unit, in.StartTime, in.EndTime, s.Period)
 		if err := cmp.Or(err, s.Stat.Check(), ownAccount(q, d.AccountID)); err != nil {

@@ -81,7 +81,7 @@ func TestBadMetricsChangeNothing(t *testing.T) {
 	long := strings.Repeat("v", 1024)
 	stat := `"MetricStat":{"Metric":{` + load + `},"Period":60,"Stat":"Sum"}`
 	for _, c := range [][3]string{
-		{"PutMetricData", `{"Namespace":"AWS/S3","MetricData":[{"MetricName":"AllRequests","Value":1}]}`, "are the cluster's"},
+		{"PutMetricData", `{"Namespace":"AWS/S3","MetricData":[{"MetricName":"AllRequests","Value":1}]}`, "are reserved"},
 		{"PutMetricData", `{"Namespace":"App"}`, "MetricData is required"},
 		{"PutMetricData", `{"Namespace":"A\u0000b","MetricData":[{"MetricName":"a","Value":1}]}`, "pattern"},
 		{"PutMetricData", put(`"Unit":"Count"`), "Exactly one"},
@@ -104,8 +104,8 @@ func TestBadMetricsChangeNothing(t *testing.T) {
 		{"GetMetricStatistics", `{` + load + `,` + hour + `,"Statistics":["Sum"]}`, "not be null"},
 		{"GetMetricStatistics", `{` + load + `,"StartTime":1,"EndTime":1772366460,"Period":60,"Statistics":["Sum"]}`, "limit of 1440"},
 		{"GetMetricStatistics", `{` + load + `,"StartTime":2,"EndTime":1,"Period":60,"Statistics":["Sum"]}`, "less than"},
-		{"GetMetricData", `{` + hour + `,"MetricDataQueries":[{"Id":"a","Expression":"SUM(METRICS())"}]}`, "does not offer metric math"},
-		{"GetMetricData", `{` + hour + `,"MetricDataQueries":[{"Id":"a",` + stat + `},{"Id":"a",` + stat + `}]}`, "two queries"},
+		{"GetMetricData", `{` + hour + `,"MetricDataQueries":[{"Id":"a","Expression":"SUM(METRICS())"}]}`, "does not support metric math"},
+		{"GetMetricData", `{` + hour + `,"MetricDataQueries":[{"Id":"a",` + stat + `},{"Id":"a",` + stat + `}]}`, "more than one query"},
 		{"GetMetricData", `{` + hour + `,"MetricDataQueries":[{"Id":"a",` + strings.Replace(stat, "Sum", "p99", 1) + `}]}`, "p99"},
 		{"GetMetricData", `{` + hour + `,"MetricDataQueries":[{"Id":"a",` + stat + `}],"NextToken":"AAAA"}`, "InvalidNextToken"},
 	} {

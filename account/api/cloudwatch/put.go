@@ -43,7 +43,7 @@ func (h *Handler) putMetricData(q *access.Request, in *putMetricDataInput) (*que
 	case len(in.MetricData) == 0:
 		return nil, invalid("The parameter MetricData is required.")
 	case strings.HasPrefix(in.Namespace, metric.Reserved):
-		return nil, invalid("The value %s for parameter Namespace is invalid: those that begin with %s are the cluster's.", in.Namespace, metric.Reserved)
+		return nil, invalid("The value %s for parameter Namespace is invalid: namespaces that begin with %s are reserved.", in.Namespace, metric.Reserved)
 	}
 	points, now := make([]metric.Point, len(in.MetricData)), h.Now()
 	for i := range points {

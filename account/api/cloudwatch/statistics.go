@@ -96,7 +96,7 @@ func (h *Handler) getMetricStatistics(q *access.Request, in *getMetricStatistics
 func (in *getMetricStatisticsInput) check() (err error) {
 	switch periods := (in.EndTime.Unix() - in.StartTime.Unix()) / int64(in.Period); {
 	case len(in.ExtendedStatistics) > 0:
-		return notOffered("percentiles: it keeps no single samples")
+		return notOffered("percentiles, because it does not store individual samples")
 	case len(in.Statistics) == 0:
 		return invalidCombination("At least one of the parameters Statistics and ExtendedStatistics must be specified.")
 	case periods > maxStatistics:
@@ -115,7 +115,7 @@ func newQuery(m metric.Metric, unit metric.Unit, from, to time.Time, period int)
 	case !from.Before(to):
 		return q, invalid("The parameter StartTime must be less than the parameter EndTime.")
 	case period%60 != 0:
-		return q, invalid("The parameter Period must be a multiple of 60: Cairn keeps metrics by the minute.")
+		return q, invalid("The parameter Period must be a multiple of 60: Cairn stores metrics at one-minute resolution.")
 	}
 	return q, cmp.Or(m.Check(), unit.Check())
 }

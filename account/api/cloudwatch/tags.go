@@ -66,7 +66,7 @@ func (h *Handler) tagResource(q *access.Request, in *tagResourceInput) (*query.N
 			a.Tags = map[string]string{}
 		}
 		if maps.Copy(a.Tags, tags); len(a.Tags) > maxTags {
-			return invalid("An alarm has at most %d tags.", maxTags)
+			return invalid("An alarm can have at most %d tags.", maxTags)
 		}
 		c.Save(a)
 		return nil

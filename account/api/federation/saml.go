@@ -24,7 +24,7 @@ type metadataInput struct {
 
 func (p *Provider) setMetadata(in metadataInput) error {
 	if in.AssertionEncryptionMode == "Required" || in.AddPrivateKey != "" {
-		return invalid("Encrypted assertions are not offered by Cairn.")
+		return invalid("Cairn does not support encrypted assertions.")
 	}
 	if len(in.SAMLMetadataDocument) > maxMetadata {
 		return tooMany("bytes of metadata", maxMetadata)

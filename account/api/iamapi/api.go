@@ -64,7 +64,7 @@ func (a *API) saveUses(ctx context.Context, log *slog.Logger) {
 			return
 		case now := <-tick.C:
 			if err := a.iam.SaveKeyUses(ctx, now); err != nil && ctx.Err() == nil {
-				log.Warn("the last uses of access keys are not stored yet", "err", err)
+				log.Warn("cannot save the last-used times of access keys yet", "err", err)
 			}
 		}
 	}

@@ -130,7 +130,7 @@ func listMFADevices(c *call, in *subjectPage) (*enabledOutput, error) {
 // must not be able to exchange it.
 func (c *call) userAndDevice(in *subject) (u, d *entity, err error) {
 	if u, err = c.openOwner(in); err == nil && u == nil {
-		err = accessDenied("The MFA device of an account's root is managed by the cluster's administrator: cairn iam mfa.")
+		err = accessDenied("The MFA device of an account's root user is managed by the cluster administrator, with `cairn iam mfa`.")
 	}
 	if err == nil {
 		d, err = c.other(devices, in)
@@ -157,7 +157,7 @@ type codesInput struct {
 func (c *call) synchronize(d *entity, in *codesInput) error {
 	err := c.api.iam.Synchronize(c.account, d.device, in.AuthenticationCode1, in.AuthenticationCode2, c.now)
 	if store.Is(err, store.KindDenied) {
-		return invalidCode("Authentication code for the device is not valid. Give two that follow each other and were not used.")
+		return invalidCode("Authentication code for the device is not valid. Provide two consecutive codes that have not been used.")
 	}
 	c.save(d)
 	return err

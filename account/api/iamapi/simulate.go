@@ -62,7 +62,7 @@ func simulateCustomPolicy(c *call, in *simulation) (*simulationOutput, error) {
 		return nil, err
 	}
 	if len(in.PolicyInputList) == 0 || in.ResourcePolicy != "" && in.CallerArn == "" {
-		return nil, invalidInput("Give a PolicyInputList, and with a ResourcePolicy a CallerArn.")
+		return nil, invalidInput("Specify a PolicyInputList. A ResourcePolicy also requires a CallerArn.")
 	}
 	return c.simulate(in, c.draft(users, "", "simulated"))
 }
@@ -98,7 +98,7 @@ func (c *call) simulate(in *simulation, source *entity) (*simulationOutput, erro
 	}
 	at, err := strconv.Atoi(cmp.Or(in.Marker, "0"))
 	if err != nil || at < 0 {
-		return nil, invalidInput("The Marker is not one that this operation gave.")
+		return nil, invalidInput("The Marker was not returned by this operation.")
 	}
 	out, began := &simulationOutput{}, time.Now()
 	for ; at < len(in.ActionNames)*len(resources); at++ {

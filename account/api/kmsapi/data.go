@@ -36,7 +36,7 @@ func (e enclave) check() error {
 func checkAlgorithm(names ...string) error {
 	for _, name := range names {
 		if name != "" && name != symmetric {
-			return refuse("InvalidKeyUsageException", "The algorithm of every key is %s.", symmetric)
+			return refuse("InvalidKeyUsageException", "The only supported algorithm is %s.", symmetric)
 		}
 	}
 	return nil
@@ -56,7 +56,7 @@ func (a *api) seal(q *access.Request, name string, message []byte, u kms.Use) (k
 func (a *api) open(q *access.Request, name string, sealed []byte, u kms.Use) (k kms.Key, message []byte, err error) {
 	id, err := kms.KeyOf(sealed)
 	if err != nil {
-		return k, nil, refuse("InvalidCiphertextException", "The ciphertext is not one that this service has made.")
+		return k, nil, refuse("InvalidCiphertextException", "The ciphertext was not produced by this service.")
 	}
 	if name == "" {
 		if k, err = a.keys.Get(q.Context(), id); store.Is(err, store.KindNotFound) {
@@ -153,7 +153,7 @@ func (a *api) reEncrypt(q *access.Request, in *reEncryptInput) (*reEncrypted, er
 	}
 	k, sealed, err := a.seal(q, in.DestinationKeyId, message, to)
 	if err == nil && k.ID != destination.ID {
-		err = store.Errorf(store.KindUnavailable, "encrypt again", "the destination's alias was given to another key meanwhile")
+		err = store.Errorf(store.KindUnavailable, "encrypt again", "the destination alias was moved to another key during the request")
 	}
 	return &reEncrypted{sealed, source.ARN(a.region), k.ARN(a.region), symmetric, symmetric}, in.stop(err)
 }

@@ -33,7 +33,7 @@ func (g *granted) use(action, name string, c kms.Context) (kms.Use, error) {
 		size += len(name) + len(value) + 1
 	}
 	if size > maxContext {
-		return u, refuse("ValidationException", "An encryption context may have %d bytes.", maxContext)
+		return u, refuse("ValidationException", "An encryption context can have at most %d bytes.", maxContext)
 	}
 	for _, token := range g.GrantTokens {
 		if _, _, ok := kms.ParseGrantToken(token); !ok {
@@ -67,7 +67,7 @@ type createGrantInput struct {
 func (in *createGrantInput) grant(keys iam.Keys) (*kms.Grant, error) {
 	c := in.Constraints
 	if c.SourceArn != "" || in.RetiringServicePrincipal != "" {
-		return nil, refuse("UnsupportedOperationException", "Cairn's grants have neither SourceArn nor RetiringServicePrincipal.")
+		return nil, refuse("UnsupportedOperationException", "Cairn does not support SourceArn or RetiringServicePrincipal in grants.")
 	}
 	if slices.ContainsFunc(in.Operations, func(op string) bool { return !slices.Contains(kms.GrantOperations, op) }) {
 		return nil, refuse("ValidationException", "A grant of a symmetric key can allow only: %s.", strings.Join(kms.GrantOperations, ", "))
@@ -117,7 +117,7 @@ func (a *api) createGrant(q *access.Request, in *createGrantInput) (*createdGran
 func (a *api) principal(q *access.Request, name string) (kms.Principal, error) {
 	p, err := kms.NewPrincipal(q.Context(), a.users, name)
 	if store.Is(err, store.KindInvalid) {
-		err = refuse("InvalidArnException", "%q is not the ARN of an account, user, role or session that exists, nor a service.", name)
+		err = refuse("InvalidArnException", "%q is neither a service nor the ARN of an existing account, user, role or session.", name)
 	}
 	return p, err
 }
@@ -213,7 +213,7 @@ func (a *api) listRetirableGrants(q *access.Request, in *retirableInput) (*grant
 		return nil, err
 	}
 	if parts := strings.Split(in.RetiringPrincipal, ":"); len(parts) < 6 || parts[4] != q.Who.AccountID() {
-		return nil, refuse("InvalidArnException", "The retiring principal must be the ARN of one in your account.")
+		return nil, refuse("InvalidArnException", "The retiring principal must be the ARN of a principal in your account.")
 	}
 	p, err := a.principal(q, in.RetiringPrincipal)
 	if err != nil {

@@ -75,7 +75,7 @@ func (a *api) createKey(q *access.Request, in *createKeyInput) (*described, erro
 		return nil, err
 	}
 	if !in.supported() {
-		return nil, refuse("UnsupportedOperationException", "Cairn makes only keys of %s for %s, of origin %s and one region.", symmetric, encryptDecrypt, origin)
+		return nil, refuse("UnsupportedOperationException", "Cairn creates only single-region keys with spec %s, usage %s and origin %s.", symmetric, encryptDecrypt, origin)
 	}
 	spec := kms.Spec{Owner: q.Who.CanonicalID, Description: in.Description, Tags: tags}
 	if in.Policy != "" {

@@ -34,7 +34,7 @@ func bypassKey(keys iam.Keys, bypass bool) iam.Keys {
 // another.
 func (a *api) newPolicy(q *access.Request, k kms.Key, text string, bypass bool) (*iam.ResourcePolicy, error) {
 	if len(text) > policy.OfKey.MaxSize() {
-		return nil, refuse("LimitExceededException", "A key policy may have %d bytes.", policy.OfKey.MaxSize())
+		return nil, refuse("LimitExceededException", "A key policy can have at most %d bytes.", policy.OfKey.MaxSize())
 	}
 	p, err := a.users.NewResourcePolicy(q.Context(), policy.OfKey, text)
 	if err != nil || bypass {

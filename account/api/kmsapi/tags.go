@@ -20,7 +20,7 @@ func tagsOf(list []tag) (map[string]string, error) {
 	for _, t := range list {
 		name := strings.ToLower(t.TagKey)
 		if seen[name] || strings.HasPrefix(name, "aws:") {
-			return nil, refuse("TagException", "The tag key %q is there twice, or begins with aws:.", t.TagKey)
+			return nil, refuse("TagException", "The tag key %q is specified more than once, or begins with aws:.", t.TagKey)
 		}
 		tags[t.TagKey], seen[name] = *t.TagValue, true
 	}

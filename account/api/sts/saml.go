@@ -149,7 +149,7 @@ func (s *service) redeem(ctx context.Context, a *saml.Assertion, r *role, now ti
 	key := append(at(a.Deadline), sum[:]...)
 	err := s.redeemed.Write(ctx, partition, table.Batch{If: []table.Row{{Key: key}}, Put: []table.Row{{Key: key, Value: []byte{1}}}})
 	if store.Is(err, store.KindConflict) {
-		return bad(invalidToken, "The SAML assertion was used for this role before. Log in again.")
+		return bad(invalidToken, "The SAML assertion was already used for this role. Log in again.")
 	}
 	return err
 }

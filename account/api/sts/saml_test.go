@@ -93,7 +93,7 @@ func testSAML(t *testing.T, p *idp) {
 	e.is("", assume(p.sign(response(fresh()))))
 	e.is("", assume(p.sign(response(p.sign(fresh())))))
 	e.restart()
-	require.Contains(t, assume(response(used+" ")).text("Message"), "used for this role before")
+	require.Contains(t, assume(response(used+" ")).text("Message"), "already used for this role")
 
 	bob := p.sign(fresh(">ann<", ">anna<"))
 	e.is("AccessDenied", assume(response(bob)))

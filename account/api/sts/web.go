@@ -77,7 +77,7 @@ func webSession(q *access.Request, in *webIdentityInput, p *federation.Provider,
 		return nil, err
 	}
 	if roles != nil && !slices.Contains(strings.Split(strings.Join(roles, ";"), ";"), in.RoleArn) {
-		return nil, bad(invalidToken, "The token names the roles that it is for, and this is not one of them.")
+		return nil, bad(invalidToken, "The token lists the roles that it may assume, and this role is not one of them.")
 	}
 	session, err := vouched([]string{in.RoleSessionName}, source, tags, transitive, q.Origin.Time)
 	if err != nil {

@@ -118,7 +118,7 @@ func Search(ctx context.Context, t *table.Table, account string, f Filter, next 
 		for _, row := range p.Rows {
 			var record audit.Record
 			if err := json.Unmarshal(row.Value, &record); err != nil {
-				return Page{}, store.Errorf(store.KindCorrupt, "search the audit", "record %x: %w", row.Key, err)
+				return Page{}, store.Errorf(store.KindCorrupt, "search audit events", "record %x: %w", row.Key, err)
 			}
 			if !f.matches(&record) {
 				continue
@@ -147,7 +147,7 @@ func (f *Filter) span(next string, now time.Time) (table.Range, error) {
 	}
 	key, err := base64.RawURLEncoding.DecodeString(next)
 	if err != nil || next != "" && (len(key) != 17 || key[0] != prefix) {
-		return r, store.Errorf(store.KindInvalid, "search the audit", "the token of the next page is malformed")
+		return r, store.Errorf(store.KindInvalid, "search audit events", "the pagination token is malformed")
 	}
 	if bytes.Compare(key, r.From) > 0 {
 		r.From = key

@@ -130,7 +130,7 @@ func (w *Writer) setAway(cause error) {
 	w.away = true
 	w.mu.Unlock()
 	if !was {
-		w.log.Warn("audit records cannot be written now; calls are answered and their records kept in memory; see `cairn status`", "cause", cause)
+		w.log.Warn("cannot write audit records; requests are still served and their records are buffered in memory; see `cairn status`", "cause", cause)
 	}
 }
 
@@ -200,6 +200,6 @@ func (w *Writer) Close() {
 	w.mu.Unlock()
 	w.running.Wait()
 	if held := w.Held(); held > 0 {
-		w.log.Error("audit records are lost: the process stops while the store is away", "bytes", held)
+		w.log.Error("audit records were lost: the process is stopping while the store is unavailable", "bytes", held)
 	}
 }

@@ -153,7 +153,7 @@ func (t *Trail) Select(basic []Selector, advanced []AdvancedSelector) error {
 		}
 	}
 	if len(values) > limit || size+len(strings.Join(values, "")) > maxValueBytes {
-		return fmt.Errorf("the selectors of a trail may have %d values, of %d bytes in all", limit, maxValueBytes)
+		return fmt.Errorf("the selectors of a trail can have at most %d values and %d bytes in total", limit, maxValueBytes)
 	}
 	t.Selectors, t.Advanced = basic, advanced
 	return nil
@@ -197,7 +197,7 @@ var dataTypes = []string{audit.TypeObject, audit.TypeSnapshot, audit.TypeMetric}
 func (s *AdvancedSelector) check() error {
 	for _, f := range s.FieldSelectors {
 		if fields[f.Field] == nil || len(f.values()) == 0 {
-			return fmt.Errorf("the field %.64q cannot be selected by, or has no condition", f.Field)
+			return fmt.Errorf("the field %.64q cannot be used in a selector, or has no condition", f.Field)
 		}
 		if f.Field == "readOnly" && s.equals(f.Field) != "true" && s.equals(f.Field) != "false" {
 			return errors.New("readOnly must equal true or false")

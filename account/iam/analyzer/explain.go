@@ -121,7 +121,7 @@ func (a *Analyzer) Explain(ctx context.Context, query Query, now time.Time) (*Ex
 		}
 		r.Owner = owner.CanonicalID
 	}
-	return q.Ask(r, "Such a resource has no policy, and was not looked up: give its tags as keys if a policy tests them."), nil
+	return q.Ask(r, "This type of resource has no policy and was not looked up. If a policy tests its tags, pass them as context keys."), nil
 }
 
 var sessionARN = regexp.MustCompile(`^arn:aws:sts::(\d{12}):assumed-role/([^/]+)/([^/]+)$`)

@@ -29,7 +29,7 @@ const (
 	maxKeys     = 100 // as AWS
 )
 
-var errUntrusted = errors.New("its certificate is for another name, or of no authority that the system or a thumbprint vouches for")
+var errUntrusted = errors.New("its certificate is for another name, or is not signed by a CA that the system or a thumbprint trusts")
 
 // fetch returns the keys that an issuer signs with.
 func (v *Verifier) fetch(ctx context.Context, p Provider) (keys []jose.JSONWebKey, err error) {
@@ -75,12 +75,12 @@ func signs(k jose.JSONWebKey) bool {
 // network or of what was answered.
 func (v *Verifier) get(ctx context.Context, p Provider, url string, into any) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	guard, refused := v.guard, "its server is not public"
+	guard, refused := v.guard, "its server does not have a public address"
 	switch {
 	case err == nil && r.URL.Scheme == "http" && strings.HasPrefix(p.Issuer, "http://"):
-		guard, refused = guard.Named(), "it is a URL of http"
+		guard, refused = guard.Named(), "it is an http URL"
 	case err != nil || r.URL.Scheme != "https":
-		return errors.New("it is not a URL of https")
+		return errors.New("it is not an https URL")
 	}
 	r.Close = true
 	client := guard.Client(&tls.Config{
@@ -95,11 +95,11 @@ func (v *Verifier) get(ctx context.Context, p Provider, url string, into any) er
 	case store.ReasonOf(err) == egress.ReasonRefused:
 		return errors.New(refused + "; the operator can allow its address with the setting egress_allow")
 	case err != nil:
-		return errors.New("the server does not answer")
+		return errors.New("the server does not respond")
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("the server answers with status %d", resp.StatusCode)
+		return fmt.Errorf("the server responded with status %d", resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxDocument))
 	if err != nil || json.Unmarshal(body, into) != nil {

@@ -102,13 +102,13 @@ func (v *Verifier) Verify(ctx context.Context, p Provider, t *Token, now time.Ti
 	client := slices.IndexFunc(clients, func(id string) bool { return slices.Contains(p.ClientIDs, id) })
 	switch {
 	case std.Issuer != p.Issuer:
-		return nil, invalid("it is of another issuer")
+		return nil, invalid("it was issued by a different issuer")
 	case client < 0:
 		return nil, invalid("incorrect token audience: its azp, or without one its aud, is not a client id of the provider")
 	case std.Subject == "" || len(std.Subject) > 255 || std.Expiry == nil:
 		return nil, invalid("it must have the claims exp and sub, of at most 255 characters")
 	case std.NotBefore.Time().After(now.Add(skew)) || std.IssuedAt.Time().After(now.Add(skew)):
-		return nil, invalid("its time has not come")
+		return nil, invalid("it is not valid yet")
 	case !now.Before(std.Expiry.Time().Add(skew)):
 		return nil, ErrExpired
 	}

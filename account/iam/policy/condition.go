@@ -44,9 +44,9 @@ func parseCondition(name, key string, texts []string, variables bool) (condition
 	c.negated, c.ifExists, c.null = op.negated, ifExists, base == "Null"
 	switch {
 	case !ok || c.null && ifExists:
-		return c, fmt.Errorf("%.80q is no condition operator", name)
+		return c, fmt.Errorf("%.80q is not a condition operator", name)
 	case !validKey(key):
-		return c, fmt.Errorf("%.80q is no condition key such as aws:SourceIp", key)
+		return c, fmt.Errorf("%.80q is not a condition key such as aws:SourceIp", key)
 	}
 	for _, text := range texts {
 		v, err := op.compile(text, variables)

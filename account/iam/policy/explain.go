@@ -73,5 +73,5 @@ func (d *Decision) UnmarshalText(text []byte) error {
 		}
 	}
 	*d = Silent
-	return fmt.Errorf("%.40q is no decision", text)
+	return fmt.Errorf("%.40q is not a decision", text)
 }

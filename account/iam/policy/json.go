@@ -52,7 +52,7 @@ func decode(doc []byte) (object, error) {
 	}
 	o, ok := v.(object)
 	if _, err := d.Token(); !ok || err != io.EOF {
-		return nil, errors.New("a policy is one JSON object")
+		return nil, errors.New("a policy must be one JSON object")
 	}
 	return o, nil
 }
@@ -86,7 +86,7 @@ func pairUp(list []any) (object, error) {
 	for pair := range slices.Chunk(list, 2) {
 		name := pair[0].(string) // the decoder has checked the syntax
 		if seen[name] {
-			return nil, fmt.Errorf("%.80q is there twice", name)
+			return nil, fmt.Errorf("%.80q appears more than once", name)
 		}
 		seen[name] = true
 		o = append(o, member{name, pair[1]})

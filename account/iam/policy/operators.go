@@ -102,7 +102,7 @@ func ordered[T cmp.Ordered](parse func(string) (T, error), holds relation) compi
 func number(s string) (float64, error) {
 	n, err := strconv.ParseFloat(s, 64)
 	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
-		return 0, fmt.Errorf("%.80q is no number", s)
+		return 0, fmt.Errorf("%.80q is not a number", s)
 	}
 	return n, nil
 }
@@ -117,7 +117,7 @@ func date(s string) (float64, error) {
 			return float64(t.UnixMilli()) / 1000, nil
 		}
 	}
-	return 0, fmt.Errorf("%.80q is no date such as 2030-01-31T12:00:00Z", s)
+	return 0, fmt.Errorf("%.80q is not a date such as 2030-01-31T12:00:00Z", s)
 }
 
 func boolean(s string) (string, error) {
@@ -141,7 +141,7 @@ func network(text string, _ bool) (value, error) {
 		prefix, err = addr.Prefix(addr.BitLen())
 	}
 	if err != nil {
-		return value{}, fmt.Errorf("%.80q is no address or network such as 192.0.2.0/24", text)
+		return value{}, fmt.Errorf("%.80q is not an address or network such as 192.0.2.0/24", text)
 	}
 	return value{
 		narrow: prefix.Bits() >= prefix.Addr().BitLen()/4, // a /8 of IPv4, a /32 of IPv6

@@ -149,7 +149,7 @@ func (p *parser) parsePrincipals(o object) error {
 		return err
 	}
 	if p.notPrincipal = not; not && p.effect == Allow {
-		return errors.New("NotPrincipal with Allow would let in everybody else; use it with Deny")
+		return errors.New("NotPrincipal with Allow would grant access to everyone else; use it with Deny")
 	}
 	if s, _ := v.(string); s == "*" {
 		p.everyone, p.Everyone = true, true
@@ -185,7 +185,7 @@ func (p *parser) parseActions(o object) (err error) {
 	}
 	for _, action := range p.Actions {
 		if action != "*" && !validKey(action) {
-			return fmt.Errorf("%.80q is no action of the form service:name", action)
+			return fmt.Errorf("%.80q is not an action of the form service:name", action)
 		}
 		compiled, _ := compile(strings.ToLower(action), syntax{wildcards: true}) // only variables can be wrong
 		p.actions = append(p.actions, compiled)
@@ -203,7 +203,7 @@ func (p *parser) parseResources(o object) (err error) {
 	}
 	for _, resource := range p.Resources {
 		if resource != "*" && !strings.HasPrefix(resource, "arn:") {
-			return fmt.Errorf("the resource %.80q is no ARN", resource)
+			return fmt.Errorf("the resource %.80q is not an ARN", resource)
 		}
 		compiled, err := compile(resource, syntax{wildcards: true, variables: p.variables})
 		if err != nil {

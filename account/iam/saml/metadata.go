@@ -43,15 +43,15 @@ func ParseMetadata(document string) (*Provider, error) {
 		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(k.Certificate), ""))
 		c, cerr := x509.ParseCertificate(der)
 		if err != nil || cerr != nil {
-			return nil, errors.New("a key for signing is not an X.509 certificate in base 64")
+			return nil, errors.New("a signing key is not a base64-encoded X.509 certificate")
 		}
 		if !strong(c) {
-			return nil, errors.New("a key for signing is neither ECDSA nor RSA of 2048 to 8192 bits")
+			return nil, errors.New("a signing key is neither ECDSA nor RSA of 2048 to 8192 bits")
 		}
 		p.certificates = append(p.certificates, c)
 	}
 	if p.EntityID == "" || len(p.certificates) == 0 || len(p.certificates) > maxCertificates {
-		return nil, fmt.Errorf("it must have an entityID, and an IDPSSODescriptor with 1 to %d keys for signing", maxCertificates)
+		return nil, fmt.Errorf("it must have an entityID, and an IDPSSODescriptor with 1 to %d signing keys", maxCertificates)
 	}
 	return p, nil
 }

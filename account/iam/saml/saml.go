@@ -144,11 +144,11 @@ func (a *assertion) check(p *Provider, now time.Time) error {
 	case len(a.Conditions.Unknown) > 0:
 		return invalid("it has a Condition that is not understood")
 	case len(a.Confirmations) != 1 || a.Confirmations[0].Method != bearer || a.Confirmations[0].Data.NotOnOrAfter.IsZero():
-		return invalid("it must have one SubjectConfirmation, of a bearer, with NotOnOrAfter")
+		return invalid("it must have one bearer SubjectConfirmation with NotOnOrAfter")
 	case !signIn.MatchString(a.Confirmations[0].Data.Recipient):
 		return invalid("its Recipient must be https://signin.aws.amazon.com/saml")
 	case slices.ContainsFunc([]time.Time{a.Issued, a.Conditions.NotBefore, a.Confirmations[0].Data.NotBefore}, now.Add(skew).Before):
-		return invalid("its time has not come")
+		return invalid("it is not valid yet")
 	case !now.Before(a.deadline()):
 		return ErrExpired
 	}

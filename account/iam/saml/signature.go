@@ -62,7 +62,7 @@ func screen(document []byte) error {
 	}
 	switch {
 	case count["EncryptedAssertion"] > 0:
-		return invalid("encrypted assertions are not offered; have the provider sign only")
+		return invalid("encrypted assertions are not supported; configure the provider to sign them without encryption")
 	case count["Assertion"] != 1 || count["Response"] != 1 || count["Signature"] > 2:
 		return invalid("it must be one Response with one Assertion")
 	}

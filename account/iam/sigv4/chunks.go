@@ -193,7 +193,7 @@ func (c *Chunks) expectEnd() error {
 	var rest [5]byte
 	n, err := io.ReadFull(c.in, rest[:])
 	if strings.Trim(string(rest[:n]), "\r\n") != "" || err == nil {
-		return fail(IncompleteBody, "There is data behind the last chunk.")
+		return fail(IncompleteBody, "There is data after the last chunk.")
 	}
 	if err != io.EOF && err != io.ErrUnexpectedEOF {
 		return err

@@ -61,7 +61,7 @@ func parseHeader(r *Request, auth string) (*Claim, error) {
 	case scheme == "AWS":
 		return nil, refuseV2()
 	case strings.HasPrefix(scheme, "AWS4-ECDSA"):
-		return nil, fail(NotImplemented, "Signature Version 4A is not offered. Sign with AWS4-HMAC-SHA256.")
+		return nil, fail(NotImplemented, "Signature Version 4A is not supported. Sign with AWS4-HMAC-SHA256.")
 	case scheme != algorithm:
 		return nil, fail(InvalidArgument, "Unsupported Authorization Type").with("ArgumentName", "Authorization")
 	}
@@ -110,7 +110,7 @@ func (c *Claim) readHeaders(r *Request) error {
 	case c.Payload == "" && r.BodyHash != "":
 		c.Payload = Payload(r.BodyHash)
 	case c.Payload.Hash() != nil && r.BodyHash != "" && string(c.Payload) != r.BodyHash:
-		return fail(SignatureDoesNotMatch, "The body is not the one that x-amz-content-sha256 was computed of.")
+		return fail(SignatureDoesNotMatch, "The body does not match x-amz-content-sha256.")
 	case c.Payload == "":
 		return fail(InvalidRequest, "Missing required header for this request: x-amz-content-sha256")
 	}
@@ -167,7 +167,7 @@ func (c *Claim) presignedPayload(r *Request) error {
 		c.Payload = Payload(v)
 	}
 	if c.Payload.Hash() != nil && r.BodyHash != "" && string(c.Payload) != r.BodyHash && r.BodyHash != string(Unsigned) {
-		return fail(SignatureDoesNotMatch, "The body is not the one that x-amz-content-sha256 was computed of.")
+		return fail(SignatureDoesNotMatch, "The body does not match x-amz-content-sha256.")
 	}
 	return c.Payload.validate()
 }

@@ -46,7 +46,7 @@ func (p Payload) validate() error {
 	case p == Unsigned, p.Streaming(), p.Hash() != nil:
 		return nil
 	case p == streamedECDSA, p == streamedECDSATrl:
-		return fail(NotImplemented, "Signature Version 4A is not offered. Sign with AWS4-HMAC-SHA256.")
+		return fail(NotImplemented, "Signature Version 4A is not supported. Sign with AWS4-HMAC-SHA256.")
 	}
 	return fail(InvalidArgument, "x-amz-content-sha256 must be UNSIGNED-PAYLOAD, one of the STREAMING- values, or a valid sha256 value.").
 		with("ArgumentName", headerPayload).with("ArgumentValue", string(p))

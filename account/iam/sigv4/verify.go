@@ -39,7 +39,7 @@ func (c *Claim) Check(region, service string, now time.Time) error {
 // long it is good for.
 func (c *Claim) CheckScope(region, service string) error {
 	if c.Service != service {
-		return fail(NotImplemented, "This endpoint does not offer the service "+strconv.Quote(c.Service)+" that the credential's scope names; it offers "+service+".")
+		return fail(NotImplemented, "This endpoint does not support the service "+strconv.Quote(c.Service)+" that the credential's scope names; it supports "+service+".")
 	}
 	if c.Region != region {
 		message := "the region '" + c.Region + "' is wrong; expecting '" + region + "'"
@@ -49,7 +49,7 @@ func (c *Claim) CheckScope(region, service string) error {
 		return fail(AuthorizationHeaderMalformed, "The authorization header is malformed; "+message).with("Region", region)
 	}
 	if c.Time.UTC().Format(dateFormat) != c.Date {
-		return fail(SignatureDoesNotMatch, "The date of the credential's scope is not that of the request.")
+		return fail(SignatureDoesNotMatch, "The date in the credential scope does not match the date of the request.")
 	}
 	return nil
 }

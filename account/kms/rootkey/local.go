@@ -28,12 +28,12 @@ func Parse(text string) (Ring, error) {
 	for i, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
 		secret, err := hex.DecodeString(word)
 		if err != nil || len(secret) != xgcm.KeySize {
-			return nil, fmt.Errorf("key %d has not 64 hex digits; make one with: openssl rand -hex 32", i+1)
+			return nil, fmt.Errorf("key %d is not 64 hex digits; generate one with: openssl rand -hex 32", i+1)
 		}
 		ring = append(ring, newLocal("local:"+hex.EncodeToString(derive(secret, "cairn root key name v1", 8)), secret))
 	}
 	if len(ring) == 0 {
-		return nil, errors.New("there is no key; make one with: openssl rand -hex 32")
+		return nil, errors.New("there is no key; generate one with: openssl rand -hex 32")
 	}
 	return ring, nil
 }
@@ -59,7 +59,7 @@ func (l *local) Wrap(_ context.Context, secret, bound []byte) ([]byte, error) {
 func (l *local) Unwrap(_ context.Context, wrapped, bound []byte) ([]byte, error) {
 	secret, ok := l.key.Open(wrapped, bound)
 	if !ok {
-		return nil, &store.Error{Op: "unwrap key", Kind: store.KindCorrupt, Resource: l.name, Hint: "it was changed, or wrapped for something else"}
+		return nil, &store.Error{Op: "unwrap key", Kind: store.KindCorrupt, Resource: l.name, Hint: "the wrapped key was modified, or was wrapped for a different purpose"}
 	}
 	return secret, nil
 }

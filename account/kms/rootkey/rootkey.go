@@ -52,7 +52,7 @@ func (r Ring) Unwrap(ctx context.Context, w Wrapped, bound []byte) ([]byte, erro
 		}
 	}
 	return nil, &store.Error{
-		Op: "unwrap key", Kind: store.KindUnavailable, Err: fmt.Errorf("this node has not the root key %q", w.Root),
-		Hint: "give every node the same settings under encryption",
+		Op: "unwrap key", Kind: store.KindUnavailable, Err: fmt.Errorf("this node does not have the root key %q", w.Root),
+		Hint: "configure the same encryption settings on every node",
 	}
 }

@@ -39,7 +39,7 @@ type vault struct {
 func Vault(keyURL, tokenFile string) (Key, error) {
 	u, err := url.Parse(keyURL)
 	if err != nil || u.User != nil { // which may have a password, and so is not repeated
-		return nil, errors.New("the key of Vault is no URL like https://vault:8200/v1/transit/keys/cairn")
+		return nil, errors.New("the Vault key is not a URL like https://vault:8200/v1/transit/keys/cairn")
 	}
 	rest, versioned := strings.CutPrefix(u.Path, "/v1/")
 	mount, key, ok := strings.Cut(rest, "/keys/")
@@ -48,7 +48,7 @@ func Vault(keyURL, tokenFile string) (Key, error) {
 		return nil, fmt.Errorf("%s is not like https://vault:8200/v1/transit/keys/cairn", u)
 	}
 	if addr, _ := netip.ParseAddr(u.Hostname()); u.Scheme != "https" && (u.Scheme != "http" || !addr.IsLoopback()) {
-		return nil, fmt.Errorf("%s would carry keys in the clear: use https, or an agent at 127.0.0.1", u)
+		return nil, fmt.Errorf("%s would send keys unencrypted: use https, or an agent at 127.0.0.1", u)
 	}
 	v.client = &http.Client{
 		Timeout:       vaultTimeout,
@@ -83,7 +83,7 @@ func (v *vault) call(ctx context.Context, action string, in transit) (transit, e
 	if err != nil {
 		return transit{}, &store.Error{
 			Op: action + " with root key", Kind: store.KindUnavailable, Resource: v.Name(), Err: err,
-			Hint: "see that Vault is unsealed and the token may use the key",
+			Hint: "check that Vault is unsealed and that the token may use the key",
 		}
 	}
 	return out, nil
@@ -111,7 +111,7 @@ func (v *vault) post(ctx context.Context, to string, in transit) (transit, error
 	var answer struct{ Data transit }
 	err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&answer)
 	if err != nil || answer.Data.Ciphertext == "" && len(answer.Data.Plaintext) == 0 {
-		return transit{}, errors.New("the answer is not one of a transit engine")
+		return transit{}, errors.New("the response is not from a Vault transit engine")
 	}
 	return answer.Data, nil
 }

@@ -69,7 +69,7 @@ func (d *Definition) check() error {
 	span := d.period() * time.Duration(d.EvaluationPeriods)
 	switch {
 	case d.Period%60 != 0:
-		return metric.Invalid("Period must be a multiple of 60: Cairn keeps metrics by the minute.")
+		return metric.Invalid("Period must be a multiple of 60: Cairn stores metrics at one-minute resolution.")
 	case d.period() < time.Hour && span > day:
 		return metric.Invalid("Metrics cannot be checked across more than a day (EvaluationPeriods * Period must be <= 86400) for alarms using period < 3600")
 	case span > 7*day:

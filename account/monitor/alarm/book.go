@@ -72,7 +72,7 @@ func decode[T any](row []byte, err error) (*T, error) {
 		return nil, err
 	}
 	if row[0] != format {
-		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "a newer version wrote them; upgrade this node"}
+		return nil, &store.Error{Op: op, Kind: store.KindUnknownFormat, Hint: "they were written by a newer version; upgrade this node"}
 	}
 	v := new(T)
 	if err := json.Unmarshal(row[1:], v); err != nil {

@@ -62,7 +62,7 @@ func (c *Change) Save(a *Alarm) {
 // Create adds an alarm. Errors: [store.KindInvalid], [store.KindTooLarge].
 func (c *Change) Create(d Definition, tags map[string]string) error {
 	if c.ledger.Alarms++; c.ledger.Alarms > MaxAlarms {
-		return store.Errorf(store.KindTooLarge, "create alarm", "the account has %d alarms, and may have no more", MaxAlarms)
+		return store.Errorf(store.KindTooLarge, "create alarm", "the account has reached its limit of %d alarms", MaxAlarms)
 	}
 	a := &Alarm{Tags: tags, Status: Status{Insufficient, "Unchecked: Initial alarm creation", "", c.now, c.now}}
 	if err := c.define(a, d); err != nil {

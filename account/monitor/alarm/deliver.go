@@ -48,7 +48,7 @@ func (b *Book) Deliver(ctx context.Context) {
 	for q := range due {
 		g.Go(func() error {
 			if err := b.deliverFirst(ctx, q); err != nil && ctx.Err() == nil {
-				b.cfg.Logger.Warn("the message of an alarm was not delivered; it is tried again every minute", "account", q.owner, "target", q.target, "cause", err)
+				b.cfg.Logger.Warn("cannot deliver an alarm notification; retrying every minute", "account", q.owner, "target", q.target, "cause", err)
 			}
 			return nil
 		})

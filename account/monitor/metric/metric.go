@@ -116,7 +116,7 @@ var units = []Unit{
 // Check refuses a unit that is neither empty nor known with [store.KindInvalid].
 func (u Unit) Check() error {
 	if u != "" && !slices.Contains(units, u) {
-		return Invalid("The unit %.40q is none of %v.", u, units)
+		return Invalid("The unit %.40q is not one of %v.", u, units)
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ const (
 // Check refuses all others, such as percentiles, with [store.KindInvalid].
 func (s Statistic) Check() error {
 	if !slices.Contains([]Statistic{SampleCount, Average, Sum, Minimum, Maximum}, s) {
-		return Invalid("Cairn does not offer the statistic %.40q: it keeps no single samples. Use SampleCount, Average, Sum, Minimum or Maximum.", s)
+		return Invalid("Cairn does not support the statistic %.40q, because it does not store individual samples. Use SampleCount, Average, Sum, Minimum or Maximum.", s)
 	}
 	return nil
 }

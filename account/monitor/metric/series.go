@@ -111,7 +111,7 @@ func (db *DB) list(ctx context.Context, owner string, q *quota, points []Point) 
 	if room := int(q.most - min(c.n, q.most)); len(absent) > room {
 		if q.strict {
 			return nil, &store.Error{Op: "put metrics", Kind: store.KindTooLarge, Err: fmt.Errorf(
-				"the account has %d metrics and may have %d; one counts until two weeks after its last point", c.n, q.most)}
+				"the account has %d metrics and its limit is %d; a metric counts until two weeks after its last data point", c.n, q.most)}
 		}
 		points, absent = without(points, absent[room:]), absent[:room]
 	}

@@ -182,7 +182,7 @@ func (l *Log) lostLocked(cause error) {
 func lost(cfg *Config, cause error) error {
 	return &store.Error{
 		Op: "write to journal", Kind: store.KindPrecondition, Reason: machine.ReasonEpoch, Resource: cfg.Branch.String(),
-		Err: cause, Hint: "another owner took over; ask it",
+		Err: cause, Hint: "another owner has taken over; send the request there",
 	}
 }
 

@@ -130,7 +130,7 @@ func (p *part) complete(ctx context.Context, cfg *Config) error {
 			return err
 		}
 	}
-	return cmp.Or(err, error(store.Errorf(store.KindUnavailable, "complete journal", "%d holders too few", left)))
+	return cmp.Or(err, error(store.Errorf(store.KindUnavailable, "complete journal", "%d more journal replicas are needed", left)))
 }
 
 // copyTo gives a holder the records that it lacks and makes it sync them.
@@ -157,7 +157,7 @@ func (p *part) copyTo(ctx context.Context, cfg *Config, to *source) error {
 	if err == nil && !slices.ContainsFunc(held, func(h store.HeldSegment) bool {
 		return h.Number == p.segment.Number && h.Last >= uint64(p.upto)
 	}) {
-		err = store.Errorf(store.KindConflict, "complete journal", "holder %d lost records meanwhile", to.id)
+		err = store.Errorf(store.KindConflict, "complete journal", "journal replica %d has lost records", to.id)
 	}
 	return err
 }

@@ -193,7 +193,7 @@ func (s *survey) missing(cause error) error {
 	slices.Sort(ids)
 	return &store.Error{
 		Op: "recover journal", Kind: store.KindUnavailable, Resource: s.cfg.Branch.String(),
-		Err:  fmt.Errorf("no answer from the journals on disks %v: %w", slices.Compact(ids), cause),
-		Hint: "start their nodes, or retire disks that are lost for good: writes that only they had are lost then",
+		Err:  fmt.Errorf("no response from the journals on disks %v: %w", slices.Compact(ids), cause),
+		Hint: "start their nodes, or retire disks that are permanently lost; writes that only those disks held are then lost",
 	}
 }

@@ -105,7 +105,7 @@ func (s *awsSink) call(ctx context.Context, path string, header http.Header, bod
 // unacknowledged is for an answer 200 that does not accept every entry; code is that of one.
 func (s *awsSink) unacknowledged(code string) error {
 	if code == "" {
-		return fmt.Errorf("%s did not answer as %s does", s.target.URL().Host, s.target.Kind)
+		return fmt.Errorf("%s did not respond like %s", s.target.URL().Host, s.target.Kind)
 	}
 	return fmt.Errorf("%s refused a message: %.64q", s.target.URL().Host, code)
 }

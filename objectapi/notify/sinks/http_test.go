@@ -149,13 +149,13 @@ func TestAnAnswer200IsNotYetAnAcknowledgement(t *testing.T) {
 		answer, want string
 	}{
 		{targets.SQS, sqs, 200, `{"Failed":[{"Id":"0","Code":"Throttled"}]}`, "Throttled"},
-		{targets.SQS, sqs, 200, `{}`, "did not answer as sqs"},
+		{targets.SQS, sqs, 200, `{}`, "did not respond like sqs"},
 		{targets.SQS, sqs, 400, `{"__type":"com.amazonaws.sqs#QueueDoesNotExist"}`, "400 Bad Request: QueueDoesNotExist"},
 		{targets.SNS, sns, 200, `<R><PublishBatchResult><Failed><member><Code>Throttled</Code></member></Failed></PublishBatchResult></R>`, "Throttled"},
-		{targets.SNS, sns, 200, `<html/>`, "did not answer as sns"},
+		{targets.SNS, sns, 200, `<html/>`, "did not respond like sns"},
 		{targets.SNS, sns, 404, `<ErrorResponse><Error><Code>NotFound</Code></Error></ErrorResponse>`, ": NotFound"},
 		{targets.EventBridge, "", 200, `{"FailedEntryCount":1,"Entries":[{"ErrorCode":"Throttled"}]}`, "Throttled"},
-		{targets.EventBridge, "", 200, `{}`, "did not answer as eventbridge"},
+		{targets.EventBridge, "", 200, `{}`, "did not respond like eventbridge"},
 	} {
 		base, ca := https(t, func(w http.ResponseWriter, r *http.Request, _ []byte) {
 			assert.Empty(t, r.Header.Get("Authorization"))

@@ -76,7 +76,7 @@ func (s *natsSink) message(m notify.Message) *nats.Msg {
 func (s *natsSink) store(ctx context.Context, m notify.Message) error {
 	reply, err := s.client.RequestMsgWithContext(ctx, s.message(m))
 	if errors.Is(err, nats.ErrNoResponders) {
-		return fmt.Errorf("no stream takes the subject %s", s.subject)
+		return fmt.Errorf("no stream is bound to the subject %s", s.subject)
 	}
 	if err != nil {
 		return err
@@ -87,9 +87,9 @@ func (s *natsSink) store(ctx context.Context, m notify.Message) error {
 	}
 	switch err := json.Unmarshal(reply.Data, &ack); {
 	case err == nil && ack.Error != nil:
-		return fmt.Errorf("the stream refused a message: %.200q", ack.Error.Description)
+		return fmt.Errorf("the stream rejected a message: %.200q", ack.Error.Description)
 	case err != nil || ack.Stream == "":
-		return fmt.Errorf("what answers on the subject %s is no stream", s.subject)
+		return fmt.Errorf("the responder on the subject %s is not a stream", s.subject)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func Open(ctx context.Context, t *targets.Target) (notify.Sink, error) {
 	case targets.MQTT:
 		return openMQTT(ctx, t)
 	}
-	return nil, fmt.Errorf("a target of kind %s takes no events", t.Kind)
+	return nil, fmt.Errorf("a target of kind %s does not accept events", t.Kind)
 }
 
 // dial connects, with TLS from the first byte if the target wants it.

@@ -46,7 +46,7 @@ const (
 
 var (
 	compact   thrift.CompactProtocol
-	errThrift = errors.New("the structure is beyond what Parquet has")
+	errThrift = errors.New("the structure is not valid Parquet")
 )
 
 // decodeThrift decodes the structure that b begins with and returns its length.

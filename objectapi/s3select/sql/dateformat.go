@@ -80,5 +80,5 @@ func appendField(b []byte, t time.Time, field string) ([]byte, error) {
 	case field == "X" || field == "x": // the minutes only if there are any
 		return append(b, strings.TrimSuffix(t.Format(fieldLayouts[field+field]), "00")...), nil
 	}
-	return nil, badFormat("has letters that are no field; put plain text in single quotes")
+	return nil, badFormat("has letters that are not a field; put plain text in single quotes")
 }

@@ -44,7 +44,7 @@ func (p *parser) function(t token) expr {
 		p.arguments(name, 0)
 		return func(e *env) value.Value { return value.Timestamp{Time: e.now.UTC(), Precision: value.Millisecond} }
 	}
-	p.failAt(t.at, s3err.UnsupportedFunction, "Select has no function %.64s", t.text)
+	p.failAt(t.at, s3err.UnsupportedFunction, "Select does not support the function %.64s", t.text)
 	return nil
 }
 

@@ -55,7 +55,7 @@ func (p *parser) scan() token {
 			}
 		}
 		if t.text == "" {
-			p.failAt(p.at, s3err.LexerInvalidChar, "The character %q means nothing in SQL", first)
+			p.failAt(p.at, s3err.LexerInvalidChar, "The character %q is not valid in SQL", first)
 		}
 	}
 	p.at += len(t.text)

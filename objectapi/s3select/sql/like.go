@@ -70,7 +70,7 @@ func compile(source, escape string) (p pattern, err error) {
 	return p, nil
 }
 
-var errEscape = s3err.Errorf(s3err.LikeInvalidInputs, "The escape character of LIKE must stand before %%, _ or itself.")
+var errEscape = s3err.Errorf(s3err.LikeInvalidInputs, "The escape character of LIKE must be followed by %%, _ or itself.")
 
 // match goes back only to the last %, since what an earlier one could take, that
 // one can too. It takes at most len(s) × len(p) steps, which are accounted for.

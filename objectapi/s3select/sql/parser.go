@@ -56,9 +56,9 @@ func (p *parser) fail(code s3err.Code, format string, args ...any) {
 func (p *parser) expected(code s3err.Code, what string) {
 	switch {
 	case p.is(unsupported...):
-		p.fail(s3err.UnsupportedSQLStructure, "Select has no %s", strings.ToUpper(p.tok.text))
+		p.fail(s3err.UnsupportedSQLStructure, "Select does not support %s", strings.ToUpper(p.tok.text))
 	case p.is("SELECT"):
-		p.fail(s3err.UnsupportedSQLStructure, "Select has no subqueries")
+		p.fail(s3err.UnsupportedSQLStructure, "Select does not support subqueries")
 	default:
 		p.fail(code, "Expected %s", what)
 	}

@@ -31,7 +31,7 @@ type Query struct {
 // Parse parses a statement. now is what UTCNOW returns.
 func Parse(text string, now time.Time) (*Query, error) {
 	if len(text) > maxText {
-		return nil, s3err.Errorf(s3err.ExpressionTooLong, "The SQL expression has %d bytes; the most is %d.", len(text), maxText)
+		return nil, s3err.Errorf(s3err.ExpressionTooLong, "The SQL expression has %d bytes; the maximum is %d.", len(text), maxText)
 	}
 	q := &Query{left: -1, uses: map[string]bool{}, env: env{now: now}}
 	p := &parser{text: text, query: q}

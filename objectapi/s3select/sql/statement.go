@@ -98,7 +98,7 @@ func (p *parser) from() (alias string) {
 		alias = name
 	}
 	if p.is(",") {
-		p.fail(s3err.UnsupportedSQLStructure, "Select has no joins")
+		p.fail(s3err.UnsupportedSQLStructure, "Select does not support joins")
 	}
 	return alias
 }
@@ -116,7 +116,7 @@ func (p *parser) bind(r *reference, alias string) {
 	}
 	for _, s := range r.steps {
 		if s.Wildcard() {
-			p.failAt(r.at, s3err.ParseInvalidContextForWildcardInSelectList, "Wildcards belong behind FROM, not in the path")
+			p.failAt(r.at, s3err.ParseInvalidContextForWildcardInSelectList, "Wildcards are allowed only after FROM, not in the path")
 		}
 	}
 }

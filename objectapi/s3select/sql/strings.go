@@ -13,7 +13,7 @@ func text(v value.Value) (string, error) {
 	s, ok := v.(string)
 	if !ok {
 		return "", s3err.Errorf(s3err.IncorrectSQLFunctionArgumentType,
-			"A function of strings was given a value of type %s. CAST it to STRING.", value.Type(v))
+			"A string function was given a value of type %s. CAST it to STRING.", value.Type(v))
 	}
 	return s, nil
 }

@@ -92,7 +92,7 @@ func (d *decoder) value(v reflect.Value, name string, depth int) error {
 	return nil
 }
 
-func mistyped(name string) error { return malformed("The value of %s is not of its type.", name) }
+func mistyped(name string) error { return malformed("The value of %s has the wrong type.", name) }
 
 func isScalar(t reflect.Type) bool {
 	switch t.Kind() {

@@ -65,7 +65,7 @@ func (a *API) run(r *access.Request, refused error) error {
 	case r.Who == nil:
 		return query.ErrUnsigned
 	case !known || r.Method != http.MethodPost:
-		return access.Errorf(http.StatusBadRequest, "UnknownOperationException", "%.10s of %.128q is no operation of this service, or not offered by Cairn.", r.Method, target)
+		return access.Errorf(http.StatusBadRequest, "UnknownOperationException", "%.10s of %.128q is not an operation of this service, or Cairn does not support it.", r.Method, target)
 	}
 	in := op.NewInput()
 	if err := decode(r.Body, in); err != nil {

@@ -61,11 +61,11 @@ var standard = Dialect{
 		case !utf8.ValidString(next.Value):
 			return false, malformed("The parameter %q is not UTF-8.", next.Name)
 		case next.Repeated:
-			return false, malformed("The parameter %q is there twice.", next.Name)
+			return false, malformed("The parameter %q is specified more than once.", next.Name)
 		}
 		return true, nil
 	},
-	Malformed: func(error) error { return malformed("The form is not percent-encoded as it should be.") },
+	Malformed: func(error) error { return malformed("The form is not correctly percent-encoded.") },
 }
 
 var errTooMany = malformed("The request has too many parameters.")
@@ -95,13 +95,13 @@ func (n *node) decode(v reflect.Value) error {
 	kind := v.Kind()
 	if isText || isBytes(v) || kind != reflect.Struct && kind != reflect.Slice && kind != reflect.Map {
 		if !n.given || setScalar(v, n.value) != nil {
-			return malformed("The value of the parameter %q is not of its type.", n.name)
+			return malformed("The value of the parameter %q has the wrong type.", n.name)
 		}
 		return nil
 	}
 	switch {
 	case n.value != "":
-		return malformed("The parameter %q has parts, not a value.", n.name)
+		return malformed("The parameter %q is a structure, list or map and cannot have a value of its own.", n.name)
 	case kind == reflect.Slice:
 		return n.decodeList(v)
 	case kind == reflect.Map:
@@ -129,7 +129,7 @@ func (n *node) numbered(word string) ([]*node, error) {
 		ok = all[i] != nil
 	}
 	if !ok {
-		return nil, malformed("The parts of %q must be named %s.1, %[2]s.2 and so on.", n.name, word)
+		return nil, malformed("The members of %q must be named %s.1, %[2]s.2 and so on.", n.name, word)
 	}
 	return all, nil
 }

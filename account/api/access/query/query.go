@@ -92,7 +92,7 @@ func (a *API) run(r *access.Request, refused error) error {
 	case r.Who == nil && !op.unsigned:
 		return ErrUnsigned
 	case !known:
-		return access.Errorf(http.StatusBadRequest, "InvalidAction", "The action %.64q is not valid for this web service, or not offered by Cairn.", form.child("Action").text())
+		return access.Errorf(http.StatusBadRequest, "InvalidAction", "The action %.64q is not valid for this web service, or Cairn does not support it.", form.child("Action").text())
 	}
 	in := op.NewInput()
 	if err := form.decode(reflect.ValueOf(in).Elem()); err != nil {
