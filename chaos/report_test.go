@@ -19,7 +19,7 @@ func TestFailureShowsSeedAndHistory(t *testing.T) {
 	require.False(t, r.Passed)
 	require.Contains(t, r.String(), `FAILED with seed 7:
   keys whose history is not linearizable: 1
-The shortest history that no order explains, of s3 key 4:
+The shortest non-linearizable history, of s3 key 4:
   0.0000s to 1.0000s  client 0  write #9
   2.0000s to 3.0000s  client 1  read nothing
 `)

@@ -42,7 +42,7 @@ func (g *Guard) Enter(ctx context.Context, who *iam.Identity, from *iam.Origin, 
 func hidden(filesystem string) error {
 	return &store.Error{
 		Op: "mount filesystem", Kind: store.KindDenied, Resource: filesystem,
-		Hint: "no such filesystem, or it is another account's: then its policy and your own must both allow " + ActionMount,
+		Hint: "the filesystem does not exist, or belongs to another account; in that case both its policy and yours must allow " + ActionMount,
 	}
 }
 
@@ -51,7 +51,7 @@ func hidden(filesystem string) error {
 func (g *Guard) Review(ctx context.Context, m *Mount, from *iam.Origin) error {
 	who, err := g.users.Resolve(ctx, m.Who, from.Time)
 	if store.Is(err, store.KindNotFound) {
-		err = denied("use mount", "its access key, user or role is gone")
+		err = denied("use mount", "its access key, user or role no longer exists")
 	}
 	if err != nil {
 		return err
@@ -125,12 +125,12 @@ func (g *Guard) directory(ctx context.Context, f *catalog.Filesystem, p *catalog
 			a, err = makeDirectory(ctx, rows, at, name, p.Create)
 		}
 		if err == nil && a.Type != machine.TypeDir {
-			err = store.Errorf(store.KindInvalid, "look up "+name, "it is no directory")
+			err = store.Errorf(store.KindInvalid, "look up "+name, "it is not a directory")
 		}
 		if err != nil {
 			return 0, &store.Error{
 				Op: "mount access point", Kind: store.KindOf(err), Resource: p.ID + " at " + p.Path, Err: err,
-				Hint: "make the directory, or an access point with CreationInfo",
+				Hint: "create the directory, or use an access point with CreationInfo",
 			}
 		}
 		at = a.Ino

@@ -29,7 +29,7 @@ func testMountCommands(t *testing.T, c *testproc.Cluster, here, _ string) {
 	refused(4, "mkdir -p", "mount", filesystem, filepath.Join(dir, "none"))
 	refused(5, "would hide", "mount", filesystem, "/etc")
 	refused(2, "not a valid mount option", "mount", filesystem, dir, "-o", "ro,colour=red")
-	refused(4, "no filesystem of cairn", "umount", dir)
+	refused(4, "no Cairn filesystem", "umount", dir)
 
 	writeFile(t, filepath.Join(here, "sub", "f"), 10)
 	refused(4, "create the directory", "mount", filesystem+":/Commands/none", dir)
