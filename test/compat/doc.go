@@ -1,0 +1,25 @@
+// Package compat tests two promises against every release: whatever the release stored still
+// opens, and a program written against the release keeps working. It has no code of its own.
+//
+// Building a release takes a CPU minute and needs the repository's history, so the default tests
+// use a recording of it in testdata/COMMIT:
+//
+//	data.tar.zst  the directory of a killed `cairn dev`, a metadata backup, and an inventory of both
+//	session.txt   commands that exercise the CLI and the admin API, with their exit codes
+//	surface.txt   the release's commands, flags, settings, routes, JSON fields and metrics
+//
+// With CAIRN_TEST_ALL=1 the tests also build each release. They upgrade a cluster of its server
+// processes, and run its CLI and its mounts against today's servers.
+//
+// To add a release, append its commit to the list in main_test.go and run
+//
+//	go test ./test/compat -run TestRecord -record COMMIT
+//
+// The recording starts from the previous release's session, and fails until the session covers
+// the new commands and routes. Never record a release again to make a test pass.
+//
+// A recording must keep opening for years. It comes from `cairn dev` because that stores no
+// addresses and uses no node certificates, which expire after a year. Its object locks last 90
+// years, and it has no lifecycle rules. The cluster's CA expires 20 years after the recording,
+// and mounts fail from then on. The keys in a recording protect nothing else.
+package compat
