@@ -12,7 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// promisePage holds the compatibility promise. It is the only page that may name commits.
+// promisePage holds the compatibility promise. It is the only page that may name commits, and only
+// the releases that test/compat has recorded.
 const promisePage = "docs/operate/upgrade.md"
 
 // protocolVersions look like dates, but are constants of AWS protocols and file formats.
@@ -42,7 +43,11 @@ func datesAndCommits(t *testing.T, tree fs.FS) (problems []string) {
 			}
 			for _, m := range commitID.FindAllStringSubmatch(line, -1) {
 				id := m[1] + m[2]
-				if name != promisePage && strings.ContainsAny(id, "abcdef") && strings.ContainsAny(id, "0123456789") {
+				_, err := fs.Stat(tree, "test/compat/testdata/"+id)
+				if name == promisePage && err == nil {
+					continue
+				}
+				if strings.ContainsAny(id, "abcdef") && strings.ContainsAny(id, "0123456789") {
 					problems = append(problems, fmt.Sprintf("%s:%d: the commit id %s", name, i+1, id))
 				}
 			}
@@ -57,11 +62,12 @@ func TestNoDatesOrCommitIDs(t *testing.T) { report(t, datesAndCommits(t, reposit
 func TestHistoryCheckFindsFaults(t *testing.T) {
 	tree := fstest.MapFS{
 		"a.md":      {Data: []byte("Since 2031-02-03 (`ab12cd3`), or March 2031.\n2012-10-17 vol-ab12cd3 1048576 defaced 2048-4096\n")},
-		promisePage: {Data: []byte("Release d3c8829, of 2031-02.\n")},
+		promisePage: {Data: []byte("Release d3c8829, of 2031-02, and not ab12cd3.\n")},
+		"test/compat/testdata/d3c8829/surface.txt": {},
 	}
 	require.ElementsMatch(t, []string{
 		"a.md:1: the date 2031-02-03", "a.md:1: the date March 2031", "a.md:1: the commit id ab12cd3",
-		promisePage + ":1: the date 2031-02",
+		promisePage + ":1: the date 2031-02", promisePage + ":1: the commit id ab12cd3",
 	}, datesAndCommits(t, tree))
 }
 
