@@ -164,7 +164,7 @@ func TestRefused(t *testing.T) {
 		with(`l":"*"`, `l":{"AWS":[]}`):           "empty",
 		with(`n":"*"`, `n":"Get"`):                "not an action",
 		with(`n":"*"`, `n":[1]`):                  "list of strings",
-		with(`e":"*"`, `e":"b/*"`):                "no ARN",
+		with(`e":"*"`, `e":"b/*"`):                "not an ARN",
 		with(`e":"*"`, `e":"arn:${k:v"`):          "variable",
 
 		condition(`"StringEqual":{"k:k":"a"}`):         "not a condition operator",
