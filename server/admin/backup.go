@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -14,7 +15,7 @@ import (
 type BackupLine struct {
 	Object   *backup.Object   `json:"object,omitempty"`
 	Manifest *backup.Manifest `json:"manifest,omitempty"`
-	Error    *ErrorBody       `json:"error,omitempty"`
+	Error    *client.Error    `json:"error,omitempty"`
 }
 
 func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
@@ -30,7 +31,7 @@ func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
 	})
 	last := BackupLine{Manifest: m}
 	if err != nil {
-		last = BackupLine{Error: &ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}}
+		last = BackupLine{Error: &client.Error{Message: err.Error(), Kind: client.Kind(store.KindOf(err))}}
 	}
 	_ = lines.Encode(last) // the client is gone if this fails
 }
@@ -38,7 +39,7 @@ func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
 // CheckLine is a line of a check's answer. The last one has all groups done, or an error.
 type CheckLine struct {
 	backup.Checked
-	Error *ErrorBody `json:"error,omitempty"`
+	Error *client.Error `json:"error,omitempty"`
 }
 
 func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
@@ -52,7 +53,7 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 		return cmp.Or(json.NewEncoder(w).Encode(l), http.NewResponseController(w).Flush())
 	}
 	if err := n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{Checked: c}) }); err != nil {
-		_ = send(CheckLine{Error: &ErrorBody{Error: err.Error(), Kind: uint8(store.KindOf(err))}}) // or the client is gone
+		_ = send(CheckLine{Error: &client.Error{Message: err.Error(), Kind: client.Kind(store.KindOf(err))}}) // or the client is gone
 	}
 }
 
