@@ -125,7 +125,7 @@ func TestCloneOfARunningNodeIsRejected(t *testing.T) {
 			clone.Advertise = advertise
 			err := rejected(t, clone)
 			require.Equal(t, store.KindConflict, store.KindOf(err), "%v", err)
-			require.ErrorContains(t, err, names[last]+" is up already, at "+c.cfgs[last].Advertise)
+			require.ErrorContains(t, err, names[last]+" is already running at "+c.cfgs[last].Advertise)
 		}
 		require.True(t, c.audit.has("StartNode"))
 		require.NoError(t, c.nodes[last].Root().Sync(t.Context()))
@@ -171,6 +171,6 @@ func TestUnmountedMetadataIsNotReplaced(t *testing.T) {
 	require.NoError(t, c.nodes[0].amend(func(id *Identity) { id.MetaMounted = true }))
 	require.NoError(t, os.RemoveAll(metaDir(c.cfgs[0])))
 	_, err := Open(c.cfgs[0], Options{Fabric: fabric.NewNetwork().Join(1), Logger: slog.New(slog.DiscardHandler)})
-	require.ErrorContains(t, err, "not mounted")
+	require.ErrorContains(t, err, "no longer mounted")
 	require.NoDirExists(t, metaDir(c.cfgs[0]))
 }

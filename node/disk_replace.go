@@ -52,7 +52,7 @@ func (n *Node) serveReplaceDisk(ctx context.Context, _ fabric.Peer, req *fabric.
 	i := slices.IndexFunc(n.paths.all, func(p *diskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(r.Path) })
 	if i < 0 {
 		return nil, &store.Error{
-			Op: op, Kind: store.KindNotFound, Resource: r.Path, Err: fmt.Errorf("it is not among the disks of node %s", n.id.Name),
+			Op: op, Kind: store.KindNotFound, Resource: r.Path, Err: fmt.Errorf("it is not a disk of node %s", n.id.Name),
 			Hint: "give the path as `cairn status` shows it; to add a disk, put it into the node's configuration and restart the node",
 		}
 	}
@@ -94,7 +94,7 @@ func (n *Node) replace(ctx context.Context, p *diskPath) (*pb.ReplaceDiskReply, 
 func (n *Node) checkEmpty(p *diskPath) error {
 	e := &store.Error{
 		Op: "replace disk", Kind: store.KindNotEmpty, Resource: p.Path,
-		Hint: "nothing is ever overwritten: mount an empty filesystem there, or empty the directory yourself",
+		Hint: "cairn never overwrites data: mount an empty filesystem there, or empty the directory yourself",
 	}
 	if p.open != nil {
 		e.Err = fmt.Errorf("it holds disk %d, which is in use", p.open.Identity().Disk)

@@ -78,7 +78,7 @@ func (n *Node) attach(p *diskPath) error {
 		return err
 	}
 	if st, err := d.Stats(); err == nil && st.Rebuilt {
-		n.log.Warn("the index of a disk was damaged and made anew from its segments", "disk", p.Path, "shards", st.Shards)
+		n.log.Warn("a disk's index was damaged and has been rebuilt from its segments", "disk", p.Path, "shards", st.Shards)
 	}
 	p.open, p.problem, p.openErr = d, "", nil
 	n.data.Add(d, p.Path, diskClass(p.Class))
@@ -89,7 +89,7 @@ func (n *Node) attach(p *diskPath) error {
 		if store.Is(err, store.KindUnknownFormat) {
 			return err
 		}
-		n.log.Error("the journal of a disk is left out", "disk", p.Path, "err", err)
+		n.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (n *Node) attach(p *diskPath) error {
 // detach stops serving a disk, and writes nothing more to it.
 func (n *Node) detach(p *diskPath) {
 	if err := errors.Join(n.holders.Remove(p.open), n.data.Remove(p.open)); err != nil {
-		n.log.Warn("close a disk", "disk", p.Path, "err", err)
+		n.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
 	}
 	p.open = nil
 }

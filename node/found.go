@@ -95,15 +95,15 @@ func Unawaited(ctx context.Context, cfg *config.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, awaitedFor)
 	defer cancel()
 	if fabric.Awaited(ctx, l) {
-		return memberAlready(fmt.Errorf("members of a cluster call a node at %s", cfg.Listen))
+		return memberAlready(fmt.Errorf("members of an existing cluster are contacting a node at %s", cfg.Listen))
 	}
 	return nil
 }
 
 func memberAlready(why error) error {
 	return &store.Error{
-		Op: "begin a cluster", Kind: store.KindConflict, Err: why,
-		Hint: "this node was in a cluster and lost its directory: join it again, by `cairn node token` on another node and `cairn join TOKEN` here; " +
-			"to begin another cluster, stop the old one and empty the disks",
+		Op: "bootstrap a cluster", Kind: store.KindConflict, Err: why,
+		Hint: "this node belonged to a cluster and lost its directory: to rejoin, run `cairn node token` on another node and `cairn join TOKEN` here; " +
+			"to bootstrap a new cluster, stop the old one and empty the disks",
 	}
 }

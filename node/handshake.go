@@ -29,7 +29,7 @@ const (
 	reasonUndecided = "undecided" // another process may
 )
 
-var errExcluded = store.Errorf(store.KindUnavailable, "raft call", "this node is an old image or a clone, and takes no part in Raft")
+var errExcluded = store.Errorf(store.KindUnavailable, "raft call", "this node is a clone or was started from an old disk image, and does not participate in Raft")
 
 // raftGate is the fabric as the node's Raft replicas see it: their calls pass only between two
 // processes that have had a handshake. Each call begins with the caller's run.
@@ -130,7 +130,7 @@ func (n *Node) serveHandshake(ctx context.Context, from fabric.Peer, req *fabric
 		name := n.root.View().Node(from.Node).GetName()
 		n.reject(ctx, Rejection{
 			Action: "StartNode", Node: name, Addr: r.Addr,
-			Err: conflict("start node", fmt.Errorf("node %s was started from an old image; it does not vote until it has copied its metadata anew", name), ""),
+			Err: conflict("start node", fmt.Errorf("node %s was started from an old disk image; it does not vote until it has copied its metadata again", name), ""),
 		})
 		return &fabric.Message{}, nil
 	}
@@ -156,7 +156,7 @@ func (n *Node) checkOnlyProcess(ctx context.Context, id placement.NodeID, r *pb.
 	case answer == nil && maybeUp && r.Addr != row.GetAddr():
 		return &store.Error{
 			Op: "start node", Kind: store.KindUnavailable, Reason: reasonUndecided,
-			Err: fmt.Errorf("node %s was heard at %s a moment ago, and does not count as down yet", row.GetName(), row.GetAddr()),
+			Err: fmt.Errorf("node %s was seen at %s a moment ago and is not considered down yet", row.GetName(), row.GetAddr()),
 		}
 	}
 	return ctx.Err()
@@ -165,7 +165,7 @@ func (n *Node) checkOnlyProcess(ctx context.Context, id placement.NodeID, r *pb.
 func duplicateError(name, addr string) error {
 	return &store.Error{
 		Op: "start node", Kind: store.KindConflict, Reason: reasonDuplicate,
-		Err:  fmt.Errorf("node %s is up already, at %s: this is a copy of it", name, addr),
+		Err:  fmt.Errorf("node %s is already running at %s: this is a copy of it", name, addr),
 		Hint: "to add a node, empty this one's directory and disks and join under a new name; to move the node, stop it first",
 	}
 }

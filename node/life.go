@@ -19,7 +19,7 @@ func (n *Node) openHost() error {
 	if n.id.Restoring {
 		return &store.Error{
 			Op: "open metadata", Kind: store.KindConflict, Resource: metaDir(n.cfg),
-			Err: errors.New("its restore broke off"), Hint: "run `cairn restore` again",
+			Err: errors.New("its restore was interrupted"), Hint: "run `cairn restore` again",
 		}
 	}
 	err := n.checkMetaMounted()
@@ -70,7 +70,7 @@ func (n *Node) reincarnate() error {
 	if len(n.id.Seeds) == 0 {
 		return &store.Error{
 			Op: "open metadata", Kind: store.KindCorrupt, Resource: metaDir(n.cfg),
-			Err:  errors.New("it is gone, and no other node had the cluster's map"),
+			Err:  errors.New("it is missing, and no other node has the cluster map"),
 			Hint: "check that its disk is mounted, or see `cairn restore --help`",
 		}
 	}
@@ -78,7 +78,7 @@ func (n *Node) reincarnate() error {
 	if err != nil {
 		return err
 	}
-	n.log.Error("the node's metadata is gone; it is filled again from the others and has no vote until then", "dir", metaDir(n.cfg))
+	n.log.Error("the node's metadata is missing; it is non-voting until it has copied the metadata from the other nodes", "dir", metaDir(n.cfg))
 	n.id.succeed(inc)
 	return n.amend(func(id *Identity) { id.succeed(inc) })
 }
@@ -91,7 +91,7 @@ func (n *Node) rememberSeeds() {
 		return
 	}
 	if err := n.amend(func(id *Identity) { id.Seeds = seeds }); err != nil {
-		n.log.Warn("the addresses of the root's replicas are not kept", "err", err)
+		n.log.Warn("cannot save the addresses of the root Raft group's replicas", "err", err)
 		return
 	}
 	n.id.Seeds = seeds

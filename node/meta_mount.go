@@ -27,7 +27,7 @@ func (n *Node) rememberMount(mounted bool) {
 		return
 	}
 	if err := n.amend(func(id *Identity) { id.MetaMounted = mounted }); err != nil {
-		n.log.Warn("whether the metadata directory is a mount point is not recorded", "err", err)
+		n.log.Warn("cannot record whether the metadata directory is a mount point", "err", err)
 	}
 }
 
@@ -41,8 +41,8 @@ func (n *Node) checkMetaMounted() error {
 	}
 	return &store.Error{
 		Op: "open metadata", Kind: store.KindPrecondition, Resource: metaDir(n.cfg),
-		Err: errors.New("it was a filesystem of its own, and is not mounted"),
-		Hint: "mount it, or an empty filesystem in its place; to do without one, remove meta_mounted from " +
+		Err: errors.New("it was a separate filesystem and is no longer mounted"),
+		Hint: "mount it, or mount an empty filesystem in its place; to run without a separate filesystem, remove meta_mounted from " +
 			filepath.Join(n.cfg.Dir, identityFile),
 	}
 }

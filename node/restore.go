@@ -89,7 +89,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 func viewOf(ctx context.Context, b *backup.Backup) (*root.View, error) {
 	i := slices.IndexFunc(b.Groups, func(g backup.Group) bool { return g.ID == uint32(root.Group) })
 	if i < 0 {
-		return nil, store.Errorf(store.KindCorrupt, "restore", "%s lacks the root group", b.ID)
+		return nil, store.Errorf(store.KindCorrupt, "restore", "%s lacks the root Raft group", b.ID)
 	}
 	var rows []*pb.Row
 	err := b.Scan(ctx, b.Groups[i], func(key, value []byte) error {
@@ -134,7 +134,7 @@ func (r *restorer) identity() (*Identity, error) {
 	if row == nil || row.Zone != r.cfg.Zone {
 		return nil, &store.Error{
 			Op: "restore", Kind: store.KindNotFound, Err: fmt.Errorf("the backup has no node %s in zone %s", r.cfg.Name, r.cfg.Zone),
-			Hint: "check the configuration; a node that came after the backup joins again when the others run",
+			Hint: "check the configuration; a node that was added after the backup must join again once the others are running",
 		}
 	}
 	ca, err := r.newCA()

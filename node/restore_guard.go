@@ -42,7 +42,7 @@ func checkRestorable(fs vfs.FS, cfg *config.Config, id *Identity) (disks []strin
 	}
 	if len(files) > 0 && !old.Restoring {
 		return nil, notRestorable(metaDir(cfg), "the node has metadata",
-			"to set the whole cluster back to the backup, stop all nodes and move this directory away on each")
+			"to roll the whole cluster back to the backup, stop all nodes and move this directory away on each")
 	}
 	disks, seen, err := survivingDisks(cfg, id)
 	if err != nil {
@@ -50,8 +50,8 @@ func checkRestorable(fs vfs.FS, cfg *config.Config, id *Identity) (disks []strin
 	}
 	seen = max(seen, old.Era)
 	if repeated := old.Restoring && old.Era == id.Era; seen > id.Era || seen == id.Era && !repeated {
-		return nil, notRestorable(cfg.Name, fmt.Sprintf("it was restored before, in era %d", seen),
-			fmt.Sprintf("if the others run, start or join it and they fill it; else restore all nodes with --era %d", int(seen)+1))
+		return nil, notRestorable(cfg.Name, fmt.Sprintf("it was restored before, in restore generation %d", seen),
+			fmt.Sprintf("if the other nodes are running, start or join this one and it copies their metadata; otherwise restore all nodes with --generation %d", int(seen)+1))
 	}
 	return disks, nil
 }
@@ -62,7 +62,7 @@ func survivingDisks(cfg *config.Config, id *Identity) (disks []string, seen stor
 		who, err := disk.Identify(d.Path)
 		switch {
 		case err != nil && !store.Is(err, store.KindNotFound):
-			return nil, 0, fmt.Errorf("%s: %w; take a disk that has failed out of the configuration", d.Path, err)
+			return nil, 0, fmt.Errorf("%s: %w; if the disk has failed, remove it from the configuration", d.Path, err)
 		case who.Disk == 0:
 			continue
 		case !bytes.Equal(who.Cluster[:], id.Cluster):
@@ -74,7 +74,7 @@ func survivingDisks(cfg *config.Config, id *Identity) (disks []string, seen stor
 			_, err = fmt.Sscan(string(text), &era)
 		}
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return nil, 0, fmt.Errorf("read the era of %s: %w", d.Path, err)
+			return nil, 0, fmt.Errorf("read the restore generation of %s: %w", d.Path, err)
 		}
 		disks, seen = append(disks, d.Path), max(seen, era)
 	}

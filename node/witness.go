@@ -74,7 +74,7 @@ func openWitness(fs vfs.FS, dir string) (*witness, error) {
 	}
 	switch err := json.Unmarshal(b, &w.state); {
 	case err == nil && w.state.Format > witnessFormat:
-		return nil, &store.Error{Op: "read", Kind: store.KindUnknownFormat, Resource: w.path, Hint: "a newer version wrote it; use that one"}
+		return nil, &store.Error{Op: "read", Kind: store.KindUnknownFormat, Resource: w.path, Hint: "a newer version of cairn wrote it; use that version"}
 	case err != nil || w.state.Checkpoints == nil || w.state.Witnessed == nil:
 		return nil, &store.Error{
 			Op: "read", Kind: store.KindCorrupt, Resource: w.path, Err: err,

@@ -63,7 +63,7 @@ func NameZone(t *Topology, policies []Policy, zone string) (Policy, error) {
 	if !ok || shapes(t, h)[0].nodes < 2 {
 		return Policy{}, &store.Error{
 			Op: "name the zone of the one-zone class", Kind: store.KindInvalid, Reason: "too-few-disks",
-			Resource: fmt.Sprintf("zone %q", zone), Hint: "name one with two nodes at least; `cairn status` lists them",
+			Resource: fmt.Sprintf("zone %q", zone), Hint: "choose a zone with at least two nodes; `cairn status` lists them",
 		}
 	}
 	shape := shapes(t, h)[0]

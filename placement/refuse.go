@@ -43,7 +43,7 @@ func belowSafety(t *Topology, p Policy, before, after Margin) error {
 	zones, nodes, disks := newPools(t, anywhere(p.Class)).live()
 	return &store.Error{
 		Op: "plan", Kind: store.KindPrecondition, Reason: "below-safety", Resource: p.Code(),
-		Err: fmt.Errorf("with %s, %s and %s left it %s; now it %s",
+		Err: fmt.Errorf("with %s, %s and %s left, the data %s; now it %s",
 			plural(zones, "zone"), plural(nodes, "node"), plural(disks, "disk"), after, before),
 		Hint: "add nodes or disks first, or force it",
 	}

@@ -16,8 +16,8 @@ func Advance[T ~uint32 | ~uint64](e Era, counter *T) error {
 	first := T(e) * eraNumbers
 	if e == 0 || *counter > first-eraNumbers/2 {
 		return &Error{
-			Op: "restore", Kind: KindConflict, Err: fmt.Errorf("a counter is at %d, too high for era %d", *counter, e),
-			Hint: "restore all nodes with a higher --era",
+			Op: "restore", Kind: KindConflict, Err: fmt.Errorf("a counter is at %d, too high for restore generation %d", *counter, e),
+			Hint: "restore all nodes with a higher --generation",
 		}
 	}
 	*counter = first

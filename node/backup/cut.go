@@ -53,7 +53,7 @@ func cut(ctx context.Context, f fabric.Fabric, rc *root.Client) ([]*snapshot, er
 		}
 	}
 	return nil, &store.Error{
-		Op: "back up", Kind: store.KindUnavailable, Err: errors.New("names or placement change without a pause"), Hint: "try again later",
+		Op: "back up", Kind: store.KindUnavailable, Err: errors.New("the name registry or the placement map keeps changing"), Hint: "try again later",
 	}
 }
 

@@ -70,11 +70,11 @@ func (m *Manifest) decode(key *offsite.Key, data []byte, where string) error {
 	case err != nil:
 		return damaged(where, err)
 	case e.Format != format:
-		return &store.Error{Op: "read backup", Kind: store.KindUnknownFormat, Resource: where, Hint: "a newer version wrote it; use that one"}
+		return &store.Error{Op: "read backup", Kind: store.KindUnknownFormat, Resource: where, Hint: "a newer version of cairn wrote it; use that version"}
 	case e.Key != key.ID():
 		return &store.Error{
-			Op: "read backup", Kind: store.KindDenied, Resource: where, Err: errors.New("it is sealed under another cluster's key"),
-			Hint: "check that backup and key are of the same cluster",
+			Op: "read backup", Kind: store.KindDenied, Resource: where, Err: errors.New("it is encrypted with another cluster's key"),
+			Hint: "check that the backup and the key belong to the same cluster",
 		}
 	}
 	plain, err := key.Unpack(nil, e.Sealed, manifestName)

@@ -39,7 +39,7 @@ func Open(ctx context.Context, source Source, folder string, key pki.ClusterKey)
 	if store.Is(err, store.KindNotFound) {
 		return nil, &store.Error{
 			Op: "read backup", Kind: store.KindNotFound, Resource: source.Where(name),
-			Err: errors.New("no backup was completed there"), Hint: "name one as `cairn backup` printed it",
+			Err: errors.New("there is no complete backup at that location"), Hint: "use the URL that `cairn backup` printed",
 		}
 	}
 	if err != nil {

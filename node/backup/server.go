@@ -87,7 +87,7 @@ func (s *Server) keep(name string, rows *raftgroup.Snapshot) error {
 	defer s.mu.Unlock()
 	if s.pins == nil || s.pins[name] != nil {
 		rows.Close()
-		return store.Errorf(store.KindUnavailable, "pin snapshot", "the node stops, or has one of this name")
+		return store.Errorf(store.KindUnavailable, "pin snapshot", "the node is stopping, or already has a snapshot with this name")
 	}
 	s.pins[name] = &pin{rows, time.AfterFunc(pinIdle, func() { s.release(name) })}
 	return nil

@@ -114,7 +114,7 @@ func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
 		out.Release()
 		return nil, &store.Error{
 			Op: "get blob", Kind: store.KindCorrupt, Resource: g.ref.Blob.String(),
-			Err: fmt.Errorf("its shards pass their checksums and the whole does not"),
+			Err: fmt.Errorf("the shards pass their checksums but the reassembled blob does not"),
 		}
 	}
 	return out, nil

@@ -212,7 +212,7 @@ func (f *failures) verdict(g *getJob) error {
 	case f.deleted:
 		e.Kind, e.Reason = store.KindNotFound, disk.ReasonDeleted
 	case f.other > 0:
-		e.Hint = "too few of its shards can be read now; see `cairn status`"
+		e.Hint = "too few of its shards are readable; see `cairn status`"
 	case f.damaged > 0:
 		e.Kind = store.KindCorrupt
 		e.Hint = "too many of its shards are damaged; see `cairn status`"

@@ -213,14 +213,14 @@ func (t *table) refusal(p placement.Policy, refused diskSet, last error) error {
 	case full > 0 && t.choose(p, rows, roomy).empty() && slices.ContainsFunc(rows, takesBlobs):
 		return &store.Error{
 			Op: "put blob", Kind: store.KindNoSpace, Resource: fmt.Sprintf("%d of %d disks are full", full, len(roomy)),
-			Hint: "add disks, or delete something: deletes still work; see `cairn status`",
+			Hint: "add disks or delete data (deletes still work); see `cairn status`",
 		}
 	case last != nil:
 		return last
 	}
 	return &store.Error{
 		Op: "put blob", Kind: store.KindUnavailable, Resource: p.Code(),
-		Hint: "too few disks take writes; see `cairn status`",
+		Hint: "too few disks accept writes; see `cairn status`",
 	}
 }
 

@@ -85,7 +85,7 @@ func (c *Client) Read(ctx context.Context, to placement.NodeID, d placement.Disk
 	}
 	if msg.BodyLen() != n || disk.CRC(msg.Body...) != reply.Crc {
 		msg.Release()
-		return nil, store.Errorf(store.KindCorrupt, "read shard", "the reply of node %d was damaged on its way", to)
+		return nil, store.Errorf(store.KindCorrupt, "read shard", "the reply from node %d was corrupted in transit", to)
 	}
 	return store.NewBytes(msg.Body, msg.Release), nil
 }

@@ -237,7 +237,7 @@ func beat(d member) *pb.DiskBeat {
 		b.Used, b.Free = uint64(st.Used), uint64(max(st.Free, 0))
 		b.Syncs, b.Written, b.BusyUs = uint64(st.Fsyncs), uint64(st.BytesWritten), uint64(st.Busy.Microseconds())
 		if st.Full() {
-			b.Health, b.Why = uint32(Full), "the disk is at its reserve"
+			b.Health, b.Why = uint32(Full), "the disk is down to its reserved space"
 		}
 	}
 	if ferr := errors.Join(d.Failed(), err); ferr != nil {

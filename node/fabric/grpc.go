@@ -214,7 +214,7 @@ func (f *GRPC) serveFrom(ctx context.Context, conn connInfo, m Method, req *Mess
 	f.mu.RUnlock()
 	if !known && !open {
 		return nil, &store.Error{
-			Op: "call", Kind: store.KindDenied, Err: fmt.Errorf("no certificate of this cluster"),
+			Op: "call", Kind: store.KindDenied, Err: fmt.Errorf("this node has no certificate for this cluster"),
 			Hint: "join the cluster with a token first",
 		}
 	}

@@ -127,7 +127,7 @@ func (f *Filler) mend(ctx context.Context, id placement.DiskID, d *disk.Disk, s 
 	pg := f.cfg.Root.View().PG(placement.PGID(s.Blob.PG()))
 	_, slot := placement.SplitIndex(s.Index)
 	if pg == nil || slices.Index(pg.Holders, id) != slot {
-		return "", fmt.Errorf("shard %s belongs to another disk by now, and is not needed here", s)
+		return "", fmt.Errorf("shard %s has been reassigned to another disk and is not needed here", s)
 	}
 	ctx, cancel := context.WithTimeout(ctx, mendTimeout)
 	defer cancel()
@@ -143,7 +143,7 @@ func (f *Filler) mend(ctx context.Context, id placement.DiskID, d *disk.Disk, s 
 		return "", err
 	}
 	if used, err := f.cfg.Used(ctx, owner, s.Blob); err == nil && !used {
-		return "", fmt.Errorf("nothing refers to blob %s: it waits to be collected", s.Blob)
+		return "", fmt.Errorf("nothing refers to blob %s: it is awaiting garbage collection", s.Blob)
 	}
 	return fmt.Sprintf("blob %s (key %q of %s)", s.Blob, owner.Key, f.cfg.Root.View().Describe(owner.NS)), err
 }

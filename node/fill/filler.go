@@ -180,9 +180,9 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 
 // job fills one slot, or re-encodes a group, and records how that ended.
 func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
-	run, done, failed := f.fillSlot, "slot filled", "slot not filled yet"
+	run, done, failed := f.fillSlot, "slot filled", "backfill of a slot failed; retrying"
 	if p.Slot == wholeGroup {
-		run, done, failed = f.reencode, "group re-encoded", "group not re-encoded yet"
+		run, done, failed = f.reencode, "group re-encoded", "re-encoding of a placement group failed; retrying"
 	}
 	err := run(ctx, p, pg)
 	f.mu.Lock()

@@ -75,7 +75,7 @@ func (f *Filler) checkHeadroom(pg *placement.PG) error {
 	for _, d := range pg.Target.Holders {
 		beat := f.cfg.Root.Live().Disk(d)
 		if beat != nil && float64(beat.Free) < Headroom*float64(f.cfg.Root.View().Disk(d).GetBytes()) {
-			return store.Errorf(store.KindNoSpace, "re-encode", "less than %.0f %% of disk %d is free; old shards go about half an hour after their group is done", 100*Headroom, d)
+			return store.Errorf(store.KindNoSpace, "re-encode", "less than %.0f %% of disk %d is free; old shards are deleted about half an hour after their placement group is re-encoded", 100*Headroom, d)
 		}
 	}
 	return nil
@@ -90,7 +90,7 @@ func (f *Filler) fenceAll(ctx context.Context, pg *placement.PG, disks []placeme
 	for _, d := range disks {
 		node, err := f.fence(ctx, topo, d, pg)
 		if err != nil {
-			return nil, fmt.Errorf("re-encoding needs disk %d back or given up: %w", d, err)
+			return nil, fmt.Errorf("re-encoding needs disk %d to return or be marked out: %w", d, err)
 		}
 		sources = append(sources, &source{node: node, disk: d, more: true})
 	}
@@ -101,7 +101,7 @@ func (f *Filler) reencodeListed(ctx context.Context, p *Progress, local *disk.Di
 	view := f.cfg.Root.View()
 	for m.next(ctx) {
 		if row := view.PG(p.PG); row == nil || row.Gen != p.Gen {
-			return store.Errorf(store.KindConflict, "re-encode", "group %d has changed, and begins anew", p.PG)
+			return store.Errorf(store.KindConflict, "re-encode", "placement group %d has changed; its re-encoding starts over", p.PG)
 		}
 		n, err := f.reencodeBlob(ctx, m.pg, m.blob)
 		if err != nil {

@@ -60,7 +60,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 		return m.err
 	}
 	if stuck > 0 {
-		return store.Errorf(store.KindUnavailable, "fill slot", "%d blobs have too few shards that can be read now", stuck)
+		return store.Errorf(store.KindUnavailable, "fill slot", "%d blobs have too few readable shards", stuck)
 	}
 	if m.unsure != nil {
 		return m.unsure

@@ -18,14 +18,14 @@ func findRedundancy(v *view) (out []Condition) {
 		case p.Unreadable > 0:
 			out = append(out, Condition{
 				Name: "data-unreadable", Severity: Critical, Affected: []string{p.Code}, Stops: true,
-				What: fmt.Sprintf("%s of %s cannot be read: too few of their disks answer", counted(p.Unreadable, "placement group"), p.Code),
-				Next: "bring back the nodes and disks that are missing; nothing is lost while the disks are whole. `cairn restore check` lists the data",
+				What: fmt.Sprintf("%s of %s cannot be read: too few of their disks respond", counted(p.Unreadable, "placement group"), p.Code),
+				Next: "bring back the missing nodes and disks; no data is lost as long as the disks are intact. `cairn restore check` lists the affected data",
 			})
 		case p.margin.Below(p.promise):
 			out = append(out, Condition{
 				Name: "redundancy-reduced", Severity: Warning, Affected: []string{p.Code},
-				What: fmt.Sprintf("%s now: %s; when all is well: %s", p.Code, p.Margin, p.Promise),
-				Next: "bring back what is down; what stays away for " + downOut + " is rebuilt elsewhere by itself",
+				What: fmt.Sprintf("%s now: %s; when healthy: %s", p.Code, p.Margin, p.Promise),
+				Next: "bring back the nodes and disks that are down; after " + downOut + " their shards are rebuilt elsewhere automatically",
 			})
 		}
 	}
@@ -53,8 +53,8 @@ func findUnusedArchive(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "archive-unused", Severity: Info, Affected: idle,
-		What: fmt.Sprintf("%s for the archive hold nothing: its classes are kept on ordinary disks", counted(len(idle), "disk")),
-		Next: "run `cairn apply --reencode`; it uses them once they are in enough zones and nodes to be as safe as the others",
+		What: fmt.Sprintf("%s of the archive class unused: archive data is stored on ordinary disks", counted(len(idle), "disk")),
+		Next: "run `cairn apply --reencode`; it uses the archive disks once they span enough zones and nodes to be as safe as the others",
 	}}
 }
 
@@ -66,7 +66,7 @@ func findNoZoneTolerance(v *view) []Condition {
 		}
 		return []Condition{{
 			Name: "no-zone-tolerance", Severity: Info, Affected: []string{p.Code},
-			What: fmt.Sprintf("%s (%s) does not survive the loss of a zone even when all is well", p.Code, p.Label),
+			What: fmt.Sprintf("%s (%s) does not survive the loss of a zone even when the cluster is healthy", p.Code, p.Label),
 			Next: "add nodes so that there are three zones",
 		}}
 	}
@@ -74,7 +74,7 @@ func findNoZoneTolerance(v *view) []Condition {
 }
 
 func okRepairs(v *view) string {
-	return fmt.Sprintf("nothing is moving; all %s are where they belong", counted(v.Repairs.Total, "placement group"))
+	return fmt.Sprintf("no repairs are running; all %s are on their assigned disks", counted(v.Repairs.Total, "placement group"))
 }
 
 func findRepairs(v *view) []Condition {
@@ -84,7 +84,7 @@ func findRepairs(v *view) []Condition {
 	}
 	c := Condition{
 		Name: "repairing", Severity: Info, Affected: []string{},
-		What: fmt.Sprintf("%d of %d placement groups are settled; %d shards on their way, %d waiting for a disk", r.Done, r.Total, r.Slots, r.Lost),
+		What: fmt.Sprintf("%d of %d placement groups are in place; %d shards are moving, %d are waiting for a disk", r.Done, r.Total, r.Slots, r.Lost),
 		Next: "wait; `cairn status` shows the progress",
 	}
 	for _, f := range r.Fills {
@@ -113,8 +113,8 @@ func findDebts(v *view) []Condition {
 	}
 	c := Condition{
 		Name: "debts", Severity: Warning, Since: d.Oldest, Affected: []string{},
-		What: fmt.Sprintf("%s written with shards missing; the weakest can lose %d more", counted(int(d.Blobs), "blob"), left),
-		Next: "nothing, if the number falls; else bring back the nodes that are down",
+		What: fmt.Sprintf("%s written with shards missing; the least redundant can lose %d more", counted(int(d.Blobs), "blob"), left),
+		Next: "no action is needed if the number is falling; otherwise bring back the nodes that are down",
 	}
 	if d.Why != "" {
 		c.What += ": " + d.Why
@@ -123,14 +123,14 @@ func findDebts(v *view) []Condition {
 }
 
 func okDeletes(v *view) string {
-	return fmt.Sprintf("%d deleted blobs wait for their time", v.Deletes.Waiting)
+	return fmt.Sprintf("%d deleted blobs are queued for garbage collection", v.Deletes.Waiting)
 }
 
 func findDeletes(v *view) []Condition {
 	if v.Facts.Cluster.GetCollectionHeld() {
 		return []Condition{{
 			Name: "collection-held", Severity: Warning, Affected: []string{},
-			What: "the metadata was restored from a backup: no data is deleted, and no space comes back",
+			What: "the metadata was restored from a backup: garbage collection is suspended, so no space is freed",
 			Next: "check that it was the right backup, then run `cairn restore accept`",
 		}}
 	}
@@ -139,7 +139,7 @@ func findDeletes(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "deletes-wait", Severity: Info, Affected: []string{},
-		What: fmt.Sprintf("%d deleted blobs still take space: a disk that has shards of them does not answer", v.Deletes.Overdue),
+		What: fmt.Sprintf("%d deleted blobs still take space: a disk that holds their shards does not respond", v.Deletes.Overdue),
 		Next: "bring back the nodes that are down",
 	}}
 }
@@ -165,8 +165,8 @@ func findClocks(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Name: "clock-skew", Severity: Warning, Affected: []string{n.Name},
-			What: fmt.Sprintf("the clock of %s is %s off the cluster time", n.Name, r.Skew.Round(time.Millisecond)),
-			Next: "run a time service on it (chrony, systemd-timesyncd); meanwhile the node uses the time of the majority",
+			What: fmt.Sprintf("the clock of %s differs from the cluster time by %s", n.Name, r.Skew.Round(time.Millisecond)),
+			Next: "run a time service on that host (chrony, systemd-timesyncd); until then the node uses the cluster time",
 		}
 		if r.Skew.Abs() > time.Minute {
 			c.Severity = Critical // one more such clock may be a majority

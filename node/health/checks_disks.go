@@ -39,8 +39,8 @@ func findDisks(v *view) (out []Condition) {
 		switch {
 		case d.Why == root.SlowReason:
 			c.Name, c.Since, c.Later = "disk-slow", d.Since, true
-			c.What = diskName(n, d) + " is drained: " + d.Why
-			c.Next = "replace it when `cairn plan status` says that it is safe to switch off"
+			c.What = diskName(n, d) + " is being drained: " + d.Why
+			c.Next = "replace it when `cairn plan status` reports that it is safe to switch off"
 		case v.drained(n, d):
 			return
 		case d.Health == data.Failed.String():
@@ -49,22 +49,22 @@ func findDisks(v *view) (out []Condition) {
 			c.Next = "mount an empty disk in its place and run `cairn disk replace`; its shards are rebuilt elsewhere"
 		case d.State == placement.DiskOut.String():
 			c.Name, c.Since = "disk-out", d.Since
-			c.What = fmt.Sprintf("%s is out: %s; its shards are rebuilt elsewhere", diskName(n, d), d.Why)
+			c.What = fmt.Sprintf("%s is marked out: %s; its shards are being rebuilt elsewhere", diskName(n, d), d.Why)
 			c.Next = "bring the node back, or let the repair finish; see `cairn status`"
 		case d.State == placement.DiskDraining.String():
 			c.Name, c.Severity, c.Since = "disk-draining", Info, d.Since
-			c.What, c.Next = diskName(n, d)+" is draining", "`cairn plan status` says when it is safe to remove"
+			c.What, c.Next = diskName(n, d)+" is draining", "`cairn plan status` reports when it is safe to remove"
 		case d.State == placement.DiskIn.String() && n.State == "up" && d.Health == "unknown":
 			if slices.ContainsFunc(out, func(told Condition) bool { return slices.Equal(told.Affected, c.Affected) }) {
 				return // with its path
 			}
 			c.Name = "disk-missing"
 			c.What = fmt.Sprintf("%s is not open, though the node is up", diskName(n, d))
-			c.Next = "check that it is mounted and in the node's configuration; the node's log says why it was left out"
+			c.Next = "check that it is mounted and listed in the node's configuration; the node's log says why it was not opened"
 		case n.State == "up" && v.Beats[d.ID].GetSlow():
 			c.Name, c.Later = "disk-slow", true
 			c.What = diskName(n, d) + " is ten times slower than its peers, and is avoided"
-			c.Next = fmt.Sprintf("check the device; if it stays slow it is drained once that is safe: see `cairn plan --drain %d`", d.ID)
+			c.Next = fmt.Sprintf("check the device; if it stays slow, it is drained automatically once that is safe. To drain it now, see `cairn plan --drain %d`", d.ID)
 		default:
 			return
 		}
@@ -90,11 +90,11 @@ func findSpace(v *view) (out []Condition) {
 			}
 		}
 		used := 1 - float64(d.Free)/float64(d.Bytes)
-		c := Condition{Affected: []string{diskName(n, d)}, Next: "add disks or nodes, or delete something: deletes always work"}
+		c := Condition{Affected: []string{diskName(n, d)}, Next: "add disks or nodes, or delete data; deletes work on full disks"}
 		switch {
 		case d.Health == data.Full.String():
 			c.Name, c.Severity = "disk-full", Critical
-			c.What = diskName(n, d) + " is full: it takes no new shards"
+			c.What = diskName(n, d) + " is full and accepts no new shards"
 		case used >= fullAt:
 			c.Name, c.Severity, c.Later = "disk-nearly-full", Warning, true
 			c.What = fmt.Sprintf("%s is %.0f %% full", diskName(n, d), 100*used)
@@ -106,7 +106,7 @@ func findSpace(v *view) (out []Condition) {
 	if in > 0 && writable == 0 {
 		out = append(out, Condition{
 			Name: "cluster-full", Severity: Critical, Affected: []string{}, Stops: true,
-			What: "every disk is full or has failed: nothing can be written", Next: "delete something, or add disks or nodes",
+			What: "every disk is full or has failed: nothing can be written", Next: "delete data, or add disks or nodes",
 		})
 	}
 	return out

@@ -28,7 +28,9 @@ func (v *view) hosts(f func(n Node, h *pb.HostReport)) {
 	}
 }
 
-func okOpenFiles(*view) string { return fmt.Sprintf("every node may open %d files or more", wantFiles) }
+func okOpenFiles(*view) string {
+	return fmt.Sprintf("every node can open at least %d files", wantFiles)
+}
 
 func findOpenFiles(v *view) (out []Condition) {
 	v.hosts(func(n Node, h *pb.HostReport) {
@@ -37,14 +39,14 @@ func findOpenFiles(v *view) (out []Condition) {
 		}
 		out = append(out, Condition{
 			Name: "open-files", Severity: Info, Affected: []string{n.Name},
-			What: fmt.Sprintf("%s may open only %d files", n.Name, h.GetOpenFiles()),
+			What: fmt.Sprintf("%s can open only %d files", n.Name, h.GetOpenFiles()),
 			Next: fmt.Sprintf("raise the limit to %d: LimitNOFILE= in the unit, or ulimit -n", wantFiles),
 		})
 	})
 	return out
 }
 
-func okHugePages(*view) string { return "transparent huge pages are on, or on request" }
+func okHugePages(*view) string { return "transparent huge pages are set to always or madvise" }
 
 func findHugePages(v *view) (out []Condition) {
 	v.hosts(func(n Node, h *pb.HostReport) {
@@ -53,7 +55,7 @@ func findHugePages(v *view) (out []Condition) {
 		}
 		out = append(out, Condition{
 			Name: "huge-pages", Severity: Info, Affected: []string{n.Name},
-			What: fmt.Sprintf("transparent huge pages are off on %s: buffers cost more CPU", n.Name),
+			What: fmt.Sprintf("transparent huge pages are disabled on %s, which increases CPU use", n.Name),
 			Next: "echo madvise > /sys/kernel/mm/transparent_hugepage/enabled",
 		})
 	})

@@ -35,7 +35,7 @@ func (f *Facts) JournalBytes() (size, live uint64) {
 
 func okJournals(v *view) string {
 	_, live := v.Facts.JournalBytes()
-	return fmt.Sprintf("%d MiB of volumes' writes wait to be flushed, copies included", live>>20)
+	return fmt.Sprintf("the journals hold %d MiB of unflushed volume writes, counting all replicas", live>>20)
 }
 
 func findJournals(v *view) (out []Condition) {
@@ -47,12 +47,12 @@ func findJournals(v *view) (out []Condition) {
 			return // that is told as it is
 		case d.Journal == journalMissing && d.Class != placement.DiskArchive.String():
 			c.Name = "journal-missing"
-			c.What = fmt.Sprintf("the journal of %s is not open: volumes have their newest writes on other disks only", diskName(n, d))
+			c.What = fmt.Sprintf("the journal of %s is not open: volumes journal their writes on other disks only", diskName(n, d))
 			c.Next = "the node's log says why; if the journal is damaged, replace the disk, or empty it and run `cairn disk replace`"
 		case d.Journal == journalFull && d.Health != data.Full.String():
 			c.Name = "journal-full"
-			c.What = fmt.Sprintf("the journal of %s is full: it takes no more writes of volumes", diskName(n, d))
-			c.Next = "nothing, if volumes are being flushed; else see why they are not"
+			c.What = fmt.Sprintf("the journal of %s is full and accepts no more volume writes", diskName(n, d))
+			c.Next = "no action is needed if volumes are being flushed; otherwise check `cairn status` for what blocks writes"
 		default:
 			return
 		}

@@ -10,10 +10,10 @@ import (
 func okRoot(v *view) string {
 	for _, g := range v.Metadata.Groups {
 		if g.ID == 0 {
-			return fmt.Sprintf("%s leads the root group", g.Leader)
+			return fmt.Sprintf("%s leads the root Raft group", g.Leader)
 		}
 	}
-	return "the root group is not formed yet"
+	return "the root Raft group has not formed yet"
 }
 
 // findRoot is about the root group's leader: without one, topology, names and
@@ -28,8 +28,8 @@ func findRoot(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "root-silent", Severity: Critical, Since: timeOf(since), Affected: []string{"root"},
-		What: fmt.Sprintf("the root group has not answered %s: buckets, accounts, topology and repairs stand still; data goes on", silence),
-		Next: "bring back nodes of the root group until a majority runs; `cairn status` shows which they are",
+		What: fmt.Sprintf("the root Raft group has not responded %s: buckets, accounts and topology cannot change and repairs are paused; reads and writes of data continue", silence),
+		Next: "bring back a majority of the root Raft group's nodes; `cairn status` lists them",
 	}}
 }
 
@@ -43,25 +43,25 @@ func findMetadata(v *view) (out []Condition) {
 		case !g.Quorum && g.ID == 0:
 			out = append(out, Condition{
 				Name: "no-root-quorum", Severity: Critical, Affected: []string{g.Name},
-				What: "the root group has no majority: buckets, accounts and topology cannot change; data goes on",
+				What: "the root Raft group has no quorum: buckets, accounts and topology cannot change; reads and writes of data continue",
 				Next: fmt.Sprintf("bring back one of its nodes: %s", list(silent(g))),
 			})
 		case !g.Quorum:
 			out = append(out, Condition{
 				Name: "no-quorum", Severity: Critical, Affected: []string{g.Name}, Stops: true,
-				What: fmt.Sprintf("%s has no majority: what it keeps can be neither read nor changed", g.Name),
+				What: fmt.Sprintf("%s has no quorum: its metadata cannot be read or changed", g.Name),
 				Next: fmt.Sprintf("bring back one of its nodes: %s", list(silent(g))),
 			})
 		case g.Leader == "":
 			out = append(out, Condition{
 				Name: "no-leader", Severity: Warning, Affected: []string{g.Name},
-				What: fmt.Sprintf("%s has a majority but no leader yet", g.Name),
-				Next: "wait for the election, some seconds; if it lasts, look at the logs of its nodes for why",
+				What: fmt.Sprintf("%s has a quorum but no leader yet", g.Name),
+				Next: "wait a few seconds for the election; if no leader appears, check the logs of the group's nodes",
 			})
 		case len(silent(g)) > 0:
 			out = append(out, Condition{
 				Name: "group-reduced", Severity: Warning, Affected: []string{g.Name},
-				What: fmt.Sprintf("%s goes on without %s; it %s", g.Name, list(silent(g)), g.Margin),
+				What: fmt.Sprintf("%s is running without %s; it %s", g.Name, list(silent(g)), g.Margin),
 				Next: "bring the nodes back",
 			})
 		}
@@ -82,7 +82,7 @@ func silent(g Group) (names []string) {
 // maxBehind is how many entries a follower may lack before it is worth a word.
 const maxBehind = 10_000
 
-func okReplicas(v *view) string { return "no replica has stopped or lags" }
+func okReplicas(v *view) string { return "no replica has halted or is lagging" }
 
 func findReplicas(v *view) (out []Condition) {
 	for _, g := range v.Metadata.Groups {
@@ -92,12 +92,12 @@ func findReplicas(v *view) (out []Condition) {
 			switch {
 			case r.State == "halted":
 				c.Name, c.Severity, c.What = "replica-halted", Critical, what+"has stopped: "+r.Why
-				c.Next = "if a newer version wrote its log, install that one; else replace the node: empty its directory and let it join again"
+				c.Next = "if a newer version wrote its log, install that version; otherwise replace the node: empty its directory and join it again"
 			case r.State == "muted":
-				c.Name, c.What, c.Next = "replica-muted", what+r.Why, "nothing: it votes again by itself; check the disk it is on"
+				c.Name, c.What, c.Next = "replica-muted", what+r.Why, "it resumes voting automatically; check the disk that holds its metadata"
 			case r.Behind > maxBehind:
 				c.Name, c.What = "replica-behind", what+fmt.Sprintf("is %d entries behind", r.Behind)
-				c.Next = "nothing, if it is catching up; else look for a slow disk or network there"
+				c.Next = "no action is needed if it is catching up; otherwise check that node for a slow disk or network"
 			default:
 				continue
 			}
@@ -107,15 +107,15 @@ func findReplicas(v *view) (out []Condition) {
 	return out
 }
 
-func okMetaDisk(*view) string { return "every metadata disk has room" }
+func okMetaDisk(*view) string { return "every metadata disk has free space" }
 
 func findMetaDisk(v *view) (out []Condition) {
 	for _, n := range v.Nodes {
 		if r := v.Reports[placement.NodeID(n.Id)]; v.answers(placement.NodeID(n.Id)) && r.MetaFull {
 			out = append(out, Condition{
 				Name: "metadata-disk-full", Severity: Critical, Affected: []string{n.Name}, Stops: true,
-				What: fmt.Sprintf("the metadata disk of %s is at its reserve: only deletes go through there", n.Name),
-				Next: "free or add space on the filesystem of its directory",
+				What: fmt.Sprintf("the metadata disk of %s is down to its reserved space: its replicas accept only deletes", n.Name),
+				Next: "free or add space on the filesystem that holds the node's directory",
 			})
 		}
 	}

@@ -25,23 +25,23 @@ func findNodes(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Severity: Warning, Since: n.Since, Affected: []string{n.Name},
-			Next: fmt.Sprintf("look at the machine of %s; on it: systemctl status cairn. A node that is gone for good is rebuilt elsewhere by itself", n.Name),
+			Next: fmt.Sprintf("check the host of %s with `systemctl status cairn`; if the node is permanently lost, its shards are rebuilt elsewhere automatically", n.Name),
 		}
 		switch n.State {
 		case root.Down.String():
 			c.Name, c.What = "node-down", fmt.Sprintf("node %s is down%s", n.Name, ago(v.Now, n.Since))
 		case root.Suspect.String():
-			c.Name, c.What = "node-suspect", fmt.Sprintf("node %s has been silent for some seconds", n.Name)
-			c.Next = "wait: it is up again or down within 10 s"
+			c.Name, c.What = "node-suspect", fmt.Sprintf("node %s has sent no heartbeat for a few seconds", n.Name)
+			c.Next = "wait: within 10 s it is reported as up or down"
 		case root.Unknown.String():
-			c.Name, c.What = "node-unknown", fmt.Sprintf("nothing is known of node %s%s", n.Name, ago(v.Now, n.Since))
+			c.Name, c.What = "node-unknown", fmt.Sprintf("no heartbeat from node %s has been reported%s", n.Name, ago(v.Now, n.Since))
 		case root.Up.String():
 			if n.Answers {
 				continue
 			}
 			c.Name, c.Severity = "node-unreachable", Info
-			c.What = fmt.Sprintf("node %s is up but does not answer %s: %s", n.Name, v.From, n.Error)
-			c.Next = "check the network between the two"
+			c.What = fmt.Sprintf("node %s is up but unreachable from %s: %s", n.Name, v.From, n.Error)
+			c.Next = "check the network between the two nodes"
 		}
 		out = append(out, c)
 	}
@@ -57,8 +57,8 @@ func findZones(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Name: "zone-down", Severity: Warning, Affected: []string{z.Name},
-			What: fmt.Sprintf("zone %s is down: none of its %s answers", z.Name, counted(len(z.Nodes), "node")),
-			Next: "look for what the nodes of the zone share: power, network, a switch",
+			What: fmt.Sprintf("zone %s is down: none of its %s responds", z.Name, counted(len(z.Nodes), "node")),
+			Next: "check what the zone's nodes share: power, network, a switch",
 		}
 		for _, n := range z.Nodes {
 			if n.Since != nil && (c.Since == nil || n.Since.After(*c.Since)) {
@@ -87,7 +87,7 @@ func findVersions(v *view) []Condition {
 	}
 	c := Condition{
 		Name: "versions-differ", Severity: Warning, Later: true, What: "the nodes run different versions:",
-		Next: "finish the upgrade: install one version on all nodes, one zone at a time",
+		Next: "finish the upgrade: stop all nodes, install the same version on each, then start them",
 	}
 	for _, build := range sortedKeys(by) {
 		c.What += fmt.Sprintf(" %s on %s;", build, list(by[build]))

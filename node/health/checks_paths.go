@@ -45,7 +45,7 @@ func findMissingPaths(v *view) (out []Condition) {
 			out = append(out, Condition{
 				Name: "disk-missing", Severity: Warning, Affected: []string{name},
 				What: fmt.Sprintf("%s is missing at %s: %s", name, p.Path, p.Problem),
-				Next: fmt.Sprintf("mount it there, and it is used at once; or mount an empty disk and run `cairn disk replace %s %s`", n.Name, p.Path),
+				Next: fmt.Sprintf("mount it there and the node uses it immediately; or mount an empty disk and run `cairn disk replace %s %s`", n.Name, p.Path),
 			})
 		}
 	}
@@ -77,13 +77,13 @@ func findSharedDevices(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Name: "disks-share-device", Severity: Warning, Later: true, Affected: names,
-			What: list(names) + " are on the same device: they count as one disk, and its failure takes all of them",
+			What: list(names) + " are on the same device: they count as one disk and fail together",
 			Next: "give each disk a device of its own, or configure one disk for each device",
 		}
 		if slices.ContainsFunc(groups[id], func(row *pb.DiskRow) bool { return row.Node != groups[id][0].Node }) {
 			// Several nodes on one host are a trial setup, and their zones are as their operator names them.
 			c.Severity = Info
-			c.What = list(names) + " are on the same device: what their nodes and zones survive does not include its failure"
+			c.What = list(names) + " are on the same device: the reported node and zone tolerance does not cover its failure"
 		}
 		out = append(out, c)
 	}

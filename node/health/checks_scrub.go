@@ -15,13 +15,13 @@ const (
 	overdueAfter = 1.25
 )
 
-func okDamage(*view) string { return "no disk that reports has found damage in the last 7 days" }
+func okDamage(*view) string { return "no reachable disk has found damage in the last 7 days" }
 
 func findDamage(v *view) []Condition {
 	all := v.Scrubs()
 	out := slices.Concat(findLosses(all), findJournalDamage(all, v.Now), findReplicaDamage(v))
 	for _, s := range all {
-		c := Condition{Affected: []string{s.Name()}, Next: "nothing, if it happens once; replace a disk that does it again; `cairn scrub` lists the findings"}
+		c := Condition{Affected: []string{s.Name()}, Next: "no action is needed if this happens once; replace the disk if it recurs. `cairn scrub` lists the findings"}
 		last := ""
 		if n := len(s.Findings); n > 0 {
 			c.Since, last = &s.Findings[n-1].At, "; last: "+s.Findings[n-1].String()
@@ -31,11 +31,11 @@ func findDamage(v *view) []Condition {
 			c.Name, c.Severity = "bad-shards", Warning
 			c.What = fmt.Sprintf("%s has %s to be rebuilt%s", s.Name(), counted(int(s.Bad), "shard"), last)
 			if s.Unmended > 0 {
-				c.Next = "a repair has failed and is tried again; `cairn scrub` says why"
+				c.Next = "a repair failed and will be retried; `cairn scrub` shows the cause"
 			}
 		case c.Since != nil && v.Now.Sub(*c.Since) < damageRemembered:
 			c.Name, c.Severity, c.Later = "damage-found", Warning, true
-			c.What = fmt.Sprintf("%s has had %s, and no shard waits for repair%s", s.Name(), counted(int(s.Found), "finding"), last)
+			c.What = fmt.Sprintf("%s has had %s; no shard is awaiting repair%s", s.Name(), counted(int(s.Found), "finding"), last)
 		default:
 			continue
 		}
@@ -58,12 +58,12 @@ func findLosses(all []Scrub) []Condition {
 	slices.Sort(blobs)
 	return []Condition{{
 		Name: "data-lost", Severity: Critical, Stops: true, Affected: disks,
-		What: "reads fail where too few good shards are left, at least of " + list(slices.Compact(blobs)),
-		Next: "write that data again from a backup, or delete it; `cairn scrub` lists the blobs",
+		What: "too few intact shards remain to read some blobs, including " + list(slices.Compact(blobs)),
+		Next: "restore the affected data from a backup, or delete it; `cairn scrub` lists the blobs",
 	}}
 }
 
-func okScrub(*view) string { return "no disk that reports is overdue with its pass or its comparison" }
+func okScrub(*view) string { return "no reachable disk is overdue for a scrub or an index comparison" }
 
 func findScrub(v *view) (out []Condition) {
 	out = findMetadataOverdue(v)
@@ -76,17 +76,17 @@ func findScrub(v *view) (out []Condition) {
 			uncompared = append(uncompared, s.Name())
 		}
 	}
-	const next = "`cairn scrub` says why it waits; `cairn scrub start` checks at full speed"
+	const next = "`cairn scrub` shows the cause of the delay; `cairn scrub start` scrubs at full speed"
 	if len(unread) > 0 {
 		out = append(out, Condition{
 			Name: "scrub-overdue", Severity: Warning, Later: true, Affected: unread, Next: next,
-			What: "damage may lie unnoticed on " + list(unread) + ": the pass takes longer than scrub_interval",
+			What: "damage may go undetected on " + list(unread) + ": the scrub is taking longer than scrub_interval",
 		})
 	}
 	if len(uncompared) > 0 {
 		out = append(out, Condition{
 			Name: "comparison-overdue", Severity: Warning, Later: true, Affected: uncompared, Next: next,
-			What: "shards may be missing unnoticed on " + list(uncompared) + ": not compared with all other holders for two days",
+			What: "missing shards may go undetected on " + list(uncompared) + ": the index has not been compared with all peer disks for two days",
 		})
 	}
 	return out

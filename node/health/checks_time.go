@@ -17,9 +17,9 @@ func findGroupTime(v *view) (out []Condition) {
 		}
 		out = append(out, Condition{
 			Name: "group-time-ahead", Severity: Critical, Affected: []string{g.Name}, Stops: g.ID != 0,
-			What: fmt.Sprintf("the time of %s is %s, ahead of the cluster time: it takes no changes until it is rewound",
+			What: fmt.Sprintf("the time of %s is %s, ahead of the cluster time: it rejects changes until its time is rewound",
 				g.Name, time.UnixMilli(leader.GetAheadTimeMs()).UTC().Format(time.RFC3339)),
-			Next: "set the clocks right and bring back the nodes of the root group; the leader rewinds it as soon as a majority of the clocks agrees",
+			Next: "correct the clocks and bring back the nodes of the root Raft group; the leader rewinds the time as soon as a majority of the clocks agrees",
 		})
 	}
 	return out

@@ -26,14 +26,14 @@ func findVolumeLosses(v *view) (out []Condition) {
 	if names := v.Volumes.Unreadable; len(names) > 0 {
 		out = append(out, Condition{
 			Name: "journal-lost", Severity: Critical, Stops: true, Affected: names,
-			What: fmt.Sprintf("the newest writes to %s are on lost disks only", list(names)),
-			Next: "bring one of the disks back; or attach the volume, which goes on without those writes once the disks are retired; or delete it",
+			What: fmt.Sprintf("the most recent writes to %s exist only on lost disks", list(names)),
+			Next: "bring one of the disks back; or attach the volume, which discards those writes once the disks are retired; or delete the volume",
 		})
 	}
 	if names := v.Volumes.Impaired; len(names) > 0 {
 		out = append(out, Condition{
 			Name: "volume-impaired", Severity: Warning, Later: true, Affected: names,
-			What: fmt.Sprintf("%s may lack the last writes before a recovery", list(names)),
+			What: fmt.Sprintf("%s may have lost the last writes before a recovery", list(names)),
 			Next: "check the filesystem on it, then run `aws ec2 enable-volume-io`",
 		})
 	}

@@ -73,8 +73,8 @@ func sum(unit, retry string, parts []part) Job {
 	if j.Total > 0 && !stalls && len(unknown) == 0 {
 		j.Left = left
 	}
-	j.wait(len(failing) > 0, fmt.Sprintf("on %s, tried again %s until this is over: %s", list(failing), retry, why))
-	j.wait(len(unknown) > 0, "unknown, until there is a report, for "+list(unknown))
+	j.wait(len(failing) > 0, fmt.Sprintf("on %s, retrying %s after this error: %s", list(failing), retry, why))
+	j.wait(len(unknown) > 0, "for a report from "+list(unknown))
 	return j
 }
 
@@ -86,7 +86,7 @@ func (j *Job) wait(holds bool, why string) {
 
 func (f *Facts) jobs(s *Status) Jobs {
 	j := Jobs{
-		Debts:   sum("shards", "each second", f.groupParts((*pb.OwedReport).GetDebts)),
+		Debts:   sum("shards", "every second", f.groupParts((*pb.OwedReport).GetDebts)),
 		Deletes: sum("blobs", "within a minute", f.groupParts((*pb.OwedReport).GetDeletes)),
 		Orphans: f.orphanJob(), Scrub: f.scrubJob(),
 		Compaction: sum(UnitBytes, "twice a minute", f.diskParts((*pb.DiskReport).GetCompaction)),
@@ -94,7 +94,7 @@ func (f *Facts) jobs(s *Status) Jobs {
 	j.Debts.Waits = append(j.Debts.Waits, f.debtWaits()...)
 	j.Deletes.Waits = append(j.Deletes.Waits, s.Deletes.Waits...)
 	j.Compaction.wait(j.Compaction.Total == 0 && s.Deletes.Uncompacted > 0,
-		"until a segment is closed and 60 % dead, or down to 10 % as its disk fills")
+		"until a closed segment is 60 % garbage; the threshold falls to 10 % as the disk fills")
 	return j
 }
 
@@ -144,7 +144,7 @@ func (f *Facts) orphanJob() Job {
 	}
 	j, held := sum("placement groups", "within ten minutes", parts), f.Cluster.GetCollectionHeld()
 	j.wait(held, heldWait)
-	j.wait(!held && j.Total == 0, "until a day after the last scan, or ten minutes after a node's start")
+	j.wait(!held && j.Total == 0, "for the next scan, a day after the last one or ten minutes after a node starts")
 	return j
 }
 
@@ -166,7 +166,7 @@ func (f *Facts) scrubJob() Job {
 		}
 		return p
 	}))
-	j.wait(paced, "between steps, to spread the pass over scrub_interval, until `cairn scrub start`")
-	j.wait(j.Total == 0 && next != math.MaxInt64, "until the next pass is due, in "+Seconds((next-f.Now.UnixMilli())/1000).Rough())
+	j.wait(paced, "between steps, to spread the pass over scrub_interval; `cairn scrub start` removes the pauses")
+	j.wait(j.Total == 0 && next != math.MaxInt64, "for the next pass, due in "+Seconds((next-f.Now.UnixMilli())/1000).Rough())
 	return j
 }

@@ -101,7 +101,7 @@ func (f *Facts) replicaStatus(node uint32, rep *pb.ReplicaReport, leader string)
 	case rep.Halted != "":
 		r.State, r.Why = "halted", rep.Halted
 	case rep.Muted:
-		r.State, r.Why = "muted", "it lost a part of its log and catches up before it votes again"
+		r.State, r.Why = "muted", "lost part of its log and is non-voting until it has caught up"
 	case rep.Leads && r.Node == leader:
 		r.State = "leader"
 	default:

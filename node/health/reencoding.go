@@ -35,11 +35,11 @@ func (f *Facts) Reencoding() *Reencoding {
 	r.Pace = f.Pace(left, int64(f.Plan.Reencoding.Bytes)/int64(r.Total)*int64(left))
 	for _, d := range f.Disks {
 		if placement.AdminState(d.Admin) == placement.DiskIn && !f.live(placement.DiskID(d.Id)) {
-			r.Waits = slices.Insert(r.Waits, 0, fmt.Sprintf("no group begins until disk %d of %s is back or given up", d.Id, f.nodeName(d.Node)))
+			r.Waits = slices.Insert(r.Waits, 0, fmt.Sprintf("no placement group starts until disk %d of %s returns or is marked out", d.Id, f.nodeName(d.Node)))
 		}
 	}
 	if running == 0 && len(r.Waits) == 0 {
-		r.Waits = append(r.Waits, "until the groups' repairs and moves have ended, and enough disks are in for the new code")
+		r.Waits = append(r.Waits, "until repairs and moves have finished and enough disks are in service for the new code")
 	}
 	return r
 }

@@ -91,7 +91,7 @@ func (f *Facts) Scrubs() []Scrub {
 		}
 		s := Scrub{
 			Disk: placement.DiskID(row.Id), Node: f.nodeName(row.Node), Findings: []Finding{},
-			State: ScrubUnknown, Waits: "no report, until its node is up and has the disk open",
+			State: ScrubUnknown, Waits: "no report: its node is down or has not opened the disk",
 		}
 		node := f.ReportOf(row.Node)
 		for _, d := range node.GetDisks() {
@@ -117,7 +117,7 @@ func (s *Scrub) setPass(r *pb.ScrubReport, now time.Time) {
 	in := func(ms int64) string { return seconds(time.UnixMilli(ms).Sub(now)).Rough() }
 	switch {
 	case r.Error != "":
-		s.State, s.Waits = ScrubBlocked, r.Error+"; next try in "+in(r.ResumesMs)
+		s.State, s.Waits = ScrubBlocked, r.Error+"; retrying in "+in(r.ResumesMs)
 		return
 	case !r.Running:
 		s.State, s.Waits = ScrubIdle, "the next pass is due in "+in(r.BeganMs+r.IntervalMs)
@@ -125,7 +125,7 @@ func (s *Scrub) setPass(r *pb.ScrubReport, now time.Time) {
 	case r.FullSpeed:
 		s.State, s.Waits = ScrubFullSpeed, ""
 	default:
-		s.State, s.Waits = ScrubPaced, "keeps its pace; reads on in "+in(r.ResumesMs)
+		s.State, s.Waits = ScrubPaced, "rate-limited; resumes in "+in(r.ResumesMs)
 	}
 	var e estimate
 	e.add(float64(s.Total-s.Done), r.Rate, r.MeanRate)
@@ -148,7 +148,7 @@ func comparisonOf(r *pb.ComparisonReport, startedMs int64) Comparison {
 	c := Comparison{Running: r.GetRunning(), Done: r.GetDone(), Total: r.GetTotal(), Completed: timeOfMs(r.GetCompletedMs())}
 	c.owed = cmp.Or(c.Completed, timeOfMs(startedMs))
 	if r.GetError() != "" {
-		c.Waits = r.Error + "; tried again each hour"
+		c.Waits = r.Error + "; retrying every hour"
 	}
 	return c
 }

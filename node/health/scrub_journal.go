@@ -49,18 +49,18 @@ func findJournalDamage(all []Scrub, now time.Time) (out []Condition) {
 		}
 		c := Condition{
 			Severity: Warning, Since: j.FoundAt, Affected: []string{s.Name()},
-			Next: "nothing, if it happens once; replace a disk that does it again; `cairn scrub` has the details",
+			Next: "no action is needed if this happens once; replace the disk if it recurs. `cairn scrub` has the details",
 		}
 		switch {
 		case j.Damaged > 0:
 			c.Name = "journal-damaged"
 			c.What = fmt.Sprintf("the journal of %s has %s of records to be repaired; last: %s", s.Name(), counted(int(j.Damaged), "range"), j.Last)
 			if j.Unrepaired > 0 {
-				c.Next = "a repair has failed and is tried again; `cairn scrub` says why"
+				c.Next = "a repair failed and will be retried; `cairn scrub` shows the cause"
 			}
 		case now.Sub(*j.FoundAt) < damageRemembered:
 			c.Name, c.Later = "damage-found", true
-			c.What = fmt.Sprintf("the journal of %s has had %s, and nothing waits for repair; last: %s", s.Name(), counted(int(j.Found), "finding"), j.Last)
+			c.What = fmt.Sprintf("the journal of %s has had %s; nothing is awaiting repair; last: %s", s.Name(), counted(int(j.Found), "finding"), j.Last)
 		default:
 			continue
 		}
@@ -72,7 +72,7 @@ func findJournalDamage(all []Scrub, now time.Time) (out []Condition) {
 	slices.Sort(volumes)
 	return append(out, Condition{
 		Name: "journal-lost", Severity: Critical, Stops: true, Affected: lostOn,
-		What: "no journal has a good copy of recent writes to " + list(slices.Compact(volumes)),
-		Next: "do not restart a gateway that serves such a volume: it flushes them from memory; if none does, restore the volume from a snapshot, or delete it",
+		What: "no journal has an intact copy of recent writes to " + list(slices.Compact(volumes)),
+		Next: "do not restart a gateway that serves such a volume, because it can flush those writes from memory; if no gateway serves it, restore the volume from a snapshot or delete it",
 	})
 }

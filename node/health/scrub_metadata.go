@@ -80,7 +80,7 @@ func (f *Facts) MetadataScrubs() []MetadataScrub {
 func (f *Facts) metadataScrub(row *pb.GroupRow) MetadataScrub {
 	s := MetadataScrub{
 		Group: row.Id, Name: GroupName(row.Id), Replicas: []ReplicaScrub{},
-		State: ScrubUnknown, Waits: "no report, until one of its nodes is up",
+		State: ScrubUnknown, Waits: "no report: none of its nodes is up",
 	}
 	var newest *pb.MetaScrubReport
 	var reports []*pb.MetaScrubReport
@@ -108,7 +108,7 @@ func (f *Facts) metadataScrub(row *pb.GroupRow) MetadataScrub {
 	s.owed = cmp.Or(s.Completed, s.owed)
 	s.State, s.Waits = ScrubIdle, "the first comparison is due soon"
 	if slices.ContainsFunc(newest.Replicas, func(c *pb.ComparedReplica) bool { return raftgroup.Finding(c.Finding) != raftgroup.Equal }) {
-		s.Waits = "repeated within an hour, once all replicas answer"
+		s.Waits = "repeats within an hour, once all replicas respond"
 	} else if s.Compared != nil {
 		s.Waits = "the next comparison is due in " + max(s.Interval-seconds(f.Now.Sub(*s.Compared)), 0).Rough()
 	}
@@ -192,7 +192,7 @@ func (f *Facts) replicaScrub(node uint32, own, newest *pb.MetaScrubReport) Repli
 
 // findReplicaDamage names the replicas that are damaged, or were lately.
 func findReplicaDamage(v *view) (out []Condition) {
-	const rejoin = "stop that node, move its metadata directory away and start it: it rejoins empty and is filled from the others"
+	const rejoin = "stop that node, move its metadata directory away and start it: it rejoins empty and copies the metadata from the others"
 	for _, s := range v.MetadataScrubs() {
 		var disputed []string
 		for _, r := range s.Replicas {
@@ -204,20 +204,20 @@ func findReplicaDamage(v *view) (out []Condition) {
 				continue
 			case r.State == ReplicaReplacing:
 				c.Severity, c.Since, c.What = Warning, nil, what+"is being replaced: "+r.Why
-				c.Next = "nothing: it gets the rows of a good replica by itself; check the disk it is on"
+				c.Next = "it copies the metadata from a healthy replica automatically; check the disk that holds it"
 				if r.Waits != "" {
-					c.Next = "the repair has failed and is tried again: " + r.Waits
+					c.Next = "the repair failed and will be retried: " + r.Waits
 				}
 			case r.State == ReplicaDiffers || r.State == ReplicaUnreadable:
 				c.What = what + "is damaged and is still in service: " + r.Why
 				c.Next = "bring all nodes of the group up and run `cairn scrub start`"
 				if !slices.ContainsFunc(s.Replicas, func(o ReplicaScrub) bool { return o.State != ReplicaUnreadable }) {
-					c.Next = "no replica can read all its rows: copy out what can be read, and see `cairn restore --help`"
+					c.Next = "no replica can read all its metadata: copy out the data that is still readable, and see `cairn restore --help`"
 				}
 			case r.ReplacedAt != nil && v.Now.Sub(*r.ReplacedAt) < damageRemembered:
 				c.Name, c.Severity, c.Later, c.Since = "damage-found", Warning, true, r.ReplacedAt
 				c.What = what + "was replaced: " + r.ReplacedWhy
-				c.Next = "nothing, if it happens once; if it happens again, check the node's memory and its metadata disk"
+				c.Next = "no action is needed if this happens once; if it recurs, check the node's memory and its metadata disk"
 			default:
 				continue
 			}
@@ -226,7 +226,7 @@ func findReplicaDamage(v *view) (out []Condition) {
 		if len(disputed) > 0 {
 			out = append(out, Condition{
 				Name: "replicas-disagree", Severity: Critical, Since: s.Compared, Affected: disputed,
-				What: fmt.Sprintf("the replicas of %s on %s have different rows, and no majority says which are right", s.Name, list(disputed)),
+				What: fmt.Sprintf("the replicas of %s on %s differ, and no majority agrees", s.Name, list(disputed)),
 				Next: "bring all nodes of the group up and run `cairn scrub start`; if no majority is found then, decide which replica is wrong, " + rejoin,
 			})
 		}
@@ -246,7 +246,7 @@ func findMetadataOverdue(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "scrub-overdue", Severity: Warning, Later: true, Affected: groups,
-		What: "damage may lie unnoticed in " + list(groups) + ": not all replicas were compared within scrub_interval",
-		Next: "`cairn scrub metadata` says which replica was left out; `cairn scrub start` compares them now",
+		What: "damage may go undetected in " + list(groups) + ": not all replicas were compared within scrub_interval",
+		Next: "`cairn scrub metadata` shows which replica was skipped; `cairn scrub start` compares them now",
 	}}
 }

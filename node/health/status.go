@@ -39,7 +39,7 @@ func build(f *Facts) *Status {
 // warning of what is so already makes it degraded.
 func verdict(f *Facts, s *Status) (Verdict, string) {
 	if !f.Cluster.GetFormed() {
-		return Forming, fmt.Sprintf("the cluster waits for its nodes: %d of %d have joined", len(f.Nodes), f.Cluster.GetExpectNodes())
+		return Forming, fmt.Sprintf("the cluster is waiting for its nodes: %d of %d have joined", len(f.Nodes), f.Cluster.GetExpectNodes())
 	}
 	if i := slices.IndexFunc(s.Conditions, func(c Condition) bool { return c.Stops }); i >= 0 {
 		return Unavailable, s.Conditions[i].What

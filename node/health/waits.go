@@ -14,7 +14,7 @@ func (f *Facts) FillWaits() (waits []string) {
 	for _, n := range f.Nodes {
 		fills := f.ReportOf(n.Id).GetFills()
 		if i := slices.IndexFunc(fills, func(r *pb.FillReport) bool { return r.Waits != "" }); i >= 0 {
-			waits = append(waits, fmt.Sprintf("%s tries group %d again until this is over: %s", n.Name, fills[i].Pg, fills[i].Waits))
+			waits = append(waits, fmt.Sprintf("%s is retrying placement group %d after this error: %s", n.Name, fills[i].Pg, fills[i].Waits))
 		}
 		if len(fills) > 0 && f.ReportOf(n.Id).GetPace().GetBacksOff() {
 			held = append(held, n.Name)
@@ -27,7 +27,7 @@ func (f *Facts) FillWaits() (waits []string) {
 }
 
 func heldBack(on []string) string {
-	return "held back on " + list(on) + " until the clients' p99 is near its usual value again"
+	return "throttled on " + list(on) + " until the clients' p99 latency returns to normal"
 }
 
 // debtWaits says why owed shards are not brought in, or slowly.
@@ -49,7 +49,7 @@ func (f *Facts) debtWaits() (waits []string) {
 		}
 	}
 	if len(away) > 0 {
-		waits = append(waits, "for "+list(away)+", until back or replaced by a repair")
+		waits = append(waits, "for "+list(away)+" to return or be replaced by a repair")
 	}
 	if len(held) > 0 {
 		waits = append(waits, heldBack(held))
@@ -66,10 +66,10 @@ func (f *Facts) repairWaits(r Repairs) []string {
 		}
 	}
 	if len(away) > 0 {
-		waits = append(waits, "for "+list(away)+", until back or given up (failed: after a minute; silent: after down_out, in one zone and a fifth of the disks at most)")
+		waits = append(waits, "for "+list(away)+" to return or be marked out (a failed disk after one minute; an unreachable one after down_out, limited to one zone and a fifth of the disks)")
 	}
 	if r.Lost > 0 && r.Slots == 0 {
-		waits = append(waits, "until the root group finds healthy disks that have no shard of the same groups; if this lasts, add or replace disks")
+		waits = append(waits, "for healthy disks that hold no shard of the same placement groups; if this persists, add or replace disks")
 	}
 	return waits
 }
@@ -95,11 +95,11 @@ func (f *Facts) deleteWaits(d Deletes) []string {
 		}
 	}
 	add(d.Waiting-min(reads, d.Waiting), "until 15 minutes after deletion")
-	add(reads, "until all reads that began before are known to have ended, a day at most")
+	add(reads, "until all reads that started earlier have finished, at most a day")
 	for _, disk := range f.Disks {
-		add(held[disk.Id], fmt.Sprintf("until disk %d of %s confirms or is given up", disk.Id, f.nodeName(disk.Node)))
+		add(held[disk.Id], fmt.Sprintf("until disk %d of %s confirms the deletion or is marked out", disk.Id, f.nodeName(disk.Node)))
 		d.Overdue -= min(held[disk.Id], d.Overdue)
 	}
-	add(d.Overdue, "due, until the queue is worked off; that needs the root group")
+	add(d.Overdue, "due, until the delete queue is processed, which requires the root Raft group")
 	return waits
 }

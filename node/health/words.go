@@ -12,7 +12,7 @@ import (
 func quorumWords(m placement.Margin) string {
 	switch {
 	case m.Disks < 0:
-		return "has no majority: it takes no changes"
+		return "has no quorum and rejects changes"
 	case m.After[1] > 0:
 		return fmt.Sprintf("survives the loss of 1 zone and %s", counted(m.After[1], "more node"))
 	case m.After[1] == 0:
@@ -20,7 +20,7 @@ func quorumWords(m placement.Margin) string {
 	case m.After[0] > 0:
 		return fmt.Sprintf("survives the loss of %s, not of a zone", counted(m.After[0], "node"))
 	}
-	return "works, and survives no further loss"
+	return "has a quorum but survives no further loss"
 }
 
 const tenYears Seconds = 3650 * 24 * 3600

@@ -172,7 +172,7 @@ func (c *Client) Drop(ctx context.Context, id uint32, l store.Log, last uint32) 
 // Logs implements [store.Journals].
 func (c *Client) Logs(ctx context.Context, id uint32, after store.Log, max int) ([]store.Log, error) {
 	if c.view.Cluster().CollectionHeld { // logs are listed to be dropped, and a newer backup may need them
-		return nil, store.Errorf(store.KindUnavailable, "list journals", "collection is held after a restore")
+		return nil, store.Errorf(store.KindUnavailable, "list journals", "garbage collection is suspended after a restore")
 	}
 	var r pb.ListJournalsReply
 	msg, err := c.call(ctx, id, MethodLogs, &pb.ListJournalsRequest{Disk: id, Ns: uint64(after.NS), Num: after.Num, Max: uint32(max)}, &r)

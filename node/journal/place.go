@@ -68,13 +68,13 @@ func (c *Client) Place(n int) ([][]uint32, error) {
 	all, full := c.candidates()
 	// One node alone must not hold acknowledged writes just because the others are full.
 	if len(full) > 0 && (len(all) == 0 || !several(all) && several(slices.Concat(all, full))) {
-		return nil, &store.Error{Op: "place journal", Kind: store.KindNoSpace, Hint: "add disks, or delete something"}
+		return nil, &store.Error{Op: "place journal", Kind: store.KindNoSpace, Hint: "add disks or delete data"}
 	}
 	if len(all) == 0 {
 		return nil, &store.Error{Op: "place journal", Kind: store.KindUnavailable, Hint: "no disk that is up has a journal; see `cairn status`"}
 	}
 	if c.awaits(all) {
-		return nil, &store.Error{Op: "place journal", Kind: store.KindUnavailable, Hint: "wait a few seconds: other nodes have yet to report"}
+		return nil, &store.Error{Op: "place journal", Kind: store.KindUnavailable, Hint: "wait a few seconds for the other nodes to report"}
 	}
 	apart := differ(all)
 	out := make([][]uint32, n)

@@ -82,7 +82,7 @@ func (s *Server) Add(d *disk.Disk) error {
 		return err
 	}
 	if err := h.Damage(); err != nil {
-		s.log.Warn("a journal is damaged; volumes go on with their other holders", "disk", d.Identity().Disk, "err", err)
+		s.log.Warn("a journal is damaged; volumes continue on their other journal replicas", "disk", d.Identity().Disk, "err", err)
 	}
 	ctx, cancel := context.WithCancel(s.life)
 	stopped := make(chan struct{})

@@ -105,7 +105,7 @@ func (c *Cell) startAll(ctx context.Context) error {
 	}
 	if len(old) == 0 {
 		if err := node.Found(fresh[0].cfg); err != nil {
-			return fmt.Errorf("found the cell: %w", err)
+			return fmt.Errorf("bootstrap the dev cluster: %w", err)
 		}
 		old, fresh = fresh[:1], fresh[1:]
 	}
@@ -122,7 +122,7 @@ func (c *Cell) startAll(ctx context.Context) error {
 	}
 	for _, m := range fresh {
 		if err := host.Invite(ctx, m.cfg); err != nil {
-			return fmt.Errorf("invite %s: %w", m.name, err)
+			return fmt.Errorf("create a join token for %s: %w", m.name, err)
 		}
 	}
 	return errors.Join(c.startEach(fresh)...)
@@ -150,7 +150,7 @@ func (c *Cell) startEach(list []*member) []error {
 	var errs []error
 	for i, err := range results {
 		if err != nil {
-			c.cfg.Logger.Error("a node does not start", "node", list[i].name, "err", err)
+			c.cfg.Logger.Error("a node failed to start", "node", list[i].name, "err", err)
 			errs = append(errs, err)
 		}
 	}

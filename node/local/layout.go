@@ -33,14 +33,14 @@ const (
 func (l Layout) Validate() error {
 	if l.Zones < 1 || l.Zones > maxZones || l.Nodes < 1 || l.Zones*l.Nodes > maxTotal {
 		return &store.Error{
-			Op: "lay out cell", Kind: store.KindInvalid, Resource: fmt.Sprintf("%d zones of %d nodes", l.Zones, l.Nodes),
+			Op: "lay out dev cluster", Kind: store.KindInvalid, Resource: fmt.Sprintf("%d zones of %d nodes", l.Zones, l.Nodes),
 			Hint: fmt.Sprintf("1 to %d zones, at least 1 node in each, at most %d nodes in all", maxZones, maxTotal),
 		}
 	}
 	if z := l.OneZone; z != "" && (len(z) > 1 || z[0] < 'a' || int(z[0]-'a') >= l.Zones || l.Nodes < 2) {
 		return &store.Error{
-			Op: "lay out cell", Kind: store.KindInvalid, Resource: fmt.Sprintf("one zone %q", z),
-			Hint: fmt.Sprintf("the zones are a to %c, and it takes 2 nodes in each", 'a'+l.Zones-1),
+			Op: "lay out dev cluster", Kind: store.KindInvalid, Resource: fmt.Sprintf("one zone %q", z),
+			Hint: fmt.Sprintf("the zones are a to %c, and each needs at least 2 nodes", 'a'+l.Zones-1),
 		}
 	}
 	return nil
@@ -90,9 +90,9 @@ func settleLayout(dir string, want Layout) error {
 	case has != want:
 		what := fmt.Sprintf("%s has %d zones of %d nodes, not %d of %d", dir, has.Zones, has.Nodes, want.Zones, want.Nodes)
 		if has.Zones == want.Zones && has.Nodes == want.Nodes {
-			what = dir + " was made with other storage classes"
+			what = dir + " was created with different storage classes"
 		}
-		return &store.Error{Op: "open cell", Kind: store.KindConflict, Resource: what, Hint: "use " + has.flags() + ", or another --dir"}
+		return &store.Error{Op: "open dev cluster", Kind: store.KindConflict, Resource: what, Hint: "use " + has.flags() + ", or another --dir"}
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func ReadLayout(dir string) (Layout, error) {
 		return Layout{}, &store.Error{Op: "read layout", Kind: store.KindCorrupt, Resource: path, Err: err}
 	}
 	if s.Format != layoutFormat {
-		return Layout{}, &store.Error{Op: "read layout", Kind: store.KindUnknownFormat, Resource: path, Hint: "a newer version wrote it; use that one"}
+		return Layout{}, &store.Error{Op: "read layout", Kind: store.KindUnknownFormat, Resource: path, Hint: "a newer version of cairn wrote it; use that version"}
 	}
 	return s.Layout, nil
 }

@@ -72,14 +72,14 @@ func (m *member) failed(r *run, err error) {
 	if m.cell.closing.Err() != nil {
 		return
 	}
-	m.cell.cfg.Logger.Error("a node stops", "node", m.name, "err", err)
+	m.cell.cfg.Logger.Error("a node is stopping", "node", m.name, "err", err)
 	m.cell.running.Go(func() {
 		m.kill(r)
 		if !errors.Is(err, node.ErrRestart) {
 			return
 		}
 		if err := m.start(); err != nil {
-			m.cell.cfg.Logger.Error("a node does not start", "node", m.name, "err", err)
+			m.cell.cfg.Logger.Error("a node failed to start", "node", m.name, "err", err)
 		}
 	})
 }

@@ -43,7 +43,7 @@ func (a *alone) Call(ctx context.Context, to string, k store.Kind, head []byte, 
 	h := a.handlers[k]
 	a.mu.RUnlock()
 	if h == nil {
-		return nil, &store.Error{Op: "call", Kind: store.KindUnavailable, Resource: to, Hint: "the service does not run"}
+		return nil, &store.Error{Op: "call", Kind: store.KindUnavailable, Resource: to, Hint: "the service is not running"}
 	}
 	req := &store.PeerMessage{Head: head}
 	if len(body) > 0 {

@@ -17,7 +17,7 @@ func (c *Cell) Store() store.Relay { return failover{c} }
 type failover struct{ cell *Cell }
 
 // errStopped is the cause of a call that ended because its node did.
-var errStopped = errors.New("the node was stopped meanwhile")
+var errStopped = errors.New("the node was stopped during the request")
 
 // on runs f on the store of a node that serves; see onNode.
 func on[T any](ctx context.Context, c *Cell, repeatable bool, f func(context.Context, store.Relay) (T, error)) (T, error) {
@@ -32,7 +32,7 @@ func onNode[T any](ctx context.Context, c *Cell, repeatable bool, f func(context
 		r := c.serving()
 		if r == nil {
 			var none T
-			return none, &store.Error{Op: "choose node", Kind: store.KindUnavailable, Hint: "no node of this process runs; start one with `cairn node start NAME`"}
+			return none, &store.Error{Op: "choose node", Kind: store.KindUnavailable, Hint: "no node of this process is running; start one with `cairn node start NAME`"}
 		}
 		out, err := do(ctx, r, f)
 		if !errors.Is(err, errStopped) || ctx.Err() != nil {

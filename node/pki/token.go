@@ -55,10 +55,10 @@ func (t Token) mac(key ClusterKey) []byte {
 // Verify checks a token that a joining node presented.
 func (t Token) Verify(key ClusterKey, now time.Time) error {
 	if !hmac.Equal(t.MAC, t.mac(key)) {
-		return fmt.Errorf("the join token is not of this cluster; make one with `cairn node token`")
+		return fmt.Errorf("the join token was not issued by this cluster; create one with `cairn node token`")
 	}
 	if now.Unix() > t.Expires {
-		return fmt.Errorf("the join token expired at %s; make a new one with `cairn node token`",
+		return fmt.Errorf("the join token expired at %s; create a new one with `cairn node token`",
 			time.Unix(t.Expires, 0).UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -79,10 +79,10 @@ func ParseToken(s string) (Token, error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(rest)
 	if err != nil {
-		return t, fmt.Errorf("join token: %w; was it pasted whole?", err)
+		return t, fmt.Errorf("join token: %w; check that it was copied completely", err)
 	}
 	if err := json.Unmarshal(b, &t); err != nil || len(t.Addrs) == 0 {
-		return t, fmt.Errorf("join token: damaged; was it pasted whole?")
+		return t, fmt.Errorf("join token: damaged; check that it was copied completely")
 	}
 	return t, nil
 }

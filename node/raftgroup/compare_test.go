@@ -295,7 +295,7 @@ func TestReplacementWaitsForRoom(t *testing.T) {
 		odd.falsify(t, 99)
 		c.expect(map[*testNode]Finding{odd: Quarantined})
 		eventually(t, "a stuck repair", func() bool { return odd.g.ScrubStats().Stuck })
-		require.ErrorContains(t, odd.g.ScrubStats().ReplaceErr, "no room")
+		require.ErrorContains(t, odd.g.ScrubStats().ReplaceErr, "no space")
 		odd.space.full.Store(false)
 		c.awaitReplaced(odd, 3)
 	})

@@ -54,7 +54,7 @@ func (g *guardFS) trip(cause error) {
 	})
 }
 
-var errTripped = errors.New("the disk was given up")
+var errTripped = errors.New("the disk was taken out of service")
 
 // isTable reports whether the loss of a file's write is harmless: Pebble writes
 // a table again if it could not be completed.

@@ -46,7 +46,7 @@ type Host struct {
 
 // errGivenUp is the outcome of writes on a host whose disk failed or that was
 // killed: unknown, and of no importance, because such a host answers nobody.
-var errGivenUp = errors.New("this node's metadata disk was given up")
+var errGivenUp = errors.New("this node's metadata disk was taken out of service")
 
 // Open opens the node's metadata directory, creating it if needed, and serves
 // calls of other nodes for the groups that [Host.Start] will start. Errors:
@@ -178,7 +178,7 @@ func (h *Host) giveUp(cause error) {
 		h.mu.Lock()
 		h.fatal = cause
 		h.mu.Unlock()
-		h.log.Error("the metadata disk failed; this node stops taking part until it is restarted", "err", cause)
+		h.log.Error("the metadata disk failed; this node leaves its Raft groups until it is restarted", "err", cause)
 		h.opts.OnFatal(cause)
 	}()
 }

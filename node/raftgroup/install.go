@@ -95,7 +95,7 @@ func (in *installer) closeTable() error {
 // finish checks that the stream was whole and syncs the tables.
 func (in *installer) finish() error {
 	if !in.parse.ended {
-		return badStream("the stream broke off after %d rows", in.parse.count)
+		return badStream("the stream was interrupted after %d rows", in.parse.count)
 	}
 	if err := in.closeTable(); err != nil {
 		return err

@@ -52,11 +52,11 @@ func (h *Host) claim() error {
 	case life != (Incarnation{}), used && !h.opts.Begun:
 		return &store.Error{
 			Op: "open metadata", Kind: store.KindPrecondition, Reason: "life", Resource: h.opts.Dir,
-			Err:  fmt.Errorf("the log is that of another incarnation than %s", h.opts.Incarnation),
-			Hint: "put back the node's identity that belongs to it, or move the directory away: the node is then filled from the others",
+			Err:  fmt.Errorf("the log belongs to a different incarnation than %s", h.opts.Incarnation),
+			Hint: "restore the node identity that belongs to it, or move the directory away so that the node copies its metadata from the others",
 		}
 	case h.opts.Begun && !used:
-		return &store.Error{Op: "open metadata", Kind: store.KindNotFound, Resource: dir, Err: errors.New("the log is gone")}
+		return &store.Error{Op: "open metadata", Kind: store.KindNotFound, Resource: dir, Err: errors.New("the log is missing")}
 	case !used:
 		if err := clearMarks(h.guard, h.opts.Dir); err != nil {
 			return err

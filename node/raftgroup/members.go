@@ -73,7 +73,7 @@ func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) err
 			})
 		}
 	}
-	return store.Errorf(store.KindNotFound, "transfer leadership", "node %d is no voter of group %d", to, g.id)
+	return store.Errorf(store.KindNotFound, "transfer leadership", "node %d is not a voter of group %d", to, g.id)
 }
 
 // change runs one change and waits for it.

@@ -118,7 +118,7 @@ func (g *Group) mute(m mark, index, term uint64) error {
 			Hint: "the only voter of the group lost acknowledged commands: put back the newest metadata directory, or see `cairn restore --help`",
 		}
 	}
-	g.log.Error("the replica lost a part of its log; it rejoins as a learner", "err", lost)
+	g.log.Error("the replica lost part of its log; it rejoins as a learner", "err", lost)
 	spent := max(m.current, m.term, term)
 	lostAt := max(m.index, index, 1)
 	for _, set := range []struct {
@@ -174,7 +174,7 @@ func (g *Group) configured(c groupConfig) {
 		return
 	}
 	if err := g.stab.forget(keyMuted); err != nil {
-		g.log.Warn("the replica stays muted", "err", err)
+		g.log.Warn("the replica remains non-voting", "err", err)
 		return
 	}
 	g.muted.Store(false)

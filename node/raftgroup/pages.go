@@ -122,7 +122,7 @@ func (t *transport) session(ctx context.Context, from raft.ServerID, c pageCall)
 		return nil, err
 	}
 	s := &session{num: c.session, next: 1, w: w, answer: answer, busy: true}
-	s.idle = time.AfterFunc(2*pageTimeout, func() { w.CloseWithError(errors.New("no page came any more")) })
+	s.idle = time.AfterFunc(2*pageTimeout, func() { w.CloseWithError(errors.New("timed out waiting for the next page")) })
 	t.inbound.mu.Lock()
 	defer t.inbound.mu.Unlock()
 	t.inbound.s = s
@@ -135,7 +135,7 @@ func (in *inbound) enter(c pageCall) (*session, error) {
 	defer in.mu.Unlock()
 	s := in.s
 	if s == nil || s.num != c.session || s.next != c.page || s.busy {
-		return nil, store.Errorf(store.KindConflict, "receive snapshot", "page %d is not due", c.page)
+		return nil, store.Errorf(store.KindConflict, "receive snapshot", "page %d is out of order", c.page)
 	}
 	s.busy = true
 	s.next++

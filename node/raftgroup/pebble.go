@@ -48,7 +48,7 @@ func openError(dir string, err error) error {
 }
 
 // damagedHint tells what to do about damage on disk.
-const damagedHint = "this node's metadata is damaged: move the directory away and start the node again; it rejoins empty and is filled from the others"
+const damagedHint = "this node's metadata is damaged: move the directory away and restart the node; it rejoins empty and copies the metadata from the others"
 
 func (h *Host) dbOptions() *pebble.Options {
 	o := &pebble.Options{

@@ -48,7 +48,7 @@ func (q *queue) add(p *proposal) (start bool, err error) {
 		return false, q.closed
 	case len(q.waiting) >= maxWaiting || q.bytes > maxWaitBytes:
 		return false, &store.Error{
-			Op: "propose", Kind: store.KindUnavailable, Err: fmt.Errorf("%d commands wait already", len(q.waiting)),
+			Op: "propose", Kind: store.KindUnavailable, Err: fmt.Errorf("%d commands are already queued", len(q.waiting)),
 			Hint: "the group is overloaded; retry later",
 		}
 	}
@@ -211,7 +211,7 @@ func (g *Group) proposeError(err error) error {
 	case errors.Is(err, raft.ErrNotLeader):
 		return g.notLeader()
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return g.unavailable("leadership is being handed over")
+		return g.unavailable("leadership is being transferred")
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return g.unavailable("Raft is busy")
 	}

@@ -240,7 +240,7 @@ func (g *Group) confirm(term uint64) error {
 			}
 		}
 	}
-	return g.unavailable("too few voters answer")
+	return g.unavailable("too few voters respond")
 }
 
 // otherVoters lists the voters of the newest configuration but this replica.

@@ -38,7 +38,7 @@ func (h *Host) tend() {
 		was := h.space.full.Load()
 		h.space.check()
 		if now := h.space.full.Load(); now != was {
-			h.log.Warn("free space of the metadata disk", "full", now, "min_free", h.opts.MinFree)
+			h.log.Warn("the free space of the metadata disk crossed the reserve threshold", "full", now, "min_free", h.opts.MinFree)
 		}
 		h.flushDue()
 		for _, g := range h.running() {
@@ -89,7 +89,7 @@ func (g *Group) cutLog(force bool) {
 	rc := g.raft.ReloadableConfig()
 	rc.TrailingLogs = keep
 	if err := g.raft.ReloadConfig(rc); err != nil {
-		g.log.Warn("set the length of the log", "err", err)
+		g.log.Warn("cannot set the length of the Raft log", "err", err)
 		return
 	}
 	// Nothing to do yet, or a membership change under way: the next round tries

@@ -189,7 +189,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, _ raft.ServerAddress,
 	return err
 }
 
-var errMuted = errors.New("this replica lost a part of its log and has no say until it is a voter again")
+var errMuted = errors.New("this replica lost part of its log and is non-voting until it has caught up")
 
 func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted bool, err error) {
 	if t.g.muted.Load() {

@@ -119,7 +119,7 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 		return err
 	}
 	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {
-		return errors.New("the group has changed meanwhile")
+		return errors.New("the placement group changed during the comparison")
 	}
 	defer x.cfg.Filler.Mend()
 	return x.disk.MarkMissing(id)

@@ -19,7 +19,7 @@ const (
 	fetchBytes      = 1 << 20
 )
 
-var errNoCopy = errors.New("no other journal has a good copy")
+var errNoCopy = errors.New("no other journal has an intact copy")
 
 // repair rewrites a damaged range from the segment's other holders. A nil error means that
 // it is repaired or not needed. silent collects the holders that did not answer, so that a
@@ -80,7 +80,7 @@ func (j *journalScrub) fetch(ctx context.Context, holders []uint32, r holder.Ran
 			case err == nil:
 				records.Release()
 			case !store.Is(err, store.KindCorrupt) && !store.Is(err, store.KindNotFound) && !store.Is(err, store.KindInvalid):
-				silent[id] = fmt.Errorf("the journal of disk %d does not answer: %w", id, err)
+				silent[id] = fmt.Errorf("the journal of disk %d does not respond: %w", id, err)
 			}
 		}
 		if silent[id] != nil {

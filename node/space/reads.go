@@ -25,7 +25,7 @@ func (m *Meter) Reads(ctx context.Context) (Reads, error) {
 	for _, node := range nodes {
 		r := answers[node]
 		if r == nil {
-			return Reads{}, store.Errorf(store.KindUnavailable, "list running reads", "node %d does not answer", node)
+			return Reads{}, store.Errorf(store.KindUnavailable, "list running reads", "node %d does not respond", node)
 		}
 		oldest = max(oldest, r.Oldest)
 		for _, b := range r.Blobs {

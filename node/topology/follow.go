@@ -81,12 +81,12 @@ func obstacles(f *health.Facts) (waits []string) {
 		name := fmt.Sprintf("disk %d of %s", d.Id, nodeByID(f, d.Node).GetName())
 		switch beat := f.Beats[id]; {
 		case !state.Counted() && f.Slots(id) > 0:
-			waits = append(waits, name+" is out: its repair goes first")
+			waits = append(waits, name+" is marked out: its repair has priority")
 		case state != placement.DiskIn:
 		case beat == nil || f.Liveness[placement.NodeID(d.Node)].State != root.Up:
-			waits = append(waits, name+" is silent: no move begins until it is back or given up")
+			waits = append(waits, name+" is unreachable: no move starts until it returns or is marked out")
 		case data.Health(beat.Health) != data.Healthy:
-			waits = append(waits, fmt.Sprintf("%s is %s: no move to it begins until it is healthy or drained", name, data.Health(beat.Health)))
+			waits = append(waits, fmt.Sprintf("%s is %s: no move to it starts until it is healthy or drained", name, data.Health(beat.Health)))
 		}
 	}
 	return append(waits, f.FillWaits()...)
@@ -109,13 +109,13 @@ func diskWaits(f *health.Facts, journals Journals, chosen func(*pb.DiskRow) bool
 		_, leader := f.Leader(g.Id)
 		owed := leader.GetOwed()
 		if g.Id != uint32(root.Group) && (owed == nil || owed.OldestDebtMs != 0 && owed.OldestDebtMs <= f.Plan.DoneMs) {
-			waits = append(waits, fmt.Sprintf("group %s has yet to report that its blobs have all their shards", health.GroupName(g.Id)))
+			waits = append(waits, fmt.Sprintf("group %s has not yet reported that its blobs have all their shards", health.GroupName(g.Id)))
 		}
 	}
 	if volumes, err := journals(disks); err != nil {
 		waits = append(waits, "the volumes' journals could not be looked up: "+err.Error())
 	} else if len(volumes) > 0 {
-		waits = append(waits, fmt.Sprintf("it keeps the journal of %s until that has moved and is flushed: about a minute, or 20 if no node serves the volume", strings.Join(volumes, ", ")))
+		waits = append(waits, fmt.Sprintf("it holds the journal of %s until the journal has moved and is flushed: about a minute, or 20 minutes if no node serves the volume", strings.Join(volumes, ", ")))
 	}
 	return waits
 }
@@ -124,7 +124,7 @@ func voteWaits(f *health.Facts, node uint32) (waits []string) {
 	for _, g := range f.Groups {
 		switch _, leader := f.Leader(g.Id); {
 		case leader == nil:
-			waits = append(waits, fmt.Sprintf("group %s has no leader to say who votes", health.GroupName(g.Id)))
+			waits = append(waits, fmt.Sprintf("group %s has no leader to report its voters", health.GroupName(g.Id)))
 		case slices.Contains(leader.Voters, node):
 			waits = append(waits, fmt.Sprintf("it votes in group %s until its successor has caught up", health.GroupName(g.Id)))
 		}

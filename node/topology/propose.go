@@ -156,11 +156,11 @@ func (c Change) checkReplacement(f *health.Facts, row *pb.PlanRow) error {
 	}
 	switch old, next := nodeNamed(f, c.Drain[0]), nodeNamed(f, c.With); {
 	case next == nil:
-		return &store.Error{Op: "plan", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", c.With), Hint: "have it join first: `cairn node token`"}
+		return &store.Error{Op: "plan", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", c.With), Hint: "join it to the cluster first; see `cairn node token`"}
 	case next.Zone != old.Zone:
 		return refuse("choose a node of that zone", "%s is not in zone %s, as %s is", next.Name, old.Zone, old.Name)
 	case !stays(f, row, next):
-		return refuse("choose another node", "%s does not answer, or is drained itself", next.Name)
+		return refuse("choose another node", "%s is unreachable or is itself being drained", next.Name)
 	}
 	return nil
 }

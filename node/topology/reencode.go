@@ -70,7 +70,7 @@ func (p *Plan) open(policies []placement.Policy, rows []placement.PG) {
 // nameZone opens a one-zone policy in the zone that the change names, unless it is open.
 func (p *Plan) nameZone(f *health.Facts, c Change) error {
 	if len(c.Drain)+len(c.Cancel) > 0 {
-		return store.Errorf(store.KindInvalid, "plan", "naming a zone goes with no other change: apply that first")
+		return store.Errorf(store.KindInvalid, "plan", "--one-zone cannot be combined with other changes: apply those first")
 	}
 	if err := checkCalm(f); err != nil {
 		return err
@@ -103,7 +103,7 @@ func checkCalm(f *health.Facts) error {
 	case f.Cluster.CollectionHeld:
 		return refuse("run `cairn restore accept` first", "old shards cannot be dropped after a restore")
 	case f.Plan != nil && f.Plan.DoneMs == 0:
-		return refuse("wait for `cairn plan status --follow`", "plan %d is under way", f.Plan.Number)
+		return refuse("wait for `cairn plan status --follow`", "plan %d is in progress", f.Plan.Number)
 	case len(waits) > 0:
 		return refuse("re-encode when `cairn status` is healthy", "%s", waits[0])
 	}

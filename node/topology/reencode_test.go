@@ -53,14 +53,14 @@ func TestReencodingIsEstimatedAndOutlivesItsPlan(t *testing.T) {
 
 func TestReencodingIsRefused(t *testing.T) {
 	for want, spoil := range map[string]func(*health.Facts){
-		"disk 9 of c3 is silent": func(f *health.Facts) { delete(f.Beats, 9) },
-		"disk 1 would be 95 %":   func(f *health.Facts) { f.Beats[1].Free = 50 << 20 },
-		"disk 9 would be":        func(f *health.Facts) { f.Beats[9].Free = 110 << 20 },
-		"plan 3 is under way":    func(f *health.Facts) { f.Plan = &pb.PlanRow{Number: 3} },
-		"after a restore":        func(f *health.Facts) { f.Cluster.CollectionHeld = true },
-		"runs version":           func(f *health.Facts) { f.Reports[2].Build = "old" },
-		"narrower":               func(f *health.Facts) { f.Policies[0].K = 7 },
-		"now the data survives":  func(f *health.Facts) { f.Policies[2].K, f.Policies[2].M = 3, 3 },
+		"disk 9 of c3 is unreachable": func(f *health.Facts) { delete(f.Beats, 9) },
+		"disk 1 would be 95 %":        func(f *health.Facts) { f.Beats[1].Free = 50 << 20 },
+		"disk 9 would be":             func(f *health.Facts) { f.Beats[9].Free = 110 << 20 },
+		"plan 3 is in progress":       func(f *health.Facts) { f.Plan = &pb.PlanRow{Number: 3} },
+		"after a restore":             func(f *health.Facts) { f.Cluster.CollectionHeld = true },
+		"runs version":                func(f *health.Facts) { f.Reports[2].Build = "old" },
+		"narrower":                    func(f *health.Facts) { f.Policies[0].K = 7 },
+		"now the data survives":       func(f *health.Facts) { f.Policies[2].K, f.Policies[2].M = 3, 3 },
 	} {
 		f := nine(t)
 		spoil(f)

@@ -41,13 +41,13 @@ func grown(t *testing.T) *health.Facts {
 
 func TestRefusals(t *testing.T) {
 	for want, c := range map[string]Change{
-		"below-safety":      {Drain: []string{"c2"}},
-		"several of the":    {Drain: []string{"a1", "b1"}},
-		"not in zone a":     {Drain: []string{"a1"}, With: "b3"},
-		"drained itself":    {Drain: []string{"a1"}, With: "a1"},
-		"replace one node":  {Drain: []string{"1"}, With: "a3"},
-		`node or disk "99"`: {Drain: []string{"99"}},
-		"no drain":          {Cancel: []string{"a1"}},
+		"below-safety":         {Drain: []string{"c2"}},
+		"several of the":       {Drain: []string{"a1", "b1"}},
+		"not in zone a":        {Drain: []string{"a1"}, With: "b3"},
+		"itself being drained": {Drain: []string{"a1"}, With: "a1"},
+		"replace one node":     {Drain: []string{"1"}, With: "a3"},
+		`node or disk "99"`:    {Drain: []string{"99"}},
+		"no drain":             {Cancel: []string{"a1"}},
 	} {
 		_, err := Propose(grown(t), c)
 		require.ErrorContains(t, err, want)

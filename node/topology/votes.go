@@ -36,11 +36,11 @@ func (p *Plan) moveVotes(f *health.Facts, row *pb.PlanRow, preferred string) (gr
 		case len(others) == 0:
 			return nil, refuse("drain its disks instead", "%s is the only voter of group %s, and that vote cannot be moved", old.GetName(), name)
 		case slices.ContainsFunc(others, leaves):
-			return nil, refuse("drain one node after the other", "several of the nodes vote in group %s", name)
+			return nil, refuse("drain the nodes one at a time", "several of the nodes vote in group %s", name)
 		case !allVote(f, g.Id, others):
-			return nil, refuse("try again later; see `cairn status`", "group %s has no leader, or waits for another new voter", name)
+			return nil, refuse("try again later; see `cairn status`", "group %s has no leader, or is waiting for another new voter", name)
 		case len(able) == 0:
-			return nil, refuse("add a node to zone "+old.GetZone()+" first", "no node can take the vote of %s in group %s", old.GetName(), name)
+			return nil, refuse("add a node to zone "+old.GetZone()+" first", "no node can replace %s as a voter in group %s", old.GetName(), name)
 		}
 		next := slices.MinFunc(able, func(a, b *pb.NodeRow) int { return cmp.Compare(votes[a.Id], votes[b.Id]) })
 		if n := nodeNamed(f, preferred); slices.Contains(able, n) {

@@ -65,7 +65,7 @@ const maxRecords = 1000
 func (s *Server) searchAudit(r *http.Request) (any, error) {
 	a, q := s.audit.Load(), r.URL.Query()
 	if a == nil {
-		return nil, &store.Error{Op: "search the audit", Kind: store.KindUnavailable, Hint: "the node is still starting; see `cairn status`"}
+		return nil, &store.Error{Op: "search audit history", Kind: store.KindUnavailable, Hint: "the node is still starting; see `cairn status`"}
 	}
 	// An account that was removed has its history still, under its number.
 	account := cmp.Or(q.Get("account"), iam.RootAccount)
@@ -88,7 +88,7 @@ func (s *Server) searchAudit(r *http.Request) (any, error) {
 		}
 	}
 	if err != nil || limit < 1 {
-		return nil, store.Errorf(store.KindInvalid, "search the audit", "limit must be a positive number, since and until times of RFC 3339")
+		return nil, store.Errorf(store.KindInvalid, "search audit history", "limit must be a positive number, and since and until must be RFC 3339 times")
 	}
 	return a.Search(r.Context(), account, f, q.Get("next"), min(limit, maxRecords))
 }

@@ -60,6 +60,6 @@ func (s *Server) bucketKeyAction(r *http.Request) (any, error) {
 	case "erase":
 		return bucketKeyOf(keys.Erase(r.Context(), b))
 	default:
-		return nil, store.Errorf(store.KindInvalid, "change key", "%.40q is not rotate or erase", action)
+		return nil, store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use rotate or erase", action)
 	}
 }

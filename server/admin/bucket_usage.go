@@ -55,7 +55,7 @@ func (s *Server) bucketUsage(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if b.Has(bucket.FieldDirectory) {
-		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: b.Name, Hint: "it is a directory of a filesystem; use `cairn fs du`"}
+		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: b.Name, Hint: "the bucket is a directory of a filesystem; use `cairn fs du`"}
 	}
 	cursor, err := hex.DecodeString(r.URL.Query().Get("cursor"))
 	if err != nil {
@@ -96,14 +96,14 @@ func classNotes(policies []placement.Policy, used usage.Usage) map[string]string
 		c, _ := class.Of(u.Name)
 		switch p, _ := placement.Select(policies, c.Placement, store.MaxBlob); {
 		case c.Placement == store.ClassOneZone && p.Class == c.Placement && p.Zone == "":
-			notes[c.Name] = "each blob is in one zone, but not all in the same: name one with `cairn apply --one-zone`"
+			notes[c.Name] = "each blob is in one zone, but not all in the same one: choose a zone with `cairn apply --one-zone`"
 		case p.Class == c.Placement:
 		case c.Placement == store.ClassOneZone:
-			notes[c.Name] = "kept in all zones: name one with `cairn apply --one-zone`"
+			notes[c.Name] = "stored in all zones: choose one with `cairn apply --one-zone`"
 		case c.Placement == store.ClassArchive:
-			notes[c.Name] = "kept on ordinary disks: add archive disks, then run `cairn apply --reencode`"
+			notes[c.Name] = "stored on ordinary disks: add archive disks, then run `cairn apply --reencode`"
 		default:
-			notes[c.Name] = "kept as STANDARD is: there is no wider code that is as safe; `cairn plan` tells when the nodes allow one"
+			notes[c.Name] = "stored like STANDARD, because no wider code is as safe; `cairn plan` reports when there are enough nodes for one"
 		}
 	}
 	return notes

@@ -107,7 +107,7 @@ func (s *Server) putChunk(r *http.Request) (any, error) {
 		return nil, store.Errorf(store.KindInvalid, "read chunk", "%w", err)
 	}
 	if Checksum(p) != r.Header.Get(ChecksumHeader) {
-		return nil, store.Errorf(store.KindInvalid, "read chunk", "the checksum is not that of what arrived")
+		return nil, store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")
 	}
 	return OK{true}, c.PutChunk(r.Context(), control.Operator, id, chunk, p)
 }

@@ -17,8 +17,8 @@ func (s *Server) first() (*node.Node, error) {
 		return nodes[0], nil
 	}
 	return nil, &store.Error{
-		Op: "ask node", Kind: store.KindUnavailable,
-		Hint: "no node of this process is ready: it waits for a majority of the root group, or was killed",
+		Op: "query node", Kind: store.KindUnavailable,
+		Hint: "no node of this process is ready: it is waiting for a quorum of the root Raft group, or was killed",
 	}
 }
 
@@ -94,7 +94,7 @@ func (s *Server) zoneAction(r *http.Request) (any, error) {
 func devOnly() error {
 	return &store.Error{
 		Op: "stop or start a node", Kind: store.KindInvalid,
-		Hint: "only the nodes of `cairn dev` are started and stopped here; use systemctl on the machine",
+		Hint: "only the nodes of `cairn dev` can be started and stopped this way; use systemctl on the host",
 	}
 }
 
@@ -109,7 +109,7 @@ func (s *Server) act(action string, names []string) (any, error) {
 	case "start":
 		f = s.cfg.Cell.Start
 	default:
-		return nil, &store.Error{Op: "act on nodes", Kind: store.KindNotFound, Resource: action, Hint: "kill or start"}
+		return nil, &store.Error{Op: "act on nodes", Kind: store.KindNotFound, Resource: action, Hint: "use kill or start"}
 	}
 	return client.NodeAction{Action: action, Nodes: names}, atOnce(names, f)
 }
@@ -129,10 +129,10 @@ func (s *Server) invite(r *http.Request) (any, error) {
 	}
 	life := time.Duration(body.Seconds) * time.Second
 	if body.Seconds < 1 || body.Seconds > int64(maxInvite.Seconds()) {
-		return nil, &store.Error{Op: "invite", Kind: store.KindInvalid, Hint: "an invitation is valid for 1 second to 30 days"}
+		return nil, &store.Error{Op: "create join token", Kind: store.KindInvalid, Hint: "a join token can be valid for 1 second to 30 days"}
 	}
 	if s.cfg.Cell != nil {
-		return nil, &store.Error{Op: "invite", Kind: store.KindInvalid, Hint: "the nodes of `cairn dev` are one process; others cannot join them"}
+		return nil, &store.Error{Op: "create join token", Kind: store.KindInvalid, Hint: "`cairn dev` runs all its nodes in one process; other nodes cannot join it"}
 	}
 	n, err := s.first()
 	if err != nil {

@@ -43,7 +43,7 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 		return &store.Error{
 			Op: op, Kind: store.KindConflict, Resource: body.Path,
 			Err:  fmt.Errorf("the missing disk may have the last copy of data: %d placement groups cannot be read without it", done.GroupsUnreadable),
-			Hint: "mount it, or bring back the other disks and nodes that are missing; if it is lost for good, repeat with --force",
+			Hint: "mount it, or bring back the other missing disks and nodes; if it is permanently lost, repeat with --force",
 		}
 	})
 	if err != nil {

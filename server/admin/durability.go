@@ -62,7 +62,7 @@ func modelInput(r *http.Request) (durability.Input, error) {
 		case times[name] != nil:
 			*times[name], err = time.ParseDuration(q.Get(name))
 		default:
-			err = store.Errorf(store.KindInvalid, "model durability", "there is no rate %q", name)
+			err = store.Errorf(store.KindInvalid, "model durability", "unknown parameter %q", name)
 		}
 		if err != nil {
 			return in, &store.Error{Op: "model durability", Kind: store.KindInvalid, Resource: name, Err: err}

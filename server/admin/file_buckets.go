@@ -27,7 +27,7 @@ func (s *Server) exposeFilesystem(r *http.Request) (any, error) {
 	case q.UID != nil && q.GID != nil:
 		by = &machine.By{UID: *q.UID, GID: *q.GID}
 	case q.UID != nil || q.GID != nil:
-		return nil, store.Errorf(store.KindInvalid, "make bucket", "uid and gid are given together")
+		return nil, store.Errorf(store.KindInvalid, "create bucket", "set both uid and gid, or neither")
 	}
 	b, err := c.Expose(r.Context(), f, q.Path, q.Bucket, by)
 	if err != nil {

@@ -34,7 +34,7 @@ func lifecycleOf(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (
 func wantedRules(text string) (r machine.Rules, err error) {
 	wrong := &store.Error{
 		Op: "set lifecycle", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.60q", text),
-		Hint: fmt.Sprintf("say none, or ia=DAYS, archive=DAYS (more than ia) and back, with commas between; up to %d days", machine.MaxIdle),
+		Hint: fmt.Sprintf("use none, or a comma-separated list of ia=DAYS, archive=DAYS (more than ia) and back; up to %d days", machine.MaxIdle),
 	}
 	if text == "none" {
 		return r, nil

@@ -18,10 +18,10 @@ var (
 	filesystemLabel = []string{"filesystem"}
 	descData        = prometheus.NewDesc("cairn_filesystem_data_bytes", "Bytes of data in the filesystem.", filesystemLabel, nil)
 	descTiers       = prometheus.NewDesc("cairn_filesystem_tier_bytes", "Bytes of data in a tier, as last counted.", []string{"filesystem", "tier"}, nil)
-	descMounts      = prometheus.NewDesc("cairn_filesystem_mounts", "Mounts of the filesystem.", filesystemLabel, nil)
-	descPermitted   = prometheus.NewDesc("cairn_filesystem_permitted_bytes", "Bytes a second that may be written at present.", filesystemLabel, nil)
-	descCredits     = prometheus.NewDesc("cairn_filesystem_burst_credit_bytes", "Bytes that may be moved beyond the base rate.", filesystemLabel, nil)
-	descMetered     = prometheus.NewDesc("cairn_filesystem_metered_bytes_total", "Bytes that count for the throughput.", filesystemLabel, nil)
+	descMounts      = prometheus.NewDesc("cairn_filesystem_mounts", "Number of mounts of the filesystem.", filesystemLabel, nil)
+	descPermitted   = prometheus.NewDesc("cairn_filesystem_permitted_bytes", "Current write throughput limit, in bytes per second.", filesystemLabel, nil)
+	descCredits     = prometheus.NewDesc("cairn_filesystem_burst_credit_bytes", "Burst credits: bytes that may be transferred above the base rate.", filesystemLabel, nil)
+	descMetered     = prometheus.NewDesc("cairn_filesystem_metered_bytes_total", "Bytes metered against the throughput limit.", filesystemLabel, nil)
 )
 
 // Describe implements prometheus.Collector.

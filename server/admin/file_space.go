@@ -53,7 +53,7 @@ func (s *Server) limitFilesystem(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if q.UID != nil && q.Path != "" {
-		return nil, store.Errorf(store.KindInvalid, "set limit", "a user's limit is for the whole filesystem; leave the path out")
+		return nil, store.Errorf(store.KindInvalid, "set limit", "a user's limit applies to the whole filesystem; omit the path")
 	}
 	c, f, err := s.findFilesystem(r)
 	if err != nil {

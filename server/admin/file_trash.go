@@ -21,9 +21,9 @@ func (s *Server) changeFilesystem(r *http.Request) (any, error) {
 	const day, most = 24 * time.Hour, machine.MaxTrash / (24 * 3600_000)
 	switch {
 	case q == client.FilesystemUpdate{}:
-		return nil, store.Errorf(store.KindInvalid, "change filesystem", "say what to change: trash_days, throughput, lifecycle or backup")
+		return nil, store.Errorf(store.KindInvalid, "change filesystem", "nothing to change; set trash_days, throughput, lifecycle or backup")
 	case q.TrashDays != nil && (*q.TrashDays < 0 || *q.TrashDays > most):
-		return nil, store.Errorf(store.KindInvalid, "change filesystem", "trash_days is 0 to %d", most)
+		return nil, store.Errorf(store.KindInvalid, "change filesystem", "trash_days must be between 0 and %d", most)
 	}
 	if q.Throughput != "" {
 		mode, rate := wantedThroughput(q.Throughput)

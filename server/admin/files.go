@@ -129,7 +129,7 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 	if len(buckets) > 0 && !force {
 		return nil, &store.Error{
 			Op: "delete filesystem", Kind: store.KindConflict, Resource: f.Name,
-			Hint: fmt.Sprintf("it is the bucket %s; `cairn fs unexpose %s --bucket %[1]s` ends that", buckets[0].Name, f.Name),
+			Hint: fmt.Sprintf("it is exposed as the bucket %s; run `cairn fs unexpose %s --bucket %[1]s` first", buckets[0].Name, f.Name),
 		}
 	}
 	if err := c.Delete(r.Context(), f, force); err != nil {
@@ -164,7 +164,7 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	if q.Encrypted {
 		settings.Encryption, err = catalog.NewEncryption(r.Context(), s.cfg.Keys, u.CanonicalID, q.Name, q.Key)
 	} else if q.Key != "" {
-		err = &store.Error{Op: "make filesystem", Kind: store.KindInvalid, Resource: q.Key, Hint: "a key goes with --encrypted"}
+		err = &store.Error{Op: "create filesystem", Kind: store.KindInvalid, Resource: q.Key, Hint: "a key requires --encrypted"}
 	}
 	if err != nil {
 		return nil, err

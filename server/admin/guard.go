@@ -44,7 +44,7 @@ func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request) er
 	}
 	given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !ok || subtle.ConstantTimeCompare([]byte(given), []byte(s.token)) != 1 {
-		return denied(errors.New("no valid token"), "send `Authorization: Bearer TOKEN` with the token of the node's directory, admin-token")
+		return denied(errors.New("no valid token"), "send `Authorization: Bearer TOKEN` with the token from the file admin-token in the node's directory")
 	}
 	return nil
 }

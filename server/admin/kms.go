@@ -118,7 +118,7 @@ func (s *Server) masterKeyAction(r *http.Request) (any, error) {
 	case "reset-policy":
 		k, err = keys.PutPolicy(ctx, id, nil)
 	default:
-		err = store.Errorf(store.KindInvalid, "change key", "%.40q is not enable, disable, rotate or reset-policy", action)
+		err = store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use enable, disable, rotate or reset-policy", action)
 	}
 	return s.describeKey(ctx, k, err)
 }

@@ -24,7 +24,7 @@ func (s *Server) ofLifecycle(f func(r *http.Request, w *lifecycle.Worker, bucket
 		if w := s.lifecycle.Load(); w != nil {
 			return f(r, w, r.PathValue("bucket"))
 		}
-		return nil, &store.Error{Op: "find buckets", Kind: store.KindUnavailable, Hint: "this node is not ready, or does not serve S3; ask another"}
+		return nil, &store.Error{Op: "find buckets", Kind: store.KindUnavailable, Hint: "this node is not ready or does not serve S3; try another node"}
 	})
 }
 

@@ -27,17 +27,17 @@ type statusMetrics struct{ s *Server }
 
 var (
 	descUp        = prometheus.NewDesc("cairn_node_up", "1 while the node is up.", []string{"node", "zone"}, nil)
-	descCondition = prometheus.NewDesc("cairn_condition", "Conditions that hold, by name.", []string{"condition", "severity"}, nil)
-	descHealthy   = prometheus.NewDesc("cairn_healthy", "1 while nothing is wrong.", nil, nil)
-	descQuorum    = prometheus.NewDesc("cairn_group_quorum", "1 while the metadata group has a majority.", []string{"group"}, nil)
-	descZones     = prometheus.NewDesc("cairn_policy_survives_zones", "Zones that data of the policy can lose now.", []string{"policy"}, nil)
-	descNodes     = prometheus.NewDesc("cairn_policy_survives_nodes", "Nodes it can lose on top of those zones.", []string{"policy"}, nil)
-	descSpace     = prometheus.NewDesc("cairn_disk_bytes", "Bytes of the disks that are in.", []string{"state"}, nil)
+	descCondition = prometheus.NewDesc("cairn_condition", "Active health conditions, by name and severity.", []string{"condition", "severity"}, nil)
+	descHealthy   = prometheus.NewDesc("cairn_healthy", "1 while the cluster is healthy.", nil, nil)
+	descQuorum    = prometheus.NewDesc("cairn_group_quorum", "1 while the Raft group has a quorum.", []string{"group"}, nil)
+	descZones     = prometheus.NewDesc("cairn_policy_survives_zones", "Number of zones that the policy's data can currently lose.", []string{"policy"}, nil)
+	descNodes     = prometheus.NewDesc("cairn_policy_survives_nodes", "Number of nodes that the policy's data can lose in addition to those zones.", []string{"policy"}, nil)
+	descSpace     = prometheus.NewDesc("cairn_disk_bytes", "Space of the disks that are in service, in bytes.", []string{"state"}, nil)
 	descJournal   = prometheus.NewDesc("cairn_journal_bytes", "Bytes of the volumes' journals.", []string{"state"}, nil)
-	descSlots     = prometheus.NewDesc("cairn_repair_slots", "Shards of placement groups that are not where they belong.", []string{"state"}, nil)
-	descDebts     = prometheus.NewDesc("cairn_debt_blobs", "Blobs with shards missing.", nil, nil)
+	descSlots     = prometheus.NewDesc("cairn_repair_slots", "Placement group slots that are not on their assigned disks.", []string{"state"}, nil)
+	descDebts     = prometheus.NewDesc("cairn_debt_blobs", "Repair backlog: blobs with missing shards.", nil, nil)
 	descDeletes   = prometheus.NewDesc("cairn_delete_blobs", "Deleted blobs that still take space.", []string{"state"}, nil)
-	descUsage     = prometheus.NewDesc("cairn_work_total", "Work done by the nodes that answer.", []string{"what"}, nil)
+	descUsage     = prometheus.NewDesc("cairn_work_total", "Resource use of the reachable nodes.", []string{"what"}, nil)
 )
 
 // Describe implements prometheus.Collector.

@@ -57,7 +57,7 @@ func (s *Server) reserve(r *http.Request) (any, error) {
 func parseReservation(b client.ReservationRequest) (x *machine.Reserve, err error) {
 	step, ok := reserveSteps[b.Action]
 	if !ok {
-		return nil, &store.Error{Op: "reserve volume", Kind: store.KindInvalid, Resource: strconv.Quote(b.Action), Hint: "register, unregister, replace, acquire, preempt, release or clear"}
+		return nil, &store.Error{Op: "reserve volume", Kind: store.KindInvalid, Resource: strconv.Quote(b.Action), Hint: "use register, unregister, replace, acquire, preempt, release or clear"}
 	}
 	x = &machine.Reserve{Step: step, Host: b.Host}
 	if x.Key, err = parseKey(b.Key); err != nil {
@@ -76,7 +76,7 @@ func parseReservation(b client.ReservationRequest) (x *machine.Reserve, err erro
 func parseKey(text string) (uint64, error) {
 	key, err := strconv.ParseUint(cmp.Or(text, "0"), 0, 64)
 	if err != nil {
-		return 0, &store.Error{Op: "reserve volume", Kind: store.KindInvalid, Resource: strconv.Quote(text), Hint: "a key is a number of 64 bits, such as 17 or 0x11"}
+		return 0, &store.Error{Op: "reserve volume", Kind: store.KindInvalid, Resource: strconv.Quote(text), Hint: "a key is a 64-bit number, such as 17 or 0x11"}
 	}
 	return key, nil
 }

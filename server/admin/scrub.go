@@ -89,14 +89,14 @@ func chooseDisks(all []*pb.DiskRow, named []uint32) (rows []*pb.DiskRow, err err
 }
 
 var (
-	descScrubBytes = prometheus.NewDesc("cairn_scrub_bytes", "Bytes of the disk's newest pass.", []string{"disk", "node", "state"}, nil)
+	descScrubBytes = prometheus.NewDesc("cairn_scrub_bytes", "Bytes done and left in the disk's latest scrub pass.", []string{"disk", "node", "state"}, nil)
 	descScrubbed   = prometheus.NewDesc("cairn_scrub_completed_timestamp_seconds", "When the disk was last checked completely.", []string{"disk", "node", "check"}, nil)
 	descFindings   = prometheus.NewDesc("cairn_disk_findings_total", "Damage found on the disk.", []string{"disk", "node"}, nil)
-	descBadShards  = prometheus.NewDesc("cairn_disk_bad_shards", "Damaged or missing shards that are not replaced.", []string{"disk", "node", "state"}, nil)
+	descBadShards  = prometheus.NewDesc("cairn_disk_bad_shards", "Damaged or missing shards that have not been replaced.", []string{"disk", "node", "state"}, nil)
 
-	descBadJournal  = prometheus.NewDesc("cairn_journal_damaged_ranges", "Damaged ranges of records in the disk's journal that are not repaired.", []string{"disk", "node"}, nil)
+	descBadJournal  = prometheus.NewDesc("cairn_journal_damaged_ranges", "Damaged ranges of records in the disk's journal that have not been repaired.", []string{"disk", "node"}, nil)
 	descCompared    = prometheus.NewDesc("cairn_metadata_scrub_completed_timestamp_seconds", "When all replicas of the group were last compared.", []string{"group"}, nil)
-	descBadReplicas = prometheus.NewDesc("cairn_metadata_damaged_replicas", "Replicas of the group that differ or are unreadable, and are not replaced.", []string{"group"}, nil)
+	descBadReplicas = prometheus.NewDesc("cairn_metadata_damaged_replicas", "Replicas of the group that differ or are unreadable and have not been replaced.", []string{"group"}, nil)
 )
 
 func unixOrZero(t *time.Time) float64 {

@@ -66,7 +66,7 @@ func (s *Server) modifyVolume(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if body.Name != "" || body.From != "" || body.Tags != nil || body.Encrypted || body.Key != "" || body.NewDataKey {
-		return nil, store.Errorf(store.KindInvalid, "modify volume", "size, type and performance can be changed")
+		return nil, store.Errorf(store.KindInvalid, "modify volume", "only size, type and performance can be changed")
 	}
 	c, v, err := s.findVolume(r)
 	if err != nil {

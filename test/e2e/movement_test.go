@@ -77,7 +77,7 @@ func filledBytes(t *testing.T, c *testproc.Cluster) (sum int64) {
 	for _, n := range c.Nodes() {
 		log, err := os.ReadFile(n.Log)
 		require.NoError(t, err)
-		require.False(t, bytes.Contains(log, []byte("slot not filled yet")), "a fill at %s broke off, and its bytes are not logged", n.Name)
+		require.False(t, bytes.Contains(log, []byte("backfill of a slot failed")), "a fill at %s broke off, and its bytes are not logged", n.Name)
 		for _, m := range slotFilled.FindAllSubmatch(log, -1) {
 			size, err := strconv.ParseInt(string(m[1]), 10, 64)
 			require.NoError(t, err)

@@ -66,7 +66,7 @@ func (d *Disk) compactAll(ctx context.Context) (first error) {
 	return first
 }
 
-var errCramped = errors.New("no room for the live shards of a segment; delete something")
+var errCramped = errors.New("no space for the live shards of a segment; delete data")
 
 // dueSegments returns those that are worth compacting now, and their size.
 func (d *Disk) dueSegments() (due []*segment, bytes uint64) {

@@ -110,7 +110,7 @@ func (v Volume) Format(id Identity) error {
 	for _, name := range names {
 		if _, seg := parseSegmentName(name); seg || name == superblockName {
 			return &store.Error{Op: "format disk", Kind: store.KindExists, Resource: name,
-				Hint: "the directory already holds a disk; empty it to lose what it stores"}
+				Hint: "the directory already holds a disk; to discard its data, empty the directory first"}
 		}
 	}
 	// What is left of a format that a crash cut short.
@@ -296,7 +296,7 @@ func (d *Disk) Failed() error {
 // opened, so they leave no mark.
 func (d *Disk) fail(cause error) error {
 	var err error = &store.Error{Op: "write to disk", Kind: store.KindUnavailable, Reason: "disk-failed", Err: cause,
-		Hint: "replace the disk; reads go on meanwhile"}
+		Hint: "replace the disk; reads continue until then"}
 	if !d.failed.CompareAndSwap(nil, &err) {
 		return d.Failed()
 	}

@@ -79,7 +79,7 @@ func (d *Disk) probe() error {
 		_, err = f.ReadAt(make([]byte, 1), 0)
 	}
 	if err != nil {
-		return fmt.Errorf("the device does not even give its superblock: %w", err)
+		return fmt.Errorf("cannot read the device's superblock: %w", err)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func nextShard(capacity int64) int64 { return min(MaxShard, capacity/100) }
 
 func noSpace(cause error) *store.Error {
 	return &store.Error{Op: "write to disk", Kind: store.KindNoSpace, Err: cause,
-		Hint: "add disks, or delete something: deletes still work"}
+		Hint: "add disks or delete data; deletes still work"}
 }
 
 // Stats describes a disk at one moment.

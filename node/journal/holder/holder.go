@@ -213,5 +213,5 @@ func (h *Holder) createFile(num uint32) (*file, error) {
 
 func noSpace(cause error) error {
 	return &store.Error{Op: "write journal", Kind: store.KindNoSpace, Err: cause,
-		Hint: "it empties by itself when volumes can be flushed; see `cairn status`"}
+		Hint: "the journal drains automatically once volumes can be flushed; see `cairn status`"}
 }

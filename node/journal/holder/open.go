@@ -243,7 +243,7 @@ func (h *Holder) goOn(newest *file) error {
 // lostSynced is the error of a journal that cannot vouch for anything any more.
 func (h *Holder) lostSynced(format string, args ...any) error {
 	return &store.Error{Op: "open journal", Kind: store.KindCorrupt, Reason: "journal", Err: fmt.Errorf(format, args...),
-		Hint: "volumes go on with their other holders; replace the disk, or empty it and format it as a new disk"}
+		Hint: "volumes continue on their other journal replicas; replace the disk, or empty it and format it as a new disk"}
 }
 
 var _ diskfs.File = (*file)(nil)
