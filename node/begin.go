@@ -24,7 +24,7 @@ import (
 // registers, waits until the cluster is formed, and opens the services.
 func (n *Node) begin(ctx context.Context) {
 	if err := n.beginOnce(ctx); err != nil && ctx.Err() == nil {
-		n.log.Error("the node cannot begin", "err", err)
+		n.log.Error("the node cannot start", "err", err)
 		n.fatal(err)
 	}
 }

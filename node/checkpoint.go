@@ -18,7 +18,7 @@ import (
 const checkpointInterval = 500 * time.Millisecond
 
 // ErrRestart is passed to [Options.OnFatal] by a node that has to be closed and opened again.
-var ErrRestart = errors.New("the node was started from an old image; start it again, and it copies its metadata from the others")
+var ErrRestart = errors.New("the node was started from an old disk image; restart it to copy its metadata from the other nodes")
 
 // checkpoints advances and announces the counters while the Raft log changes, and ends an
 // incarnation that turns out to be an old image.
@@ -38,7 +38,7 @@ func (n *Node) checkpoints(ctx context.Context) {
 		}
 		err := n.witness.save(peers)
 		if err != nil && !failing {
-			n.log.Warn("the counters that tell this node from an old image of it stand still", "err", err)
+			n.log.Warn("cannot advance the counters that detect a start from an old disk image", "err", err)
 		}
 		failing = err != nil
 		for _, peer := range peers {
@@ -66,7 +66,7 @@ func (n *Node) lastCheckpoint() error {
 	}
 	peers := n.fellowMembers()
 	if err := n.witness.save(peers); err != nil {
-		n.log.Warn("the last checkpoint is not written", "err", err)
+		n.log.Warn("cannot write the final checkpoint", "err", err)
 		return nil
 	}
 	var wg sync.WaitGroup
@@ -96,9 +96,9 @@ func (n *Node) markOutdated() {
 	if !n.witness.setOutdated(n.incarnation) {
 		return
 	}
-	n.log.Error("this node was started from an old image: its peers know a newer state of it. It does not vote")
+	n.log.Error("this node was started from an old disk image: its peers have seen a newer state of it, so it does not vote")
 	if err := n.witness.save(nil); err != nil {
-		n.log.Warn("the node does not remember that it is an old image", "err", err)
+		n.log.Warn("cannot record that this node was started from an old disk image", "err", err)
 	}
 }
 
@@ -113,7 +113,7 @@ func (n *Node) retireImage(ctx context.Context) {
 			break
 		}
 		if round%60 == 10 {
-			n.log.Warn("the old image waits until its groups have leaders: start the other nodes. If the whole cluster was rolled back, " +
+			n.log.Warn("this node was started from an old disk image and is waiting for its Raft groups to elect leaders: start the other nodes. If the whole cluster was rolled back, " +
 				"stop all nodes and delete " + witnessFile + " in the directory of each")
 		}
 		retry.Sleep(ctx, time.Second)

@@ -147,7 +147,7 @@ func (n *Node) leaveOut(p *diskPath, why error) bool {
 		return false
 	}
 	p.problem = why.Error()
-	n.log.Error("a disk is left out", "disk", p.Path, "err", why)
+	n.log.Error("a configured disk was not opened", "disk", p.Path, "err", why)
 	return true
 }
 

@@ -90,7 +90,7 @@ func (n *Node) confirmIdentity(ctx context.Context) error {
 		return err
 	}
 	if g := n.rootServer.Raft(); !confirmed && (g == nil || !g.IsLeader()) {
-		return store.Errorf(store.KindUnavailable, "start node", "no replica of the root group completes a handshake")
+		return store.Errorf(store.KindUnavailable, "start node", "no replica of the root Raft group completed a handshake")
 	}
 	if row != nil && len(n.id.Former) == 0 && !bytes.Equal(row.Incarnation, n.id.Incarnation[:]) {
 		n.markOutdated()
@@ -169,7 +169,7 @@ func (n *Node) watchRow(ctx context.Context) {
 	for ; n.root.Wait(ctx, taken) == nil && ctx.Err() == nil; retry.Sleep(ctx, time.Second) {
 		if n.root.Sync(ctx) == nil && taken(n.root.View()) {
 			n.witness.setDuplicate()
-			n.fatal(conflict("run node", fmt.Errorf("another process has become node %s, at %s, while this one counted as down",
+			n.fatal(conflict("run node", fmt.Errorf("another process took over as node %s, at %s, while this one was considered down",
 				n.id.Name, n.root.View().Node(n.id.Node).GetAddr()), "leave this one stopped, or stop the other one first"))
 			return
 		}

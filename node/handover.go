@@ -23,10 +23,10 @@ func (n *Node) handOver(ctx context.Context) {
 			continue
 		}
 		to := n.successor(g)
-		n.log.Warn("others cannot reach this node; it hands a group over", "group", g.ID(), "to", to)
+		n.log.Warn("other nodes cannot reach this one; transferring leadership of a Raft group", "group", g.ID(), "to", to)
 		tctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		if err := g.TransferLeadership(tctx, to); err != nil && ctx.Err() == nil {
-			n.log.Warn("the group was not handed over", "group", g.ID(), "err", err)
+			n.log.Warn("leadership transfer failed", "group", g.ID(), "err", err)
 		}
 		cancel()
 	}

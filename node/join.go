@@ -210,7 +210,7 @@ func (n *Node) checkNameFree(ctx context.Context, old *pb.NodeRow) error {
 			return nil
 		case answer != nil || time.Now().After(deadline):
 			return conflict("join", fmt.Errorf("the name %s is taken by a node that is up, at %s", old.Name, old.Addr),
-				"give this node a name of its own; to put it in that node's place, stop that node first")
+				"choose a different name; to replace that node, stop it first")
 		}
 	}
 	return nil

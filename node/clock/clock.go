@@ -105,7 +105,7 @@ func (c *Clock) Stamp(ctx context.Context) (time.Time, error) {
 	if s.trust == unknown {
 		return time.Time{}, &store.Error{
 			Op: "read the cluster time", Kind: store.KindUnavailable, Err: errors.New("too few nodes have reported their clocks"),
-			Hint: "bring back a majority of the root group; see `cairn status`",
+			Hint: "bring back a majority of the root Raft group; see `cairn status`",
 		}
 	}
 	return now, nil

@@ -138,6 +138,6 @@ func outOfTime(ctx context.Context, unknown bool, last error) error {
 	}
 	return &store.Error{
 		Op: "metadata", Kind: kind, Err: last,
-		Hint: "no majority of a metadata group answers; see `cairn status`",
+		Hint: "a metadata group has no quorum; see `cairn status`",
 	}
 }

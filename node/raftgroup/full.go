@@ -20,12 +20,12 @@ func (g *Group) checkRoom() error {
 	case !g.majorityHasRoom():
 		return &store.Error{
 			Op: "propose", Kind: store.KindNoSpace, Resource: fmt.Sprintf("group %d", g.id),
-			Err:  fmt.Errorf("no majority of its voters has %d MiB free", g.h.opts.MinFree>>20),
-			Hint: "free space on the metadata disks, or delete data; deletes are still taken",
+			Err:  fmt.Errorf("fewer than a majority of its voters have %d MiB free", g.h.opts.MinFree>>20),
+			Hint: "free space on the metadata disks, or delete data; deletes are still accepted",
 		}
 	case full:
 		g.yieldIfFull()
-		return g.unavailable("the leader's metadata disk is full, and it hands over")
+		return g.unavailable("the leader's metadata disk is full; it is transferring leadership")
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (g *Group) yieldIfFull() {
 	g.tasks.run(func() {
 		defer g.yielding.Store(false)
 		err := g.TransferLeadership(g.ctx, to)
-		g.log.Warn("the metadata disk is full: handing over", "to", to, "err", err)
+		g.log.Warn("the metadata disk is full; transferring leadership", "to", to, "err", err)
 		// Raft takes no command during a transfer: between two, deletes get their turn.
 		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
 	})

@@ -228,7 +228,7 @@ func (g *Group) stop() {
 		g.drain(g.unavailable("the group is stopped"))
 		g.cancel()
 		g.trans.cancel()
-		g.trans.inbound.end(errors.New("the group stops"))
+		g.trans.inbound.end(errors.New("the group is stopping"))
 		// Shutdown reports nothing but that it is over.
 		_ = g.raft.Shutdown().Error()
 		g.tasks.close()
@@ -264,7 +264,7 @@ func (g *Group) await(f raft.Future) error {
 // halted stops a replica whose applier cannot go on. The others of the group,
 // which may run a newer version, do without it.
 func (g *Group) halted(err error) {
-	g.log.Error("the replica halts; the group goes on without it", "err", err)
+	g.log.Error("the replica has halted; the group continues without it", "err", err)
 	if g.started.Load() {
 		g.tasks.run(func() {
 			g.drain(g.unavailable("the replica halted"))
@@ -295,7 +295,7 @@ func (g *Group) unavailable(why string) *store.Error {
 func (g *Group) notLeader() error {
 	e := &store.Error{
 		Op: "raft group", Kind: store.KindMoved, Resource: fmt.Sprintf("group %d", g.id),
-		Err: errors.New("this replica does not lead"),
+		Err: errors.New("this replica is not the leader"),
 	}
 	if n, ok := g.Leader(); ok && n != g.self.Node {
 		e.Reason = fmt.Sprintf("%s%d", leaderReason, n)

@@ -14,7 +14,7 @@ import (
 // no entries, sends no snapshots and does not campaign. Its log and its vote are sound, so
 // it keeps storing entries and voting, and the group's majority is not reduced.
 
-var errQuarantined = errors.New("this replica's rows are damaged and are being replaced")
+var errQuarantined = errors.New("this replica's metadata is damaged and is being replaced")
 
 // quarantine takes the rows out of service, durably, until they are replaced by those of
 // one of the sources. Without sources, any member will do.
@@ -25,7 +25,7 @@ func (g *Group) quarantine(why string, sources []placement.NodeID) error {
 		r.quarantine, r.sources = shorten(why), sources
 	})
 	if err == nil && !was {
-		g.log.Error("the replica is damaged; its rows are replaced from another replica", "why", why)
+		g.log.Error("the replica is damaged; copying its metadata from another replica", "why", why)
 		g.resumeQuarantine()
 	}
 	return err
@@ -51,7 +51,7 @@ func (g *Group) yieldWhileQuarantined() {
 		if g.raft.State() == raft.Leader && len(voters) > 0 {
 			id := voters[try%len(voters)].serverID()
 			err := g.await(g.raft.LeadershipTransferToServer(id, raft.ServerAddress(id)))
-			g.log.Warn("a damaged replica hands the leadership over", "to", id, "err", err)
+			g.log.Warn("a damaged replica is transferring leadership", "to", id, "err", err)
 		}
 		if retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout/2) != nil {
 			return

@@ -51,7 +51,7 @@ func (h *Host) tryReplacements() (ok bool) {
 	ok = true
 	failed := func(g *Group, err error) {
 		ok = false
-		g.log.Warn("the rows of a damaged replica were not replaced; this is tried again", "err", err)
+		g.log.Warn("cannot replace the metadata of a damaged replica; retrying", "err", err)
 		g.scrub.mu.Lock()
 		defer g.scrub.mu.Unlock()
 		g.scrub.replaceErr = err
@@ -132,7 +132,7 @@ func (g *Group) download(from Member, in *installer) error {
 	q := exportRequest{session: rand.Uint64(), first: true, least: g.fsm.pos.Load().index}
 	for r := (exportReply{}); !r.last; q.first = false {
 		if g.h.space.full.Load() {
-			return errors.New("the metadata disk has no room for a second copy of the rows; free some space there")
+			return errors.New("the metadata disk has no space for a second copy of the metadata; free some space there")
 		}
 		err := g.callMember(g.ctx, pageTimeout, from, methodExport, &q, &r, func(part []byte) (err error) {
 			if q.first {

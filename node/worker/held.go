@@ -50,7 +50,7 @@ func (w *Worker) deleteHeld(ctx context.Context, g *raftgroup.Group, s *GroupSta
 	for _, d := range disks {
 		key := heldKey{g.ID(), d}
 		if w.counted(d) && (!w.answers(d) || !w.mayTry(key)) {
-			last = store.Errorf(store.KindUnavailable, "delete blobs", "disk %d is away or refuses", d)
+			last = store.Errorf(store.KindUnavailable, "delete blobs", "disk %d is unreachable or rejects the request", d)
 			continue
 		}
 		err := w.deleteHeldAt(ctx, g, snap, d, s)

@@ -47,7 +47,7 @@ func TestRestoreRefusals(t *testing.T) {
 	key, cfg := d.Node("a1").ClusterKey(), d.Config("a1")
 	b := d.backUp(func(o backup.Object) {
 		_, err := backup.Open(ctx, d.dir, path.Dir(o.Name), key)
-		require.ErrorContains(t, err, "no backup was completed")
+		require.ErrorContains(t, err, "no complete backup")
 	})
 	other, foreign := d.backUp(func(backup.Object) {}), startDrill(t, 1).backUp(func(backup.Object) {})
 	_, err := backup.Open(ctx, d.dir, b.ID, foreign.Key)
@@ -85,19 +85,19 @@ func TestRestoreRefusals(t *testing.T) {
 		_, refusal = node.Open(cfg, node.Options{Logger: testcluster.Logger(t)})
 		require.Error(t, refusal)
 	}
-	require.ErrorContains(t, refusal, "its restore broke off")
+	require.ErrorContains(t, refusal, "its restore was interrupted")
 	d.resume("a1")
 	require.Equal(t, users, d.Node("a1").Root().View().NameCount(store.NameAccount))
 
 	first, newer := d.name(store.NameBucket, "again"), d.backUp(func(backup.Object) {})
 	d.lose("a1")
-	require.ErrorContains(t, d.restore("a1", b, 0), "--era 2")
+	require.ErrorContains(t, d.restore("a1", b, 0), "--generation 2")
 	require.NoError(t, d.restore("a1", b, 2))
 	d.resume("a1")
 	require.Greater(t, d.name(store.NameBucket, "again"), first)
 	d.Stop("a1")
 	d.Wipe("a1")
-	require.ErrorContains(t, d.restore("a1", newer, 1), "too high for era 1")
+	require.ErrorContains(t, d.restore("a1", newer, 1), "too high for restore generation 1")
 }
 
 // interrupted is a fabric that calls after behind each call.

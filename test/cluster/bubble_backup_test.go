@@ -50,7 +50,7 @@ func (b *bubble) backUp(n *node.Node, power *boot, key string) {
 	b.logf("a backup ends with %d objects: %v", len(stored), failed)
 	taken, err := backup.Open(ctx, stored, id, n.ClusterKey())
 	if failed != nil {
-		assert.ErrorContains(b.t, err, "no backup was completed")
+		assert.ErrorContains(b.t, err, "no complete backup")
 		return
 	}
 	if !assert.NoError(b.t, err) {

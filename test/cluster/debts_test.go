@@ -47,7 +47,7 @@ func TestDebtsArePaidOverALeaderChange(t *testing.T) {
 	require.Equal(t, len(l.sums), owed(c))
 	awaitJobs(t, c, func(t *assert.CollectT, j health.Jobs) {
 		require.EqualValues(t, len(l.sums), j.Debts.Total-j.Debts.Done)
-		require.Contains(t, fmt.Sprint(j.Debts.Waits), "of "+away+", until back")
+		require.Contains(t, fmt.Sprint(j.Debts.Waits), "of "+away+" to return")
 		require.Contains(t, fmt.Sprint(j.Deletes.Waits), "6 blobs until 15 minutes")
 	})
 	c.Kill(leader)

@@ -89,7 +89,7 @@ func TestReencodeFromThreeToSixToNine(t *testing.T) {
 		c.Kill("b2")
 		held.Store(false)
 		o.await(func(p *topology.Progress) bool {
-			return strings.Contains(fmt.Sprint(p.Reencoding), "of b2 is back or given up")
+			return strings.Contains(fmt.Sprint(p.Reencoding), "of b2 returns or is marked out")
 		})
 		c.Restart("b2")
 		o.complete(code)

@@ -52,7 +52,7 @@ func TestRestoreLosesItsPower(t *testing.T) {
 	for i, c := range crashes {
 		require.NoError(t, os.WriteFile(identity, c.identity, 0o600))
 		_, err := node.Open(cfg, node.Options{Logger: testcluster.Logger(t), MetaFS: c.meta})
-		require.ErrorContains(t, err, "its restore broke off")
+		require.ErrorContains(t, err, "its restore was interrupted")
 		restore(c.meta)
 		if i == len(crashes)/2 || i == len(crashes)-1 { // a start takes seconds
 			meta = c.meta.CrashClone(vfs.CrashCloneCfg{})
