@@ -1,6 +1,6 @@
 // Package proto holds the messages of the calls between nodes, one .proto file
 // a service, and in testdata the golden bytes of every on-disk format. The
-// generated code is made by `go generate ./proto` and committed.
+// generated code is made by `make generate` and committed.
 //
 // # Map of the folder
 //
@@ -19,5 +19,3 @@
 //	backup.proto    metadata backups
 //	remote.proto    calls from mounts to nodes
 package proto
-
-//go:generate sh -c "protoc -I . --go_out=. --go_opt=paths=source_relative *.proto"
