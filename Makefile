@@ -1,11 +1,9 @@
-# What people and CI call. Everything that is built or run stands in one of
-# these; test/run.sh has the steps of `make test`.
+# CONTRIBUTING.md describes these targets. test/run.sh has the steps of the three that test.
 
 VERSION := $(shell git describe --always --dirty --tags 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X github.com/cairn-storage/cairn/node.Version=$(VERSION)
-PROTOS  := $(wildcard proto/*.proto)
 
-.PHONY: run build test bench profile generate
+.PHONY: run build check test test-all bench profile generate
 
 run: build
 	./bin/cairn dev
@@ -13,8 +11,8 @@ run: build
 build:
 	CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o bin/cairn ./cmd/cairn
 
-test:
-	./test/run.sh
+check test test-all:
+	./test/run.sh $@
 
 bench: build
 	./bench/run.sh
@@ -23,4 +21,5 @@ profile: build
 	./bench/profile.sh
 
 generate:
-	protoc -I proto --go_out=proto --go_opt=paths=source_relative $(PROTOS)
+	go run -C test/tools ./protogen ../../proto
+	UPDATE_DOCS=1 go test -count=1 -run '^Test(Config|AdminAPI|CLI)Reference$$' ./node/config ./server/admin ./cmd/cairn/cli

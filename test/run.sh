@@ -1,109 +1,118 @@
 #!/usr/bin/env bash
-# The steps of `make test`: install what the tests need, check the form of the
-# code, run every test, prove that broken builds are caught, fuzz a little.
+# The three test targets of the Makefile: test/run.sh check|test|test-all
+# docs/internals/testing.md says what each one runs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# The profile in cmd/cairn would have everything compiled twice, and so would cgo, which the
-# product is built without. Compiling is a third of the time: it makes nothing for a debugger,
-# and collects its garbage less often. The tests do that as the product does.
-export GOFLAGS="${GOFLAGS:-} -pgo=off -gcflags=all=-dwarf=false" CGO_ENABLED=0 GOGC=400
-# Inlining takes much of the time of these large clients, whose speed no test is about.
+target=${1:-test}
+
+# Compiling takes about half of the time, so every step uses the same flags and shares one
+# build: no profile-guided optimization, no debug information, and no inlining in the large
+# client libraries whose speed no test measures. The tools run at a low priority, so that
+# tests with deadlines get the processor first.
+GOFLAGS="$(go env GOFLAGS) -trimpath -pgo=off -toolexec=nice -gcflags=all=-dwarf=false"
 for large in redis aws twmb parquet-go; do GOFLAGS+=" '-gcflags=github.com/$large/...=-dwarf=false -l'"; done
-gotest() { go test -vet=off -count=1 -timeout 60m -exec 'env -u GOGC' "$@"; }
+export GOFLAGS CGO_ENABLED=0 GOGC=400 AWS_EC2_METADATA_DISABLED=true
 
-step() { printf '\n== %s (after %d s)\n' "$*" "$SECONDS"; }
-
-install() {
-	[ "$(id -u)" = 0 ] || { echo "not root: the client tests use what is on PATH"; return; }
-	local want=()
-	command -v aws >/dev/null || want+=(awscli)
-	command -v openssl >/dev/null || want+=(openssl)
-	command -v s3cmd >/dev/null || want+=(s3cmd)
-	command -v rclone >/dev/null || want+=(rclone)
-	command -v restic >/dev/null || want+=(restic)
-	command -v nbdinfo >/dev/null || want+=(libnbd-bin)
-	command -v nbdsh >/dev/null || want+=(python3-libnbd)
-	command -v qemu-img >/dev/null || want+=(qemu-utils)
-	command -v qemu-system-x86_64 >/dev/null || want+=(qemu-system-x86)
-	command -v nbd-client >/dev/null || want+=(nbd-client)
-	command -v fio >/dev/null || want+=(fio)
-	command -v nbdkit >/dev/null || want+=(nbdkit)
-	command -v fusermount3 >/dev/null || want+=(fuse3)
-	command -v mkfs.ext4 >/dev/null || want+=(e2fsprogs)
-	command -v ip >/dev/null || want+=(iproute2)
-	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
-	command -v sqlite3 >/dev/null || want+=(sqlite3)
-	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
-	local brokers=() name
-	for name in redis-server nats-server mosquitto; do
-		PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || brokers+=("$name")
-	done
-	[ $((${#want[@]} + ${#brokers[@]})) = 0 ] && return
-	export DEBIAN_FRONTEND=noninteractive
-	apt-get update -qq
-	[ ${#want[@]} = 0 ] || apt-get install -y -qq --no-install-recommends "${want[@]}" >/dev/null
-	[ ${#brokers[@]} = 0 ] || install_idle "${brokers[@]}"
-}
-
-# install_idle installs servers that the tests start themselves, so that none runs now or
-# after the next boot. See invoke-rc.d(8); a policy that the machine has is left to decide.
-install_idle() (
-	policy=/usr/sbin/policy-rc.d
-	if [ ! -e $policy ]; then
-		trap 'rm $policy' EXIT
-		printf '#!/bin/sh\nexit 101\n' >$policy
-		chmod +x $policy
-	fi
-	apt-get install -y -qq --no-install-recommends "$@" >/dev/null
-	! command -v systemctl >/dev/null || systemctl -q disable "$@" || true
+# The concurrent core, which `make test` runs under the race detector.
+core=(
+	./node/raftgroup/... ./node/raftlog/... ./node/blob/... ./node/data/... ./node/journal/...
+	./blockapi/volume/... ./fileapi/mount/... ./objectapi/s3api/... ./internal/arena/...
 )
 
-form() {
-	local bad
-	bad=$(git ls-files -z '*.go' | xargs -0 gofmt -l)
-	[ -z "$bad" ] || { printf 'gofmt would change:\n%s\n' "$bad"; exit 1; }
-	go vet ./...
-	test/lint.sh
+tmp=$(mktemp -d)
+trap 'wait; rm -r "$tmp"' EXIT
+
+# step NAME COMMAND... runs a command, prefixes its output and records whether it failed.
+# A failure does not stop the other steps.
+step() {
+	local name=$1 result=passed TIMEFORMAT='%0R s, %0U+%0S s of CPU'
+	shift
+	{ time "$@" 2>&1; } 2>"$tmp/$name.time" | sed -u "/\[no test files\]$/d; s/^/$name: /" || result=FAILED
+	printf '== %-10s %s in %s (at %d s)\n' "$name" $result "$(<"$tmp/$name.time")" $SECONDS | tee -a "$tmp/summary"
 }
 
-# fuzz tries every decoder with input made by chance from its examples. Without
-# -fuzz the compiler adds no coverage counters, which would have everything built
-# again. It counts executions: a time limit that ends while the fuzzer minimises an
-# input is reported as a failure of the test (go.dev/issue/75804).
-fuzz() {
-	local tmp dir name
-	tmp=$(mktemp -d)
-	git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u | while read -r dir; do
-		go test -c -vet=off -ldflags='-s -w' -o "$tmp/test" "./$dir"
-		for name in $("$tmp/test" -test.list '^Fuzz'); do
-			echo "$dir $name"
-			(cd "$dir" && "$tmp/test" -test.run '^$' -test.fuzz "^$name\$" -test.fuzztime 10000x -test.fuzzcachedir "$tmp") >"$tmp/log" 2>&1 ||
-				{ cat "$tmp/log"; exit 1; }
-		done
-	done
-	rm -r "$tmp"
+# except PATTERN... lists the module's packages that match no pattern.
+except() { go list ./... | grep -vxFf <(go list "$@"); }
+
+# gotest runs tests afresh. The time limit is for hangs, and leaves room for a slow machine.
+gotest() { go test -vet=off -count=1 -timeout 60m -exec "$PWD/test/isolate.sh" "$@"; }
+racetest() { CGO_ENABLED=1 gotest -race "$@"; }
+
+format() {
+	local files
+	files=$(git ls-files -z --cached --others --exclude-standard '*.go' | xargs -0 ls -d 2>/dev/null | xargs gofmt -l)
+	[ -z "$files" ] || { printf 'run gofmt -w on:\n%s\n' "$files"; return 1; }
+}
+vet() { go vet ./... && go vet -C test/tools ./...; }
+
+static_checks() {
+	step format format
+	step generated go run -C test/tools ./protogen -check ../../proto
+	step vet vet
+	step lint nice test/lint.sh
 }
 
-step "install"; install
-step "form"; form
+# chaos injects each kind of fault once, into nodes and mounts that exit on a data race.
+chaos() {
+	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn &&
+		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race"
+}
 
-# Clients and faults keep half of the machine waiting, so all else runs beside them.
-# Nothing is taken from the cache: test/e2e builds the product, and go does not know.
-# The time limits are for hangs, and leave room for a slow machine.
-e2e=$(mktemp)
-gotest ./test/e2e >"$e2e" 2>&1 &
-e2e_pid=$! # a process substitution changes $!
-trap wait EXIT
-# test/cluster takes longest, so it comes first.
-step "tests"; mapfile -t others < <(go list ./... | grep -v '/test/\(e2e\|cluster\)$'); gotest ./test/cluster "${others[@]}"
-step "broken on purpose"; go run ./test/sabotage
-step "fuzz"; fuzz
-step "clients and faults"; wait $e2e_pid || { cat "$e2e"; exit 1; }
-tail -n 1 "$e2e"
+# build compiles the product once, for all tests that run it, and the end-to-end tests.
+build() {
+	step install test/install.sh &
+	step build go build -ldflags=-w -o "$tmp/bin/cairn" ./cmd/cairn
+	step build-e2e go test -c -vet=off -o "$tmp/e2e" ./test/e2e
+	wait
+	export TEST_CAIRN_BINARY=$tmp/bin/cairn
+	! grep -q FAILED "$tmp/summary"
+}
+
+# The tests of these packages read the whole tree, which the test cache does not notice.
+uncached=(./test/layers ./test/sabotage ./test/docs)
+clusters=(./test/cluster ./test/compat ./test/e2e)
+
+# Most of the time the end-to-end tests wait, so the other steps run beside them. Steps that
+# need the same packages follow each other, because two go commands would both compile them.
+case $target in
+check)
+	step unit go test -vet=off -short -exec "$PWD/test/isolate.sh" $(except "${uncached[@]}" "${clusters[@]}")
+	step tree gotest -short "${uncached[@]}"
+	static_checks
+	;;
+test)
+	build
+	step e2e test/e2e/run.sh "$tmp/e2e" &
+	{
+		step unit gotest -p 3 $(except "${core[@]}" "${clusters[@]}")
+		static_checks
+	} &
+	step race racetest "${core[@]}"
+	step cluster gotest -parallel 4 ./test/cluster ./test/compat
+	wait
+	;;
+test-all)
+	export TEST_CAIRN_ALL=1
+	build
+	step e2e test/e2e/run.sh "$tmp/e2e" -long -rebuild 1024 -movement 512 &
+	step race racetest $(except ./test/e2e)
+	step mutations go run ./test/sabotage
+	step fuzz test/fuzz.sh
+	static_checks
+	wait
+	step chaos chaos
+	;;
+*)
+	echo "usage: $0 check|test|test-all" >&2
+	exit 2
+	;;
+esac
 
 echo
+cat "$tmp/summary"
+! grep -q FAILED "$tmp/summary" || exit 1
 if [ "$(id -u)" = 0 ] && [ -c /dev/fuse ]; then
-	echo "all passed"
+	echo "all passed in $SECONDS s"
 else
-	echo "all that ran passed; tests of mounts were skipped, as they need root and /dev/fuse"
+	echo "all that ran passed in $SECONDS s; tests of mounts were skipped, as they need root and /dev/fuse"
 fi

@@ -9,10 +9,10 @@ import (
 )
 
 // Build compiles the product as it is shipped, without cgo, and returns the path
-// of the binary, which is in dir. If $CAIRN_TEST_BINARY is set, it returns that path instead,
+// of the binary, which is in dir. If $TEST_CAIRN_BINARY is set, it returns that path instead,
 // so that several test processes share one build.
 func Build(ctx context.Context, dir string) (string, error) {
-	if bin := os.Getenv("CAIRN_TEST_BINARY"); bin != "" {
+	if bin := os.Getenv("TEST_CAIRN_BINARY"); bin != "" {
 		return bin, nil
 	}
 	bin := filepath.Join(dir, "cairn")

@@ -8,7 +8,7 @@
 //	session.txt   commands that exercise the CLI and the admin API, with their exit codes
 //	surface.txt   the release's commands, flags, settings, routes, JSON fields and metrics
 //
-// With CAIRN_TEST_ALL=1 the tests also build each release. They upgrade a cluster of its server
+// With TEST_CAIRN_ALL=1 the tests also build each release. They upgrade a cluster of its server
 // processes, and run its CLI and its mounts against today's servers.
 //
 // To add a release, append its commit to the list in main_test.go and run

@@ -95,8 +95,8 @@ func TestRecord(t *testing.T) {
 
 // TestReleasedBinary runs the release itself next to today's version.
 func TestReleasedBinary(t *testing.T) {
-	if os.Getenv("CAIRN_TEST_ALL") != "1" {
-		t.Skip("builds every release; runs with CAIRN_TEST_ALL=1 (make test-all)")
+	if os.Getenv("TEST_CAIRN_ALL") != "1" {
+		t.Skip("builds every release; runs with TEST_CAIRN_ALL=1 (make test-all)")
 	}
 	eachRelease(t, func(t *testing.T, r release) {
 		binary, _ := r.build(t)

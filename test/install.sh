@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# Installs, with apt, the clients and servers that the tests run. Without root it installs nothing.
+set -euo pipefail
+
+install() {
+	[ "$(id -u)" = 0 ] || { echo "not root: the client tests use what is on PATH"; return; }
+	local want=()
+	command -v gcc >/dev/null || want+=(gcc libc6-dev) # for the race detector
+	command -v curl >/dev/null || want+=(curl)
+	command -v aws >/dev/null || want+=(awscli)
+	command -v openssl >/dev/null || want+=(openssl)
+	command -v s3cmd >/dev/null || want+=(s3cmd)
+	command -v rclone >/dev/null || want+=(rclone)
+	command -v restic >/dev/null || want+=(restic)
+	command -v nbdinfo >/dev/null || want+=(libnbd-bin)
+	command -v nbdsh >/dev/null || want+=(python3-libnbd)
+	command -v qemu-img >/dev/null || want+=(qemu-utils)
+	command -v qemu-system-x86_64 >/dev/null || want+=(qemu-system-x86)
+	command -v nbd-client >/dev/null || want+=(nbd-client)
+	command -v fio >/dev/null || want+=(fio)
+	command -v nbdkit >/dev/null || want+=(nbdkit)
+	command -v fusermount3 >/dev/null || want+=(fuse3)
+	command -v mkfs.ext4 >/dev/null || want+=(e2fsprogs)
+	command -v ip >/dev/null || want+=(iproute2)
+	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
+	command -v sqlite3 >/dev/null || want+=(sqlite3)
+	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
+	if [ -n "${TEST_CAIRN_ALL:-}" ]; then # for the guest of TestVolumeGuest
+		compgen -G '/boot/vmlinuz-*-cloud-amd64' >/dev/null || want+=(linux-image-cloud-amd64)
+		dpkg -s busybox-static >/dev/null 2>&1 || want+=(busybox-static)
+	fi
+	local brokers=() name
+	for name in redis-server nats-server mosquitto; do
+		PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || brokers+=("$name")
+	done
+	[ $((${#want[@]} + ${#brokers[@]})) = 0 ] && return
+	export DEBIAN_FRONTEND=noninteractive
+	apt-get update -qq
+	[ ${#want[@]} = 0 ] || apt-get install -y -qq --no-install-recommends "${want[@]}" >/dev/null
+	[ ${#brokers[@]} = 0 ] || install_idle "${brokers[@]}"
+}
+
+# install_idle installs servers that the tests start themselves, so that none runs now or
+# after the next boot. See invoke-rc.d(8); a policy that the machine has is left to decide.
+install_idle() (
+	policy=/usr/sbin/policy-rc.d
+	if [ ! -e $policy ]; then
+		trap 'rm $policy' EXIT
+		printf '#!/bin/sh\nexit 101\n' >$policy
+		chmod +x $policy
+	fi
+	apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+	! command -v systemctl >/dev/null || systemctl -q disable "$@" || true
+)
+
+install
