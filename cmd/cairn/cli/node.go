@@ -14,6 +14,8 @@ import (
 
 func newNodeCommand(g *global) *cobra.Command {
 	c := group("node", "List nodes, create join tokens, and kill or start dev nodes")
+	c.Long = `List nodes and create join tokens. In "cairn dev", you can also kill and start nodes
+to try out failures; its gateways keep serving through the remaining nodes.`
 	c.Example = "  cairn node list"
 	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g),
 		newActCommand(g, (*client.Client).KillNode, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),

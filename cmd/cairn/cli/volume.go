@@ -31,7 +31,7 @@ type volumeFlags struct {
 }
 
 func (f *volumeFlags) performance(c *cobra.Command, existing bool) {
-	typ, iops, throughput := "gp3", "3000 for gp3", "125"
+	typ, iops, throughput := "gp3, or a source volume's", "3000 for gp3, or a source volume's", "125, or a source volume's"
 	if existing {
 		typ, iops, throughput = "unchanged", "unchanged", "unchanged"
 	}
