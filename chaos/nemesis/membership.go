@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
@@ -50,8 +49,7 @@ func (f *Fault) replace(ctx context.Context, old, with string, flags ...string) 
 	}
 }
 
-// drained says why a node still has shards or votes. The volume's journal is not waited
-// for: it moves with its next segment, which takes our clients a quarter of an hour.
+// drained says why a node still has shards, votes or journals.
 func (f *Fault) drained(ctx context.Context, node string) error {
 	api, err := f.Victim.AdminClient()
 	if err != nil {
@@ -61,9 +59,8 @@ func (f *Fault) drained(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	counts := func(why string) bool { return !strings.Contains(why, "keep the journal") }
 	for _, d := range plan.Drains {
-		if d.Name == "node "+node && !slices.ContainsFunc(d.Blockers, counts) {
+		if d.Name == "node "+node && len(d.Blockers) == 0 {
 			return nil
 		}
 	}
