@@ -129,11 +129,11 @@ func requireKept(t *testing.T, recorded surface, inventions []string, missing fu
 		want.add(subject, strings.Fields(item)...)
 	}
 	got := missing(want)
-	require.Subset(t, got, inventions, "the check overlooks what is missing")
-	lost := slices.DeleteFunc(got, func(m string) bool { return slices.Contains(inventions, m) })
+	lost := slices.DeleteFunc(slices.Clone(got), func(m string) bool { return slices.Contains(inventions, m) })
 	if len(lost) > 0 {
-		t.Errorf("the release had these, and today's version does not:\n%s", strings.Join(lost, "\n"))
+		t.Fatalf("the release had these, and today's version does not:\n%s", strings.Join(lost, "\n"))
 	}
+	require.ElementsMatch(t, inventions, got, "the check overlooks what is missing")
 }
 
 func TestCommandsAndFlagsExist(t *testing.T) {
