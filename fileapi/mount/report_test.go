@@ -3,6 +3,7 @@ package mount
 import (
 	"bytes"
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,10 +24,14 @@ func TestReports(t *testing.T) {
 			return l.List[0].Health
 		}
 		require.Equal(t, machine.Health{Version: "1.0"}, health())
-		stalled := 2
-		a.ReportStalled(func(time.Duration) (int, time.Duration) { return stalled, time.Duration(stalled) * 35 * time.Second })
+		var stalled atomic.Int32
+		stalled.Store(2)
+		a.ReportStalled(func(time.Duration) (int, time.Duration) {
+			n := stalled.Load()
+			return int(n), time.Duration(n) * 35 * time.Second
+		})
 		require.Equal(t, machine.Health{Version: "1.0", Stalled: 2, Longest: 70}, health())
-		stalled = 0
+		stalled.Store(0)
 		require.Equal(t, machine.Health{Version: "1.0"}, health(), "it is over")
 	})
 }

@@ -2,6 +2,7 @@ package raftgroup
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -71,8 +72,7 @@ func TestDestroyCrashesAtAnyStep(t *testing.T) {
 	for step := range 4 {
 		t.Run(fmt.Sprint(step), func(t *testing.T) {
 			mem := vfs.NewCrashableMem()
-			syncs := -1
-			fs := &countFS{FS: mem, before: func() {}}
+			fs := &countFS{FS: mem}
 			h, err := Open(Options{Dir: "d", FS: fs, Fabric: fabric.NewNetwork().Join(1), Incarnation: Incarnation{1}})
 			require.NoError(t, err)
 			logs := openLogStore(h, testGroup)
@@ -83,11 +83,12 @@ func TestDestroyCrashesAtAnyStep(t *testing.T) {
 			require.NoError(t, b.Close())
 			require.NoError(t, h.flush())
 			var image *vfs.MemFS
-			fs.before = func() {
+			syncs := -1
+			fs.setBefore(func() {
 				if syncs++; syncs == step {
 					image = mem.CrashClone(vfs.CrashCloneCfg{})
 				}
-			}
+			})
 			require.NoError(t, h.Destroy(testGroup))
 			h.Kill()
 			require.NotNil(t, image)
@@ -106,7 +107,23 @@ func TestDestroyCrashesAtAnyStep(t *testing.T) {
 // countFS calls before ahead of each sync of a file.
 type countFS struct {
 	vfs.FS
+
+	mu     sync.Mutex // the log and Pebble sync concurrently
 	before func()
+}
+
+func (c *countFS) setBefore(f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.before = f
+}
+
+func (c *countFS) beforeSync() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.before != nil {
+		c.before()
+	}
 }
 
 type countFile struct {
@@ -124,5 +141,5 @@ func (c *countFS) OpenReadWrite(name string, cat vfs.DiskWriteCategory, o ...vfs
 	return &countFile{File: f, fs: c}, err
 }
 
-func (f *countFile) Sync() error     { f.fs.before(); return f.File.Sync() }
-func (f *countFile) SyncData() error { f.fs.before(); return f.File.SyncData() }
+func (f *countFile) Sync() error     { f.fs.beforeSync(); return f.File.Sync() }
+func (f *countFile) SyncData() error { f.fs.beforeSync(); return f.File.SyncData() }

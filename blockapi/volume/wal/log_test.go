@@ -36,6 +36,8 @@ func TestWritesShareAppends(t *testing.T) {
 		began := time.Now()
 		tasks.Wait()
 		require.LessOrEqual(t, time.Since(began), 2*time.Millisecond)
+		mu.Lock()
+		defer mu.Unlock()
 		require.LessOrEqual(t, calls, 3*2, "two for each holder")
 	}, 1, 1, 1)
 }
