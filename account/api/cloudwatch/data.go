@@ -115,7 +115,7 @@ func (in *getMetricDataInput) queries(q *access.Request) (all []metric.Query, _ 
 		s := d.MetricStat
 		switch {
 		case d.Expression != "":
-			return nil, notOffered("metric math, searches or Metrics Insights; give " + d.ID + " a MetricStat instead of an Expression")
+			return nil, notOffered("metric math, searches or Metrics Insights; in the query \"" + d.ID + "\", use a MetricStat instead of an Expression")
 		case strings.Contains(d.Label, "${"):
 			return nil, notOffered("dynamic labels")
 		case s == nil:
