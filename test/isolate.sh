@@ -6,7 +6,6 @@
 # Tests that create a mount namespace would otherwise copy the mounts of the tests beside them,
 # and keep those filesystems busy. With --net the program also has its own loopback interface,
 # so nobody takes the port of a node that is down.
-unset GOGC # the tests collect garbage as the product does
 net=
 if [ "$1" = --net ]; then
 	net=$1

@@ -6,14 +6,17 @@ cd "$(dirname "$0")/.."
 target=${1:-test}
 
 # Compiling takes about half of the time, so every step uses the same flags and shares one
-# build: no profile-guided optimization, no debug information, and no inlining in the large
-# client libraries whose speed no test measures. The tools run at a low priority, so that
-# tests with deadlines get the processor first.
+# build: no profile-guided optimization, no debug information, and no inlining in code
+# whose speed no test measures. The tools run at a low priority, so that tests with deadlines
+# get the processor first.
 GOFLAGS="$(go env GOFLAGS) -trimpath -pgo=off -toolexec=nice -gcflags=all=-dwarf=false"
-for large in redis aws twmb parquet-go; do GOFLAGS+=" '-gcflags=github.com/$large/...=-dwarf=false -l'"; done
+for cold in github.com/{aws,redis,twmb,parquet-go,nats-io,rabbitmq,eclipse,prometheus,getsentry,gogo,spf13,go-jose,fxamacker} \
+	go.opentelemetry.io github.com/cairn-storage/cairn/{cmd,chaos,test,account/api}; do
+	GOFLAGS+=" '-gcflags=$cold/...=-dwarf=false -l'"
+done
 export GOFLAGS CGO_ENABLED=0 GOGC=400 AWS_EC2_METADATA_DISABLED=true
 
-# The concurrent core, which `make test` runs under the race detector.
+# The concurrent core, which `make test` runs a second time, with -short, under the race detector.
 core=(
 	./node/raftgroup/... ./node/raftlog/... ./node/blob/... ./node/data/... ./node/journal/...
 	./blockapi/volume/... ./fileapi/mount/... ./objectapi/s3api/... ./internal/arena/...
@@ -84,10 +87,10 @@ test)
 	build
 	step e2e test/e2e/run.sh "$tmp/e2e" &
 	{
-		step unit gotest -p 3 $(except "${core[@]}" "${clusters[@]}")
+		step unit gotest $(except "${clusters[@]}")
 		static_checks
 	} &
-	step race racetest "${core[@]}"
+	step race racetest -short "${core[@]}"
 	step cluster gotest -parallel 4 ./test/cluster ./test/compat
 	wait
 	;;

@@ -79,6 +79,9 @@ func TestDirectWrites(t *testing.T) {
 // The owner dies, the power fails everywhere, and nobody opens the volume for days: what
 // was flushed to disks is there. Orphans of a volume that is in use go meanwhile.
 func TestDirectWritesOutliveDays(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates several days")
+	}
 	bothWays(t, func(t *testing.T, e *env) {
 		b := e.create(1)
 		v := e.openDirect(b)

@@ -318,6 +318,9 @@ var seeds = flag.Uint64("seeds", 12, "how many runs the model test makes")
 
 func TestModel(t *testing.T) {
 	for seed := range *seeds {
+		if testing.Short() && seed > 0 {
+			break
+		}
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { runModel(t, seed, 200) })
 		})

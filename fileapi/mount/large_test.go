@@ -14,6 +14,9 @@ import (
 
 // Going through more files than a mount can have leases on takes a call for many, to the end.
 func TestLargeDirectory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("creates more files than the inode cache holds")
+	}
 	bubble(t, func(t *testing.T, e *env) {
 		const files = maxKnown + maxKnown/4
 		maker := e.mount()

@@ -14,6 +14,9 @@ import (
 // gets what it missed without a pause, however much that is.
 func TestFollowerCatchesUpAtOnce(t *testing.T) {
 	for _, missed := range []int{10, 100, 3000} {
+		if testing.Short() && missed > 100 {
+			break
+		}
 		t.Run(fmt.Sprint(missed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, 3)

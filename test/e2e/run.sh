@@ -3,14 +3,14 @@
 # its own: test/e2e/run.sh BINARY [TEST FLAG...]
 set -euo pipefail
 cd "$(dirname "$0")"
+unset GOGC # the nodes collect garbage as they do in production, and the tests check their memory
 
 # one NAME BINARY FLAG... runs one test, and prints its log only if it fails.
 one() {
 	local name=$1 log result=ok times TIMEFORMAT='%0R s, %0U+%0S s of CPU'
 	shift
 	log=$(mktemp)
-	times=$({ time ../isolate.sh --net "$@" -test.run "^$name\$" -test.v -test.parallel 4 -test.timeout 60m >"$log" 2>&1; } 2>&1) || result=FAIL
-	! grep -q "^--- SKIP: $name " "$log" || result=skip
+	times=$({ time ../isolate.sh --net "$@" -test.run "^$name\$" -test.parallel 4 -test.timeout 60m >"$log" 2>&1; } 2>&1) || result=FAIL
 	[ $result != FAIL ] || cat "$log"
 	rm "$log"
 	printf '%-4s %s (%s)\n' $result "$name" "$times"

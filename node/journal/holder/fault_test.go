@@ -212,6 +212,9 @@ func TestShortFilesAreReadOnce(t *testing.T) {
 // are in it, and no fence and no segment; nothing is missing without a word. The last sync alone is
 // vouched for by what is written next.
 func TestRotIsNotPassedOver(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reopens the journal for each damaged byte")
+	}
 	d := &testDisk{fs: memfs.New()}
 	h := open(t, d, 1)
 	const last = 24
