@@ -21,6 +21,9 @@ var raceSeeds = flag.Uint64("seeds", 20, "how many TestRacingPrograms tries")
 // promise and no session is lost, and afterwards each mount knows what the machine does.
 func TestRacingPrograms(t *testing.T) {
 	for seed := range *raceSeeds {
+		if testing.Short() && seed >= 4 {
+			break
+		}
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, e *env) {
 				pause := randomPauses(seed)
