@@ -65,7 +65,7 @@ chaos() {
 build() {
 	step install test/install.sh &
 	step build go build -ldflags=-w -o "$tmp/bin/cairn" ./cmd/cairn
-	step build-e2e go test -c -vet=off -o "$tmp/e2e" ./test/e2e
+	step build-e2e go test -c -vet=off -o "$tmp/e2e.test" ./test/e2e
 	wait
 	export TEST_CAIRN_BINARY=$tmp/bin/cairn
 	! grep -q FAILED "$tmp/summary"
@@ -85,7 +85,7 @@ check)
 	;;
 test)
 	build
-	step e2e test/e2e/run.sh "$tmp/e2e" &
+	step e2e test/e2e/run.sh "$tmp/e2e.test" &
 	{
 		step unit gotest $(except "${clusters[@]}")
 		static_checks
@@ -97,7 +97,7 @@ test)
 test-all)
 	export TEST_CAIRN_ALL=1
 	build
-	step e2e test/e2e/run.sh "$tmp/e2e" -long -rebuild 1024 -movement 512 &
+	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 512 &
 	step race racetest $(except ./test/e2e)
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
