@@ -223,8 +223,8 @@ func (h *history) cost(t *testing.T, name string) cost {
 // usage is what tests read of the admin API's account of work done.
 type usage struct {
 	CPU   float64
-	Calls int64  
-	Read  int64  
+	Calls int64
+	Read  int64
 }
 
 func (u usage) String() string {
