@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -86,6 +87,7 @@ func TestLockTakenDuringAnUnlock(t *testing.T) {
 		f := e.create(a, "f", 0)
 		l := &machine.SetLock{Ino: f.n.no, Lock: machine.Lock{Owner: 1, Kind: machine.LockPOSIX, Write: true, End: machine.LockEnd}}
 		require.NoError(t, a.SetLock(ctx, l))
+		synctest.Wait() // the mount's first report must not trigger the hook
 		between = func() { require.NoError(t, a.SetLock(ctx, l)) }
 		require.NoError(t, a.SetLock(ctx, unlocked(l)))
 		require.NoError(t, f.Flush(ctx, 1))
