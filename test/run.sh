@@ -86,12 +86,10 @@ check)
 test)
 	build
 	step e2e test/e2e/run.sh "$tmp/e2e.test" &
-	{
-		step unit gotest $(except "${clusters[@]}")
-		static_checks
-	} &
-	step race racetest -short "${core[@]}"
-	step cluster gotest -parallel 4 ./test/cluster ./test/compat
+	step race racetest -short "${core[@]}" &
+	step unit gotest $(except "${clusters[@]}")
+	step cluster gotest -parallel 4 ./test/cluster ./test/compat &
+	static_checks
 	wait
 	;;
 test-all)
