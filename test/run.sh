@@ -75,7 +75,7 @@ build() {
 uncached=(./test/layers ./test/sabotage ./test/docs)
 clusters=(./test/cluster ./test/compat ./test/e2e)
 
-# Most of the time the end-to-end tests wait, so the other steps run beside them. Steps that
+# Tests of whole clusters wait much of the time, so the other steps run beside them. Steps that
 # need the same packages follow each other, because two go commands would both compile them.
 case $target in
 check)
@@ -85,10 +85,12 @@ check)
 	;;
 test)
 	build
-	step e2e test/e2e/run.sh "$tmp/e2e.test" &
+	{
+		step e2e test/e2e/run.sh "$tmp/e2e.test"
+		step cluster gotest -parallel 4 ./test/cluster ./test/compat
+	} &
 	step race racetest -short "${core[@]}" &
 	step unit gotest $(except "${clusters[@]}")
-	step cluster gotest -parallel 4 ./test/cluster ./test/compat &
 	static_checks
 	wait
 	;;
