@@ -250,11 +250,11 @@ func TestMovedDirectoriesStayWhole(t *testing.T) {
 // TestLargeDirectoriesAreMovedByTheProgram has mv(1) do what would take too long in one call.
 func TestLargeDirectoriesAreMovedByTheProgram(t *testing.T) {
 	e := newEnv(t)
+	e.fs.mostMoved = 2
 	dir := e.kernel(e.fs)
 	for _, key := range []string{"a/1", "a/2", "a/b/3"} {
 		e.put(key, key)
 	}
-	e.fs.mostMoved = 2
 	require.ErrorIs(t, os.Rename(filepath.Join(dir, "a"), filepath.Join(dir, "c")), unix.EXDEV)
 	program(t, "mv", filepath.Join(dir, "a"), filepath.Join(dir, "c"))
 	require.Equal(t, []string{"c/", "c/1", "c/2", "c/b/", "c/b/3"}, e.keys())
@@ -263,7 +263,7 @@ func TestLargeDirectoriesAreMovedByTheProgram(t *testing.T) {
 // TestSignalsDoNotEndUploads has a signal arrive while a file is closed.
 func TestSignalsDoNotEndUploads(t *testing.T) {
 	e := newEnv(t)
-	dir, began := e.kernel(e.fs), make(chan struct{}, 9)
+	began := make(chan struct{}, 9)
 	e.front = func(w http.ResponseWriter, r *http.Request, gateway http.Handler) {
 		if r.Method == http.MethodPut {
 			began <- struct{}{}
@@ -271,7 +271,7 @@ func TestSignalsDoNotEndUploads(t *testing.T) {
 		}
 		gateway.ServeHTTP(w, r)
 	}
-	f, err := os.Create(filepath.Join(dir, "f"))
+	f, err := os.Create(filepath.Join(e.kernel(e.fs), "f"))
 	require.NoError(t, err)
 	thread, closed := make(chan int, 1), make(chan error, 1)
 	go func() {

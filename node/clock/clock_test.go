@@ -88,6 +88,7 @@ func TestOneWrongClockIsIgnored(t *testing.T) {
 					time.Sleep(time.Minute)
 					w.requireStamps(0, w.all...)
 					w.set(0, wrong)
+					synctest.Wait() // a round in flight must not read this clock wrong, and then the next one too
 				}
 			})
 		}
