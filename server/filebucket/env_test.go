@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,7 +45,7 @@ type env struct {
 	dir  machine.Ino
 	fs   *mount.FS
 	s3   *s3.Client
-	now  time.Time // if it is set
+	now  atomic.Pointer[time.Time] // if it is set
 	// breaks, if it is set, is asked before each command of the gateway; its error is that.
 	breaks func() error
 }
@@ -52,10 +53,10 @@ type env struct {
 func newEnv(t testing.TB) *env {
 	e := &env{t: t, mem: memstore.New(objects.New(), machine.New())}
 	e.mem.SetClock(func() time.Time {
-		if e.now.IsZero() {
-			return time.Now()
+		if now := e.now.Load(); now != nil {
+			return *now
 		}
-		return e.now
+		return time.Now()
 	})
 	e.iam = iam.New(e.mem, [32]byte{7})
 	f, err := e.mem.CreateName(t.Context(), store.Name{Kind: store.NameFilesystem, Name: "home"})

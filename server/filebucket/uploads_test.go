@@ -100,7 +100,7 @@ func TestMultipart(t *testing.T) {
 // What nobody completes goes: at once when it is aborted, else when its time is over.
 func TestUploadsEnd(t *testing.T) {
 	e := newEnv(t)
-	e.now = time.Now()
+	e.now.Store(new(time.Now()))
 	aborted, forgotten := e.upload("a"), e.upload("b")
 	e.part("a", aborted, 1, make([]byte, 100_000))
 	p := e.part("b", forgotten, 1, make([]byte, 100_000))
@@ -119,7 +119,7 @@ func TestUploadsEnd(t *testing.T) {
 	}
 	e.reap()
 	require.Equal(t, uint64(100_000), used())
-	e.now = e.now.Add(7 * 24 * time.Hour)
+	e.now.Store(new(e.now.Load().Add(7 * 24 * time.Hour)))
 	require.Equal(t, uint32(2), e.reap())
 	require.Zero(t, used())
 	_, err = e.complete("b", forgotten, p)

@@ -3,6 +3,7 @@ package bells
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,15 +35,17 @@ func TestEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var b Bells
-				began, now, reads := time.Now(), c.first, 0
+				var now atomic.Value
+				now.Store(c.first)
+				began, reads := time.Now(), 0
 				if c.do != nil {
-					time.AfterFunc(time.Millisecond, func() { now = c.then; c.do(&b) })
+					time.AfterFunc(time.Millisecond, func() { now.Store(c.then); c.do(&b) })
 				}
 				reply, err := b.Answer(t.Context(), at, func() ([]byte, error) {
 					if reads++; reads == 2 && c.fails != nil {
 						return nil, c.fails
 					}
-					return []byte(now), nil
+					return []byte(now.Load().(string)), nil
 				})
 				require.ErrorIs(t, err, c.fails)
 				if c.reads == 2 || c.first != "" {
