@@ -2,6 +2,7 @@ package volume
 
 import (
 	"iter"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -43,16 +44,16 @@ func TestExtents(t *testing.T) {
 	require.NoError(t, write(v, 3*gib+page, fill(1000, 1), false)) // not flushed
 
 	hole := uint32(nbd.ExtentHole | nbd.ExtentZero)
-	asked := 0
+	var asked atomic.Int32
 	e.store.SetFaults(func(string) (before, after error) {
-		asked++
+		asked.Add(1)
 		return nil, nil
 	})
 	require.Equal(t, []nbd.Extent{
 		{Length: page}, {Length: 3*gib - page, Flags: hole}, {Length: page + 1000},
 		{Length: 47*gib - page - 1000, Flags: hole}, {Length: page}, {Length: 50*gib - page, Flags: hole},
 	}, joined(t, v.Extents(ctx, nil, 0, 100*gib), 100*gib))
-	require.Less(t, asked, 50, "holes are passed over")
+	require.Less(t, int(asked.Load()), 50, "holes are passed over")
 
 	since := &machine.Target{Snapshot: id}
 	require.Equal(t, []nbd.Extent{
