@@ -71,10 +71,10 @@ func TestCompactionLeavesRoom(t *testing.T) {
 		require.NoError(t, v.flushTo(ctx, v.log.Last()))
 		require.NoError(t, v.compact(ctx), "it was written to a moment ago")
 		var busy atomic.Int64
-		puts := 0
+		var puts atomic.Int32
 		e.store.SetFaults(func(call string) (before, after error) {
 			if call == "put" {
-				puts++
+				puts.Add(1)
 				time.Sleep(time.Second)
 				busy.Add(int64(time.Second))
 			}
@@ -83,7 +83,7 @@ func TestCompactionLeavesRoom(t *testing.T) {
 		began := time.Now()
 		require.NoError(t, v.compact(ctx))
 		e.store.SetFaults(nil)
-		require.NotZero(t, puts)
+		require.NotZero(t, puts.Load())
 		require.GreaterOrEqual(t, time.Since(began), 4*time.Duration(busy.Load()))
 		require.NoError(t, v.Close(ctx))
 	})

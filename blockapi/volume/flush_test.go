@@ -1,6 +1,7 @@
 package volume
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -51,10 +52,10 @@ func TestZeroesAreHoles(t *testing.T) {
 	require.NoError(t, v.flushTo(ctx, v.log.Last()))
 	require.EqualValues(t, 399, e.mapped(b))
 
-	commands := 0
+	var commands atomic.Int32
 	e.store.SetFaults(func(call string) (before, after error) {
 		if call == "do" {
-			commands++
+			commands.Add(1)
 		}
 		return nil, nil
 	})
@@ -62,7 +63,7 @@ func TestZeroesAreHoles(t *testing.T) {
 	require.NoError(t, v.Zero(ctx, 0, machine.PageSize, nbd.ZeroMode{}))
 	require.NoError(t, v.flushTo(ctx, v.log.Last()))
 	require.Zero(t, e.mapped(b))
-	require.LessOrEqual(t, commands, 10)
+	require.LessOrEqual(t, int(commands.Load()), 10)
 	e.store.SetFaults(nil)
 	require.NoError(t, v.Close(ctx))
 }
@@ -73,10 +74,9 @@ func TestFlushWhoseReplyIsLost(t *testing.T) {
 		e := newEnv(t)
 		v := e.open(e.create(1))
 		time.Sleep(time.Second) // the segments are registered
-		lost := 0
+		var lost atomic.Bool
 		e.store.SetFaults(func(call string) (before, after error) {
-			if call == "do" && lost == 0 {
-				lost++
+			if call == "do" && lost.CompareAndSwap(false, true) {
 				after = store.Errorf(store.KindTimeout, "test", "no reply")
 			}
 			return nil, after
@@ -86,7 +86,7 @@ func TestFlushWhoseReplyIsLost(t *testing.T) {
 			require.NoError(t, v.flushTo(within(time.Minute), v.log.Last()))
 			require.Equal(t, fill(512, i+1), e.read(v, 100, 512))
 		}
-		require.Equal(t, 1, lost)
+		require.True(t, lost.Load())
 		require.NoError(t, v.Close(ctx))
 	})
 }
