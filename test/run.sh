@@ -79,7 +79,8 @@ clusters=(./test/cluster ./test/compat ./test/e2e)
 # need the same packages follow each other, because two go commands would both compile them.
 case $target in
 check)
-	step unit go test -vet=off -short -exec "$PWD/test/isolate.sh" $(except "${uncached[@]}" "${clusters[@]}")
+	# -exec would turn the test cache off, so these tests share one mount namespace.
+	step unit go test -vet=off -short $(except "${uncached[@]}" "${clusters[@]}")
 	step tree gotest -short "${uncached[@]}"
 	static_checks
 	;;
