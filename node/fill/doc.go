@@ -58,7 +58,8 @@
 // fill ends without it. One that has them in fewer, silent disks counted in, is of a put
 // that failed or was deleted, unless a header is left and its owner refers to it. Its marks
 // are dropped, never a shard that can be read: else they would call for repair, and without
-// a header stop every fill of the group, for ever.
+// a header stop every fill of the group, for ever. A blob without a header is also a remnant
+// if any disk has its tombstone.
 //
 // # Pace
 //

@@ -28,6 +28,10 @@ func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobI
 	if policy == nil || policy.M == 0 || view.Cluster().CollectionHeld {
 		return false
 	}
+	owner, unknown := f.cfg.Blobs.Owner(ctx, blob)
+	if store.ReasonOf(unknown) == disk.ReasonDeleted {
+		return true // this disk missed the deletion
+	}
 	slots := 0
 	for i, d := range pg.Holders {
 		s := disk.ShardID{Blob: blob, Index: pg.Encoding.Index(i)}
@@ -38,9 +42,8 @@ func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobI
 	if slots > int(policy.K) {
 		return false
 	}
-	owner, err := f.cfg.Blobs.Owner(ctx, blob)
-	if err != nil {
-		return store.Is(err, store.KindCorrupt) // no header is left to tell
+	if unknown != nil {
+		return store.Is(unknown, store.KindCorrupt) // no header is left to tell
 	}
 	used, err := f.cfg.Used(ctx, owner, blob)
 	return err == nil && !used

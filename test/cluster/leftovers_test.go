@@ -52,6 +52,36 @@ func TestDamagedRemnantsAreNotLosses(t *testing.T) {
 	})
 }
 
+// Disks that missed a deletion find their shards of that blob damaged. The tombstones of the
+// other disks show that there is nothing to repair, however many disks have a mark.
+func TestDamageToDeletedBlobsNeedsNoRepair(t *testing.T) {
+	t.Parallel()
+	c := startScrubbed(t, 0)
+	var blobs []store.BlobID
+	for _, marks := range []int{1, 4} {
+		blob := c.blob("never", 1<<20).Blob
+		for slot := 5; slot >= 0; slot-- {
+			_, d := diskOf(c.Cluster, c.holder(blob, slot))
+			if slot >= marks {
+				require.NoError(t, d.Delete(t.Context(), []store.BlobID{blob}))
+			} else {
+				c.forget(blob, slot)
+			}
+		}
+		for slot := range marks {
+			_, d := diskOf(c.Cluster, c.holder(blob, slot))
+			require.NoError(t, d.MarkMissing(c.forget(blob, slot)))
+		}
+		blobs = append(blobs, blob)
+	}
+	c.await(func() bool {
+		for _, name := range c.Names() {
+			c.Node(name).Filler().Mend()
+		}
+		return c.slots(blobs[0])|c.slots(blobs[1]) == 0
+	})
+}
+
 // A comparison does not blame a disk for a shard that is on its way.
 func TestOwedShardsAreNotFindings(t *testing.T) {
 	t.Parallel()
