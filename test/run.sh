@@ -58,7 +58,7 @@ static_checks() {
 # chaos injects each kind of fault once, into nodes and mounts that exit on a data race.
 chaos() {
 	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn &&
-		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race"
+		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s
 }
 
 # build compiles the product once, for all tests that run it, and the end-to-end tests.
