@@ -98,12 +98,12 @@ test)
 test-all)
 	export TEST_CAIRN_ALL=1
 	build
-	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048 &
-	step race racetest $(except ./test/e2e)
+	step race racetest $(except ./test/e2e) &
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
 	static_checks
 	wait
+	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048
 	step chaos chaos
 	;;
 *)

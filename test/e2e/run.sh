@@ -24,5 +24,10 @@ unshare --net true 2>/dev/null || lanes=1
 
 # The longest tests start first, so that none of them runs alone at the end.
 longest='^Test(ChaosCommand|Kill|Files|Clients|VolumeClients|S3Scripts|AWSScripts)$'
-names=$("$1" -test.list '^Test')
-{ grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | xargs -P $lanes -I{} bash -c 'one "$@"' bash {} "$@"
+# This test must reach the rates that it checks, so it runs after the others.
+alone=TestVolumeLimits
+names=$("$1" -test.list '^Test' | grep -vx $alone)
+status=0
+{ grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | xargs -P $lanes -I{} bash -c 'one "$@"' bash {} "$@" || status=1
+one $alone "$@" || status=1
+exit $status
