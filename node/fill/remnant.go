@@ -23,14 +23,27 @@ func (f *Filler) unmarkRemnant(ctx context.Context, d *disk.Disk, s disk.ShardID
 // remnant reports whether a blob is what a failed put or a deletion has left; see "Damage"
 // in the package's comment. In doubt it is not.
 func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
+	owner, unknown := f.cfg.Blobs.Owner(ctx, blob)
+	if store.ReasonOf(unknown) == disk.ReasonDeleted {
+		return !f.cfg.Root.View().Cluster().CollectionHeld // this disk missed the deletion
+	}
+	if f.mayBeAcknowledged(ctx, pg, blob) {
+		return false
+	}
+	if unknown != nil {
+		return store.Is(unknown, store.KindCorrupt) // no header is left to tell
+	}
+	used, err := f.cfg.Used(ctx, owner, blob)
+	return err == nil && !used
+}
+
+// mayBeAcknowledged is false if a blob has shards or marks in k slots at most, even if every
+// silent disk has one. Then its put has failed, or it was deleted.
+func (f *Filler) mayBeAcknowledged(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
 	view := f.cfg.Root.View()
 	policy := view.Policy(pg.Policy)
 	if policy == nil || policy.M == 0 || view.Cluster().CollectionHeld {
-		return false
-	}
-	owner, unknown := f.cfg.Blobs.Owner(ctx, blob)
-	if store.ReasonOf(unknown) == disk.ReasonDeleted {
-		return true // this disk missed the deletion
+		return true
 	}
 	slots := 0
 	for i, d := range pg.Holders {
@@ -39,14 +52,7 @@ func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobI
 			slots++
 		}
 	}
-	if slots > int(policy.K) {
-		return false
-	}
-	if unknown != nil {
-		return store.Is(unknown, store.KindCorrupt) // no header is left to tell
-	}
-	used, err := f.cfg.Used(ctx, owner, blob)
-	return err == nil && !used
+	return slots > int(policy.K)
 }
 
 // mayHave is false if a disk says that it has neither a shard nor a mark of it.

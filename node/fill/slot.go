@@ -46,7 +46,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 			f.note(p, n)
 		case !errors.Is(err, errNotRebuilt) || ctx.Err() != nil:
 			return err // of this disk, or the row has changed: no use to go on
-		case !f.passOver(ctx, pg.Gen, id):
+		case !f.passOver(ctx, pg, id):
 			stuck++
 			f.cfg.Logger.Debug("shard not rebuilt", "blob", id.Blob, "shard", id.Index, "err", err)
 		}
@@ -140,14 +140,15 @@ func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id dis
 
 // passOver reports whether a blob that could not be rebuilt is nobody's: its
 // owner says, in its log, that nothing refers to it. If that changes later, the
-// receipt is older than the row and the debt is recorded.
-func (f *Filler) passOver(ctx context.Context, gen uint32, id disk.ShardID) bool {
+// receipt is older than the row and the debt is recorded. A blob that tells no owner
+// is passed over if it cannot have been acknowledged, as when only a damaged stray is left.
+func (f *Filler) passOver(ctx context.Context, pg *placement.PG, id disk.ShardID) bool {
 	owner, err := f.cfg.Blobs.Owner(ctx, id.Blob)
 	if err != nil {
-		return false
+		return !f.mayBeAcknowledged(ctx, pg, id.Blob)
 	}
 	_, slot := placement.SplitIndex(id.Index)
-	used, err := f.cfg.PassOver(ctx, owner, id.Blob, gen, slot)
+	used, err := f.cfg.PassOver(ctx, owner, id.Blob, pg.Gen, slot)
 	return err == nil && !used
 }
 

@@ -4,12 +4,14 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -80,6 +82,25 @@ func TestDamageToDeletedBlobsNeedsNoRepair(t *testing.T) {
 		}
 		return c.slots(blobs[0])|c.slots(blobs[1]) == 0
 	})
+}
+
+// All that is left of a blob is a mark on a disk that has another slot by now. It tells no owner,
+// and must not keep a slot of its placement group from being filled.
+func TestMarkOfAStrayStopsNoFill(t *testing.T) {
+	t.Parallel()
+	c := startWithBucket(t, testcluster.Options{Machines: objects, DownOut: 2 * time.Second})
+	blob := c.blob("never", 1<<20).Blob
+	for slot := range 6 {
+		c.forget(blob, slot)
+	}
+	_, d := diskOf(c.Cluster, c.holder(blob, 0))
+	require.NoError(t, d.MarkMissing(c.forget(blob, 1)))
+	replaced := c.holder(blob, 2)
+	c.Kill(replaced)
+	c.WipeDisk(replaced)
+	c.Restart(replaced)
+	c.WaitReady()
+	c.await(func() bool { return lostSlots(c.Cluster) == 0 && moving(c.Cluster) == 0 })
 }
 
 // A comparison does not blame a disk for a shard that is on its way.

@@ -33,7 +33,11 @@ type scrubbed struct {
 }
 
 func startScrubbed(t *testing.T, interval time.Duration) *scrubbed {
-	c := testcluster.Start(t, testcluster.Options{Machines: objects, ScrubInterval: interval})
+	return startWithBucket(t, testcluster.Options{Machines: objects, ScrubInterval: interval})
+}
+
+func startWithBucket(t *testing.T, o testcluster.Options) *scrubbed {
+	c := testcluster.Start(t, o)
 	st := c.Node("a1").Store()
 	row, err := st.CreateName(t.Context(), store.Name{Kind: store.NameBucket, Name: bucket, Owner: "o"})
 	require.NoError(t, err)
