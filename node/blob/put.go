@@ -7,6 +7,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -30,7 +31,7 @@ func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, 
 	var last error
 	var refused diskSet
 	reserve := capacity.UsesReserve(ctx)
-	for {
+	for began := time.Now(); ; {
 		t, err := c.current()
 		if err != nil {
 			return store.Placed{}, false, err
@@ -40,6 +41,9 @@ func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, 
 			return store.Placed{}, false, &store.Error{Op: op, Kind: store.KindUnavailable, Hint: "the cluster is still forming; see `cairn status`"}
 		}
 		pg, usable := t.pick(policy, tried, reserve)
+		if pg == nil && len(tried) == 0 && t.unheard && time.Since(began) < firstBeats && retry.Sleep(ctx, tableLife/2) == nil {
+			continue
+		}
 		if pg == nil || len(tried) == maxTries {
 			err := t.refusal(policy, refused, last)
 			return store.Placed{}, full || store.Is(err, store.KindNoSpace), err

@@ -17,12 +17,17 @@ import (
 // again.
 const tableLife = 250 * time.Millisecond
 
+// firstBeats is how long after its election the root's leader may not have passed on the
+// heartbeat of a node that is up. A put that has no disks for that reason waits.
+const firstBeats = 3 * root.BeatInterval
+
 // table sorts the placement groups by what a writer may expect of them now.
 type table struct {
 	topo     *placement.Topology
 	policies []placement.Policy
 	byPolicy map[placement.PolicyID]*choices
 	full     diskSet // those that answer and are at their reserve
+	unheard  bool    // the first heartbeat of some node may be on its way
 	epoch    uint64  // of the placement
 	change   uint64  // of the peers
 	made     time.Time
@@ -80,6 +85,9 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 	for _, d := range t.topo.Disks() {
 		writable[d.ID], working[d.ID] = c.writable(d, now, data.Healthy), c.writable(d, now, data.Full)
 		prompt[d.ID] = writable[d.ID] && !c.peers.slow(d.Node, now)
+		if state, since := c.live.Node(d.Node); state == root.Unknown && (since.IsZero() || now.Sub(since) < firstBeats) {
+			t.unheard = true
+		}
 		if c.live.Disk(d.ID).GetSlow() {
 			slow[d.ID] = true
 		}
