@@ -39,6 +39,10 @@ var _ Shards = (*data.Client)(nil)
 const (
 	// maxInFlight bounds the payload bytes being put at a time by one process.
 	maxInFlight = 16 * store.MaxBlob
+	// maxLate bounds the payload bytes of puts that have returned while a shard is
+	// still being written. Without it, one slow disk would pin all that is put
+	// within writeTimeout.
+	maxLate = 2 * store.MaxBlob
 	// maxHedging bounds the bytes of reads beyond those that were asked for: to
 	// rebuild what cannot be read, and to overtake what is late. Without a bound,
 	// a disk that is slow because it has much to read would be given several
@@ -63,6 +67,7 @@ type Client struct {
 
 	seq     atomic.Uint32
 	room    *semaphore.Weighted // payload bytes of puts
+	late    *semaphore.Weighted // payload bytes of puts with late shards
 	hedging *semaphore.Weighted // bytes of reads beyond those asked for
 	table   tableCache
 	peers   peers
@@ -108,7 +113,7 @@ func New(cfg Config) *Client {
 	return &Client{
 		shards: cfg.Shards, view: cfg.View, live: cfg.Live, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
 		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
-		meter: cfg.Meter, discard: cfg.Discard, created: cfg.Created,
+		late: semaphore.NewWeighted(maxLate), meter: cfg.Meter, discard: cfg.Discard, created: cfg.Created,
 	}
 }
 

@@ -42,5 +42,5 @@
 //
 // Payloads live in buffers of package arena. A shard that is still being
 // written when Put returns pins its buffer: FreeBuffer gives it back when the
-// last such write has ended.
+// last such write has ended. These writes are bounded too; the excess is canceled.
 package blob

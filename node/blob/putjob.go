@@ -3,6 +3,7 @@ package blob
 import (
 	"context"
 	"fmt"
+	"math/bits"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
@@ -61,6 +62,8 @@ func (j *putJob) run(ctx context.Context, owner store.Owner, payload []byte) (st
 	j.c.killpoint.At("put/encoded")
 	results := make(chan result, len(shards)) // room for all: late writers never block
 	held := append([][]byte{payload}, bufs...)
+	writes, cancel := context.WithTimeout(j.c.life, writeTimeout)
+	defer j.finish(results, int64(len(payload)), cancel)
 	for i := range shards {
 		if j.failed&(1<<i) != 0 {
 			continue // its disk is known to be away
@@ -69,7 +72,7 @@ func (j *putJob) run(ctx context.Context, owner store.Owner, payload []byte) (st
 			pinned.hold(b, 1)
 		}
 		j.c.running.Go(func() {
-			err := j.write(i, owner, shards[i], sums[i], len(payload))
+			err := j.write(writes, i, owner, shards[i], sums[i], len(payload))
 			for _, b := range held {
 				pinned.drop(b)
 			}
@@ -79,15 +82,29 @@ func (j *putJob) run(ctx context.Context, owner store.Owner, payload []byte) (st
 	return j.wait(ctx, results)
 }
 
-// write sends one shard. It goes on when the put has been acknowledged or given
-// up: a shard that comes late is one less to repair.
-func (j *putJob) write(shard int, owner store.Owner, data []byte, crc uint32, blobLen int) error {
+// finish lets the writes that outlive the put go on: a shard that comes late is one
+// less to repair. They pin the blob's buffers, so those beyond maxLate are canceled.
+func (j *putJob) finish(results <-chan result, size int64, cancel context.CancelFunc) {
+	late := bits.OnesCount16(j.policy.All() &^ (j.acked | j.failed))
+	if late == 0 || !j.c.late.TryAcquire(size) {
+		cancel()
+		return
+	}
+	j.c.running.Go(func() {
+		defer cancel()
+		defer j.c.late.Release(size)
+		for range late {
+			<-results
+		}
+	})
+}
+
+// write sends one shard.
+func (j *putJob) write(ctx context.Context, shard int, owner store.Owner, data []byte, crc uint32, blobLen int) error {
 	node, ok := j.topo.NodeOf(j.pg.Holders[shard])
 	if !ok {
 		return store.Errorf(store.KindUnavailable, "put shard", "disk %d is not in the map", j.pg.Holders[shard])
 	}
-	ctx, cancel := context.WithTimeout(j.c.life, writeTimeout)
-	defer cancel()
 	if j.reserve {
 		ctx = capacity.WithReserve(ctx)
 	}
