@@ -192,21 +192,23 @@ func TestLeaderDeathStallsBriefly(t *testing.T) {
 // whose applier panics. The group's other replicas, which share the code here,
 // halt too, and nothing is applied.
 func TestUnknownVersionHalts(t *testing.T) {
-	for _, cmd := range []string{"v9 x", "panic x"} {
-		c := newCluster(t, 3)
-		c.startAll()
-		s := NewSession(1)
-		c.add1(s, "a")
-		l := c.leader()
-		_, err := l.g.Propose(t.Context(), Command{Data: []byte(cmd)})
-		require.Equal(t, store.KindTimeout, store.KindOf(err))
-		eventually(t, "the replica stopped", func() bool { return l.g.Stats().State == "Shutdown" })
-		require.Error(t, l.g.Stats().Halted)
-		_, err = l.g.Propose(t.Context(), Command{Data: []byte("add a")})
-		require.Equal(t, store.KindUnavailable, store.KindOf(err))
-		require.ErrorContains(t, err, "halted")
-		_, err = l.g.ReadIndex(t.Context())
-		require.Equal(t, store.KindUnavailable, store.KindOf(err))
-		c.close()
-	}
+	synctest.Test(t, func(t *testing.T) {
+		for _, cmd := range []string{"v9 x", "panic x"} {
+			c := newCluster(t, 3)
+			c.startAll()
+			s := NewSession(1)
+			c.add1(s, "a")
+			l := c.leader()
+			_, err := l.g.Propose(t.Context(), Command{Data: []byte(cmd)})
+			require.Equal(t, store.KindTimeout, store.KindOf(err))
+			eventually(t, "the replica stopped", func() bool { return l.g.Stats().State == "Shutdown" })
+			require.Error(t, l.g.Stats().Halted)
+			_, err = l.g.Propose(t.Context(), Command{Data: []byte("add a")})
+			require.Equal(t, store.KindUnavailable, store.KindOf(err))
+			require.ErrorContains(t, err, "halted")
+			_, err = l.g.ReadIndex(t.Context())
+			require.Equal(t, store.KindUnavailable, store.KindOf(err))
+			c.close()
+		}
+	})
 }

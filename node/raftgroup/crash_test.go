@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -18,25 +19,27 @@ import (
 
 // A power cut of all nodes at once loses nothing that was acknowledged.
 func TestPowerCutOfAllNodes(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	c.startAll()
-	s := NewSession(1)
-	want := uint64(0)
-	for round := range 4 {
-		for range 20 {
-			want = c.add1(s, "a")
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		c.startAll()
+		s := NewSession(1)
+		want := uint64(0)
+		for round := range 4 {
+			for range 20 {
+				want = c.add1(s, "a")
+			}
+			for _, n := range c.nodes {
+				c.crash(n)
+			}
+			for _, n := range c.nodes {
+				c.start(n, nil)
+			}
+			require.EqualValues(t, 20*(round+1), want)
+			require.Equal(t, want, c.read("a"), "acknowledged commands survive")
 		}
-		for _, n := range c.nodes {
-			c.crash(n)
-		}
-		for _, n := range c.nodes {
-			c.start(n, nil)
-		}
-		require.EqualValues(t, 20*(round+1), want)
-		require.Equal(t, want, c.read("a"), "acknowledged commands survive")
-	}
-	c.converge()
+		c.converge()
+	})
 }
 
 // harness runs a log store and a stable store alone.
@@ -211,56 +214,60 @@ func (f *slowFile) SyncTo(n int64) (bool, error) {
 // A leader whose disk hangs is replaced, and comes back as a follower with the
 // same log as the others.
 func TestHungDiskDeposesLeader(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	slow := map[*testNode]*slowFS{}
-	for _, n := range c.nodes {
-		fs := &slowFS{FS: n.fs}
-		n.fs, slow[n] = fs, fs
-		n.tweak = func(o *Options) { o.WriteTimeout = 300 * time.Millisecond }
-	}
-	c.startAll()
-	s := NewSession(1)
-	c.add1(s, "a")
-	old := c.leader()
-	slow[old].set(true)
-	defer slow[old].set(false)
-	c.add1(s, "a") // by another leader
-	now := c.leader(old)
-	require.NotEqual(t, old, now)
-	slow[old].set(false)
-	require.EqualValues(t, 3, c.add1(s, "a"))
-	c.converge()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		slow := map[*testNode]*slowFS{}
+		for _, n := range c.nodes {
+			fs := &slowFS{FS: n.fs}
+			n.fs, slow[n] = fs, fs
+			n.tweak = func(o *Options) { o.WriteTimeout = 300 * time.Millisecond }
+		}
+		c.startAll()
+		s := NewSession(1)
+		c.add1(s, "a")
+		old := c.leader()
+		slow[old].set(true)
+		defer slow[old].set(false)
+		c.add1(s, "a") // by another leader
+		now := c.leader(old)
+		require.NotEqual(t, old, now)
+		slow[old].set(false)
+		require.EqualValues(t, 3, c.add1(s, "a"))
+		c.converge()
+	})
 }
 
 // A failed sync of the log silences the host; the others go on.
 func TestFailedSyncIsFatal(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	fail := map[*testNode]*gate{}
-	fatal := make(chan error, 3)
-	for _, n := range c.nodes {
-		g := &gate{}
-		fail[n] = g
-		n.fs = errorfs.Wrap(n.mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
-			if g.Load() && strings.HasSuffix(op.Path, ".log") && op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
-				return errInjected
-			}
-			return nil
-		}))
-		n.tweak = func(o *Options) { o.OnFatal = func(err error) { fatal <- err } }
-	}
-	c.startAll()
-	s := NewSession(1)
-	c.add1(s, "a")
-	old := c.leader()
-	fail[old].Store(true)
-	require.EqualValues(t, 2, c.add1(s, "a"), "another node took over")
-	require.ErrorIs(t, <-fatal, errInjected)
-	_, err := old.g.ReadIndex(t.Context())
-	require.Equal(t, store.KindUnavailable, store.KindOf(err))
-	c.crash(old)
-	c.start(old, nil)
-	require.EqualValues(t, 3, c.add1(s, "a"))
-	c.converge()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		fail := map[*testNode]*gate{}
+		fatal := make(chan error, 3)
+		for _, n := range c.nodes {
+			g := &gate{}
+			fail[n] = g
+			n.fs = errorfs.Wrap(n.mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+				if g.Load() && strings.HasSuffix(op.Path, ".log") && op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
+					return errInjected
+				}
+				return nil
+			}))
+			n.tweak = func(o *Options) { o.OnFatal = func(err error) { fatal <- err } }
+		}
+		c.startAll()
+		s := NewSession(1)
+		c.add1(s, "a")
+		old := c.leader()
+		fail[old].Store(true)
+		require.EqualValues(t, 2, c.add1(s, "a"), "another node took over")
+		require.ErrorIs(t, <-fatal, errInjected)
+		_, err := old.g.ReadIndex(t.Context())
+		require.Equal(t, store.KindUnavailable, store.KindOf(err))
+		c.crash(old)
+		c.start(old, nil)
+		require.EqualValues(t, 3, c.add1(s, "a"))
+		c.converge()
+	})
 }

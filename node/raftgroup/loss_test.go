@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -44,64 +45,72 @@ func rewrite(t *testing.T, fs *vfs.MemFS, name string, change func([]byte) []byt
 // A bit that flipped in the log is refused when the directory is opened, or, where
 // it looks like the end of the log, mutes the replica. It is never passed over.
 func TestFlippedBitIsRefused(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	c.startAll()
-	s := NewSession(1)
-	for range 400 {
-		c.add1(s, "a")
-	}
-	c.converge()
-	n := c.nodes[0]
-	require.NoError(t, n.marks.flush())
-	last := n.g.Stats().Last
-	c.crash(n)
-	name := logFile(t, n.mem)
-	size := 0
-	rewrite(t, n.mem, name, func(b []byte) []byte { size = len(b); return b })
-	require.Greater(t, size, 32<<10, "the log is shorter than two blocks")
-	refused := 0
-	const block = 4096 // each write begins on one
-	for at := block + 40; at < size; at += (size / 40) &^ (block - 1) {
-		image := n.mem.CrashClone(vfs.CrashCloneCfg{})
-		rewrite(t, image, name, func(b []byte) []byte { b[at] ^= 1; return b })
-		h, err := Open(Options{Dir: "data", FS: image, Fabric: fabric.NewNetwork().Join(1), Incarnation: n.inc})
-		if err != nil {
-			require.Equal(t, store.KindCorrupt, store.KindOf(err), "bit at %d of %d: %v", at, size, err)
-			refused++
-			continue
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		c.startAll()
+		s := NewSession(1)
+		for range 400 {
+			c.add1(s, "a")
 		}
-		g, err := h.Start(GroupConfig{ID: testGroup}, &counters{})
-		require.NoError(t, err)
-		if !g.Stats().Muted { // in what is not used
-			require.Equal(t, last, g.Stats().Last, "bit at %d of %d", at, size)
+		c.converge()
+		n := c.nodes[0]
+		require.NoError(t, n.marks.flush())
+		last := n.g.Stats().Last
+		c.crash(n)
+		name := logFile(t, n.mem)
+		size := 0
+		rewrite(t, n.mem, name, func(b []byte) []byte { size = len(b); return b })
+		require.Greater(t, size, 32<<10, "the log is shorter than two blocks")
+		refused := 0
+		const block = 4096 // each write begins on one
+		for at := block + 40; at < size; at += (size / 40) &^ (block - 1) {
+			image := n.mem.CrashClone(vfs.CrashCloneCfg{})
+			rewrite(t, image, name, func(b []byte) []byte { b[at] ^= 1; return b })
+			h, err := Open(Options{Dir: "data", FS: image, Fabric: fabric.NewNetwork().Join(1), Incarnation: n.inc})
+			if err != nil {
+				require.Equal(t, store.KindCorrupt, store.KindOf(err), "bit at %d of %d: %v", at, size, err)
+				refused++
+				continue
+			}
+			g, err := h.Start(GroupConfig{ID: testGroup}, &counters{})
+			require.NoError(t, err)
+			if !g.Stats().Muted { // in what is not used
+				require.Equal(t, last, g.Stats().Last, "bit at %d of %d", at, size)
+			}
+			h.Kill()
 		}
-		h.Kill()
-	}
-	require.Positive(t, refused)
+		require.Positive(t, refused)
+	})
 }
 
 // A replica whose database lost the tail of its log has no say until it was a
 // learner: it does not vote, and alone with an empty replica it elects nobody.
 func TestLostTailMutes(t *testing.T) {
-	requireMuted(t, func(now, _ *vfs.MemFS) {
-		rewrite(t, now, logFile(t, now), func(b []byte) []byte { return b[:len(b)/2] })
+	synctest.Test(t, func(t *testing.T) {
+		requireMuted(t, func(now, _ *vfs.MemFS) {
+			rewrite(t, now, logFile(t, now), func(b []byte) []byte { return b[:len(b)/2] })
+		})
 	})
 }
 
 // So has one whose directory was put back to an older image.
 func TestStaleImageMutes(t *testing.T) {
-	requireMuted(t, func(now, old *vfs.MemFS) {
-		require.NoError(t, now.RemoveAll("data"))
-		_, err := vfs.Clone(old, now, "data", "data", vfs.CloneSync)
-		require.NoError(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		requireMuted(t, func(now, old *vfs.MemFS) {
+			require.NoError(t, now.RemoveAll("data"))
+			_, err := vfs.Clone(old, now, "data", "data", vfs.CloneSync)
+			require.NoError(t, err)
+		})
 	})
 }
 
 func TestMarksOfEarlierVersionsCount(t *testing.T) {
-	requireMuted(t, func(now, _ *vfs.MemFS) {
-		require.NoError(t, now.Rename("data.marks", "data/MARKS"))
-		rewrite(t, now, logFile(t, now), func(b []byte) []byte { return b[:len(b)/2] })
+	synctest.Test(t, func(t *testing.T) {
+		requireMuted(t, func(now, _ *vfs.MemFS) {
+			require.NoError(t, now.Rename("data.marks", "data/MARKS"))
+			rewrite(t, now, logFile(t, now), func(b []byte) []byte { return b[:len(b)/2] })
+		})
 	})
 }
 
@@ -183,48 +192,50 @@ func TestLostTailOfOnlyVoterIsRefused(t *testing.T) {
 // and asked nothing until the leader makes it a learner, then a voter; calls for
 // its former life are refused.
 func TestWipedNodeRejoinsAsLearner(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	c.startAll()
-	s := NewSession(1)
-	for range 20 {
-		c.add1(s, "a")
-	}
-	wiped := c.nodes[0]
-	if wiped == c.leader() {
-		wiped = c.nodes[1]
-	}
-	former := wiped.inc
-	wiped.Kill()
-	wiped.fab.Close()
-	wiped.mem = vfs.NewCrashableMem()
-	wiped.fs, wiped.inc = wiped.mem, Incarnation{2, byte(wiped.id)}
-	stale := c.founders() // the incarnation changed above: this names the new one
-	for i := range stale {
-		if stale[i].Node == wiped.id {
-			stale[i].Incarnation = former
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		c.startAll()
+		s := NewSession(1)
+		for range 20 {
+			c.add1(s, "a")
 		}
-	}
-	c.start(wiped, stale) // old knowledge does not bootstrap it
-	require.Zero(t, wiped.g.Stats().Last)
-	leader := c.leader(wiped)
-	_, err := leader.callBeats(Member{Node: wiped.id, Incarnation: former}, nil)
-	require.Equal(t, store.KindDenied, store.KindOf(err))
+		wiped := c.nodes[0]
+		if wiped == c.leader() {
+			wiped = c.nodes[1]
+		}
+		former := wiped.inc
+		wiped.Kill()
+		wiped.fab.Close()
+		wiped.mem = vfs.NewCrashableMem()
+		wiped.fs, wiped.inc = wiped.mem, Incarnation{2, byte(wiped.id)}
+		stale := c.founders() // the incarnation changed above: this names the new one
+		for i := range stale {
+			if stale[i].Node == wiped.id {
+				stale[i].Incarnation = former
+			}
+		}
+		c.start(wiped, stale) // old knowledge does not bootstrap it
+		require.Zero(t, wiped.g.Stats().Last)
+		leader := c.leader(wiped)
+		_, err := leader.callBeats(Member{Node: wiped.id, Incarnation: former}, nil)
+		require.Equal(t, store.KindDenied, store.KindOf(err))
 
-	waited := 0
-	eventually(t, "the group has the new incarnation as a voter", func() bool {
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-		defer cancel()
-		p, err := c.leader(wiped).g.Reconcile(ctx, wanted(c.founders(), 200*time.Millisecond))
-		if p == Waiting && err == nil {
-			waited++
-		}
-		return err == nil && p == Settled
+		waited := 0
+		eventually(t, "the group has the new incarnation as a voter", func() bool {
+			ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+			defer cancel()
+			p, err := c.leader(wiped).g.Reconcile(ctx, wanted(c.founders(), 200*time.Millisecond))
+			if p == Waiting && err == nil {
+				waited++
+			}
+			return err == nil && p == Settled
+		})
+		require.NotZero(t, waited, "it gets its vote when it has proved itself")
+		require.ElementsMatch(t, c.founders(), c.leader(wiped).g.Members())
+		require.EqualValues(t, 21, c.add1(s, "a"))
+		c.converge()
 	})
-	require.NotZero(t, waited, "it gets its vote when it has proved itself")
-	require.ElementsMatch(t, c.founders(), c.leader(wiped).g.Members())
-	require.EqualValues(t, 21, c.add1(s, "a"))
-	c.converge()
 }
 
 func wanted(members []Member, proof time.Duration) (out []Wanted) {
@@ -236,113 +247,119 @@ func wanted(members []Member, proof time.Duration) (out []Wanted) {
 
 // A group moves to other nodes, its leader included, one step at a time.
 func TestReconcileReplacesLeader(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	c.startAll()
-	s := NewSession(1)
-	c.add1(s, "a")
-	old := c.leader()
-	fresh := c.add(9, 1)
-	c.start(fresh, nil)
-	var want []Member
-	for _, n := range c.nodes {
-		if n != old {
-			want = append(want, n.member(true))
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		c.startAll()
+		s := NewSession(1)
+		c.add1(s, "a")
+		old := c.leader()
+		fresh := c.add(9, 1)
+		c.start(fresh, nil)
+		var want []Member
+		for _, n := range c.nodes {
+			if n != old {
+				want = append(want, n.member(true))
+			}
 		}
-	}
-	eventually(t, "the leader is replaced", func() bool {
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-		defer cancel()
-		p, err := c.leader().g.Reconcile(ctx, wanted(want, 0))
-		return err == nil && p == Settled
+		eventually(t, "the leader is replaced", func() bool {
+			ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+			defer cancel()
+			p, err := c.leader().g.Reconcile(ctx, wanted(want, 0))
+			return err == nil && p == Settled
+		})
+		require.ElementsMatch(t, want, c.leader(old).g.Members())
+		require.NoError(t, old.g.Close())
+		require.NoError(t, old.Destroy(testGroup))
+		require.Empty(t, old.Stored())
+		require.Empty(t, old.dump(t))
+		old.g = nil
+		require.EqualValues(t, 2, c.add1(s, "a"))
+		c.converge()
 	})
-	require.ElementsMatch(t, want, c.leader(old).g.Members())
-	require.NoError(t, old.g.Close())
-	require.NoError(t, old.Destroy(testGroup))
-	require.Empty(t, old.Stored())
-	require.Empty(t, old.dump(t))
-	old.g = nil
-	require.EqualValues(t, 2, c.add1(s, "a"))
-	c.converge()
 }
 
 // Near the end of the disk commands are refused, but for those that free space;
 // reads go on. When there is room again, all are taken.
 func TestFullDisk(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	free := func(mib uint64) {
-		for _, n := range c.nodes {
-			n.mem.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: mib << 20, TotalBytes: 1 << 30})
-			if n.Host != nil {
-				n.space.check()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		free := func(mib uint64) {
+			for _, n := range c.nodes {
+				n.mem.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: mib << 20, TotalBytes: 1 << 30})
+				if n.Host != nil {
+					n.space.check()
+				}
 			}
 		}
-	}
-	free(1000)
-	c.startAll()
-	s := NewSession(1)
-	c.add1(s, "a")
-	reserve := fmt.Sprintf("data/%s", reserveName)
-	_, err := c.nodes[0].mem.Stat(reserve)
-	require.NoError(t, err)
+		free(1000)
+		c.startAll()
+		s := NewSession(1)
+		c.add1(s, "a")
+		reserve := fmt.Sprintf("data/%s", reserveName)
+		_, err := c.nodes[0].mem.Stat(reserve)
+		require.NoError(t, err)
 
-	free(30)
-	cmd := s.Begin()
-	cmd.Data = []byte("add a")
-	_, err = c.do(cmd)
-	require.Equal(t, store.KindNoSpace, store.KindOf(err))
-	require.EqualValues(t, 1, c.read("a"))
-	del := s.Begin()
-	del.Data, del.Freeing = []byte("del a"), true
-	_, err = c.do(del)
-	require.NoError(t, err)
-	_, err = c.nodes[0].mem.Stat(reserve)
-	require.Error(t, err, "the reserve was given back")
+		free(30)
+		cmd := s.Begin()
+		cmd.Data = []byte("add a")
+		_, err = c.do(cmd)
+		require.Equal(t, store.KindNoSpace, store.KindOf(err))
+		require.EqualValues(t, 1, c.read("a"))
+		del := s.Begin()
+		del.Data, del.Freeing = []byte("del a"), true
+		_, err = c.do(del)
+		require.NoError(t, err)
+		_, err = c.nodes[0].mem.Stat(reserve)
+		require.Error(t, err, "the reserve was given back")
 
-	free(1000)
-	eventually(t, "the leader hears of the room", func() bool { _, err := c.do(cmd); return err == nil })
-	_, err = c.nodes[0].mem.Stat(reserve)
-	require.NoError(t, err)
+		free(1000)
+		eventually(t, "the leader hears of the room", func() bool { _, err := c.do(cmd); return err == nil })
+		_, err = c.nodes[0].mem.Stat(reserve)
+		require.NoError(t, err)
+	})
 }
 
 // Many groups share the host; each recovers by itself.
 func TestManyGroups(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	const n = 20
-	start := func() (out [n][]*Group) {
-		for _, node := range c.nodes {
-			c.startHost(node)
-			for i := range n {
-				g, err := node.Host.Start(GroupConfig{ID: GroupID(i + 1), Members: c.founders()}, &counters{})
-				require.NoError(t, err)
-				out[i] = append(out[i], g)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		const n = 20
+		start := func() (out [n][]*Group) {
+			for _, node := range c.nodes {
+				c.startHost(node)
+				for i := range n {
+					g, err := node.Host.Start(GroupConfig{ID: GroupID(i + 1), Members: c.founders()}, &counters{})
+					require.NoError(t, err)
+					out[i] = append(out[i], g)
+				}
+			}
+			return out
+		}
+		add := func(groups [n][]*Group, want byte) {
+			for i := range groups {
+				eventually(t, "a reply", func() bool {
+					for _, g := range groups[i] {
+						ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+						reply, err := g.Propose(ctx, Command{Client: 1, Seq: uint64(want), Data: []byte("add a")})
+						cancel()
+						if err == nil {
+							require.Equal(t, want, reply[7])
+							return true
+						}
+					}
+					return false
+				})
 			}
 		}
-		return out
-	}
-	add := func(groups [n][]*Group, want byte) {
-		for i := range groups {
-			eventually(t, "a reply", func() bool {
-				for _, g := range groups[i] {
-					ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-					reply, err := g.Propose(ctx, Command{Client: 1, Seq: uint64(want), Data: []byte("add a")})
-					cancel()
-					if err == nil {
-						require.Equal(t, want, reply[7])
-						return true
-					}
-				}
-				return false
-			})
+		add(start(), 1)
+		for _, node := range c.nodes {
+			c.crash(node)
 		}
-	}
-	add(start(), 1)
-	for _, node := range c.nodes {
-		c.crash(node)
-	}
-	groups := start()
-	add(groups, 2)
-	require.Len(t, c.nodes[0].Stored(), n)
+		groups := start()
+		add(groups, 2)
+		require.Len(t, c.nodes[0].Stored(), n)
+	})
 }

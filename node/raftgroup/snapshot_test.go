@@ -5,6 +5,7 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
@@ -118,35 +119,37 @@ func (r *replica) receive(source *replica, meta *raft.SnapshotMeta) error {
 // A follower that was away for longer than the log reaches back is filled by a
 // snapshot, and so is a learner that starts empty.
 func TestSnapshotFillsFollowerAndLearner(t *testing.T) {
-	c := newCluster(t, 3)
-	defer c.close()
-	c.startAll()
-	s := NewSession(1)
-	c.add1(s, "a")
-	leader := c.leader()
-	away := c.nodes[0]
-	if away == leader {
-		away = c.nodes[1]
-	}
-	c.crash(away)
-	for range 2 * trailLeast {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		c.startAll()
+		s := NewSession(1)
 		c.add1(s, "a")
-	}
-	leader = c.leader()
-	leader.g.cutLog(true)
-	require.Greater(t, leader.g.Stats().First, uint64(100))
-	c.start(away, nil)
-	learner := c.add(9, 1)
-	c.start(learner, nil)
-	require.NoError(t, leader.g.AddLearner(t.Context(), learner.member(false)))
-	require.EqualValues(t, 2*trailLeast+2, c.add1(s, "a"))
-	c.converge()
-	require.NotEqual(t, uint64(1), learner.g.Stats().First, "it did not get the whole log")
+		leader := c.leader()
+		away := c.nodes[0]
+		if away == leader {
+			away = c.nodes[1]
+		}
+		c.crash(away)
+		for range 2 * trailLeast {
+			c.add1(s, "a")
+		}
+		leader = c.leader()
+		leader.g.cutLog(true)
+		require.Greater(t, leader.g.Stats().First, uint64(100))
+		c.start(away, nil)
+		learner := c.add(9, 1)
+		c.start(learner, nil)
+		require.NoError(t, leader.g.AddLearner(t.Context(), learner.member(false)))
+		require.EqualValues(t, 2*trailLeast+2, c.add1(s, "a"))
+		c.converge()
+		require.NotEqual(t, uint64(1), learner.g.Stats().First, "it did not get the whole log")
 
-	c.crash(away)
-	c.crash(learner)
-	c.start(away, nil)
-	c.start(learner, nil)
-	c.add1(s, "a")
-	c.converge()
+		c.crash(away)
+		c.crash(learner)
+		c.start(away, nil)
+		c.start(learner, nil)
+		c.add1(s, "a")
+		c.converge()
+	})
 }
