@@ -8,13 +8,16 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 var (
@@ -36,22 +39,34 @@ func TestBubble(t *testing.T) {
 	t.Parallel()
 	points, kills := killPoints(t), map[string]int{}
 	killedAt := regexp.MustCompile(`loses its power at (\S+)`)
-	var cpu time.Duration
+	var (
+		mu  sync.Mutex
+		cpu time.Duration
+	)
+	try := func(t *testing.T, seed int) {
+		cmd := exec.Command(os.Args[0], "-test.run=^TestBubble$", "-test.v", "-test.timeout=2m", fmt.Sprint("-seed=", seed))
+		cmd.Env = append(os.Environ(), pointsVariable+"="+strings.Join(points, " "), "GOMAXPROCS=1", "GOGC=400")
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s\nseed %d: %v\nschedule: %v\nrepeat: go test ./test/cluster -run TestBubble -seed %[2]d -seeds 1 -count 20 -failfast",
+				out, seed, err, schedule(seed, points))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		for _, m := range killedAt.FindAllSubmatch(out, -1) {
+			kills[string(m[1])]++
+		}
+	}
+	var running errgroup.Group
+	running.SetLimit(runtime.GOMAXPROCS(0))
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			cmd := exec.Command(os.Args[0], "-test.run=^TestBubble$", "-test.v", "-test.timeout=2m", fmt.Sprint("-seed=", seed))
-			cmd.Env = append(os.Environ(), pointsVariable+"="+strings.Join(points, " "), "GOMAXPROCS=1", "GOGC=400")
-			out, err := cmd.CombinedOutput()
-			if err != nil {
-				t.Fatalf("%s\nseed %d: %v\nschedule: %v\nrepeat: go test ./test/cluster -run TestBubble -seed %[2]d -seeds 1 -count 20 -failfast",
-					out, seed, err, schedule(seed, points))
-			}
-			cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-			for _, m := range killedAt.FindAllSubmatch(out, -1) {
-				kills[string(m[1])]++
-			}
+		running.Go(func() error {
+			t.Run(fmt.Sprint(seed), func(t *testing.T) { try(t, seed) })
+			return nil
 		})
 	}
+	require.NoError(t, running.Wait())
 	t.Logf("%v of CPU; kills: %v", cpu.Round(time.Second), kills)
 	if *seeds >= 2*len(points) && !t.Failed() {
 		require.Empty(t, slices.DeleteFunc(points, func(p string) bool { return kills[p] > 0 }),
