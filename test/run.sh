@@ -30,7 +30,7 @@ trap 'wait; rm -r "$tmp"' EXIT
 step() {
 	local name=$1 result=passed TIMEFORMAT='%0R s, %0U+%0S s of CPU'
 	shift
-	{ time "$@" 2>&1; } 2>"$tmp/$name.time" | sed -u "/\[no test files\]$/d; s/^/$name: /" || result=FAILED
+	{ time "$@" 2>&1; } 2>"$tmp/$name.time" | sed -u "/\[no test files\]$/d; s/^/$name: /" | tee -a "$tmp/log" || result=FAILED
 	printf '== %-10s %s in %s (at %d s)\n' "$name" $result "$(<"$tmp/$name.time")" $SECONDS | tee -a "$tmp/summary"
 }
 
@@ -55,6 +55,9 @@ static_checks() {
 	step lint nice test/lint.sh
 }
 
+# compile PACKAGE... builds the tests' packages without linking or running them.
+compile() { nice go list -export -test -deps "$@" >/dev/null; }
+
 # chaos injects each kind of fault once, into nodes and mounts that exit on a data race.
 chaos() {
 	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn &&
@@ -75,8 +78,9 @@ build() {
 uncached=(./test/layers ./test/sabotage ./test/docs)
 clusters=(./test/cluster ./test/compat ./test/e2e)
 
-# Tests of whole clusters wait much of the time, so the other steps run beside them. Steps that
-# need the same packages follow each other, because two go commands would both compile them.
+# Only work of low priority runs beside the end-to-end tests: their dozens of processes would
+# starve other tests. Steps that need the same packages follow each other, because two go
+# commands would both compile them.
 case $target in
 check)
 	# -exec would turn the test cache off, so these tests share one mount namespace.
@@ -86,24 +90,27 @@ check)
 	;;
 test)
 	build
-	{
-		step e2e test/e2e/run.sh "$tmp/e2e.test"
-		step cluster gotest -parallel 4 ./test/cluster ./test/compat
-	} &
+	step e2e test/e2e/run.sh "$tmp/e2e.test" &
+	step compile compile ./...
+	CGO_ENABLED=1 step build-race compile -race "${core[@]}"
+	static_checks
+	wait
+	step cluster gotest -parallel 4 ./test/cluster ./test/compat &
 	step race racetest -short "${core[@]}" &
 	step unit gotest $(except "${clusters[@]}")
-	static_checks
 	wait
 	;;
 test-all)
 	export TEST_CAIRN_ALL=1
 	build
+	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048 &
+	CGO_ENABLED=1 step build-race compile -race ./...
+	static_checks
+	wait
 	step race racetest $(except ./test/e2e) &
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
-	static_checks
 	wait
-	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048
 	step chaos chaos
 	;;
 *)
@@ -114,7 +121,12 @@ esac
 
 echo
 cat "$tmp/summary"
-! grep -q FAILED "$tmp/summary" || exit 1
+if grep -q FAILED "$tmp/summary"; then
+	# The first failures again, for those who see only the end of the output.
+	grep -E -m 4 -A 8 -e '--- FAIL|: (panic|fatal error): |DATA RACE' "$tmp/log" | cut -c 1-200 || true
+	grep -E -e '--- FAIL|: FAIL\s' "$tmp/log" | head -n 12 || true
+	exit 1
+fi
 if [ "$(id -u)" = 0 ] && [ -c /dev/fuse ]; then
 	echo "all passed in $SECONDS s"
 else
