@@ -58,27 +58,38 @@ func (l *leases) borrowed(t ticket, r *machine.Delegated) {
 }
 
 // reserveFiles draws more numbers for files if a delegated directory has used up its own, twice as
-// many each time. If that fails, the next file is made by a command, which meets the same error.
-func (fs *FS) reserveFiles(ctx context.Context, dir machine.Ino) {
+// many each time, or waits for the caller that does. It reports whether there may be some now. If
+// not, the next file is made by a command, which meets the same error.
+func (fs *FS) reserveFiles(ctx context.Context, dir machine.Ino) bool {
 	l := &fs.leases
 	l.Lock()
-	k, x := l.lentLocked(dir), &machine.ReserveFiles{Dir: dir}
-	if k != nil && k.files.Count == 0 {
-		x.Count = min(2*k.drew, machine.MaxFiles)
+	k := l.lentLocked(dir)
+	if k == nil || k.files.Count > 0 {
+		l.Unlock()
+		return k != nil
 	}
+	if drawn := k.drawing; drawn != nil {
+		l.Unlock()
+		select {
+		case <-drawn:
+		case <-ctx.Done():
+		}
+		return ctx.Err() == nil
+	}
+	k.drawing = make(chan struct{})
+	x := &machine.ReserveFiles{Dir: dir, Count: min(2*k.drew, machine.MaxFiles)}
 	l.Unlock()
-	if x.Count == 0 {
-		return
-	}
 	r, err := do(ctx, fs, false, func(ctx context.Context, s machine.SessionID) (*machine.Numbers, error) {
 		x.Session = s
 		return fs.rows.ReserveFiles(ctx, x)
 	})
-	if err == nil {
-		l.Lock()
-		defer l.Unlock()
+	l.Lock()
+	defer l.Unlock()
+	close(k.drawing)
+	if k.drawing = nil; err == nil {
 		k.files, k.drew = *r, x.Count
 	}
+	return k.files.Count > 0
 }
 
 // unlendable notes that nothing is ever lent to this mount.

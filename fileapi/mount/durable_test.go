@@ -199,7 +199,7 @@ func TestConcurrentCallersShareCommits(t *testing.T) {
 			})
 		}
 		all.Wait()
-		require.Less(t, commands.Load()-before, int64(16*40/4))
+		require.Less(t, commands.Load()-before, int64(16*40/6), "two batches of eight take turns")
 		require.Len(t, e.files(e.mount(), dir), 16*40+borrowAfter+2)
 	})
 }

@@ -28,6 +28,7 @@ type known struct {
 	gone     bool            // it is not known any more
 	files    machine.Numbers // reserved for the next files that are made in the directory
 	drew     uint32          // how many were reserved last
+	drawing  chan struct{}   // closed when the numbers that are being drawn are there; nil: none are
 	creation *promise        // by which it was made; nil: it has a lease of its own
 	stale    bool            // nothing is known, and the lease is to be given back: see discard
 	made     int             // changes of its names that the machine was asked for

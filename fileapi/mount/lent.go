@@ -102,15 +102,16 @@ func kept(who machine.Caller) machine.Caller {
 // now returns a time for a change that is behind that of the last one.
 func (l *leases) now(a *machine.Attr) int64 { return max(l.fs.session.groupTime(), a.Ctime) }
 
-func (l *leases) make(x *machine.Make) (*machine.Made, *promise) {
+// make reports dry if only a number for the file is missing.
+func (l *leases) make(x *machine.Make) (_ *machine.Made, _ *promise, dry bool) {
 	l.Lock()
 	defer l.Unlock()
 	d := l.lentLocked(x.Dir)
 	if d == nil {
-		return nil, nil
+		return nil, nil, false
 	}
 	if n, ok := d.lookup(x.Name); !ok || n != 0 {
-		return nil, nil
+		return nil, nil, false
 	}
 	var no machine.Ino
 	if x.Type == machine.TypeDir {
@@ -121,11 +122,11 @@ func (l *leases) make(x *machine.Make) (*machine.Made, *promise) {
 	dir := *d.attr
 	at := l.now(&dir)
 	if no == 0 {
-		return nil, nil
+		return nil, nil, x.Type != machine.TypeDir
 	}
 	a := x.Expect(&dir, no, at)
 	if a == nil {
-		return nil, nil
+		return nil, nil, false
 	}
 	k := &known{granted: true, used: l.useLocked(), home: d}
 	if x.Type == machine.TypeDir {
@@ -142,7 +143,7 @@ func (l *leases) make(x *machine.Make) (*machine.Made, *promise) {
 	k.is(a)
 	l.known[no] = k
 	l.learnedLocked(2 * entryBytes)
-	return &machine.Made{Attr: *a}, k.creation
+	return &machine.Made{Attr: *a}, k.creation, false
 }
 
 // changedLocked notes attributes as a promise leaves them. What the machine was asked before is no

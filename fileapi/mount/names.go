@@ -117,11 +117,13 @@ func (fs *FS) makeBehind(ctx context.Context, x *machine.Make) (*machine.Made, *
 	if err := fs.prepare(ctx, x.Dir); err != nil {
 		return nil, nil, err
 	}
-	if x.Type != machine.TypeDir {
-		fs.reserveFiles(ctx, x.Dir)
+	// One caller that falls back to a command makes all others in the directory do so, for as long
+	// as their commands overlap. Running out of numbers is no reason for that.
+	for {
+		if m, p, dry := fs.leases.make(x); !dry || !fs.reserveFiles(ctx, x.Dir) {
+			return m, p, nil
+		}
 	}
-	m, p := fs.leases.make(x)
-	return m, p, nil
 }
 
 // makeNow sends a Make as a command of its own.
