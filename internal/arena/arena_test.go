@@ -90,7 +90,7 @@ func TestIdleMemoryIsGivenBack(t *testing.T) {
 			b[0], b[size-1] = 1, 1
 			out = append(out, b)
 		}
-		require.LessOrEqual(t, idle.Load(), int64(keepIdle))
+		require.LessOrEqual(t, idle.Load(), int64(32<<20))
 		for _, b := range out {
 			require.Equal(t, []byte{1, 1}, []byte{b[0], b[size-1]})
 			Put(b)

@@ -4,8 +4,8 @@
 // fresh 1 MiB buffer costs 5 ms of CPU: more than everything else a read or a
 // write of it does. The arena therefore maps memory once, touches it once, and
 // keeps it for the next buffer of its size class. Only when a buffer needs memory of
-// the kernel's while more than 128 MiB lie idle, in buffers of other sizes, those that
-// were unused longest give theirs back. So the resident size is at most 128 MiB above
+// the kernel's while more than 32 MiB lie idle, in buffers of other sizes, those that
+// were unused longest give theirs back. So the resident size is at most 32 MiB above
 // what was in use at one time, rounded up to size classes.
 //
 // # Contract

@@ -2,7 +2,7 @@ package arena
 
 // keepIdle is how much memory of free buffers is kept, in bytes, when a buffer needs
 // more of the kernel's.
-const keepIdle = 128 << 20
+const keepIdle = 32 << 20
 
 // shed gives memory of free buffers back to the kernel until no more than keepIdle is
 // left: always of the class that has most of it.
