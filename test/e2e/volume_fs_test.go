@@ -68,7 +68,7 @@ func testPostgres(t *testing.T, c *testproc.Cluster) {
 		t.Helper()
 		return program(t, "setpriv", append([]string{
 			"--reuid=" + strconv.Itoa(nobody), "--regid=" + strconv.Itoa(nobody), "--clear-groups",
-			"env", "PGHOST=" + data, "PGDATABASE=postgres", "PGUSER=nobody", "HOME=" + data, filepath.Join(bin[0], name),
+			"env", "--chdir=" + data, "PGHOST=" + data, "PGDATABASE=postgres", "PGUSER=nobody", "HOME=" + data, filepath.Join(bin[0], name),
 		}, args...)...)
 	}
 	pg("initdb", "--pgdata", data, "--username=nobody", "--auth=trust", "--no-instructions")
