@@ -27,8 +27,11 @@ type round struct {
 func New(call func() error) *Rounds { return &Rounds{call: call} }
 
 // Do waits for a call that begins now or later, however many wait for it. If ctx
-// ends first, the call goes on.
+// ends first, the call goes on. If it has already ended, no call begins.
 func (r *Rounds) Do(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	x := r.join()
 	select {
 	case <-x.over:

@@ -51,3 +51,13 @@ func TestWhoGivesUpLeavesTheCallToOthers(t *testing.T) {
 		r.Wait()
 	})
 }
+
+func TestEndedContextStartsNoCall(t *testing.T) {
+	var calls atomic.Int64
+	r := New(func() error { calls.Add(1); return nil })
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	require.ErrorIs(t, r.Do(ctx), context.Canceled)
+	r.Wait()
+	require.Zero(t, calls.Load())
+}
