@@ -208,7 +208,7 @@ func (w *writer) roll() error {
 		_ = w.seg.file.Truncate(w.seg.size)
 		w.seg.file.DropCache(w.uncached, w.seg.size-w.uncached)
 	}
-	seg, err := w.d.segs.create(w.nextNum, w.d.super.UUID)
+	seg, err := w.d.segs.create(w.nextNum, w.d.Identity().UUID)
 	if err != nil {
 		return w.writeError(err)
 	}
