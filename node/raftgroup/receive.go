@@ -74,6 +74,9 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 		return nil, err
 	}
 	c.req.RPCHeader, c.req.Leader = header(from), []byte(from)
+	// hashicorp/raft commits up to the end of this replica's log. But an append vouches for the log
+	// only up to its own end: what follows may be a deposed leader's uncommitted entries.
+	c.req.LeaderCommitIndex = min(c.req.LeaderCommitIndex, c.req.PrevLogEntry+uint64(len(c.req.Entries)))
 	var answer <-chan raft.RPCResponse
 	err = t.order.inTurn(ctx, c.pipe, c.seq, func() (err error) {
 		answer, err = t.deliver(ctx, c.req, nil)
