@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
@@ -112,9 +113,12 @@ func requireNothingNameless(t *testing.T, c *testproc.Cluster, root string) {
 		inodes[s.Ino] = true
 		return err
 	}))
-	var info struct{ Inodes int }
-	require.Eventually(t, func() bool {
+	// This runs as a cleanup after parallel subtests, where FailNow would hide the test's output.
+	assert.EventuallyWithT(t, func(collect *assert.CollectT) {
 		out, err := c.Node("a1").Cairn(context.Background(), "fs", "show", filesystem, "--json")
-		return err == nil && json.Unmarshal(out, &info) == nil && info.Inodes == len(inodes)
+		require.NoError(collect, err)
+		var info struct{ Inodes int }
+		require.NoError(collect, json.Unmarshal(out, &info))
+		require.Equal(collect, len(inodes), info.Inodes, "%s", out)
 	}, 2*time.Minute, time.Second, "%d have names", len(inodes))
 }
