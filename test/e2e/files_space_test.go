@@ -18,7 +18,9 @@ import (
 func TestFileSpaceComesBack(t *testing.T) {
 	needFUSE(t)
 	const size, block, cut = 8 << 20, 64 << 10, 256 << 10
-	c := startCluster(t, chaosOptions())
+	o := chaosOptions()
+	o.Clock = true
+	c := startCluster(t, o)
 	node, dir := c.Node("a1"), t.TempDir()
 	_, err := node.Cairn(t.Context(), "fs", "create", filesystem)
 	require.NoError(t, err)
@@ -46,16 +48,25 @@ func TestFileSpaceComesBack(t *testing.T) {
 	require.NoError(t, f.Close())
 	m.Unmount()
 
+	var ahead time.Duration
 	require.EventuallyWithT(t, func(collect *assert.CollectT) {
 		out, err := node.Cairn(t.Context(), "status", "--json")
 		require.NoError(collect, err)
 		var s struct {
-			Space struct{ Used, Reclaimable, Overhead float64 }
+			Space   struct{ Used, Reclaimable, Overhead float64 }
+			Deletes struct{ Waiting, Overdue int }
 		}
 		require.NoError(collect, json.Unmarshal(out, &s))
 		kept, needed := s.Space.Used-s.Space.Reclaimable, (size+cut)*s.Space.Overhead
-		require.GreaterOrEqual(collect, kept, needed)
-		require.LessOrEqual(collect, kept, 1.3*needed)
+		require.LessOrEqual(collect, kept, 1.3*needed, "%s", out)
+		// The space of a queued blob is an estimate, which counts shards that may never have been
+		// written. The figure is exact once the queue is empty.
+		if s.Deletes.Waiting > 0 {
+			ahead += 20 * time.Minute
+			require.NoError(collect, c.SetClockAhead(ahead))
+		}
+		require.Zero(collect, s.Deletes, "%s", out)
+		require.GreaterOrEqual(collect, kept, needed, "%s", out)
 	}, 2*time.Minute, time.Second)
 
 	dir = mountFiles(t, c, t.TempDir())
