@@ -1,15 +1,18 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/chaos/nemesis"
 	"github.com/cairn-storage/cairn/chaos/workload"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // injectAll goes through the nemeses in shuffled rounds, so that none is rare, until the
@@ -119,10 +122,25 @@ func firstIOError(ops []history.Op, since time.Duration) error {
 	return nil
 }
 
-// heal waits until all nodes serve, all workloads get on, and health is clean.
+// heal waits until all nodes serve, all workloads get on, and health is clean. It fails as soon as
+// a process has exited.
 func (r *run) heal(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		for r.exited() == nil && retry.Sleep(ctx, 100*time.Millisecond) == nil {
+		}
+	})
+	err := r.awaitHealed(ctx)
+	cancel()
+	watcher.Wait()
+	return cmp.Or(r.exited(), err)
+}
+
+// exited returns an error if the process of a node or a mount has ended.
+func (r *run) exited() error {
 	for _, n := range r.cluster.Nodes() {
 		if !n.Running() {
 			return fmt.Errorf("node %s exited unexpectedly: see %s", n.Name, n.Log)
@@ -133,6 +151,10 @@ func (r *run) heal(ctx context.Context) error {
 			return fmt.Errorf("mount %s exited unexpectedly: see %s", m.Dir, m.Log)
 		}
 	}
+	return nil
+}
+
+func (r *run) awaitHealed(ctx context.Context) error {
 	if err := r.cluster.WaitReady(ctx); err != nil {
 		return err
 	}
