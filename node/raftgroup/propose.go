@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -21,15 +22,32 @@ type queue struct {
 	waiting []*proposal
 	bytes   int
 	busy    int // carriers running
-	closed  error
-	idle    chan struct{} // closed when it is closed and no carrier runs
+	packed  int // commands in the newest entry
+	// gathered is closed when awaited commands wait; nil while no carrier gathers.
+	gathered chan struct{}
+	awaited  int
+	closed   error
+	idle     chan struct{} // closed when it is closed and no carrier runs
 }
 
 const (
 	carriers     = 2
 	maxWaiting   = 1 << 14
 	maxWaitBytes = 64 << 20
+	// crowd is the number of commands in an entry from which the next one waits for it.
+	crowd = 8
+	// maxGather is the longest that a busy group holds an entry back.
+	maxGather = 10 * time.Millisecond
 )
+
+// limitLocked returns how many entries may be under way. Each entry costs every voter an RPC and
+// an fsync, so a busy group sends one at a time, which makes them larger, until they are full.
+func (q *queue) limitLocked() int {
+	if q.packed >= crowd && len(q.waiting) < maxPack && q.bytes < maxPackBytes {
+		return 1
+	}
+	return carriers
+}
 
 // proposal is one command on its way.
 type proposal struct {
@@ -54,11 +72,28 @@ func (q *queue) add(p *proposal) (start bool, err error) {
 	}
 	q.waiting = append(q.waiting, p)
 	q.bytes += len(p.cmd.Data)
-	if q.busy == carriers {
+	if q.gathered != nil && (len(q.waiting) >= q.awaited || q.limitLocked() > 1) {
+		close(q.gathered)
+		q.gathered = nil
+	}
+	if q.busy >= q.limitLocked() {
 		return false, nil
 	}
 	q.busy++
 	return true, nil
+}
+
+// expect returns a channel that is closed when n more commands wait, or nil if the next entry
+// should not wait for them. The callers of a large entry tend to come back at once, and then share
+// an entry with those who waited.
+func (q *queue) expect(n int) <-chan struct{} {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.busy > 1 || q.limitLocked() > 1 {
+		return nil
+	}
+	q.gathered, q.awaited = make(chan struct{}), len(q.waiting)+n
+	return q.gathered
 }
 
 // take returns the commands of the next entry. If there is none, the carrier
@@ -66,6 +101,10 @@ func (q *queue) add(p *proposal) (start bool, err error) {
 func (q *queue) take() []*proposal {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.busy > q.limitLocked() {
+		q.busy--
+		return nil // the other carrier takes what waits
+	}
 	n, size := 0, 0
 	for n < len(q.waiting) && n < maxPack {
 		size += len(q.waiting[n].cmd.Data)
@@ -83,7 +122,7 @@ func (q *queue) take() []*proposal {
 	}
 	batch := append([]*proposal(nil), q.waiting[:n]...)
 	q.waiting = q.waiting[n:]
-	q.bytes -= size
+	q.bytes, q.packed = q.bytes-size, n
 	return batch
 }
 
@@ -161,13 +200,18 @@ func (g *Group) admit(cmd *Command) error {
 // carry replicates entry after entry until nothing waits.
 func (g *Group) carry() {
 	for batch := g.queue.take(); batch != nil; batch = g.queue.take() {
+		began := time.Now()
 		results, err := g.replicate(batch)
+		gathered := g.queue.expect(len(batch))
 		for i, p := range batch {
 			r := result{err: err}
 			if err == nil {
 				r = results[i]
 			}
 			p.done <- r
+		}
+		if gathered != nil {
+			_ = retry.SleepOrWake(g.h.ctx, min(time.Since(began), maxGather), gathered) // take sees a closed queue
 		}
 	}
 }
