@@ -29,7 +29,7 @@
 // # What is not modelled
 //
 // Software faults, deletions by mistake, firmware bugs that take many disks of a
-// batch at once, nodes that come back (unavailability, not loss), loss of
-// metadata, and the fact that with many groups the first loss comes sooner: the
+// batch at once, nodes that come back (unavailability, not loss),
+// and the fact that with many groups the first loss comes sooner: the
 // figure is that of any one blob.
 package durability

@@ -102,15 +102,16 @@ func TestPrint(t *testing.T) {
 	policies, err := placement.ChoosePolicies(top)
 	require.NoError(t, err)
 	var b strings.Builder
-	require.NoError(t, Defaults().Print(&b, top, policies))
-	require.Equal(t, `POLICY  CLASS     CODE      BY ZONE  OVERHEAD  NINES A YEAR  DOMINATED BY
-1       standard  RS(5,4)   [3 3 3]  1.80      9.6           a destroyed zone
-2       standard  3 copies  [1 1 1]  3.00      10.2          dying disks
-3       economy   RS(6,3)   [3 3 3]  1.50      6.7           a destroyed zone
+	require.NoError(t, Defaults().Print(&b, top, policies, Group{Name: "root", Zones: []int{2, 2, 2}}))
+	require.Equal(t, `POLICY  CLASS     CODE           BY ZONE  OVERHEAD  NINES A YEAR  DOMINATED BY
+1       standard  RS(5,4)        [3 3 3]  1.80      9.6           a destroyed zone
+2       standard  3 copies       [1 1 1]  3.00      10.2          dying disks
+3       economy   RS(6,3)        [3 3 3]  1.50      6.7           a destroyed zone
+root    metadata  3 of 6 voters  [2 2 2]  6.00      9.7           a destroyed zone
 
 Assumed: 2.0 % of disks die a year and are rebuilt in 6h0m0s; 0.10 % of shards rot a year,
 scrubbed every 336h0m0s; a zone is destroyed with 1e-04 a year and rebuilt in 30h0m0s.
-Not modelled: software faults, deletions, batches of disks failing together, loss of metadata.
+Not modelled: software faults, deletions, batches of disks failing together.
 `, b.String())
 }
 
