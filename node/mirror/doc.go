@@ -1,0 +1,20 @@
+// Package mirror keeps a second copy of a node's metadata on one of its data disks. A cluster with
+// one voter then survives the loss of the device that holds the node's directory.
+//
+// [FS] passes every change to the directory and to the mirror, and a sync returns when both are
+// durable. After any crash the mirror is therefore a state from which the metadata can be opened.
+//
+// # Files
+//
+//	DISK/metadata/GENERATION/  the mirror: the metadata files, and the node's identity encrypted
+//	DISK/metadata/pointer      on every disk: which generation is exact, if any
+//
+// The key of the identity is in the pointers of the other devices, so no single data disk reveals
+// the cluster key.
+//
+// # Crashes
+//
+// A generation is complete and synced before a pointer names it, and the pointer with the highest
+// sequence number counts. Before the first change that the mirror misses is acknowledged, the
+// pointers say that no generation is exact. So [Find] never returns an old state.
+package mirror

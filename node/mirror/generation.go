@@ -1,0 +1,223 @@
+package mirror
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/cairn-storage/cairn/internal/offsite"
+)
+
+// Disk is a data disk of this node that is mounted and formatted.
+type Disk struct {
+	Path  string
+	Drive uint64 // equal for paths on one physical device
+}
+
+// Contents says what a mirror holds.
+type Contents struct {
+	// Names are the files and folders of the directory that are changed through the [FS].
+	Names []string
+	// Identity is stored encrypted; see [FS.SetIdentity].
+	Identity []byte
+	// Restores counts how often the directory was restored from a mirror; see [Restores].
+	Restores uint64
+}
+
+const identityName = "identity"
+
+// generation is one attached mirror.
+type generation struct {
+	disk    Disk
+	all     []Disk // that have pointers
+	pointer pointer
+	// root keeps operations on the disk even if it is unmounted lazily.
+	root   *os.Root
+	copies sync.Map // *file → *os.File
+	ending sync.Once
+}
+
+// Choose returns the disks that can hold the mirror of a directory on a drive: those on another
+// drive, if a third one can hold the key.
+func Choose(disks []Disk, dirDrive uint64) (able []Disk) {
+	for _, d := range disks {
+		for _, other := range disks {
+			if d.Drive != dirDrive && other.Drive != dirDrive && other.Drive != d.Drive {
+				able = append(able, d)
+				break
+			}
+		}
+	}
+	return able
+}
+
+// Attach copies the directory to a disk and mirrors it from then on. Changes wait while the files
+// other than tables are copied. all are the disks for the pointers. Calls of Attach, Repoint,
+// SetIdentity and Detach must not overlap.
+func (m *FS) Attach(to Disk, all []Disk, c Contents) (err error) {
+	previous := newestPointer(all)
+	g := &generation{disk: to, all: all, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
+	path := filepath.Join(to.Path, folder, g.pointer.Generation)
+	if err := errors.Join(ignoreExisting(os.Mkdir(filepath.Dir(path), 0o700)), os.Mkdir(path, 0o700)); err != nil {
+		return m.failed(to, err)
+	}
+	defer func() {
+		if err != nil {
+			err = m.failed(to, errors.Join(err, g.close(), os.RemoveAll(path)))
+		}
+	}()
+	if g.root, err = os.OpenRoot(path); err != nil {
+		return err
+	}
+	tree := treeCopy{from: m.dir, to: g.root, names: c.Names}
+	if previous.Generation != "" {
+		tree.earlier = filepath.Join(to.Path, folder, previous.Generation)
+	}
+	if err := tree.tables(); err != nil {
+		return err
+	}
+	if err := m.switchTo(g, tree, c.Identity); err != nil {
+		return err
+	}
+	m.log.Info("the metadata is mirrored", "disk", to.Path)
+	removeOthers(all, g.pointer.Generation)
+	return nil
+}
+
+// switchTo completes a generation and makes it the mirror, while no file changes.
+func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
+	m.changes.Lock()
+	defer m.changes.Unlock()
+	if err := errors.Join(tree.all(), g.setIdentity(identity), syncParents(g.root.Name())); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for f := range m.open {
+		if f.name == "" {
+			continue
+		}
+		if err := g.openCopy(f, f.name); err != nil {
+			return err
+		}
+	}
+	if err := writePointers(g.all, g.pointer, g.disk); err != nil {
+		return errors.Join(err, Invalidate(g.all))
+	}
+	m.current.Store(g)
+	m.problem = nil
+	return nil
+}
+
+// Repoint writes the pointers to another set of disks.
+func (m *FS) Repoint(all []Disk) {
+	m.changes.Lock()
+	g := m.current.Load()
+	var err error
+	if g != nil {
+		g.all = all
+		err = writePointers(all, g.pointer, g.disk)
+	}
+	m.changes.Unlock()
+	if err != nil {
+		m.Detach(err)
+	}
+}
+
+// SetIdentity replaces the identity in the mirror.
+func (m *FS) SetIdentity(identity []byte) {
+	_ = m.mirrored(func() error { return nil }, func(g *generation) error { return g.setIdentity(identity) })
+}
+
+// Detach ends the mirror for a reason. Later changes are not mirrored.
+func (m *FS) Detach(why error) {
+	m.changes.RLock()
+	defer m.changes.RUnlock()
+	if g := m.current.Load(); g != nil {
+		m.abandon(g, why)
+	}
+}
+
+// Close releases the mirror, which stays exact. No file may be changed afterwards.
+func (m *FS) Close() error {
+	if g := m.current.Swap(nil); g != nil {
+		return g.close()
+	}
+	return nil
+}
+
+// abandon ends a mirror. No caller returns before the pointers say so.
+func (m *FS) abandon(g *generation, why error) {
+	g.ending.Do(func() {
+		why = m.failed(g.disk, errors.Join(why, Invalidate(g.all)))
+		m.log.Error("the metadata is no longer mirrored", "err", why)
+		m.current.CompareAndSwap(g, nil)
+		go g.close() // it may hang
+	})
+}
+
+func (m *FS) failed(d Disk, err error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.problem = fmt.Errorf("mirror on %s: %w", d.Path, err)
+	return m.problem
+}
+
+func (g *generation) setIdentity(identity []byte) error {
+	sealed := offsite.NewKey(g.pointer.Key).Pack(nil, identity, identityName)
+	if err := g.root.WriteFile(identityName+".new", sealed, 0o600); err != nil {
+		return err
+	}
+	if err := syncPath(g.root, identityName+".new"); err != nil {
+		return err
+	}
+	return errors.Join(g.root.Rename(identityName+".new", identityName), syncPath(g.root, "."))
+}
+
+func (g *generation) openCopy(f *file, name string) error {
+	c, err := g.root.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	if err == nil {
+		g.copies.Store(f, c)
+	}
+	return err
+}
+
+func (g *generation) closeCopy(f *file) error {
+	if c, ok := g.copies.LoadAndDelete(f); ok {
+		return c.(*os.File).Close()
+	}
+	return nil
+}
+
+func (g *generation) close() (err error) {
+	g.copies.Range(func(_, c any) bool {
+		_ = c.(*os.File).Close() // all that counts was synced; a later write fails
+		return true
+	})
+	if g.root != nil {
+		err = g.root.Close()
+	}
+	return err
+}
+
+func ignoreExisting(err error) error {
+	if errors.Is(err, os.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// removeOthers deletes all generations but one. What fails is left for the next time.
+func removeOthers(disks []Disk, keep string) {
+	for _, d := range disks {
+		entries, _ := os.ReadDir(filepath.Join(d.Path, folder))
+		for _, e := range entries {
+			if e.IsDir() && e.Name() != keep {
+				_ = os.RemoveAll(filepath.Join(d.Path, folder, e.Name()))
+			}
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package mirror
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/durable"
+)
+
+const (
+	folder        = "metadata"
+	pointerName   = "pointer"
+	pointerFormat = 1
+	// pointerTimeout is how long a disk may take to store a pointer.
+	pointerTimeout = 10 * time.Second
+)
+
+// pointer says which generation is exact.
+type pointer struct {
+	Format     int    `json:"format"`
+	Sequence   uint64 `json:"sequence"`
+	Generation string `json:"generation,omitempty"` // empty: none
+	Key        []byte `json:"key,omitempty"`        // absent on the drive of the generation
+	Restores   uint64 `json:"restores,omitempty"`
+}
+
+// eachDisk runs f for all disks at once, and returns the results that come in time.
+func eachDisk[T any](disks []Disk, f func(Disk) T) (results []T) {
+	done := make(chan T, len(disks))
+	for _, d := range disks {
+		go func() { done <- f(d) }()
+	}
+	late := time.After(pointerTimeout)
+	for range disks {
+		select {
+		case r := <-done:
+			results = append(results, r)
+		case <-late:
+			return results
+		}
+	}
+	return results
+}
+
+// newestPointer returns the pointer that counts, with its key if some disk has that. Its Sequence
+// is 0 if no disk has one.
+func newestPointer(disks []Disk) (newest pointer) {
+	for _, p := range eachDisk(disks, readPointer) {
+		if p.Sequence > newest.Sequence || p.Sequence == newest.Sequence && p.Key != nil {
+			newest = p
+		}
+	}
+	return newest
+}
+
+func readPointer(d Disk) (p pointer) {
+	b, err := os.ReadFile(filepath.Join(d.Path, folder, pointerName))
+	if err != nil || json.Unmarshal(b, &p) != nil {
+		return pointer{}
+	}
+	if p.Format != pointerFormat || !filepath.IsLocal(p.Generation) {
+		p.Generation = "" // it still outranks older pointers
+	}
+	return p
+}
+
+// writePointers stores a pointer on all disks. It fails unless one on another drive than that of
+// the mirror has it. Those come first, so the newest pointer never lacks its key.
+func writePointers(disks []Disk, p pointer, mirror Disk) error {
+	// By the time, a pointer also outranks those on disks that are away now.
+	p.Format, p.Sequence = pointerFormat, max(newestPointer(disks).Sequence+1, uint64(time.Now().UnixMilli()))
+	var others, same []Disk
+	for _, d := range disks {
+		if p.Generation != "" && d.Drive == mirror.Drive {
+			same = append(same, d)
+		} else {
+			others = append(others, d)
+		}
+	}
+	err := errors.New("no other disk has stored the mirror's pointer")
+	for _, result := range eachDisk(others, p.write) {
+		if result == nil {
+			p.Key = nil
+			eachDisk(same, p.write)
+			return nil
+		}
+		err = errors.Join(err, result)
+	}
+	return err
+}
+
+func (p pointer) write(d Disk) error {
+	b, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(d.Path, folder)
+	if err := ignoreExisting(os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+	path := filepath.Join(dir, pointerName)
+	return errors.Join(durable.WriteFile(path, b, 0o600), syncParents(path))
+}
+
+// Invalidate makes sure that no mirror on the disks is restored. Call it before the directory is
+// changed without a mirror.
+func Invalidate(disks []Disk) error {
+	p := newestPointer(disks)
+	if p.Generation == "" {
+		return nil
+	}
+	err := writePointers(disks, pointer{Restores: p.Restores}, Disk{})
+	if err != nil { // the disks may be full, and a generation without its identity is never restored
+		for _, removed := range eachDisk(disks, func(d Disk) error {
+			path := filepath.Join(d.Path, folder, p.Generation, identityName)
+			return errors.Join(os.Remove(path), syncParents(path))
+		}) {
+			if removed == nil {
+				return nil
+			}
+		}
+	}
+	return err
+}
+
+// Restores returns how often the directory was restored from the disks. A directory that knows of
+// fewer restores was replaced by its mirror, and is out of date.
+func Restores(disks []Disk) uint64 { return newestPointer(disks).Restores }

@@ -1,0 +1,63 @@
+package mirror
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/cairn-storage/cairn/internal/offsite"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Found is an exact mirror.
+type Found struct {
+	Identity []byte // as last given to the [FS]
+
+	disks   []Disk
+	disk    Disk
+	pointer pointer
+}
+
+// Find returns the exact mirror on the disks, or nil if they name none.
+func Find(disks []Disk) (*Found, error) {
+	p := newestPointer(disks)
+	if p.Generation == "" {
+		return nil, nil
+	}
+	problem := errors.New("the disk that holds it is missing")
+	for _, d := range disks {
+		sealed, err := os.ReadFile(filepath.Join(d.Path, folder, p.Generation, identityName))
+		if err != nil {
+			continue
+		}
+		if p.Key == nil {
+			problem = errors.New("the disks that hold its key are missing")
+			break
+		}
+		identity, err := offsite.NewKey(p.Key).Unpack(nil, sealed, identityName)
+		if err == nil {
+			return &Found{Identity: identity, disks: disks, disk: d, pointer: p}, nil
+		}
+		problem = fmt.Errorf("its identity is damaged: %w", err)
+	}
+	return nil, &store.Error{
+		Op: "read the metadata mirror", Kind: store.KindPrecondition, Err: problem,
+		Hint: "mount all disks and the node's directory; if they are lost, see `cairn restore --help`",
+	}
+}
+
+// Restore copies the named files and folders into dir, and returns the new count of restores. The
+// caller then writes the identity. Until it has, the restore can be repeated.
+func (f *Found) Restore(dir string, names []string) (restores uint64, err error) {
+	to, err := os.OpenRoot(dir)
+	if err != nil {
+		return 0, err
+	}
+	defer to.Close()
+	if err := (treeCopy{from: filepath.Join(f.disk.Path, folder, f.pointer.Generation), to: to, names: names}).all(); err != nil {
+		return 0, err
+	}
+	f.pointer.Restores++
+	return f.pointer.Restores, writePointers(f.disks, f.pointer, f.disk)
+}
