@@ -9,6 +9,11 @@ import (
 	"time"
 )
 
+// BackupStored records that a backup has just been stored, so that [Client.Doctor] knows its age.
+func (c *Client) BackupStored(ctx context.Context) error {
+	return c.exec(ctx, newRequest("POST /v1/backup/stored"))
+}
+
 // Backup streams an encrypted backup of all metadata. It calls put for each object,
 // and put must store the objects in that order. The backup is complete only if
 // Backup returns a manifest. Only ctx bounds the call.

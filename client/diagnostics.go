@@ -96,7 +96,17 @@ type DurabilityOptions struct {
 type Durability struct {
 	Rates    DurabilityRates    `json:"rates"`
 	Policies []PolicyDurability `json:"policies"`
-	Text     string             `json:"text"` // the result as a table, with the model's limitations
+	Metadata []GroupDurability  `json:"metadata"`
+	Nines    float64            `json:"nines"` // the lowest of the standard class and the Raft groups
+	Text     string             `json:"text"`  // the result as a table, with the model's limitations
+}
+
+// GroupDurability is the modelled durability of a Raft group. The group counts as lost when fewer
+// voters remain than a recovery needs to keep every acknowledged write.
+type GroupDurability struct {
+	Name   string  `json:"name"`
+	Voters int     `json:"voters"`
+	Nines  float64 `json:"nines"`
 }
 
 // DurabilityRates are the inputs that the model used.

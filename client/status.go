@@ -187,7 +187,8 @@ type RaftGroup struct {
 	Name     string        `json:"name"`   // such as "root" or "meta 1"
 	Leader   string        `json:"leader"` // empty if there is none
 	Term     uint64        `json:"term"`
-	Quorum   bool          `json:"quorum"` // a majority of the voters responds
+	Quorum   bool          `json:"quorum"`   // a majority of the voters responds
+	Readable bool          `json:"readable"` // a majority responds, or half of four or six voters
 	Margin   string        `json:"margin"`
 	Replicas []RaftReplica `json:"replicas"`
 }
@@ -196,7 +197,7 @@ type RaftGroup struct {
 type RaftReplica struct {
 	Node string `json:"node"`
 	Zone string `json:"zone"`
-	// State is leader, follower, silent (unreachable), missing, halted, or muted
+	// State is leader, follower, learner (not voting yet), silent (unreachable), missing, halted, or muted
 	// (non-voting until it has caught up).
 	State   string `json:"state"`
 	Reason  string `json:"why,omitempty"`

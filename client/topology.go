@@ -100,7 +100,7 @@ type DiskShare struct {
 type ReplicaMove struct {
 	Group string `json:"group"`
 	From  string `json:"from"`
-	To    string `json:"to"`
+	To    string `json:"to"` // empty if the group will have one voter less
 }
 
 // PolicyChange is a placement policy that a plan replaces. Byte counts are raw
@@ -156,8 +156,8 @@ type JoinToken struct {
 	Expires time.Time `json:"expires"`
 }
 
-// NodeAction lists the nodes that were killed or started.
+// NodeAction lists the nodes that were killed, started or removed.
 type NodeAction struct {
-	Action string   `json:"action"` // kill or start
+	Action string   `json:"action"` // kill, start or remove
 	Nodes  []string `json:"nodes"`
 }

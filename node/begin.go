@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fill"
@@ -23,7 +24,12 @@ import (
 // begin does what needs the root: it makes the cluster on its founder,
 // registers, waits until the cluster is formed, and opens the services.
 func (n *Node) begin(ctx context.Context) {
-	if err := n.beginOnce(ctx); err != nil && ctx.Err() == nil {
+	n.running.Go(func() { n.mustStart(ctx, n.enter) })
+	n.mustStart(ctx, n.beginOnce)
+}
+
+func (n *Node) mustStart(ctx context.Context, step func(context.Context) error) {
+	if err := step(ctx); err != nil && ctx.Err() == nil {
 		n.log.Error("the node cannot start", "err", err)
 		n.fatal(err)
 	}
@@ -36,28 +42,18 @@ func (n *Node) fatal(err error) {
 }
 
 func (n *Node) beginOnce(ctx context.Context) error {
-	if err := n.enter(ctx); err != nil {
+	writer, err := n.writerNumber(ctx)
+	if err != nil {
 		return err
-	}
-	if err := n.root.Wait(ctx, func(v *root.View) bool { return v.Cluster().Formed }); err != nil {
-		return err
-	}
-	var w pb.WriterReply
-	for {
-		err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_NextWriter{NextWriter: &pb.NextWriter{}}}, &w)
-		if err == nil {
-			break
-		}
-		if ctx.Err() != nil || !retryable(err) {
-			return err
-		}
-		retry.Sleep(ctx, time.Second)
 	}
 	if err := n.clock.Wait(ctx); err != nil {
 		return err
 	}
-	n.openClients(w.Writer)
+	n.openClients(writer)
 	close(n.ready)
+	if n.cfg.Backup.Target != "" {
+		backup.Schedule{Cluster: n.Backups(), Settings: n.cfg.Backup, Clock: n.Now, Logger: n.log}.Run(ctx)
+	}
 	return nil
 }
 
@@ -133,6 +129,7 @@ func (n *Node) initCluster(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil || !retryable(err) {
 			return err
 		}
+		n.noteQuorum(err)
 		retry.Sleep(ctx, 200*time.Millisecond)
 	}
 }
@@ -141,9 +138,12 @@ func (n *Node) initCluster(ctx context.Context) error {
 // peers, also for the next start, the replicas this node should have, and, where it leads, the members
 // of the groups.
 func (n *Node) followMap(ctx context.Context) {
+	var saved savedMap
 	for ctx.Err() == nil {
 		_, changed := n.root.View().Epoch()
+		n.followRemovals()
 		n.openGroups()
+		n.saveMap(&saved)
 		n.rememberSeeds()
 		n.handOver(ctx)
 		again := reconcileInterval
@@ -165,7 +165,7 @@ func (n *Node) openGroups() {
 	view := n.root.View()
 	for _, p := range view.Nodes() {
 		if id := nodeID(p); id != n.id.Node && p.Addr != "" {
-			n.fabric.SetPeer(id, p.Addr)
+			n.addresses.fromMap(id, p.Addr)
 		}
 	}
 	for _, g := range view.Groups() {

@@ -152,7 +152,7 @@ func (n *Node) ledByOther(ctx context.Context, g raftgroup.GroupID) bool {
 	var wg sync.WaitGroup
 	for i, peer := range peers {
 		wg.Go(func() {
-			if ok, err := raftgroup.AskLeads(ctx, n.fabric, peer, g); err == nil && ok && peer != n.id.Node {
+			if role, err := raftgroup.AskRole(ctx, n.fabric, peer, g); err == nil && role == raftgroup.Leads && peer != n.id.Node {
 				leads[i] = true
 				cancel()
 			}

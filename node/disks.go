@@ -158,6 +158,18 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 	beats := n.data.Beats()
 	n.holders.Tell(beats)
 	r := &pb.HeartbeatRequest{Node: uint32(n.id.Node), Incarnation: n.id.Incarnation[:], Disks: beats}
+	for _, g := range n.Groups() {
+		if !g.IsLeader() {
+			continue
+		}
+		led := &pb.LedGroup{Group: uint32(g.ID()), Term: g.Stats().Term}
+		for _, m := range g.Members() {
+			if m.Voter {
+				led.Voters = append(led.Voters, uint32(m.Node))
+			}
+		}
+		r.Led = append(r.Led, led)
+	}
 	if used := n.fallbacks.Load(); used != nil {
 		r.UsedFallbacks = *used
 	}

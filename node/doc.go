@@ -10,7 +10,8 @@
 // and needs no quorum (Raft replicas, shards), then what needs the root: the
 // registration of the node and its disks, a writer number, and the services. A
 // node that restarts while the root has no quorum therefore serves its shards
-// and votes at once, and the rest follows when there is one.
+// and votes at once. With a read quorum it also starts its services, under a spare
+// writer number, and registers when there is a majority.
 //
 // # Lives
 //
@@ -95,7 +96,9 @@
 //	leader          finds and calls the leader of a group
 //	root            the root group: cluster map, name registry, liveness and the planner
 //	meta            the metadata groups, which run the services' state machines
-//	backup          takes and reads metadata backups
+//	mirror          a second copy of a sole voter's metadata, on a data disk
+//	recovery        makes a working cluster from the nodes that remain
+//	backup          takes, schedules and reads metadata backups
 //
 // Data:
 //

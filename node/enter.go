@@ -43,7 +43,7 @@ func (n *Node) enter(ctx context.Context) error {
 			<-ctx.Done() // the node is being stopped or restarted
 			return ctx.Err()
 		}
-		n.log.Info("waiting for the root group", "err", err)
+		n.logWaiting(err)
 		retry.Sleep(ctx, 200*time.Millisecond)
 	}
 	if n.id.Founder {
@@ -174,4 +174,9 @@ func (n *Node) watchRow(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// logWaiting says why the node has not started, at most once in an interval of n.waitingLog.
+func (n *Node) logWaiting(err error) {
+	n.waitingLog.Do(func() { n.log.Info("waiting for the root group", "err", err) })
 }

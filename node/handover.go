@@ -40,6 +40,7 @@ const resignTime = 3 * time.Second
 func (n *Node) Resign() {
 	ctx, cancel := context.WithTimeout(context.Background(), resignTime)
 	defer cancel()
+	n.host.Leave()
 	var wg sync.WaitGroup
 	for _, g := range n.Groups() {
 		if leader, _ := g.Leader(); leader != n.id.Node || countVoters(g.Members()) < 2 {

@@ -52,6 +52,14 @@ type Identity struct {
 	Restoring bool      `json:"restoring,omitempty"`
 	// Seeds are other nodes to ask for the map, with their addresses.
 	Seeds map[placement.NodeID]string `json:"seeds,omitempty"`
+	// Removed are the nodes that this one never talks to again, in order. It may be among them.
+	Removed []placement.NodeID `json:"removed,omitempty"`
+	// Writer is the writer number of the last start. The SpareWriters numbers after it are
+	// reserved for starts without a quorum.
+	Writer       uint32 `json:"writer,omitempty"`
+	SpareWriters uint32 `json:"spare_writers,omitempty"`
+	// MirrorRestores counts how often the directory was restored from its mirror.
+	MirrorRestores uint64 `json:"mirror_restores,omitempty"`
 	// ClusterKey seals secrets; CACert, Cert and Key are PEM.
 	ClusterKey hexBytes `json:"cluster_key"`
 	CACert     string   `json:"ca_cert,omitempty"`
@@ -90,6 +98,10 @@ func LoadIdentity(dir string) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseIdentity(b, path)
+}
+
+func parseIdentity(b []byte, path string) (*Identity, error) {
 	id := &Identity{}
 	if err := json.Unmarshal(b, id); err != nil {
 		return nil, fmt.Errorf("read identity %s: %w", path, err)
@@ -129,7 +141,15 @@ func (n *Node) amend(change func(*Identity)) error {
 		return err
 	}
 	change(id)
-	return id.write(filepath.Join(n.cfg.Dir, identityFile))
+	path := filepath.Join(n.cfg.Dir, identityFile)
+	if err := id.write(path); err != nil || n.mirror == nil {
+		return err
+	}
+	b, err := os.ReadFile(path)
+	if err == nil {
+		n.mirror.SetIdentity(b)
+	}
+	return err
 }
 
 func (id *Identity) write(path string) error {

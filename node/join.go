@@ -116,7 +116,7 @@ func (id *Identity) accept(cfg *config.Config, raw []byte) error {
 // serveJoins lets nodes in that have no certificate yet, where the fabric has a
 // door for them; nodes of one process are invited without.
 func (n *Node) serveJoins() {
-	if f, ok := n.fabric.(interface {
+	if f, ok := n.opts.Fabric.(interface {
 		HandleOpen(fabric.Method, fabric.Handler)
 	}); ok {
 		f.HandleOpen(MethodJoin, n.serveJoin)

@@ -58,7 +58,7 @@ func (n *Node) tryHost() (err error) {
 	n.incarnation = hex.EncodeToString(n.id.Incarnation[:])
 	n.host, err = raftgroup.Open(raftgroup.Options{
 		Dir: metaDir(n.cfg), Fabric: raftGate{n.fabric, n}, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
-		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.opts.MetaFS, Killpoint: n.opts.Killpoint,
+		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.hostFS(), Killpoint: n.opts.Killpoint,
 	})
 	return err
 }
@@ -71,7 +71,7 @@ func (n *Node) reincarnate() error {
 		return &store.Error{
 			Op: "open metadata", Kind: store.KindCorrupt, Resource: metaDir(n.cfg),
 			Err:  errors.New("it is missing, and no other node has the cluster map"),
-			Hint: "check that its disk is mounted, or see `cairn restore --help`",
+			Hint: "check that its disk is mounted; if it is lost, move node.json away to start from the metadata mirror, or see `cairn restore --help`",
 		}
 	}
 	inc, err := newIncarnation()

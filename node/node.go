@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"golang.org/x/time/rate"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/killpoint"
@@ -25,9 +26,11 @@ import (
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/peers"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/node/space"
@@ -56,6 +59,9 @@ type Node struct {
 	space      *space.Meter
 	paths      *diskPaths
 	witness    *witness
+	fence      *fence
+	addresses  *addressBook
+	mirror     *mirror.FS // nil unless the node may have the only copy of the metadata
 	rejections rejections
 
 	incarnation string // in hex
@@ -74,10 +80,17 @@ type Node struct {
 	fallbacks  atomic.Pointer[[]uint32] // fallback groups that the disks have shards of
 	started    time.Time
 	registered chan struct{} // closed when the root knows this incarnation
-	killed     atomic.Bool
-	cancel     context.CancelFunc
-	running    sync.WaitGroup
-	closers    []func() error
+	// quorumLost is closed by noteQuorumLost, when the node is sure of its identity and the root
+	// group cannot register it.
+	quorumLost     chan struct{}
+	noteQuorumLost func()
+	waitingLog     rate.Sometimes
+	fencing        sync.Mutex // held while nodes are fenced
+	expelled       atomic.Bool
+	killed         atomic.Bool
+	cancel         context.CancelFunc
+	running        sync.WaitGroup
+	closers        []func() error
 }
 
 // Options are what the process gives a node beside its configuration.
@@ -122,8 +135,10 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 	n := &Node{
 		cfg: cfg, id: id, fabric: opts.Fabric, opts: opts, cancel: cancel,
 		log: opts.Logger.With("node", id.Name), started: time.Now(),
-		ready: make(chan struct{}), registered: make(chan struct{}),
+		ready: make(chan struct{}), registered: make(chan struct{}), quorumLost: make(chan struct{}),
+		waitingLog: rate.Sometimes{Interval: 10 * time.Second},
 	}
+	n.noteQuorumLost = sync.OnceFunc(func() { close(n.quorumLost) })
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -131,12 +146,18 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 }
 
 func (n *Node) open(ctx context.Context) error {
+	if err := n.openFence(); err != nil {
+		return err
+	}
+	n.addresses = newAddressBook(n.fabric)
 	for peer, addr := range n.id.Seeds {
-		n.fabric.SetPeer(peer, addr)
+		n.addresses.fromMap(peer, addr)
 	}
 	n.openClock()
-	if err := n.openRaft(); err != nil {
-		return err
+	for _, step := range []func() error{n.openMirror, n.openRaft, n.renewMirror} {
+		if err := step(); err != nil {
+			return err
+		}
 	}
 	n.running.Go(func() { n.clock.Run(ctx) })
 	if err := n.openDisks(); err != nil {
@@ -148,11 +169,18 @@ func (n *Node) open(ctx context.Context) error {
 	n.serveJoins()
 	n.guardIdentity(ctx)
 	n.fabric.Handle(MethodRenew, n.serveRenewal)
+	recovery.Survivor{Fabric: n.fabric, View: n.root.View(), Groups: n.Groups, Fence: n.fenceOff}.Serve()
 	n.running.Go(func() { n.followMap(ctx) })
+	n.running.Go(func() { n.balanceLeaders(ctx) })
 	n.running.Go(func() { n.begin(ctx) })
 	n.running.Go(func() { n.watchFallbacks(ctx) })
+	if n.mirror != nil {
+		n.running.Go(func() { n.keepMirrored(ctx) })
+	}
 	if n.opts.Credentials != nil {
 		n.running.Go(func() { n.renewCertificates(ctx) })
+		n.fabric.Handle(methodAddresses, n.serveAddresses)
+		n.running.Go(func() { n.searchPeers(ctx) })
 	}
 	return nil
 }
@@ -255,6 +283,11 @@ func (n *Node) Name() string { return n.id.Name }
 // liveness of all, and the registry of names.
 func (n *Node) Root() *root.Client { return n.root }
 
+// Recovery returns the node as the coordinator of a recovery. It needs no quorum.
+func (n *Node) Recovery() recovery.Cluster {
+	return recovery.Cluster{Fabric: n.fabric, Root: n.root, Killpoint: n.opts.Killpoint}
+}
+
 // Meta returns the node's metadata replicas.
 func (n *Node) Meta() *meta.Server { return n.meta }
 
@@ -272,7 +305,7 @@ func (n *Node) Worker() *worker.Worker { return n.worker }
 func (n *Node) ClusterKey() [32]byte { return n.clusterKey() }
 
 // Ready is closed when the node can serve clients: it is registered and the
-// cluster is formed.
+// cluster is formed, or the root group has only a read quorum.
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
 // Store returns the engine as services see it. It may be used once the node is
@@ -305,7 +338,8 @@ func (n *Node) register(ctx context.Context) (*pb.RegisterReply, error) {
 		if err == nil || ctx.Err() != nil || !retryable(err) {
 			return reply, err
 		}
-		n.log.Info("waiting for the root group", "err", err)
+		n.noteQuorum(err)
+		n.logWaiting(err)
 		retry.Sleep(ctx, time.Second)
 	}
 }

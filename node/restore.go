@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -75,6 +76,11 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 			return nil, err
 		}
 	}
+	mirrors := disksOf(cfg, id.Cluster)
+	if err := mirror.Invalidate(mirrors); err != nil {
+		return nil, err
+	}
+	id.MirrorRestores = mirror.Restores(mirrors)
 	if err := beginRestore(r.fs, cfg, id, disks); err != nil {
 		return nil, err
 	}

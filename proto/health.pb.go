@@ -76,8 +76,10 @@ type ReportReply struct {
 	UsedPgs       []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
 	Pace          *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
 	MetaScrubs    []*MetaScrubReport     `protobuf:"bytes,30,rep,name=meta_scrubs,json=metaScrubs,proto3" json:"meta_scrubs,omitempty"`
-	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                       // in placement groups; absent until the node is ready
-	ClusterMs     int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"` // its cluster time when it answered
+	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                                  // in placement groups; absent until the node is ready
+	ClusterMs     int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`            // its cluster time when it answered
+	MetaMirrored  bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`   // a data disk has a mirror of its metadata
+	MirrorProblem string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"` // why none has
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -215,6 +217,20 @@ func (x *ReportReply) GetClusterMs() int64 {
 		return x.ClusterMs
 	}
 	return 0
+}
+
+func (x *ReportReply) GetMetaMirrored() bool {
+	if x != nil {
+		return x.MetaMirrored
+	}
+	return false
+}
+
+func (x *ReportReply) GetMirrorProblem() string {
+	if x != nil {
+		return x.MirrorProblem
+	}
+	return ""
 }
 
 // ReplicaReport is one replica of a Raft group.
@@ -962,7 +978,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xaf\x04\n" +
+	"\rReportRequest\"\xfb\x04\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -982,7 +998,9 @@ const file_health_proto_rawDesc = "" +
 	"metaScrubs\x12*\n" +
 	"\aorphans\x18\x0e \x01(\v2\x10.cairn.JobReportR\aorphans\x12\x1d\n" +
 	"\n" +
-	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\"\x92\x02\n" +
+	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\x12#\n" +
+	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
+	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\"\x92\x02\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +

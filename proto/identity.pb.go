@@ -371,6 +371,104 @@ func (x *ReplaceDiskReply) GetReplaces() uint32 {
 	return 0
 }
 
+// Addresses is the request and the reply of an exchange between two nodes. The sender lists
+// itself first.
+type Addresses struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         []*NodeAddress         `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Addresses) Reset() {
+	*x = Addresses{}
+	mi := &file_identity_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Addresses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Addresses) ProtoMessage() {}
+
+func (x *Addresses) ProtoReflect() protoreflect.Message {
+	mi := &file_identity_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Addresses.ProtoReflect.Descriptor instead.
+func (*Addresses) Descriptor() ([]byte, []int) {
+	return file_identity_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Addresses) GetNodes() []*NodeAddress {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+type NodeAddress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Addr          string                 `protobuf:"bytes,2,opt,name=addr,proto3" json:"addr,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeAddress) Reset() {
+	*x = NodeAddress{}
+	mi := &file_identity_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeAddress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeAddress) ProtoMessage() {}
+
+func (x *NodeAddress) ProtoReflect() protoreflect.Message {
+	mi := &file_identity_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeAddress.ProtoReflect.Descriptor instead.
+func (*NodeAddress) Descriptor() ([]byte, []int) {
+	return file_identity_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *NodeAddress) GetNode() uint32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *NodeAddress) GetAddr() string {
+	if x != nil {
+		return x.Addr
+	}
+	return ""
+}
+
 var File_identity_proto protoreflect.FileDescriptor
 
 const file_identity_proto_rawDesc = "" +
@@ -405,7 +503,12 @@ const file_identity_proto_rawDesc = "" +
 	"check_only\x18\x02 \x01(\bR\tcheckOnly\"B\n" +
 	"\x10ReplaceDiskReply\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x1a\n" +
-	"\breplaces\x18\x02 \x01(\rR\breplacesB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\breplaces\x18\x02 \x01(\rR\breplaces\"5\n" +
+	"\tAddresses\x12(\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x12.cairn.NodeAddressR\x05nodes\"5\n" +
+	"\vNodeAddress\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
+	"\x04addr\x18\x02 \x01(\tR\x04addrB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_identity_proto_rawDescOnce sync.Once
@@ -419,7 +522,7 @@ func file_identity_proto_rawDescGZIP() []byte {
 	return file_identity_proto_rawDescData
 }
 
-var file_identity_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_identity_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_identity_proto_goTypes = []any{
 	(*PresenceReply)(nil),      // 0: cairn.PresenceReply
 	(*HandshakeRequest)(nil),   // 1: cairn.HandshakeRequest
@@ -427,17 +530,20 @@ var file_identity_proto_goTypes = []any{
 	(*HandshakeState)(nil),     // 3: cairn.HandshakeState
 	(*ReplaceDiskRequest)(nil), // 4: cairn.ReplaceDiskRequest
 	(*ReplaceDiskReply)(nil),   // 5: cairn.ReplaceDiskReply
-	nil,                        // 6: cairn.HandshakeState.WitnessedEntry
+	(*Addresses)(nil),          // 6: cairn.Addresses
+	(*NodeAddress)(nil),        // 7: cairn.NodeAddress
+	nil,                        // 8: cairn.HandshakeState.WitnessedEntry
 }
 var file_identity_proto_depIdxs = []int32{
 	3, // 0: cairn.HandshakeRequest.state:type_name -> cairn.HandshakeState
 	3, // 1: cairn.HandshakeReply.state:type_name -> cairn.HandshakeState
-	6, // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	8, // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
+	7, // 3: cairn.Addresses.nodes:type_name -> cairn.NodeAddress
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_identity_proto_init() }
@@ -451,7 +557,7 @@ func file_identity_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_identity_proto_rawDesc), len(file_identity_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -28,15 +28,17 @@ const (
 // ClusterRow: what the cluster is. One row.
 type ClusterRow struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ClusterId      []byte                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                 // 16 bytes
-	Formed         bool                   `protobuf:"varint,2,opt,name=formed,proto3" json:"formed,omitempty"`                                       // placement exists and the services are open
-	FeatureLevel   uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`       // formats up to this one may be written
-	ExpectNodes    uint32                 `protobuf:"varint,4,opt,name=expect_nodes,json=expectNodes,proto3" json:"expect_nodes,omitempty"`          // nodes that must have joined before it forms
-	MetaGroups     uint32                 `protobuf:"varint,5,opt,name=meta_groups,json=metaGroups,proto3" json:"meta_groups,omitempty"`             // metadata groups to make when it forms
-	CaCert         []byte                 `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`                          // PEM
-	CaKeySealed    []byte                 `protobuf:"bytes,7,opt,name=ca_key_sealed,json=caKeySealed,proto3" json:"ca_key_sealed,omitempty"`         // PEM, sealed under the cluster key
-	Era            uint32                 `protobuf:"varint,8,opt,name=era,proto3" json:"era,omitempty"`                                             // store.Era
-	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"` // since a restore, until it is accepted
+	ClusterId      []byte                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                      // 16 bytes
+	Formed         bool                   `protobuf:"varint,2,opt,name=formed,proto3" json:"formed,omitempty"`                                            // placement exists and the services are open
+	FeatureLevel   uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`            // formats up to this one may be written
+	ExpectNodes    uint32                 `protobuf:"varint,4,opt,name=expect_nodes,json=expectNodes,proto3" json:"expect_nodes,omitempty"`               // nodes that must have joined before it forms
+	MetaGroups     uint32                 `protobuf:"varint,5,opt,name=meta_groups,json=metaGroups,proto3" json:"meta_groups,omitempty"`                  // metadata groups to make when it forms
+	CaCert         []byte                 `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`                               // PEM
+	CaKeySealed    []byte                 `protobuf:"bytes,7,opt,name=ca_key_sealed,json=caKeySealed,proto3" json:"ca_key_sealed,omitempty"`              // PEM, sealed under the cluster key
+	Era            uint32                 `protobuf:"varint,8,opt,name=era,proto3" json:"era,omitempty"`                                                  // store.Era
+	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`      // since a restore, until it is accepted
+	UsedFallbacks  []uint32               `protobuf:"varint,10,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that have held data
+	Backup         *BackupRecord          `protobuf:"bytes,11,opt,name=backup,proto3" json:"backup,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -134,6 +136,89 @@ func (x *ClusterRow) GetCollectionHeld() bool {
 	return false
 }
 
+func (x *ClusterRow) GetUsedFallbacks() []uint32 {
+	if x != nil {
+		return x.UsedFallbacks
+	}
+	return nil
+}
+
+func (x *ClusterRow) GetBackup() *BackupRecord {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+// BackupRecord is about the last metadata backups.
+type BackupRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TakenMs       int64                  `protobuf:"varint,1,opt,name=taken_ms,json=takenMs,proto3" json:"taken_ms,omitempty"`             // of the last one, manual or scheduled
+	ScheduledMs   int64                  `protobuf:"varint,2,opt,name=scheduled_ms,json=scheduledMs,proto3" json:"scheduled_ms,omitempty"` // of the last scheduled one
+	IntervalMs    int64                  `protobuf:"varint,3,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`    // of the schedule
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`                                 // of the last attempt
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupRecord) Reset() {
+	*x = BackupRecord{}
+	mi := &file_root_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupRecord) ProtoMessage() {}
+
+func (x *BackupRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupRecord.ProtoReflect.Descriptor instead.
+func (*BackupRecord) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BackupRecord) GetTakenMs() int64 {
+	if x != nil {
+		return x.TakenMs
+	}
+	return 0
+}
+
+func (x *BackupRecord) GetScheduledMs() int64 {
+	if x != nil {
+		return x.ScheduledMs
+	}
+	return 0
+}
+
+func (x *BackupRecord) GetIntervalMs() int64 {
+	if x != nil {
+		return x.IntervalMs
+	}
+	return 0
+}
+
+func (x *BackupRecord) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 // CountersRow hands out numbers that are never reused. One row.
 type CountersRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -149,7 +234,7 @@ type CountersRow struct {
 
 func (x *CountersRow) Reset() {
 	*x = CountersRow{}
-	mi := &file_root_proto_msgTypes[1]
+	mi := &file_root_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -161,7 +246,7 @@ func (x *CountersRow) String() string {
 func (*CountersRow) ProtoMessage() {}
 
 func (x *CountersRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[1]
+	mi := &file_root_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -174,7 +259,7 @@ func (x *CountersRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRow.ProtoReflect.Descriptor instead.
 func (*CountersRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{1}
+	return file_root_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CountersRow) GetNode() uint32 {
@@ -230,14 +315,15 @@ type NodeRow struct {
 	Build         string                 `protobuf:"bytes,7,opt,name=build,proto3" json:"build,omitempty"`
 	AdminAddr     string                 `protobuf:"bytes,8,opt,name=admin_addr,json=adminAddr,proto3" json:"admin_addr,omitempty"`
 	S3Addr        string                 `protobuf:"bytes,9,opt,name=s3_addr,json=s3Addr,proto3" json:"s3_addr,omitempty"`
-	Paths         []*DiskPath            `protobuf:"bytes,10,rep,name=paths,proto3" json:"paths,omitempty"` // in the order of its configuration
+	Paths         []*DiskPath            `protobuf:"bytes,10,rep,name=paths,proto3" json:"paths,omitempty"`      // in the order of its configuration
+	Removed       bool                   `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"` // for good; all nodes reject its calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeRow) Reset() {
 	*x = NodeRow{}
-	mi := &file_root_proto_msgTypes[2]
+	mi := &file_root_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +335,7 @@ func (x *NodeRow) String() string {
 func (*NodeRow) ProtoMessage() {}
 
 func (x *NodeRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[2]
+	mi := &file_root_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +348,7 @@ func (x *NodeRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRow.ProtoReflect.Descriptor instead.
 func (*NodeRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{2}
+	return file_root_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *NodeRow) GetId() uint32 {
@@ -335,6 +421,13 @@ func (x *NodeRow) GetPaths() []*DiskPath {
 	return nil
 }
 
+func (x *NodeRow) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
+}
+
 // DiskPath is a configured path of a node, and the disk that belongs there.
 type DiskPath struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -348,7 +441,7 @@ type DiskPath struct {
 
 func (x *DiskPath) Reset() {
 	*x = DiskPath{}
-	mi := &file_root_proto_msgTypes[3]
+	mi := &file_root_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +453,7 @@ func (x *DiskPath) String() string {
 func (*DiskPath) ProtoMessage() {}
 
 func (x *DiskPath) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[3]
+	mi := &file_root_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +466,7 @@ func (x *DiskPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskPath.ProtoReflect.Descriptor instead.
 func (*DiskPath) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{3}
+	return file_root_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DiskPath) GetPath() string {
@@ -420,7 +513,7 @@ type DiskRow struct {
 
 func (x *DiskRow) Reset() {
 	*x = DiskRow{}
-	mi := &file_root_proto_msgTypes[4]
+	mi := &file_root_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -432,7 +525,7 @@ func (x *DiskRow) String() string {
 func (*DiskRow) ProtoMessage() {}
 
 func (x *DiskRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[4]
+	mi := &file_root_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -445,7 +538,7 @@ func (x *DiskRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskRow.ProtoReflect.Descriptor instead.
 func (*DiskRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{4}
+	return file_root_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DiskRow) GetId() uint32 {
@@ -514,7 +607,7 @@ type GroupRow struct {
 
 func (x *GroupRow) Reset() {
 	*x = GroupRow{}
-	mi := &file_root_proto_msgTypes[5]
+	mi := &file_root_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +619,7 @@ func (x *GroupRow) String() string {
 func (*GroupRow) ProtoMessage() {}
 
 func (x *GroupRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[5]
+	mi := &file_root_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +632,7 @@ func (x *GroupRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRow.ProtoReflect.Descriptor instead.
 func (*GroupRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{5}
+	return file_root_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GroupRow) GetId() uint32 {
@@ -566,7 +659,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_root_proto_msgTypes[6]
+	mi := &file_root_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -578,7 +671,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[6]
+	mi := &file_root_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -591,7 +684,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{6}
+	return file_root_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GroupMember) GetNode() uint32 {
@@ -622,7 +715,7 @@ type RangeRow struct {
 
 func (x *RangeRow) Reset() {
 	*x = RangeRow{}
-	mi := &file_root_proto_msgTypes[7]
+	mi := &file_root_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +727,7 @@ func (x *RangeRow) String() string {
 func (*RangeRow) ProtoMessage() {}
 
 func (x *RangeRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[7]
+	mi := &file_root_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +740,7 @@ func (x *RangeRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeRow.ProtoReflect.Descriptor instead.
 func (*RangeRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{7}
+	return file_root_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RangeRow) GetId() uint64 {
@@ -708,7 +801,7 @@ type NameRow struct {
 
 func (x *NameRow) Reset() {
 	*x = NameRow{}
-	mi := &file_root_proto_msgTypes[8]
+	mi := &file_root_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +813,7 @@ func (x *NameRow) String() string {
 func (*NameRow) ProtoMessage() {}
 
 func (x *NameRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[8]
+	mi := &file_root_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +826,7 @@ func (x *NameRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameRow.ProtoReflect.Descriptor instead.
 func (*NameRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{8}
+	return file_root_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NameRow) GetKind() uint32 {
@@ -802,13 +895,14 @@ type PlanRow struct {
 	Begun         uint64                 `protobuf:"varint,5,opt,name=begun,proto3" json:"begun,omitempty"`                 // slots that have begun to move
 	DoneMs        int64                  `protobuf:"varint,6,opt,name=done_ms,json=doneMs,proto3" json:"done_ms,omitempty"` // when no slot was left to move, group time; 0: not yet
 	Reencoding    *Reencoding            `protobuf:"bytes,7,opt,name=reencoding,proto3" json:"reencoding,omitempty"`        // also that of an earlier plan, if it was not done
+	Successor     uint32                 `protobuf:"varint,8,opt,name=successor,proto3" json:"successor,omitempty"`         // the node that should take the votes of those that leave
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanRow) Reset() {
 	*x = PlanRow{}
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +914,7 @@ func (x *PlanRow) String() string {
 func (*PlanRow) ProtoMessage() {}
 
 func (x *PlanRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +927,7 @@ func (x *PlanRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRow.ProtoReflect.Descriptor instead.
 func (*PlanRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{9}
+	return file_root_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlanRow) GetNumber() uint64 {
@@ -885,6 +979,13 @@ func (x *PlanRow) GetReencoding() *Reencoding {
 	return nil
 }
 
+func (x *PlanRow) GetSuccessor() uint32 {
+	if x != nil {
+		return x.Successor
+	}
+	return 0
+}
+
 // Reencoding is a change of policies.
 type Reencoding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -897,7 +998,7 @@ type Reencoding struct {
 
 func (x *Reencoding) Reset() {
 	*x = Reencoding{}
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1010,7 @@ func (x *Reencoding) String() string {
 func (*Reencoding) ProtoMessage() {}
 
 func (x *Reencoding) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1023,7 @@ func (x *Reencoding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reencoding.ProtoReflect.Descriptor instead.
 func (*Reencoding) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{10}
+	return file_root_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Reencoding) GetSuccessors() map[uint32]uint32 {
@@ -965,6 +1066,9 @@ type RootCommand struct {
 	//	*RootCommand_StepPlan
 	//	*RootCommand_AcceptRestore
 	//	*RootCommand_CommitNames
+	//	*RootCommand_RemoveNodes
+	//	*RootCommand_UsedFallbacks
+	//	*RootCommand_RecordBackup
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -972,7 +1076,7 @@ type RootCommand struct {
 
 func (x *RootCommand) Reset() {
 	*x = RootCommand{}
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -984,7 +1088,7 @@ func (x *RootCommand) String() string {
 func (*RootCommand) ProtoMessage() {}
 
 func (x *RootCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -997,7 +1101,7 @@ func (x *RootCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootCommand.ProtoReflect.Descriptor instead.
 func (*RootCommand) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{11}
+	return file_root_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RootCommand) GetCmd() isRootCommand_Cmd {
@@ -1133,6 +1237,33 @@ func (x *RootCommand) GetCommitNames() *CommitNames {
 	return nil
 }
 
+func (x *RootCommand) GetRemoveNodes() *RemoveNodes {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_RemoveNodes); ok {
+			return x.RemoveNodes
+		}
+	}
+	return nil
+}
+
+func (x *RootCommand) GetUsedFallbacks() *UsedFallbacks {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_UsedFallbacks); ok {
+			return x.UsedFallbacks
+		}
+	}
+	return nil
+}
+
+func (x *RootCommand) GetRecordBackup() *BackupRecord {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_RecordBackup); ok {
+			return x.RecordBackup
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1193,6 +1324,18 @@ type RootCommand_CommitNames struct {
 	CommitNames *CommitNames `protobuf:"bytes,14,opt,name=commit_names,json=commitNames,proto3,oneof"`
 }
 
+type RootCommand_RemoveNodes struct {
+	RemoveNodes *RemoveNodes `protobuf:"bytes,15,opt,name=remove_nodes,json=removeNodes,proto3,oneof"`
+}
+
+type RootCommand_UsedFallbacks struct {
+	UsedFallbacks *UsedFallbacks `protobuf:"bytes,16,opt,name=used_fallbacks,json=usedFallbacks,proto3,oneof"`
+}
+
+type RootCommand_RecordBackup struct {
+	RecordBackup *BackupRecord `protobuf:"bytes,17,opt,name=record_backup,json=recordBackup,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1221,6 +1364,12 @@ func (*RootCommand_AcceptRestore) isRootCommand_Cmd() {}
 
 func (*RootCommand_CommitNames) isRootCommand_Cmd() {}
 
+func (*RootCommand_RemoveNodes) isRootCommand_Cmd() {}
+
+func (*RootCommand_UsedFallbacks) isRootCommand_Cmd() {}
+
+func (*RootCommand_RecordBackup) isRootCommand_Cmd() {}
+
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *NodeRow               `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`   // id 0: a new node, or the one of this name
@@ -1231,7 +1380,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1392,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1405,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{12}
+	return file_root_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RegisterNode) GetNode() *NodeRow {
@@ -1284,7 +1433,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1445,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1458,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{13}
+	return file_root_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RegisterReply) GetNode() uint32 {
@@ -1341,7 +1490,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1502,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,18 +1515,108 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{14}
+	return file_root_proto_rawDescGZIP(), []int{15}
 }
 
+type RemoveNodes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         []uint32               `protobuf:"varint,1,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveNodes) Reset() {
+	*x = RemoveNodes{}
+	mi := &file_root_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveNodes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveNodes) ProtoMessage() {}
+
+func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
+func (*RemoveNodes) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RemoveNodes) GetNodes() []uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+type UsedFallbacks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pgs           []uint32               `protobuf:"varint,1,rep,packed,name=pgs,proto3" json:"pgs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsedFallbacks) Reset() {
+	*x = UsedFallbacks{}
+	mi := &file_root_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsedFallbacks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsedFallbacks) ProtoMessage() {}
+
+func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsedFallbacks.ProtoReflect.Descriptor instead.
+func (*UsedFallbacks) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *UsedFallbacks) GetPgs() []uint32 {
+	if x != nil {
+		return x.Pgs
+	}
+	return nil
+}
+
+// NextWriter takes a writer number, and reserves the spare numbers that follow it.
 type NextWriter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Spare         uint32                 `protobuf:"varint,1,opt,name=spare,proto3" json:"spare,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1628,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1641,14 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *NextWriter) GetSpare() uint32 {
+	if x != nil {
+		return x.Spare
+	}
+	return 0
 }
 
 type WriterReply struct {
@@ -1414,7 +1660,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1426,7 +1672,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1685,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1461,7 +1707,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1719,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1732,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1520,7 +1766,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1778,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1791,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1572,7 +1818,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1830,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1843,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1624,7 +1870,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1882,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1895,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -1670,7 +1916,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1928,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1941,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -1728,7 +1974,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1986,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1999,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -1776,7 +2022,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +2034,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +2047,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -1844,7 +2090,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +2102,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +2115,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -1902,7 +2148,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +2160,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2173,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -1948,7 +2194,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +2206,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +2219,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -2007,7 +2253,7 @@ type CommitNames struct {
 
 func (x *CommitNames) Reset() {
 	*x = CommitNames{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +2265,7 @@ func (x *CommitNames) String() string {
 func (*CommitNames) ProtoMessage() {}
 
 func (x *CommitNames) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +2278,7 @@ func (x *CommitNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
 func (*CommitNames) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CommitNames) GetChanges() []*NameChange {
@@ -2052,7 +2298,7 @@ type NameChange struct {
 
 func (x *NameChange) Reset() {
 	*x = NameChange{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2310,7 @@ func (x *NameChange) String() string {
 func (*NameChange) ProtoMessage() {}
 
 func (x *NameChange) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2323,7 @@ func (x *NameChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
 func (*NameChange) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NameChange) GetOp() uint32 {
@@ -2107,7 +2353,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2365,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2378,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -2173,7 +2419,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2431,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2444,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -2226,7 +2472,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2484,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2497,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2280,7 +2526,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2538,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2551,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2347,7 +2593,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2605,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2618,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2411,7 +2657,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2669,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2682,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2492,7 +2738,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2504,7 +2750,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2517,7 +2763,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2552,13 +2798,14 @@ type HeartbeatRequest struct {
 	Unreachable   []uint32               `protobuf:"varint,5,rep,packed,name=unreachable,proto3" json:"unreachable,omitempty"`                          // peers that did not answer the node's last calls
 	UsedFallbacks []uint32               `protobuf:"varint,6,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that the node's disks have shards of
 	Slowdown      uint32                 `protobuf:"varint,7,opt,name=slowdown,proto3" json:"slowdown,omitempty"`                                       // its clients' p99 in percent of the usual one, 0: not known
+	Led           []*LedGroup            `protobuf:"bytes,8,rep,name=led,proto3" json:"led,omitempty"`                                                  // the Raft groups that the node leads
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2570,7 +2817,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2583,7 +2830,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2635,6 +2882,73 @@ func (x *HeartbeatRequest) GetSlowdown() uint32 {
 	return 0
 }
 
+func (x *HeartbeatRequest) GetLed() []*LedGroup {
+	if x != nil {
+		return x.Led
+	}
+	return nil
+}
+
+type LedGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Voters        []uint32               `protobuf:"varint,3,rep,packed,name=voters,proto3" json:"voters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LedGroup) Reset() {
+	*x = LedGroup{}
+	mi := &file_root_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LedGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LedGroup) ProtoMessage() {}
+
+func (x *LedGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LedGroup.ProtoReflect.Descriptor instead.
+func (*LedGroup) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *LedGroup) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *LedGroup) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *LedGroup) GetVoters() []uint32 {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
 type DiskBeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Disk          uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"`
@@ -2657,7 +2971,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2669,7 +2983,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2996,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -2794,7 +3108,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +3120,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +3133,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -2858,7 +3172,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2870,7 +3184,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2883,7 +3197,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -2946,7 +3260,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3272,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2971,7 +3285,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -3008,7 +3322,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3334,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3347,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -3074,7 +3388,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3086,7 +3400,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3099,7 +3413,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{42}
+	return file_root_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -3118,7 +3432,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3444,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3457,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{43}
+	return file_root_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -3166,7 +3480,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3492,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3505,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{44}
+	return file_root_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -3234,7 +3548,7 @@ var File_root_proto protoreflect.FileDescriptor
 const file_root_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"root.proto\x12\x05cairn\"\xa4\x02\n" +
+	"root.proto\x12\x05cairn\"\xf8\x02\n" +
 	"\n" +
 	"ClusterRow\x12\x1d\n" +
 	"\n" +
@@ -3247,14 +3561,23 @@ const file_root_proto_rawDesc = "" +
 	"\aca_cert\x18\x06 \x01(\fR\x06caCert\x12\"\n" +
 	"\rca_key_sealed\x18\a \x01(\fR\vcaKeySealed\x12\x10\n" +
 	"\x03era\x18\b \x01(\rR\x03era\x12'\n" +
-	"\x0fcollection_held\x18\t \x01(\bR\x0ecollectionHeld\"\x8d\x01\n" +
+	"\x0fcollection_held\x18\t \x01(\bR\x0ecollectionHeld\x12%\n" +
+	"\x0eused_fallbacks\x18\n" +
+	" \x03(\rR\rusedFallbacks\x12+\n" +
+	"\x06backup\x18\v \x01(\v2\x13.cairn.BackupRecordR\x06backup\"\x83\x01\n" +
+	"\fBackupRecord\x12\x19\n" +
+	"\btaken_ms\x18\x01 \x01(\x03R\atakenMs\x12!\n" +
+	"\fscheduled_ms\x18\x02 \x01(\x03R\vscheduledMs\x12\x1f\n" +
+	"\vinterval_ms\x18\x03 \x01(\x03R\n" +
+	"intervalMs\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"\x8d\x01\n" +
 	"\vCountersRow\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
 	"\x04disk\x18\x02 \x01(\rR\x04disk\x12\x16\n" +
 	"\x06writer\x18\x03 \x01(\rR\x06writer\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x05 \x01(\x04R\x05range\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\x04R\x04name\"\x82\x02\n" +
+	"\x04name\x18\x06 \x01(\x04R\x04name\"\x9c\x02\n" +
 	"\aNodeRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3267,7 +3590,8 @@ const file_root_proto_rawDesc = "" +
 	"admin_addr\x18\b \x01(\tR\tadminAddr\x12\x17\n" +
 	"\as3_addr\x18\t \x01(\tR\x06s3Addr\x12%\n" +
 	"\x05paths\x18\n" +
-	" \x03(\v2\x0f.cairn.DiskPathR\x05paths\"h\n" +
+	" \x03(\v2\x0f.cairn.DiskPathR\x05paths\x12\x18\n" +
+	"\aremoved\x18\v \x01(\bR\aremoved\"h\n" +
 	"\bDiskPath\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1a\n" +
 	"\bexpected\x18\x02 \x01(\bR\bexpected\x12\x12\n" +
@@ -3305,7 +3629,7 @@ const file_root_proto_rawDesc = "" +
 	"\x03gen\x18\x06 \x01(\x04R\x03gen\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\a \x01(\x03R\tcreatedMs\x12\x14\n" +
-	"\x05attrs\x18\b \x01(\fR\x05attrs\"\xc5\x01\n" +
+	"\x05attrs\x18\b \x01(\fR\x05attrs\"\xe3\x01\n" +
 	"\aPlanRow\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\rR\x05nodes\x12\x14\n" +
@@ -3315,7 +3639,8 @@ const file_root_proto_rawDesc = "" +
 	"\adone_ms\x18\x06 \x01(\x03R\x06doneMs\x121\n" +
 	"\n" +
 	"reencoding\x18\a \x01(\v2\x11.cairn.ReencodingR\n" +
-	"reencoding\"\xbc\x01\n" +
+	"reencoding\x12\x1c\n" +
+	"\tsuccessor\x18\b \x01(\rR\tsuccessor\"\xbc\x01\n" +
 	"\n" +
 	"Reencoding\x12A\n" +
 	"\n" +
@@ -3325,7 +3650,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
 	"\x0fSuccessorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xca\x05\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xfe\x06\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -3346,7 +3671,10 @@ const file_root_proto_rawDesc = "" +
 	"apply_plan\x18\v \x01(\v2\x10.cairn.ApplyPlanH\x00R\tapplyPlan\x12.\n" +
 	"\tstep_plan\x18\f \x01(\v2\x0f.cairn.StepPlanH\x00R\bstepPlan\x12=\n" +
 	"\x0eaccept_restore\x18\r \x01(\v2\x14.cairn.AcceptRestoreH\x00R\racceptRestore\x127\n" +
-	"\fcommit_names\x18\x0e \x01(\v2\x12.cairn.CommitNamesH\x00R\vcommitNamesB\x05\n" +
+	"\fcommit_names\x18\x0e \x01(\v2\x12.cairn.CommitNamesH\x00R\vcommitNames\x127\n" +
+	"\fremove_nodes\x18\x0f \x01(\v2\x12.cairn.RemoveNodesH\x00R\vremoveNodes\x12=\n" +
+	"\x0eused_fallbacks\x18\x10 \x01(\v2\x14.cairn.UsedFallbacksH\x00R\rusedFallbacks\x12:\n" +
+	"\rrecord_backup\x18\x11 \x01(\v2\x13.cairn.BackupRecordH\x00R\frecordBackupB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -3356,9 +3684,14 @@ const file_root_proto_rawDesc = "" +
 	"\x05disks\x18\x02 \x03(\rR\x05disks\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x03 \x01(\fR\tclusterId\"\x0f\n" +
-	"\rAcceptRestore\"\f\n" +
+	"\rAcceptRestore\"#\n" +
+	"\vRemoveNodes\x12\x14\n" +
+	"\x05nodes\x18\x01 \x03(\rR\x05nodes\"!\n" +
+	"\rUsedFallbacks\x12\x10\n" +
+	"\x03pgs\x18\x01 \x03(\rR\x03pgs\"\"\n" +
 	"\n" +
-	"NextWriter\"%\n" +
+	"NextWriter\x12\x14\n" +
+	"\x05spare\x18\x01 \x01(\rR\x05spare\"%\n" +
 	"\vWriterReply\x12\x16\n" +
 	"\x06writer\x18\x01 \x01(\rR\x06writer\"}\n" +
 	"\x04Form\x12,\n" +
@@ -3434,7 +3767,7 @@ const file_root_proto_rawDesc = "" +
 	"\x0eReadNamesReply\x12$\n" +
 	"\x05names\x18\x01 \x03(\v2\x0e.cairn.NameRowR\x05names\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"\xfa\x01\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\x9d\x02\n" +
 	"\x10HeartbeatRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\fR\vincarnation\x12%\n" +
@@ -3442,7 +3775,12 @@ const file_root_proto_rawDesc = "" +
 	"\x0eoldest_read_ms\x18\x04 \x01(\x03R\foldestReadMs\x12 \n" +
 	"\vunreachable\x18\x05 \x03(\rR\vunreachable\x12%\n" +
 	"\x0eused_fallbacks\x18\x06 \x03(\rR\rusedFallbacks\x12\x1a\n" +
-	"\bslowdown\x18\a \x01(\rR\bslowdown\"\xdd\x02\n" +
+	"\bslowdown\x18\a \x01(\rR\bslowdown\x12!\n" +
+	"\x03led\x18\b \x03(\v2\x0f.cairn.LedGroupR\x03led\"L\n" +
+	"\bLedGroup\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
+	"\x06voters\x18\x03 \x03(\rR\x06voters\"\xdd\x02\n" +
 	"\bDiskBeat\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x12\n" +
@@ -3509,104 +3847,113 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
-	(*CountersRow)(nil),      // 1: cairn.CountersRow
-	(*NodeRow)(nil),          // 2: cairn.NodeRow
-	(*DiskPath)(nil),         // 3: cairn.DiskPath
-	(*DiskRow)(nil),          // 4: cairn.DiskRow
-	(*GroupRow)(nil),         // 5: cairn.GroupRow
-	(*GroupMember)(nil),      // 6: cairn.GroupMember
-	(*RangeRow)(nil),         // 7: cairn.RangeRow
-	(*NameRow)(nil),          // 8: cairn.NameRow
-	(*PlanRow)(nil),          // 9: cairn.PlanRow
-	(*Reencoding)(nil),       // 10: cairn.Reencoding
-	(*RootCommand)(nil),      // 11: cairn.RootCommand
-	(*RegisterNode)(nil),     // 12: cairn.RegisterNode
-	(*RegisterReply)(nil),    // 13: cairn.RegisterReply
-	(*AcceptRestore)(nil),    // 14: cairn.AcceptRestore
-	(*NextWriter)(nil),       // 15: cairn.NextWriter
-	(*WriterReply)(nil),      // 16: cairn.WriterReply
-	(*Form)(nil),             // 17: cairn.Form
-	(*PolicyRow)(nil),        // 18: cairn.PolicyRow
-	(*PGRow)(nil),            // 19: cairn.PGRow
-	(*SetPGs)(nil),           // 20: cairn.SetPGs
-	(*SetDisk)(nil),          // 21: cairn.SetDisk
-	(*SetGroup)(nil),         // 22: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 23: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 24: cairn.StepPlan
-	(*CreateName)(nil),       // 25: cairn.CreateName
-	(*DeleteName)(nil),       // 26: cairn.DeleteName
-	(*CommitNames)(nil),      // 27: cairn.CommitNames
-	(*NameChange)(nil),       // 28: cairn.NameChange
-	(*ProposeRequest)(nil),   // 29: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 30: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 31: cairn.WatchRequest
-	(*WatchReply)(nil),       // 32: cairn.WatchReply
-	(*Row)(nil),              // 33: cairn.Row
-	(*ReadNamesRequest)(nil), // 34: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 35: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 36: cairn.HeartbeatRequest
-	(*DiskBeat)(nil),         // 37: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 38: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 39: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 40: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 41: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 42: cairn.RenewRequest
-	(*RenewReply)(nil),       // 43: cairn.RenewReply
-	(*JoinReply)(nil),        // 44: cairn.JoinReply
-	nil,                      // 45: cairn.Reencoding.SuccessorsEntry
+	(*BackupRecord)(nil),     // 1: cairn.BackupRecord
+	(*CountersRow)(nil),      // 2: cairn.CountersRow
+	(*NodeRow)(nil),          // 3: cairn.NodeRow
+	(*DiskPath)(nil),         // 4: cairn.DiskPath
+	(*DiskRow)(nil),          // 5: cairn.DiskRow
+	(*GroupRow)(nil),         // 6: cairn.GroupRow
+	(*GroupMember)(nil),      // 7: cairn.GroupMember
+	(*RangeRow)(nil),         // 8: cairn.RangeRow
+	(*NameRow)(nil),          // 9: cairn.NameRow
+	(*PlanRow)(nil),          // 10: cairn.PlanRow
+	(*Reencoding)(nil),       // 11: cairn.Reencoding
+	(*RootCommand)(nil),      // 12: cairn.RootCommand
+	(*RegisterNode)(nil),     // 13: cairn.RegisterNode
+	(*RegisterReply)(nil),    // 14: cairn.RegisterReply
+	(*AcceptRestore)(nil),    // 15: cairn.AcceptRestore
+	(*RemoveNodes)(nil),      // 16: cairn.RemoveNodes
+	(*UsedFallbacks)(nil),    // 17: cairn.UsedFallbacks
+	(*NextWriter)(nil),       // 18: cairn.NextWriter
+	(*WriterReply)(nil),      // 19: cairn.WriterReply
+	(*Form)(nil),             // 20: cairn.Form
+	(*PolicyRow)(nil),        // 21: cairn.PolicyRow
+	(*PGRow)(nil),            // 22: cairn.PGRow
+	(*SetPGs)(nil),           // 23: cairn.SetPGs
+	(*SetDisk)(nil),          // 24: cairn.SetDisk
+	(*SetGroup)(nil),         // 25: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 26: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 27: cairn.StepPlan
+	(*CreateName)(nil),       // 28: cairn.CreateName
+	(*DeleteName)(nil),       // 29: cairn.DeleteName
+	(*CommitNames)(nil),      // 30: cairn.CommitNames
+	(*NameChange)(nil),       // 31: cairn.NameChange
+	(*ProposeRequest)(nil),   // 32: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 33: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 34: cairn.WatchRequest
+	(*WatchReply)(nil),       // 35: cairn.WatchReply
+	(*Row)(nil),              // 36: cairn.Row
+	(*ReadNamesRequest)(nil), // 37: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 38: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 39: cairn.HeartbeatRequest
+	(*LedGroup)(nil),         // 40: cairn.LedGroup
+	(*DiskBeat)(nil),         // 41: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 42: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 43: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 44: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 45: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 46: cairn.RenewRequest
+	(*RenewReply)(nil),       // 47: cairn.RenewReply
+	(*JoinReply)(nil),        // 48: cairn.JoinReply
+	nil,                      // 49: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
-	3,  // 0: cairn.NodeRow.paths:type_name -> cairn.DiskPath
-	6,  // 1: cairn.GroupRow.members:type_name -> cairn.GroupMember
-	10, // 2: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	45, // 3: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
-	0,  // 4: cairn.RootCommand.init:type_name -> cairn.ClusterRow
-	12, // 5: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	15, // 6: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	17, // 7: cairn.RootCommand.form:type_name -> cairn.Form
-	20, // 8: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	21, // 9: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	25, // 10: cairn.RootCommand.create_name:type_name -> cairn.CreateName
-	8,  // 11: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	26, // 12: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	22, // 13: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	23, // 14: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	24, // 15: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	14, // 16: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	27, // 17: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
-	2,  // 18: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	4,  // 19: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	18, // 20: cairn.Form.policies:type_name -> cairn.PolicyRow
-	19, // 21: cairn.Form.pgs:type_name -> cairn.PGRow
-	5,  // 22: cairn.Form.groups:type_name -> cairn.GroupRow
-	19, // 23: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	5,  // 24: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	9,  // 25: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	5,  // 26: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	18, // 27: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	19, // 28: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	19, // 29: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	8,  // 30: cairn.CreateName.name:type_name -> cairn.NameRow
-	28, // 31: cairn.CommitNames.changes:type_name -> cairn.NameChange
-	8,  // 32: cairn.NameChange.name:type_name -> cairn.NameRow
-	33, // 33: cairn.WatchReply.rows:type_name -> cairn.Row
-	8,  // 34: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	37, // 35: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	38, // 36: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	40, // 37: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	37, // 38: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	2,  // 39: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	4,  // 40: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	13, // 41: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	2,  // 42: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	1,  // 0: cairn.ClusterRow.backup:type_name -> cairn.BackupRecord
+	4,  // 1: cairn.NodeRow.paths:type_name -> cairn.DiskPath
+	7,  // 2: cairn.GroupRow.members:type_name -> cairn.GroupMember
+	11, // 3: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
+	49, // 4: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	0,  // 5: cairn.RootCommand.init:type_name -> cairn.ClusterRow
+	13, // 6: cairn.RootCommand.register:type_name -> cairn.RegisterNode
+	18, // 7: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	20, // 8: cairn.RootCommand.form:type_name -> cairn.Form
+	23, // 9: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	24, // 10: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	28, // 11: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	9,  // 12: cairn.RootCommand.update_name:type_name -> cairn.NameRow
+	29, // 13: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	25, // 14: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	26, // 15: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	27, // 16: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	15, // 17: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	30, // 18: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	16, // 19: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
+	17, // 20: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
+	1,  // 21: cairn.RootCommand.record_backup:type_name -> cairn.BackupRecord
+	3,  // 22: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	5,  // 23: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	21, // 24: cairn.Form.policies:type_name -> cairn.PolicyRow
+	22, // 25: cairn.Form.pgs:type_name -> cairn.PGRow
+	6,  // 26: cairn.Form.groups:type_name -> cairn.GroupRow
+	22, // 27: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	6,  // 28: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	10, // 29: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	6,  // 30: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	21, // 31: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	22, // 32: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	22, // 33: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	9,  // 34: cairn.CreateName.name:type_name -> cairn.NameRow
+	31, // 35: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	9,  // 36: cairn.NameChange.name:type_name -> cairn.NameRow
+	36, // 37: cairn.WatchReply.rows:type_name -> cairn.Row
+	9,  // 38: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	41, // 39: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	40, // 40: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
+	42, // 41: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	44, // 42: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	41, // 43: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	3,  // 44: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	5,  // 45: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	14, // 46: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	3,  // 47: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	48, // [48:48] is the sub-list for method output_type
+	48, // [48:48] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -3614,7 +3961,7 @@ func file_root_proto_init() {
 	if File_root_proto != nil {
 		return
 	}
-	file_root_proto_msgTypes[11].OneofWrappers = []any{
+	file_root_proto_msgTypes[12].OneofWrappers = []any{
 		(*RootCommand_Init)(nil),
 		(*RootCommand_Register)(nil),
 		(*RootCommand_NextWriter)(nil),
@@ -3629,6 +3976,9 @@ func file_root_proto_init() {
 		(*RootCommand_StepPlan)(nil),
 		(*RootCommand_AcceptRestore)(nil),
 		(*RootCommand_CommitNames)(nil),
+		(*RootCommand_RemoveNodes)(nil),
+		(*RootCommand_UsedFallbacks)(nil),
+		(*RootCommand_RecordBackup)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3636,7 +3986,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   46,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -49,6 +49,16 @@ func (k ErrKind) String() string {
 	return fmt.Sprintf("error kind %d", uint8(k))
 }
 
+// ReasonNoQuorum marks a [KindUnavailable] or [KindTimeout] error of a metadata group in which
+// no majority of the voters responds.
+const ReasonNoQuorum = "no-quorum"
+
+// NoQuorum reports whether any error in err's chain has [ReasonNoQuorum].
+func NoQuorum(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && (e.Reason == ReasonNoQuorum || NoQuorum(e.Err))
+}
+
 // Error is the one error type that crosses layers and the wire.
 type Error struct {
 	Op       string  // what was being done: "put blob"

@@ -47,5 +47,25 @@ func (d Dir) Get(ctx context.Context, key string, _ []byte) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxObject))
 }
 
+// Delete deletes an object, and its folder with the last one. One that is not there is no error.
+func (d Dir) Delete(_ context.Context, key string) error {
+	if err := os.Remove(d.Where(key)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if folder := filepath.Dir(key); folder != "." {
+		_ = os.Remove(d.Where(folder)) // fails while it has other objects
+	}
+	return nil
+}
+
+// Names returns the entries of a folder.
+func (d Dir) Names(_ context.Context, folder string) (names []string, err error) {
+	entries, err := os.ReadDir(d.Where(folder))
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, err
+}
+
 // Where returns the path of a key.
 func (d Dir) Where(key string) string { return filepath.Join(string(d), key) }

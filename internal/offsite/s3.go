@@ -128,6 +128,17 @@ func (b *Bucket) Children(ctx context.Context, prefix string) iter.Seq2[Object, 
 	return b.list(ctx, prefix, aws.String("/"))
 }
 
+// Names returns the entries of a folder, which is "" or ends with "/".
+func (b *Bucket) Names(ctx context.Context, folder string) (names []string, err error) {
+	for o, err := range b.Children(ctx, folder) {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, strings.TrimSuffix(o.Key, "/"))
+	}
+	return names, nil
+}
+
 func (b *Bucket) list(ctx context.Context, prefix string, delimiter *string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		pages := s3.NewListObjectsV2Paginator(b.client, &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: &prefix, Delimiter: delimiter})

@@ -28,7 +28,12 @@ type Cluster struct {
 	Machines []store.Machine
 
 	Killpoint killpoint.Hook // nil but in tests
+
+	label string // goes into the ID
 }
+
+// idTime is how an ID has its time.
+const idTime = "20060102-150405-"
 
 // Object is a part of a backup, and how far the backup is with it.
 type Object struct {
@@ -42,7 +47,7 @@ type Object struct {
 // object after the other, which must become durable in that order.
 func (c Cluster) Take(ctx context.Context, put func(Object) error) (*Manifest, error) {
 	m := &Manifest{Taken: clustertime.Now().UTC().Truncate(time.Second), Cluster: hex.EncodeToString(c.Root.View().Cluster().ClusterId)}
-	m.ID = Prefix + m.Taken.Format("20060102-150405-") + rand.Text()[:8]
+	m.ID = Prefix + m.Taken.Format(idTime) + c.label + rand.Text()[:8]
 	snaps, err := cut(ctx, c.Fabric, c.Root)
 	if err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, 
 		if err != nil {
 			return store.Placed{}, false, err
 		}
-		policy, ok := placement.Select(t.policies, class, len(payload))
+		policy, ok := t.selectPolicy(class, len(payload))
 		if !ok {
 			return store.Placed{}, false, &store.Error{Op: op, Kind: store.KindUnavailable, Hint: "the cluster is still forming; see `cairn status`"}
 		}

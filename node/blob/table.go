@@ -39,6 +39,7 @@ type choices struct {
 	usable           diskSet         // may take new shards
 	normal, fallback []*placement.PG // all holders usable
 	partial          []*placement.PG // some are not, the rest meets the rule at node level
+	outOfDisks       bool            // too many disks are marked out for any group to take a blob
 	reserve          *choices        // the same if full disks are usable; nil if none is full
 }
 
@@ -82,7 +83,9 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		t.topo, t.policies = topo, c.view.Policies()
 	}
 	writable, prompt, slow, working := diskSet{}, diskSet{}, diskSet{}, diskSet{}
+	counted := diskSet{}
 	for _, d := range t.topo.Disks() {
+		counted[d.ID] = d.Admin.Counted()
 		writable[d.ID], working[d.ID] = c.writable(d, now, data.Healthy), c.writable(d, now, data.Full)
 		prompt[d.ID] = writable[d.ID] && !c.peers.slow(d.Node, now)
 		if state, since := c.live.Node(d.Node); state == root.Unknown && (since.IsZero() || now.Sub(since) < firstBeats) {
@@ -104,6 +107,7 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		if ch.empty() {
 			ch = t.choose(p, rows[p.ID], writable) // better slow than not at all
 		}
+		ch.outOfDisks = ch.empty() && t.choose(p, rows[p.ID], counted).empty()
 		ch.avoid(slow)
 		if len(t.full) > 0 {
 			ch.reserve = t.choose(p, rows[p.ID], working)
@@ -111,6 +115,18 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		t.byPolicy[p.ID] = ch
 	}
 	return t, nil
+}
+
+// selectPolicy returns the policy for a new blob. While the cluster has too few disks left for its
+// erasure code, as after a recovery, blobs are stored as copies.
+func (t *table) selectPolicy(class store.Class, size int) (placement.Policy, bool) {
+	p, ok := placement.Select(t.policies, class, size)
+	if ok && t.byPolicy[p.ID].outOfDisks {
+		if copies, _ := placement.Select(t.policies, class, 1); !t.byPolicy[copies.ID].outOfDisks {
+			return copies, true
+		}
+	}
+	return p, ok
 }
 
 // writable reports whether new shards may go to a disk. One that drains takes those

@@ -40,6 +40,9 @@ type Config struct {
 	Files     string `koanf:"files"`
 	Admin     string `koanf:"admin"`
 
+	// Peers are addresses of other nodes, for finding the cluster after addresses have changed.
+	Peers []string `koanf:"peers"`
+
 	// S3TLS makes S3 speak https.
 	S3TLS TLS `koanf:"s3_tls"`
 
@@ -58,6 +61,9 @@ type Config struct {
 
 	// Encryption is about the objects of S3.
 	Encryption Encryption `koanf:"encryption"`
+
+	// Backup schedules backups of the metadata.
+	Backup Backup `koanf:"backup"`
 
 	// Found makes this node begin a new cluster if its directory is empty. It
 	// belongs to the first start of the first node: one that lost its directory
@@ -161,8 +167,8 @@ type ClientTLS struct {
 func Default() Config {
 	return Config{
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
-		Encryption: Encryption{Default: "sse-s3"},
-		Region:     "us-east-1", NewBuckets: "private", Expect: 1, MetaGroups: 3,
+		Encryption: Encryption{Default: "sse-s3"}, Backup: Backup{Interval: 6 * time.Hour, Keep: 28},
+		Region: "us-east-1", NewBuckets: "private", Expect: 1, MetaGroups: 3,
 		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, RestoreTime: 3 * time.Hour, LogLevel: "info",
 	}
 }
@@ -218,7 +224,12 @@ func (c *Config) Validate() error {
 	if _, err := egress.New(c.EgressAllow); err != nil {
 		bad("egress_allow: %w", err)
 	}
-	errs = append(errs, c.Encryption.Validate())
+	for _, peer := range c.Peers {
+		if host, _, err := net.SplitHostPort(peer); err != nil || host == "" {
+			bad("peers: %q is not host:port", peer)
+		}
+	}
+	errs = append(errs, c.Encryption.Validate(), c.Backup.Validate())
 	if c.Expect < 1 || c.MetaGroups < 1 {
 		bad("expect %d and meta_groups %d must be at least 1", c.Expect, c.MetaGroups)
 	}

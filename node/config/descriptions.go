@@ -51,6 +51,10 @@ var descriptions = map[string]description{
 		summary: "address of the admin API; empty disables it",
 		details: "It is plain HTTP, and requires the token in `DIR/admin-token`.",
 	},
+	"peers": {
+		summary: "host:port addresses of other nodes, for finding the cluster after addresses have changed",
+		details: "One reachable node is enough. A DNS name may stand for several.",
+	},
 	"s3_tls.cert": {
 		summary: "PEM certificate file that turns on HTTPS for S3",
 		details: "SIGHUP reloads it.",
@@ -87,6 +91,13 @@ var descriptions = map[string]description{
 		details: "Requires `encryption.vault_token_file`.",
 	},
 	"encryption.vault_token_file": {summary: "file that holds the token for the Vault transit key"},
+	"backup.target": {
+		summary: "directory or `s3://BUCKET/PREFIX` for scheduled metadata backups",
+		details: "A bucket's credentials come from the environment or files of the AWS tools.",
+	},
+	"backup.endpoint": {summary: "URL of the S3 store for scheduled backups", unset: "that of the AWS tools"},
+	"backup.interval": {summary: "time between scheduled backups"},
+	"backup.keep":     {summary: "number of scheduled backups to keep"},
 	"bootstrap": {
 		summary: "create a new cluster if the directory holds no node; for the first start of the first node only",
 		details: "Pass it as a flag and keep it out of files. Only `cairn server` acts on it.",
@@ -107,7 +118,7 @@ var descriptions = map[string]description{
 		summary: "access defaults of new buckets: `private` disables ACLs and blocks public access, `classic` does neither",
 		details: "`private` is what AWS does today; older programs may need `classic`.",
 	},
-	"down_out": {summary: "how long a node may be down before its disks are marked out and their shards are rebuilt elsewhere"},
+	"down_out": {summary: "how long a node may be down before its shards and its Raft votes move to other nodes"},
 	"scrub_interval": {
 		summary: "period in which each disk reads and verifies all its data",
 		details: "At least `1s`. `336h` is 14 days.",

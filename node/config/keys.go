@@ -101,7 +101,7 @@ func shortDuration(d time.Duration) string {
 
 // paths are all names that may stand in the file.
 func paths() []string {
-	out := []string{"disks", "s3_tls", "nbd_tls", "encryption", "path", "bytes", "class"}
+	out := []string{"disks", "s3_tls", "nbd_tls", "encryption", "backup", "path", "bytes", "class"}
 	for _, k := range Keys() {
 		out = append(out, k.Path)
 	}

@@ -67,3 +67,10 @@ func driveOf(sysfs, dev string) string {
 	}
 	return dev
 }
+
+// DriveOf returns a number that is the same for all paths on one physical device; 0 if it is not
+// known.
+func DriveOf(path string) uint64 {
+	_, drive := deviceOf(path, "")
+	return drive
+}

@@ -21,6 +21,8 @@ var checks = []check{
 	{"journals", okJournals, findJournals},
 	{"redundancy", okRedundancy, findRedundancy},
 	{"promise", okPromise, findPromise},
+	{"protection", okProtection, findProtection},
+	{"backup", okBackup, findBackup},
 	{"repairs", okRepairs, findRepairs},
 	{"debts", okDebts, findDebts},
 	{"deletes", okDeletes, findDeletes},

@@ -40,17 +40,27 @@ func okMetadata(v *view) string {
 func findMetadata(v *view) (out []Condition) {
 	for _, g := range v.Metadata.Groups {
 		switch {
+		case !g.Quorum && g.Readable:
+			name, stops := "no-quorum", true
+			if g.ID == 0 {
+				name, stops = "no-root-quorum", false
+			}
+			out = append(out, Condition{
+				Name: name, Severity: Critical, Affected: []string{g.Name}, Stops: stops,
+				What: fmt.Sprintf("%s has no quorum: its metadata can be read but not changed", g.Name),
+				Next: fmt.Sprintf("bring back one of its nodes: %s; if they are lost, `cairn recover` loses no metadata", list(silent(g))),
+			})
 		case !g.Quorum && g.ID == 0:
 			out = append(out, Condition{
 				Name: "no-root-quorum", Severity: Critical, Affected: []string{g.Name},
 				What: "the root Raft group has no quorum: buckets, accounts and topology cannot change; reads and writes of data continue",
-				Next: fmt.Sprintf("bring back one of its nodes: %s", list(silent(g))),
+				Next: fmt.Sprintf("bring back its nodes: %s; if they are lost, see `cairn recover --help`", list(silent(g))),
 			})
 		case !g.Quorum:
 			out = append(out, Condition{
 				Name: "no-quorum", Severity: Critical, Affected: []string{g.Name}, Stops: true,
 				What: fmt.Sprintf("%s has no quorum: its metadata cannot be read or changed", g.Name),
-				Next: fmt.Sprintf("bring back one of its nodes: %s", list(silent(g))),
+				Next: fmt.Sprintf("bring back its nodes: %s; if they are lost, see `cairn recover --help`", list(silent(g))),
 			})
 		case g.Leader == "":
 			out = append(out, Condition{
@@ -72,7 +82,7 @@ func findMetadata(v *view) (out []Condition) {
 // silent returns the voters of a group that take no part.
 func silent(g Group) (names []string) {
 	for _, r := range g.Replicas {
-		if r.State != "leader" && r.State != "follower" {
+		if r.State != "leader" && r.State != "follower" && r.State != "learner" {
 			names = append(names, r.Node)
 		}
 	}

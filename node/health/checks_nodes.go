@@ -25,7 +25,7 @@ func findNodes(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Severity: Warning, Since: n.Since, Affected: []string{n.Name},
-			Next: fmt.Sprintf("check the host of %s with `systemctl status cairn`; if the node is permanently lost, its shards are rebuilt elsewhere automatically", n.Name),
+			Next: fmt.Sprintf("check the host of %s with `systemctl status cairn`; if the node is permanently lost, its shards are rebuilt elsewhere automatically, and `cairn node remove` forgets it", n.Name),
 		}
 		switch n.State {
 		case root.Down.String():

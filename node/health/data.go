@@ -11,7 +11,7 @@ import (
 // Topology is the rows as the placement rules see them.
 func (f *Facts) Topology() (*placement.Topology, error) {
 	var nodes []placement.Node
-	for _, n := range f.Nodes {
+	for _, n := range slices.Concat(f.Nodes, f.Removed) {
 		nodes = append(nodes, placement.Node{ID: placement.NodeID(n.Id), Name: n.Name, Zone: n.Zone})
 	}
 	var disks []placement.Disk
@@ -46,7 +46,7 @@ func (f *Facts) data() Data {
 		}
 	}
 	if weakest >= 0 {
-		d.Margin = d.Policies[weakest].Margin
+		d.Margin, d.margin = d.Policies[weakest].Margin, d.Policies[weakest].margin
 	}
 	return d
 }
@@ -69,7 +69,8 @@ func (f *Facts) used() func(*placement.PG) bool {
 		standard[p.ID] = p.Class == store.ClassStandard && p.State == placement.StateOpen
 	}
 	return func(pg *placement.PG) bool {
-		return holds[pg.ID] || standard[pg.Policy] && pg.Class == placement.PGNormal || !vouched(pg, heard)
+		mayHold := pg.Class != placement.PGFallback || slices.Contains(f.Cluster.GetUsedFallbacks(), uint32(pg.ID))
+		return holds[pg.ID] || standard[pg.Policy] && pg.Class == placement.PGNormal || mayHold && !vouched(pg, heard)
 	}
 }
 

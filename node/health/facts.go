@@ -27,6 +27,7 @@ type Facts struct {
 	Epoch    uint64
 	Cluster  *pb.ClusterRow
 	Nodes    []*pb.NodeRow
+	Removed  []*pb.NodeRow // not among Nodes; their disks are among Disks
 	Disks    []*pb.DiskRow
 	Policies []placement.Policy
 	PGs      []placement.PG
@@ -68,7 +69,7 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	facts := &Facts{
 		Now: clustertime.Now(), Asked: f.Self(), Epoch: epoch,
 		Cluster: view.Cluster(), Nodes: view.Nodes(), Disks: view.Disks(), Policies: view.Policies(), Groups: view.Groups(),
-		Names: countNames(view), Plan: view.Plan(),
+		Names: countNames(view), Plan: view.Plan(), Removed: view.RemovedNodes(),
 		Liveness: map[placement.NodeID]NodeLive{}, Beats: map[placement.DiskID]*pb.DiskBeat{},
 	}
 	for _, pg := range view.PGs() {

@@ -2,10 +2,10 @@ package health
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -17,6 +17,9 @@ func (f *Facts) metadata() Metadata {
 		g := f.group(row)
 		if i == 0 || g.margin.Below(m.weakest()) {
 			m.Margin = g.Margin
+		}
+		if i == 0 || g.reads.Below(m.reads) {
+			m.reads = g.reads
 		}
 		m.Groups = append(m.Groups, g)
 	}
@@ -40,21 +43,55 @@ func (f *Facts) group(row *pb.GroupRow) Group {
 	if node, rep := f.Leader(row.Id); rep != nil {
 		g.Leader, g.Term, applied = f.nodeName(node), rep.Term, rep.Applied
 	}
-	votes := map[string]int{} // voters that take part, by zone
-	for _, m := range row.Members {
-		r := f.replicaStatus(m.Node, f.replica(m.Node, row.Id), g.Leader)
+	voters := f.Voters(row)
+	var working []uint32
+	for _, node := range slices.Concat(root.MemberIDs(row), root.Without(voters, root.MemberIDs(row))) {
+		r := f.replicaStatus(node, f.replica(node, row.Id), g.Leader)
 		if g.Leader != "" && r.Applied != 0 && applied > r.Applied {
 			r.Behind = applied - r.Applied
 		}
+		if r.State == "follower" && !slices.Contains(voters, node) {
+			r.State, r.Why = "learner", "it votes once it has caught up"
+		}
 		if r.State == "leader" || r.State == "follower" {
-			votes[r.Zone]++
+			working = append(working, node)
 		}
 		g.Replicas = append(g.Replicas, r)
 	}
-	g.margin = quorumMargin(len(row.Members), votes)
-	g.Quorum = g.margin.Disks >= 0
-	g.Margin = quorumWords(g.margin)
+	g.margin = f.VoterMargin(working, placement.Majority(len(voters)))
+	g.reads = g.margin
+	if half := len(voters) / 2; ServesReads(half, len(voters)) {
+		g.reads = f.VoterMargin(working, half)
+	}
+	g.Quorum, g.Readable, g.Margin = g.margin.Disks >= 0, g.reads.Disks >= 0, quorumWords(g.reads)
+	if len(voters) == 1 && g.Quorum && f.ReportOf(voters[0]).GetMetaMirrored() {
+		g.reads.Disks = 1
+		g.Margin = g.reads.String()
+	}
+	if g.Readable && !g.Quorum {
+		g.Margin = "has no quorum and is read-only"
+	}
 	return g
+}
+
+// ServesReads reports whether so many voters, too few for a majority, still serve reads.
+func ServesReads(working, voters int) bool { return voters >= 4 && 2*working == voters }
+
+// Voters returns the nodes that vote in a group, by its leader or else by its most advanced
+// replica. The group's row says which should, and stands in if no replica responds.
+func (f *Facts) Voters(row *pb.GroupRow) []uint32 {
+	_, best := f.Leader(row.Id)
+	if best == nil {
+		for _, m := range row.Members {
+			if r := f.replica(m.Node, row.Id); r.GetApplied() > best.GetApplied() {
+				best = r
+			}
+		}
+	}
+	if voters := best.GetVoters(); len(voters) > 0 {
+		return voters
+	}
+	return root.MemberIDs(row)
 }
 
 // Leader returns the node that leads a group and its report, nil if none answered. A
@@ -118,28 +155,6 @@ func (f *Facts) zoneOf(node uint32) string {
 		}
 	}
 	return ""
-}
-
-// quorumMargin is what a group of so many voters survives when those counted by
-// zone take part. Losing a voter is losing its node.
-func quorumMargin(voters int, votes map[string]int) placement.Margin {
-	need := voters/2 + 1
-	var zones []int
-	alive := 0
-	for _, n := range votes {
-		zones = append(zones, n)
-		alive += n
-	}
-	slices.SortFunc(zones, func(a, b int) int { return b - a }) // losing the fullest is worst
-	m := placement.Margin{After: [3]int{alive - need, -1, -1}, Disks: alive - need}
-	for z := 1; z < len(m.After) && z < len(zones); z++ {
-		alive -= zones[z-1]
-		m.After[z] = max(alive-need, -1)
-	}
-	if len(zones) == 0 {
-		m.After[0], m.Disks = -1, math.MinInt32
-	}
-	return m
 }
 
 // owed adds up what the leaders tell of debts and deletions.

@@ -98,6 +98,8 @@ type Disk struct {
 type Data struct {
 	Margin   string   `json:"margin"` // of the weakest policy of the standard class, in words
 	Policies []Policy `json:"policies"`
+
+	margin placement.Margin
 }
 
 // Policy is a code and how its placement groups are.
@@ -126,6 +128,8 @@ type Policy struct {
 type Metadata struct {
 	Margin string  `json:"margin"` // of the weakest group, in words
 	Groups []Group `json:"groups"`
+
+	reads placement.Margin // of the weakest group
 }
 
 // Group is a Raft group.
@@ -134,18 +138,19 @@ type Group struct {
 	Name     string    `json:"name"` // root, meta 1, …
 	Leader   string    `json:"leader"`
 	Term     uint64    `json:"term"`
-	Quorum   bool      `json:"quorum"` // a majority of its voters answers
+	Quorum   bool      `json:"quorum"`   // a majority of its voters answers
+	Readable bool      `json:"readable"` // it has a quorum or a read quorum
 	Margin   string    `json:"margin"`
 	Replicas []Replica `json:"replicas"`
 
-	margin placement.Margin
+	margin, reads placement.Margin // what leaves a majority, and what leaves a read quorum
 }
 
 // Replica is one voter of a group.
 type Replica struct {
 	Node    string `json:"node"`
 	Zone    string `json:"zone"`
-	State   string `json:"state"` // leader, follower, silent, missing, halted, muted
+	State   string `json:"state"` // leader, follower, learner, silent, missing, halted, muted
 	Why     string `json:"why,omitempty"`
 	Applied uint64 `json:"applied"`
 	Behind  uint64 `json:"behind"` // entries that the leader has applied and it has not

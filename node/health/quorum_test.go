@@ -5,6 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/cairn-storage/cairn/placement"
 )
 
 // TestQuorumMargin compares the margin with trying out every choice of zones and
@@ -27,7 +29,7 @@ func TestQuorumMargin(t *testing.T) {
 		if voters == 0 {
 			return
 		}
-		m := quorumMargin(voters, votes)
+		m := placement.VoterMargin(votes, placement.Majority(voters))
 		require.Equal(t, len(alive) > voters/2, m.Disks >= 0, "quorum")
 		if m.Disks < 0 {
 			return

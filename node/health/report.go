@@ -47,6 +47,7 @@ type Source struct {
 	View    *root.View
 
 	MetaScrubs func() []*pb.MetaScrubReport
+	Mirror     func() (mirrored bool, problem string)
 }
 
 // Serve registers the call that reports s.
@@ -65,6 +66,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 	}
 	r.Process.LogFsyncs, r.Process.LogWritten = s.Host.LogWrites()
 	r.MetaScrubs = s.MetaScrubs()
+	r.MetaMirrored, r.MirrorProblem = s.Mirror()
 	owed := s.Owed()
 	for _, g := range s.Groups() {
 		r.Replicas = append(r.Replicas, replicaReport(g, owed))

@@ -45,13 +45,9 @@ func verdict(f *Facts, s *Status) (Verdict, string) {
 		return Unavailable, s.Conditions[i].What
 	}
 	if slices.ContainsFunc(s.Conditions, func(c Condition) bool { return c.Severity != Info && !c.Later }) {
-		return Degraded, margins(s)
+		return Degraded, promise(s)
 	}
-	return Healthy, margins(s)
-}
-
-func margins(s *Status) string {
-	return fmt.Sprintf("data: %s; metadata: %s", s.Data.Margin, s.Metadata.Margin)
+	return Healthy, promise(s)
 }
 
 // timeOf returns t, or nil if it is not known.
@@ -66,7 +62,7 @@ func timeOf(t time.Time) *time.Time {
 func timeOfMs(ms int64) *time.Time { return timeOf(time.UnixMilli(ms)) }
 
 func (f *Facts) nodeName(id uint32) string {
-	for _, n := range f.Nodes {
+	for _, n := range slices.Concat(f.Nodes, f.Removed) {
 		if n.Id == id {
 			return n.Name
 		}

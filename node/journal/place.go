@@ -41,7 +41,8 @@ type candidate struct {
 func (c *Client) Holders() []uint32 {
 	var out []uint32
 	for _, d := range c.view.Disks() {
-		if placement.AdminState(d.Admin) != placement.DiskRetired && placement.DiskClass(d.Class) != placement.DiskArchive {
+		gone := placement.AdminState(d.Admin) == placement.DiskRetired || c.view.Node(placement.NodeID(d.Node)).GetRemoved()
+		if !gone && placement.DiskClass(d.Class) != placement.DiskArchive {
 			out = append(out, d.Id)
 		}
 	}

@@ -3,6 +3,8 @@ package leader
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -28,17 +30,22 @@ type Finder struct {
 
 	mu      sync.Mutex
 	leaders map[raftgroup.GroupID]placement.NodeID
+	polls   map[raftgroup.GroupID]*polls
+	lostAt  map[raftgroup.GroupID]time.Time // when a poll last found no quorum
 }
 
 // New returns a finder that knows no leader yet and asks about them over f.
 func New(f fabric.Fabric) *Finder {
-	return newFinder(func(ctx context.Context, node placement.NodeID, g raftgroup.GroupID) (bool, error) {
-		return raftgroup.AskLeads(ctx, f, node, g)
+	return newFinder(func(ctx context.Context, node placement.NodeID, g raftgroup.GroupID) (raftgroup.Role, error) {
+		return raftgroup.AskRole(ctx, f, node, g)
 	})
 }
 
 func newFinder(leads Leads) *Finder {
-	return &Finder{leads: leads, leaders: map[raftgroup.GroupID]placement.NodeID{}}
+	return &Finder{
+		leads: leads, leaders: map[raftgroup.GroupID]placement.NodeID{},
+		polls: map[raftgroup.GroupID]*polls{}, lostAt: map[raftgroup.GroupID]time.Time{},
+	}
 }
 
 // Target is a group and its voters as the caller knows them now.
@@ -52,7 +59,9 @@ type Target struct {
 // [store.KindUnavailable] or [store.KindTimeout] leads to another attempt; any
 // other one is returned as it is. At the end of patience the error is
 // [store.KindTimeout] if any attempt may have been executed, else
-// [store.KindUnavailable].
+// [store.KindUnavailable]. If no majority of the members responds, that error
+// comes within five seconds and has [store.ReasonNoQuorum]; members that serve
+// reads without a majority are tried first.
 func (f *Finder) Call(ctx context.Context,
 	locate func(context.Context) (Target, error),
 	try func(ctx context.Context, to placement.NodeID) error,
@@ -60,6 +69,8 @@ func (f *Finder) Call(ctx context.Context,
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	unknown := false
+	began := time.Now()
+	var rejected []placement.NodeID // members that failed this call while they served reads
 	backoff := retry.Exponential(firstPause, maxPause)
 	for attempt := 0; ; attempt++ {
 		t, err := locate(ctx)
@@ -70,7 +81,11 @@ func (f *Finder) Call(ctx context.Context,
 			return err
 		}
 		to := f.pick(t, attempt)
-		successor, err := f.attempt(ctx, t, to, try)
+		wait := max(doubtAfter-time.Since(began), askPause)
+		if f.inOutage(t.Group) {
+			wait = askPause
+		}
+		found, err := f.attempt(ctx, t, to, wait, try)
 		if !retryable(err) {
 			if err == nil {
 				f.learn(t.Group, to)
@@ -79,12 +94,27 @@ func (f *Finder) Call(ctx context.Context,
 		}
 		unknown = unknown || !store.Is(err, store.KindMoved) && !store.Is(err, store.KindUnavailable)
 		hinted := f.failed(t.Group, to, err)
-		if successor != 0 {
-			f.learn(t.Group, successor)
+		if found.leader != 0 {
+			f.learn(t.Group, found.leader)
 			continue
 		}
 		if hinted && attempt == 0 {
 			continue
+		}
+		if time.Since(began) >= doubtAfter || f.inOutage(t.Group) {
+			found = f.poll(ctx, t)
+		}
+		if slices.Contains(found.readers, to) {
+			rejected = append(rejected, to)
+		}
+		switch i := slices.IndexFunc(found.readers, func(r placement.NodeID) bool { return !slices.Contains(rejected, r) }); {
+		case found.leader != 0 && found.leader != to:
+			f.learn(t.Group, found.leader)
+		case i >= 0:
+			f.learn(t.Group, found.readers[i])
+			continue
+		case found.lost:
+			return noQuorum(t, found, unknown, err)
 		}
 		if backoff.Wait(ctx) != nil {
 			return outOfTime(ctx, unknown, err)
@@ -132,12 +162,27 @@ func outOfTime(ctx context.Context, unknown bool, last error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	kind := store.KindUnavailable
-	if unknown {
-		kind = store.KindTimeout
+	return &store.Error{
+		Op: "metadata", Kind: failureKind(unknown), Err: last,
+		Hint: "a metadata group has no leader or is overloaded; see `cairn status`",
+	}
+}
+
+func failureKind(outcomeUnknown bool) store.ErrKind {
+	if outcomeUnknown {
+		return store.KindTimeout
+	}
+	return store.KindUnavailable
+}
+
+func noQuorum(t Target, found finding, unknown bool, last error) error {
+	cause := fmt.Errorf("the group has no quorum: %d of its %d voters respond, and %d are needed",
+		found.responding, len(t.Members), len(t.Members)/2+1)
+	if store.ReasonOf(last) == store.ReasonNoQuorum {
+		cause = fmt.Errorf("%w; %w", cause, errors.Unwrap(last))
 	}
 	return &store.Error{
-		Op: "metadata", Kind: kind, Err: last,
-		Hint: "a metadata group has no quorum; see `cairn status`",
+		Op: "metadata", Kind: failureKind(unknown), Reason: store.ReasonNoQuorum, Resource: fmt.Sprintf("group %d", t.Group), Err: cause,
+		Hint: "bring back the nodes that `cairn status` lists as down; if they are lost, see `cairn recover --help`",
 	}
 }

@@ -18,8 +18,8 @@ func three(context.Context) (Target, error) {
 	return Target{Group: 1, Members: []placement.NodeID{1, 2, 3}}, nil
 }
 
-func nobodyLeads(context.Context, placement.NodeID, raftgroup.GroupID) (bool, error) {
-	return false, nil
+func nobodyLeads(context.Context, placement.NodeID, raftgroup.GroupID) (raftgroup.Role, error) {
+	return raftgroup.Follows, nil
 }
 
 func moved(reason string) error { return &store.Error{Kind: store.KindMoved, Reason: reason} }
@@ -94,12 +94,15 @@ func TestHangingLeaderIsLeftForItsSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		elected := func() bool { return time.Since(began) > 2*time.Second }
-		f := newFinder(func(ctx context.Context, node placement.NodeID, _ raftgroup.GroupID) (bool, error) {
+		f := newFinder(func(ctx context.Context, node placement.NodeID, _ raftgroup.GroupID) (raftgroup.Role, error) {
 			if node == 2 {
 				<-ctx.Done() // hangs as well
-				return false, ctx.Err()
+				return raftgroup.Follows, ctx.Err()
 			}
-			return node == 3 && elected(), nil
+			if node == 3 && elected() {
+				return raftgroup.Leads, nil
+			}
+			return raftgroup.Follows, nil
 		})
 		f.learn(1, 1)
 		var asked []placement.NodeID

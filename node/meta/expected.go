@@ -39,7 +39,7 @@ func (s *Server) expected(ctx context.Context, _ fabric.Peer, req *fabric.Messag
 		return nil, store.Errorf(store.KindInvalid, "metadata call", "blob id of %d bytes", len(q.Query))
 	}
 	blob := store.BlobID(q.Query)
-	return answer(q.onSnapshot(ctx, func(rd *reader) ([]byte, error) {
+	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		named, err := q.machine.References(rd, q.Key, []store.BlobID{blob})
 		if err != nil || !named[0] {
 			return []byte{0, 0}, err

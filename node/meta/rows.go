@@ -12,7 +12,12 @@ type reader struct {
 	rng    *rangeRow
 	mirror *mirror
 	state  *mirrored // of mirror, when the view was made
+
+	leaderless bool
 }
+
+// Leaderless is for [store.Leaderless].
+func (r *reader) Leaderless() bool { return r.leaderless }
 
 var _ store.Reader = (*reader)(nil)
 

@@ -180,7 +180,7 @@ func (s *Server) ask(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*
 		return nil, err
 	}
 	read := func() ([]byte, error) {
-		return q.onSnapshot(ctx, func(rd *reader) ([]byte, error) { return q.machine.Read(rd, q.Query) })
+		return q.onSnapshot(ctx, q.group.Read, func(rd *reader) ([]byte, error) { return q.machine.Read(rd, q.Query) })
 	}
 	if w, ok := q.machine.(store.Waiter); ok {
 		if b, waits := w.Waits(q.Query); waits {
@@ -211,7 +211,7 @@ func (s *Server) used(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 	for b := q.Query; len(b) > 0; b = b[n:] {
 		blobs = append(blobs, store.BlobID(b))
 	}
-	return answer(q.onSnapshot(ctx, func(rd *reader) ([]byte, error) {
+	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		named, err := q.machine.References(rd, q.Key, blobs)
 		reply := make([]byte, len(named))
 		for i, yes := range named {
@@ -245,17 +245,26 @@ func (s *Server) question(req *fabric.Message) (*question, error) {
 }
 
 // onSnapshot runs f on a linearizable snapshot of the range.
-func (q *question) onSnapshot(ctx context.Context, f func(*reader) ([]byte, error)) ([]byte, error) {
-	snap, err := q.group.ReadIndex(ctx)
+func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*raftgroup.Snapshot, error), f func(*reader) ([]byte, error)) ([]byte, error) {
+	snap, err := take(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer snap.Close()
+	if slices.ContainsFunc(snap.Undecided, q.dependsOn) {
+		return nil, raftgroup.Undecided(q.group.ID())
+	}
 	mirror := q.group.mirror
 	state := mirror.state.Load() // after the snapshot was taken
 	rng, err := state.owned(q.Range, q.Gen, store.NS(q.Ns), q.Key)
 	if err != nil {
 		return nil, err
 	}
-	return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state})
+	return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
+}
+
+// dependsOn reports whether a command may change the rows of the question's namespace.
+func (q *question) dependsOn(raw []byte) bool {
+	c, err := decodeCommand(raw)
+	return err != nil || c.GetRun().GetNs() == q.Ns || c.GetAdopt().GetNs() == q.Ns
 }

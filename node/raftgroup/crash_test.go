@@ -55,7 +55,7 @@ func openHarness(t *testing.T, fs vfs.FS) (harness, error) {
 	if err != nil {
 		return harness{}, err
 	}
-	return harness{h: h, logs: openLogStore(h, testGroup), stab: openStableStore(h, testGroup)}, nil
+	return harness{h: h, logs: openLogStore(h, testGroup, new(atomic.Uint64)), stab: openStableStore(h, testGroup)}, nil
 }
 
 // Whatever operation of the disk fails, the log holds afterwards what it had

@@ -7,7 +7,8 @@
 //     the group's voters and applied on this one. A command with a client and a
 //     seq takes effect once, however often and wherever it is sent.
 //   - [Group.ReadIndex] shows every command that was acknowledged before it was
-//     called, by whatever replica.
+//     called, by whatever replica. [Group.Read] does so with half of the voters
+//     too: see docs/internals/quorum.md.
 //   - Replicas' rows are equal byte for byte at equal log indexes. The state of
 //     a group is its rows; mirrors in memory are rebuilt from them.
 //   - Group time, which [Applier.Apply] gets, is the cluster time that the leader

@@ -51,6 +51,13 @@ func (f *failures) tell(err error) {
 	}
 }
 
+// StartFlush begins to make the rows of all groups durable. A restart then finds them without a
+// leader's help.
+func (h *Host) StartFlush() error {
+	_, err := h.db.AsyncFlush()
+	return err
+}
+
 // flush makes all rows committed so far durable.
 func (h *Host) flush() error {
 	failed := h.failed.wait()

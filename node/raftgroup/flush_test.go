@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -17,7 +18,7 @@ import (
 func TestLogIsCutBelowDurableRowsOnly(t *testing.T) {
 	r := &replica{mem: vfs.NewCrashableMem()}
 	r.open(t)
-	logs := openLogStore(r.h, testGroup)
+	logs := openLogStore(r.h, testGroup, new(atomic.Uint64))
 	var batch []*raft.Log
 	for i := range uint64(20) {
 		e := appendCommand(appendEntryHeader(nil, 1, 1), &Command{Data: []byte("add a")})
@@ -32,7 +33,7 @@ func TestLogIsCutBelowDurableRowsOnly(t *testing.T) {
 	require.EqualValues(t, 9, first)
 	r.crash(t, true)
 	require.EqualValues(t, 8, r.f.pos.Load().index)
-	logs = openLogStore(r.h, testGroup)
+	logs = openLogStore(r.h, testGroup, new(atomic.Uint64))
 	first, _ = logs.FirstIndex()
 	require.LessOrEqual(t, first, uint64(9))
 
@@ -75,7 +76,7 @@ func TestDestroyCrashesAtAnyStep(t *testing.T) {
 			fs := &countFS{FS: mem}
 			h, err := Open(Options{Dir: "d", FS: fs, Fabric: fabric.NewNetwork().Join(1), Incarnation: Incarnation{1}})
 			require.NoError(t, err)
-			logs := openLogStore(h, testGroup)
+			logs := openLogStore(h, testGroup, new(atomic.Uint64))
 			require.NoError(t, logs.StoreLog(&raft.Log{Index: 1, Term: 1, Data: []byte("x")}))
 			b := h.db.NewBatch()
 			require.NoError(t, b.Set(appliedKey(testGroup), position{index: 1, term: 1}.encode(), nil))

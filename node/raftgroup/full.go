@@ -2,7 +2,6 @@ package raftgroup
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -55,8 +54,7 @@ func (g *Group) successor() (node placement.NodeID) {
 	var furthest uint64
 	for _, m := range g.Members() {
 		p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
-		answers := time.Since(p.heard) < 3*g.h.opts.HeartbeatTimeout // an idle leader sends an append within two
-		if m.Voter && answers && !p.full && !p.muted && p.matched > furthest {
+		if m.Voter && g.responds(m) && !p.full && !p.muted && p.matched > furthest {
 			node, furthest = m.Node, p.matched
 		}
 	}

@@ -47,6 +47,7 @@ type Group struct {
 	reads   reads
 	lead    lead
 	scrub   groupScrub
+	outage  outage
 
 	cutMu      sync.Mutex // held while the log is cut
 	cutAt      uint64     // the last index when it was cut
@@ -108,7 +109,7 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 	if err := snaps.resume(); err != nil {
 		return err
 	}
-	g.logs = openLogStore(g.h, g.id)
+	g.logs = openLogStore(g.h, g.id, &g.stab.term)
 	g.fsm = &fsm{h: g.h, id: g.id, app: app, snaps: snaps, onHalt: g.halted, onConf: g.configured, onApply: g.applied}
 	if err := g.fsm.load(); err != nil {
 		return err

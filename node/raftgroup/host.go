@@ -31,6 +31,7 @@ type Host struct {
 	space     *space
 	peers     *peers
 	scrub     hostScrub
+	leaving   atomic.Bool
 
 	ctx      context.Context // ends when the host closes or is given up
 	cancel   context.CancelFunc
@@ -68,6 +69,7 @@ func Open(o Options) (*Host, error) {
 	h.peers = newPeers(h)
 	h.serve()
 	h.tasks.run(h.tend)
+	h.tasks.run(h.watchOutages)
 	return h, nil
 }
 
@@ -182,6 +184,9 @@ func (h *Host) giveUp(cause error) {
 		h.opts.OnFatal(cause)
 	}()
 }
+
+// Leave tells the leaders that this host is about to stop; see [Group.CanLead].
+func (h *Host) Leave() { h.leaving.Store(true) }
 
 // Group returns a started group, or nil.
 func (h *Host) Group(id GroupID) *Group {

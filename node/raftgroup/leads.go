@@ -11,20 +11,30 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// AskLeads asks a node whether its replica of a group leads, by its own word. A
-// leader that was replaced may say so for up to a heartbeat timeout more, as
-// long as its lease lasts: the answer tells whom to ask, and nothing about rows.
+// Role is what a replica says that it can do for its group.
+type Role uint8
+
+// The roles. The numbers go over the wire.
+const (
+	Follows Role = 0 // also if the node has no replica
+	Leads   Role = 1
+	Reads   Role = 2 // the group has no majority, and this replica serves [Group.Read]
+)
+
+// AskRole asks a node for the role of its replica of a group. A leader that was
+// replaced may say that it leads for up to a heartbeat timeout more, as long as its
+// lease lasts: the answer tells whom to ask, and nothing about rows.
 // Any caller may ask; it needs not know the node's incarnation.
-func AskLeads(ctx context.Context, f fabric.Fabric, node placement.NodeID, g GroupID) (bool, error) {
+func AskRole(ctx context.Context, f fabric.Fabric, node placement.NodeID, g GroupID) (Role, error) {
 	reply, err := f.Call(ctx, node, methodLeads, &fabric.Message{Head: appendGroup([]byte{wireFormat}, g)})
 	if err != nil {
-		return false, err
+		return Follows, err
 	}
 	defer reply.Release()
 	if len(reply.Head) != 1 {
-		return false, store.Errorf(store.KindInternal, "ask who leads", "reply of %d bytes from node %d", len(reply.Head), node)
+		return Follows, store.Errorf(store.KindInternal, "ask who leads", "reply of %d bytes from node %d", len(reply.Head), node)
 	}
-	return reply.Head[0] == 1, nil
+	return Role(reply.Head[0]), nil
 }
 
 // serveLeads answers from memory, so that a host with a busy disk answers at
@@ -38,9 +48,13 @@ func (h *Host) serveLeads(_ context.Context, _ fabric.Peer, req *fabric.Message)
 	if err := malformed(d); err != nil {
 		return nil, err
 	}
-	leads := byte(0)
-	if g := h.Group(id); g != nil && g.started.Load() && g.usable() == nil && g.raft.State() == raft.Leader {
-		leads = 1
+	role := Follows
+	switch g := h.Group(id); {
+	case g == nil || !g.started.Load() || g.usable() != nil:
+	case g.raft.State() == raft.Leader:
+		role = Leads
+	case g.fellows() != nil:
+		role = Reads
 	}
-	return &fabric.Message{Head: []byte{leads}}, nil
+	return &fabric.Message{Head: []byte{byte(role)}}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -24,8 +25,11 @@ type logStore struct {
 	h  *Host
 	id GroupID
 
+	term *atomic.Uint64 // the replica's current term
+
 	mu          sync.Mutex
 	first, last uint64 // 0, 0: empty
+	storedIn    uint64 // the replica's term when it last stored entries, or a later one
 	cache       logCache
 	unsure      bool  // entries behind last may exist on disk, from a write that failed
 	writing     bool  // a write that timed out is still under way
@@ -34,8 +38,8 @@ type logStore struct {
 
 var _ raft.MonotonicLogStore = (*logStore)(nil)
 
-func openLogStore(h *Host, id GroupID) *logStore {
-	s := &logStore{h: h, id: id}
+func openLogStore(h *Host, id GroupID, term *atomic.Uint64) *logStore {
+	s := &logStore{h: h, id: id, term: term, storedIn: term.Load()}
 	s.first, s.last = h.rlog.Bounds(uint32(id))
 	return s
 }
@@ -134,9 +138,9 @@ func (s *logStore) prepare(next uint64) (first uint64, reset bool, err error) {
 
 // stored records a finished write.
 func (s *logStore) stored(first uint64, logs []*raft.Log, size int) {
-	last := logs[len(logs)-1]
+	last, term := logs[len(logs)-1], s.term.Load()
 	s.mu.Lock()
-	s.first, s.last, s.unsure = first, last.Index, false
+	s.first, s.last, s.unsure, s.storedIn = first, last.Index, false, term
 	s.bytes += int64(size)
 	for _, l := range logs {
 		s.cache.put(&raft.Log{Index: l.Index, Term: l.Term, Type: l.Type, Data: l.Data})

@@ -18,7 +18,7 @@ func (g *Group) Members() []Member {
 	var out []Member
 	for _, s := range g.raft.GetConfiguration().Configuration().Servers {
 		node, inc, err := parseServerID(string(s.ID))
-		if err != nil {
+		if err != nil || s.ID == announcement {
 			continue // only members made here are ever added
 		}
 		out = append(out, Member{Node: node, Incarnation: inc, Voter: s.Suffrage == raft.Voter})
@@ -40,19 +40,23 @@ func (g *Group) AddLearner(ctx context.Context, m Member) error {
 // Promote makes a learner a voter.
 func (g *Group) Promote(ctx context.Context, m Member) error {
 	id := m.serverID()
-	return g.change(ctx, func(d time.Duration) raft.Future {
-		return g.raft.AddVoter(id, raft.ServerAddress(id), 0, d)
+	return g.changeVoters(ctx, func(announced uint64, d time.Duration) raft.Future {
+		return g.raft.AddVoter(id, raft.ServerAddress(id), announced, d)
 	})
 }
 
 // Demote makes a voter a learner.
 func (g *Group) Demote(ctx context.Context, m Member) error {
-	return g.change(ctx, func(d time.Duration) raft.Future { return g.raft.DemoteVoter(m.serverID(), 0, d) })
+	return g.changeVoters(ctx, func(announced uint64, d time.Duration) raft.Future {
+		return g.raft.DemoteVoter(m.serverID(), announced, d)
+	})
 }
 
 // Remove takes a member out of the group.
 func (g *Group) Remove(ctx context.Context, m Member) error {
-	return g.change(ctx, func(d time.Duration) raft.Future { return g.raft.RemoveServer(m.serverID(), 0, d) })
+	return g.changeVoters(ctx, func(announced uint64, d time.Duration) raft.Future {
+		return g.raft.RemoveServer(m.serverID(), announced, d)
+	})
 }
 
 // TransferLeadership hands the leadership to the voter on a node, or, with node
@@ -133,6 +137,9 @@ func (g *Group) Reconcile(ctx context.Context, want []Wanted) (Progress, error) 
 	if g.raft.State() != raft.Leader {
 		return Waiting, g.notLeader()
 	}
+	if announces(g.configuration()) {
+		return Stepped, g.withdraw(ctx)
+	}
 	switch step := g.nextStep(g.Members(), want); {
 	case step.wait:
 		return Waiting, nil
@@ -189,6 +196,8 @@ func (g *Group) nextStep(have []Member, want []Wanted) step {
 		switch {
 		case m.Node == g.self.Node && (!wanted || !w.Voter):
 			return step{run: func(ctx context.Context) error { return g.TransferLeadership(ctx, 0) }}
+		case m.Voter && (!wanted || !w.Voter) && !g.majorityWithout(m, have):
+			return step{wait: true}
 		case !wanted:
 			return act(g.Remove, m)
 		case m.Voter && !w.Voter:
@@ -196,6 +205,38 @@ func (g *Group) nextStep(have []Member, want []Wanted) step {
 		}
 	}
 	return step{}
+}
+
+// majorityWithout reports whether a majority of the other voters responds to this leader.
+func (g *Group) majorityWithout(leaving Member, members []Member) bool {
+	margin := 0
+	for _, m := range members {
+		switch {
+		case !m.Voter || m == leaving:
+		case m.Node == g.self.Node || g.responds(m):
+			margin++
+		default:
+			margin--
+		}
+	}
+	return margin > 0
+}
+
+// responds reports whether a follower replied to the last append. An idle leader sends one
+// within two heartbeat timeouts.
+func (g *Group) responds(m Member) bool {
+	return time.Since(g.trans.progress.get(m.serverID(), g.raft.LastIndex()).heard) < 3*g.h.opts.HeartbeatTimeout
+}
+
+// CanLead reports whether the voter on a node responds, keeps up with this leader, has room and
+// is not about to stop.
+func (g *Group) CanLead(node placement.NodeID) bool {
+	m, ok := memberOn(g.Members(), node)
+	if !ok || !m.Voter {
+		return false
+	}
+	p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
+	return g.responds(m) && !p.since.IsZero() && !p.full && !p.muted && !p.leaving
 }
 
 // leadsIn reports whether this replica leads in the given term.

@@ -18,7 +18,7 @@ type Options struct {
 	Dir string
 
 	// Fabric carries the groups' calls. The host registers methods 0x0101 to
-	// 0x0106.
+	// 0x0108.
 	Fabric fabric.Fabric
 
 	// Incarnation is the life that the log in Dir is of, minted at random for

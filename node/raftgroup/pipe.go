@@ -48,7 +48,7 @@ var _ raft.AppendPipeline = (*pipe)(nil)
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, _ raft.ServerAddress) (raft.AppendPipeline, error) {
-	if t.lacks(t.progress.matched(id)) {
+	if id == announcement || t.lacks(t.progress.matched(id)) {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
 	p := &pipe{

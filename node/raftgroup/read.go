@@ -53,6 +53,12 @@ type Snapshot struct {
 	groupRows
 	round *readRound
 
+	// Undecided holds the commands that the rows lack although they may have been acknowledged.
+	// Only [Group.Read] sets it. Do not return rows that one of them could change.
+	Undecided [][]byte
+	// Leaderless says that a read quorum vouches for the snapshot, not a leader.
+	Leaderless bool
+
 	mu   sync.Mutex
 	done []func() error
 }

@@ -90,7 +90,8 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 		return nil, err
 	}
 	r := resp.(*raft.AppendEntriesResponse)
-	return &fabric.Message{Head: encodeAppendReply(r, condition{muted: t.g.muted.Load(), full: t.h.space.full.Load()})}, nil
+	cond := condition{muted: t.g.muted.Load(), full: t.h.space.full.Load(), leaving: t.h.leaving.Load()}
+	return &fabric.Message{Head: encodeAppendReply(r, cond)}, nil
 }
 
 func (t *transport) serveVote(ctx context.Context, from raft.ServerID, d *decoder, _ *fabric.Message) (*fabric.Message, error) {

@@ -92,6 +92,8 @@ func (h *Host) serve() {
 	h.handle(methodVote, toGroup(h, (*transport).serveVote))
 	h.handle(methodTimeoutNow, toGroup(h, (*transport).serveTimeoutNow))
 	h.handle(methodPage, toGroup(h, (*transport).servePage))
+	h.handle(methodStanding, toGroup(h, (*transport).serveStanding))
+	h.handle(methodTail, toGroup(h, (*transport).serveTail))
 	h.opts.Fabric.Handle(methodLeads, h.serveLeads)
 	h.startScrub()
 }

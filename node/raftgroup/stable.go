@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -20,6 +21,8 @@ import (
 type stableStore struct {
 	h  *Host
 	id GroupID
+
+	term atomic.Uint64 // the current term, from before it is durable
 
 	mu     sync.Mutex
 	values map[string][]byte // what was set here, the lazily written included
@@ -42,7 +45,15 @@ const (
 )
 
 func openStableStore(h *Host, id GroupID) *stableStore {
-	return &stableStore{h: h, id: id, values: map[string][]byte{}}
+	s := &stableStore{h: h, id: id, values: map[string][]byte{}}
+	s.noteTerm(h.rlog.Value(uint32(id), keyCurrentTerm))
+	return s
+}
+
+func (s *stableStore) noteTerm(value []byte) {
+	if len(value) == 8 {
+		s.term.Store(binary.BigEndian.Uint64(value))
+	}
 }
 
 // Set implements raft.StableStore.
@@ -56,6 +67,9 @@ func (s *stableStore) Set(key, val []byte) error {
 	defer s.mu.Unlock()
 	if old, ok := s.values[name]; ok && string(old) == string(val) {
 		return nil
+	}
+	if name == keyCurrentTerm {
+		s.noteTerm(val)
 	}
 	if name == keyVoteTerm {
 		s.h.rlog.SetLazily(uint32(s.id), name, val)

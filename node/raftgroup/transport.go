@@ -91,6 +91,10 @@ func isHeartbeat(a *raft.AppendEntriesRequest) bool {
 // groups.
 func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress,
 	req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if id == announcement {
+		resp.Term, resp.Success = req.Term, true // a learner counts towards nothing
+		return nil
+	}
 	if isHeartbeat(req) {
 		return t.sendHeartbeat(id, req, resp)
 	}

@@ -17,6 +17,8 @@ const (
 	methodPage       fabric.Method = 0x0104 // a part of a snapshot
 	methodBeat       fabric.Method = 0x0105 // heartbeats and confirmations of many groups
 	methodLeads      fabric.Method = 0x0106 // whether a replica leads; carries no envelope
+	methodStanding   fabric.Method = 0x0107 // where a replica's log ends
+	methodTail       fabric.Method = 0x0108 // entries from the log of a replica that does not lead
 )
 
 // wireFormat is the first byte of every request. A later format only ever adds
@@ -152,12 +154,14 @@ const (
 	flagNoBackoff = 2
 	flagMuted     = 4
 	flagFull      = 8
+	flagLeaving   = 16
 )
 
 // condition is what a follower says of itself in such a reply.
 type condition struct {
-	muted bool // it lost a part of its log
-	full  bool // its disk has less than Options.MinFree
+	muted   bool // it lost a part of its log
+	full    bool // its disk has less than Options.MinFree
+	leaving bool // its host is about to stop
 }
 
 func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
@@ -171,6 +175,9 @@ func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
 	if c.full {
 		flags |= flagFull
 	}
+	if c.leaving {
+		flags |= flagLeaving
+	}
 	if c.muted {
 		flags |= flagMuted
 	}
@@ -183,7 +190,7 @@ func decodeAppendReply(b []byte, r *raft.AppendEntriesResponse) (condition, erro
 	flags := d.u8()
 	r.Success, r.NoRetryBackoff = flags&flagSuccess != 0, flags&flagNoBackoff != 0
 	r.Term, r.LastLog = d.uvarint(), d.uvarint()
-	return condition{muted: flags&flagMuted != 0, full: flags&flagFull != 0}, malformed(&d)
+	return condition{muted: flags&flagMuted != 0, full: flags&flagFull != 0, leaving: flags&flagLeaving != 0}, malformed(&d)
 }
 
 // voteCall is RequestVote or RequestPreVote; they have the same fields.

@@ -1,7 +1,6 @@
 package root
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -9,13 +8,6 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// Voters of the groups: five roots over three zones, or what there is; three
-// of a metadata group, one a zone.
-const (
-	rootVoters = 5
-	metaVoters = 3
 )
 
 // form makes the first placement once all expected nodes have joined and live.
@@ -60,10 +52,19 @@ func (p *Planner) firstPlacement(view *View, metaGroups int) (*pb.Form, error) {
 	}
 	form := &pb.Form{}
 	form.Policies, form.Pgs = EncodePlacement(policies, rows)
-	nodes := view.Nodes()
-	form.Groups = append(form.Groups, groupOver(nodes, uint32(Group), rootVoters, 0))
-	for g := range max(metaGroups, 1) {
-		form.Groups = append(form.Groups, groupOver(nodes, uint32(g+1), metaVoters, g))
+	e := &Electorate{Nodes: view.Nodes(), Up: func(uint32) bool { return true }}
+	for id := range uint32(max(metaGroups, 1) + 1) {
+		row := &pb.GroupRow{Id: id}
+		for _, node := range e.Best(row, nil) {
+			row.Members = append(row.Members, &pb.GroupMember{Node: node, Incarnation: view.Node(placement.NodeID(node)).Incarnation})
+		}
+		form.Groups = append(form.Groups, row)
+	}
+	// Of a new group, the member at this index calls the first election.
+	preferred := PreferredLeaders(form.Groups)
+	for _, g := range form.Groups[1:] {
+		i, first := slices.Index(MemberIDs(g), preferred[g.Id]), int(g.Id)%len(g.Members)
+		g.Members[i], g.Members[first] = g.Members[first], g.Members[i]
 	}
 	return form, nil
 }
@@ -80,36 +81,4 @@ func (p *Planner) withNamedZone(topo *placement.Topology, policies []placement.P
 		return policies
 	}
 	return append(slices.DeleteFunc(policies, func(q placement.Policy) bool { return q.Class == store.ClassOneZone }), named)
-}
-
-// groupOver chooses the voters of a group: one zone after the other, and in
-// each zone the node whose turn it is. An even number of voters would survive
-// no more than one fewer.
-func groupOver(nodes []*pb.NodeRow, id uint32, voters, turn int) *pb.GroupRow {
-	zones := map[string][]*pb.NodeRow{}
-	var names []string
-	for _, n := range nodes {
-		if zones[n.Zone] == nil {
-			names = append(names, n.Zone)
-		}
-		zones[n.Zone] = append(zones[n.Zone], n)
-	}
-	slices.Sort(names)
-	for _, z := range zones {
-		slices.SortFunc(z, func(a, b *pb.NodeRow) int { return cmp.Compare(a.Id, b.Id) })
-	}
-	voters = min(voters, len(nodes))
-	if voters%2 == 0 {
-		voters--
-	}
-	row := &pb.GroupRow{Id: id}
-	for round := 0; len(row.Members) < voters; round++ {
-		for _, z := range names {
-			if list := zones[z]; round < len(list) && len(row.Members) < voters {
-				n := list[(turn+round)%len(list)]
-				row.Members = append(row.Members, &pb.GroupMember{Node: n.Id, Incarnation: n.Incarnation})
-			}
-		}
-	}
-	return row
 }

@@ -61,7 +61,7 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 	case *pb.RootCommand_Register:
 		return ch.register(c.Register)
 	case *pb.RootCommand_NextWriter:
-		return ch.nextWriter()
+		return ch.nextWriter(c.NextWriter.GetSpare())
 	case *pb.RootCommand_Form:
 		return nil, ch.form(c.Form)
 	case *pb.RootCommand_SetPgs:
@@ -70,6 +70,12 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.setDisk(c.SetDisk)
 	case *pb.RootCommand_SetGroup:
 		return nil, ch.setGroup(c.SetGroup)
+	case *pb.RootCommand_RemoveNodes:
+		return nil, ch.removeNodes(c.RemoveNodes.GetNodes())
+	case *pb.RootCommand_UsedFallbacks:
+		return nil, ch.setUsedFallbacks(c.UsedFallbacks.GetPgs())
+	case *pb.RootCommand_RecordBackup:
+		return nil, ch.recordBackup(c.RecordBackup)
 	case *pb.RootCommand_ApplyPlan:
 		return nil, ch.applyPlan(c.ApplyPlan)
 	case *pb.RootCommand_StepPlan:
@@ -145,11 +151,11 @@ func (ch *change) init(row *pb.ClusterRow) error {
 	return nil
 }
 
-func (ch *change) nextWriter() (proto.Message, error) {
+func (ch *change) nextWriter(spare uint32) (proto.Message, error) {
 	reply := &pb.WriterReply{}
 	err := ch.counters(func(c *pb.CountersRow) {
-		c.Writer++
-		reply.Writer = c.Writer
+		reply.Writer = c.Writer + 1
+		c.Writer = reply.Writer + spare
 	})
 	return reply, err
 }

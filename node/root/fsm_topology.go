@@ -97,7 +97,7 @@ func (ch *change) nodeByName(name string) (found *pb.NodeRow, err error) {
 		if err := decodeRow(v, &n); err != nil {
 			return err
 		}
-		if n.Name == name {
+		if n.Name == name && !n.Removed {
 			found = &n
 		}
 		return nil

@@ -59,6 +59,7 @@ type nodeBeat struct {
 	unreachable []uint32 // peers that the node cannot reach
 	disks       []*pb.DiskBeat
 	fallbacks   []uint32 // fallback groups that its disks have shards of
+	led         []*pb.LedGroup
 }
 
 func newBeats() *beats { return &beats{nodes: map[placement.NodeID]*nodeBeat{}} }
@@ -122,6 +123,7 @@ func (b *beats) take(r *pb.HeartbeatRequest, zone string, term uint64, now time.
 		d.Slow = slices.Contains(b.slow, d.Disk)
 	}
 	n.heard, n.oldestRead, n.disks = now, r.OldestReadMs, r.Disks
+	n.led = r.Led
 	n.unreachable = r.Unreachable[:min(len(r.Unreachable), maxAccused)]
 	n.zone, n.fallbacks, n.slowdown = zone, r.UsedFallbacks, r.Slowdown
 	return b.pictureLocked(now)

@@ -19,7 +19,7 @@ func (c *Client) CreateName(ctx context.Context, n store.Name) (store.Name, erro
 			return has, err
 		}
 	}
-	if store.Is(err, store.KindNoSpace) { // nodes make sure of their names at every start
+	if store.Is(err, store.KindNoSpace) || store.NoQuorum(err) { // nodes make sure of their names at every start
 		if has, rerr := c.ReadName(ctx, n.Kind, n.Name); rerr == nil {
 			return has, &store.Error{Op: "create name", Kind: store.KindExists, Resource: n.Name}
 		}

@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -35,9 +36,10 @@ type Planner struct {
 	oneZone string
 
 	// Owned by run.
-	lostSince map[placement.DiskID]time.Time // when a disk was silent or failed first
-	calm      calm
-	outliers  outliers
+	lostSince   map[placement.DiskID]time.Time // when a disk was silent or failed first
+	silentSince map[uint32]time.Time           // by node
+	calm        calm
+	outliers    outliers
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -48,6 +50,7 @@ type Planner struct {
 func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, log *slog.Logger) *Planner {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Planner{client: c, server: s, log: log, downOut: downOut, oneZone: oneZone, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
+	p.silentSince = map[uint32]time.Time{}
 	p.done.Go(func() { p.run(ctx) })
 	return p
 }
@@ -67,6 +70,7 @@ func (p *Planner) run(ctx context.Context) {
 		retry.Sleep(ctx, next)
 		if !p.server.leads() {
 			clear(p.lostSince)
+			clear(p.silentSince)
 			p.outliers = outliers{}
 			continue
 		}
@@ -87,6 +91,9 @@ func (p *Planner) step(ctx context.Context) error {
 	}
 	if p.client.live.Age(time.Now()) > 3*BeatInterval {
 		return nil // a stale picture is no ground to give anything up
+	}
+	if err := errors.Join(p.setVoters(ctx), p.recordFallbacks(ctx)); err != nil {
+		return err
 	}
 	p.findSlow()
 	if err := p.setDisks(ctx); err != nil {

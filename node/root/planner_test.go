@@ -35,6 +35,7 @@ func startPlanned(t *testing.T, nodes byte) *planned {
 	s.must(&pb.RootCommand{Cmd: &pb.RootCommand_Form{Form: form}}, nil)
 	return &planned{single: s, p: &Planner{
 		client: s.Client, server: s.srv, log: slog.New(slog.DiscardHandler), downOut: DownOut, lostSince: map[placement.DiskID]time.Time{},
+		silentSince: map[uint32]time.Time{},
 	}}
 }
 

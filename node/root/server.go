@@ -75,6 +75,9 @@ func (s *Server) Open(members []raftgroup.Member) error {
 // Raft returns the replica, nil on a node without one.
 func (s *Server) Raft() *raftgroup.Group { return s.group.Load() }
 
+// Epoch returns the epoch of this replica's rows, which may be behind a view; 0 without a replica.
+func (s *Server) Epoch() uint64 { return s.feed.now() }
+
 // leads reports whether this replica is the root's leader.
 func (s *Server) leads() bool {
 	g := s.group.Load()
@@ -216,11 +219,14 @@ func (s *Server) readNames(ctx context.Context, _ fabric.Peer, req *fabric.Messa
 	if err != nil {
 		return nil, err
 	}
-	snap, err := g.ReadIndex(ctx)
+	snap, err := g.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer snap.Close()
+	if slices.ContainsFunc(snap.Undecided, changesNames) {
+		return nil, raftgroup.Undecided(Group)
+	}
 	reply := &pb.ReadNamesReply{}
 	if v, ok, err := snap.Get(keyEpoch); err != nil {
 		return nil, err
@@ -233,6 +239,13 @@ func (s *Server) readNames(ctx context.Context, _ fabric.Peer, req *fabric.Messa
 		}
 	}
 	return encode(reply)
+}
+
+// changesNames reports whether a command may change the name registry.
+func changesNames(cmd []byte) bool {
+	var c pb.RootCommand
+	return len(cmd) == 0 || proto.Unmarshal(cmd[1:], &c) != nil ||
+		c.GetCreateName() != nil || c.GetUpdateName() != nil || c.GetDeleteName() != nil || c.GetCommitNames() != nil
 }
 
 // maxNames bounds one answer of readNames; namesBytes keeps it within what the fabric carries.

@@ -45,11 +45,9 @@ func (v *View) NodeNamed(name string) *pb.NodeRow {
 	return nil
 }
 
-// Nodes returns all nodes by id.
+// Nodes returns all nodes by id, except removed ones.
 func (v *View) Nodes() []*pb.NodeRow {
-	v.mu.RLock()
-	defer v.mu.RUnlock()
-	return slices.SortedFunc(maps.Values(v.nodes), func(a, b *pb.NodeRow) int { return cmp.Compare(a.Id, b.Id) })
+	return slices.DeleteFunc(v.allNodes(), (*pb.NodeRow).GetRemoved)
 }
 
 // Disk returns a disk's row, or nil.
@@ -112,7 +110,7 @@ func (v *View) PlacementEpoch() uint64 {
 // Topology returns the nodes and disks as the placement rules see them.
 func (v *View) Topology() (*placement.Topology, error) {
 	var nodes []placement.Node
-	for _, n := range v.Nodes() {
+	for _, n := range v.allNodes() {
 		nodes = append(nodes, placement.Node{ID: placement.NodeID(n.Id), Name: n.Name, Zone: n.Zone})
 	}
 	var disks []placement.Disk

@@ -20,12 +20,8 @@
 //
 // # Votes
 //
-// The command that stores a plan also puts a successor in the row of each Raft group
-// in which a leaving node votes. The group's leader adds it as a learner, promotes it
-// when it keeps up, and only then removes the old voter; after a crash the next leader
-// goes on from the row. The successor has no incarnation in the row, so it never begins
-// a group of its own. A group moves one vote at a time: the majority of its row always
-// knows the leader.
+// The planner gives no vote to a node that a plan drains (see root.Electorate). A plan
+// only predicts where the votes go, and names the successor that the operator prefers.
 //
 // # Safe to switch off
 //

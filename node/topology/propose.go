@@ -78,7 +78,7 @@ func propose(f *health.Facts, c Change, goal *pb.Reencoding) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	row.Reencoding = goal
+	row.Reencoding, row.Successor = goal, nodeNamed(f, c.With).GetId()
 	if err := c.checkReplacement(f, row); err != nil {
 		return nil, err
 	}
@@ -86,12 +86,11 @@ func propose(f *health.Facts, c Change, goal *pb.Reencoding) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	groups, err := p.moveVotes(f, row, c.With)
-	if err != nil {
+	if err := p.moveVotes(f, row); err != nil {
 		return nil, err
 	}
 	row.Ideal = uint64(p.IdealSlots)
-	p.Command = &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: &pb.ApplyPlan{Plan: row, Groups: groups}}}
+	p.Command = &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: &pb.ApplyPlan{Plan: row}}}
 	return p, nil
 }
 

@@ -42,7 +42,6 @@ func grown(t *testing.T) *health.Facts {
 func TestRefusals(t *testing.T) {
 	for want, c := range map[string]Change{
 		"below-safety":         {Drain: []string{"c2"}},
-		"several of the":       {Drain: []string{"a1", "b1"}},
 		"not in zone a":        {Drain: []string{"a1"}, With: "b3"},
 		"itself being drained": {Drain: []string{"a1"}, With: "a1"},
 		"replace one node":     {Drain: []string{"1"}, With: "a3"},
@@ -105,4 +104,10 @@ func TestSafeOnlyWhenNothingDependsOnIt(t *testing.T) {
 		p := Follow(f, journals)
 		require.False(t, p.Complete || p.Drains[0].Safe, name)
 	}
+}
+
+func TestSeveralVotersDrainAtOnce(t *testing.T) {
+	p, err := Propose(grown(t), Change{Drain: []string{"a1", "b1"}})
+	require.NoError(t, err)
+	require.Equal(t, []Vote{{"meta 1", "a1", "a2"}, {"meta 1", "b1", "b2"}}, p.Votes)
 }

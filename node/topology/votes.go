@@ -1,10 +1,11 @@
 package topology
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -12,65 +13,39 @@ import (
 type Vote struct {
 	Group string `json:"group"`
 	From  string `json:"from"`
-	To    string `json:"to"`
+	To    string `json:"to"` // empty: the group will have one voter less
 }
 
-// moveVotes adds the votes of leaving nodes to the plan, and returns their groups' new rows.
-func (p *Plan) moveVotes(f *health.Facts, row *pb.PlanRow, preferred string) (groups []*pb.GroupRow, err error) {
-	leaves := func(m *pb.GroupMember) bool { return slices.Contains(row.Nodes, m.Node) }
-	votes := map[uint32]int{}
+// moveVotes adds to the plan where the planner will move the votes of leaving nodes. It fails if a
+// group would then stay writable through fewer losses.
+func (p *Plan) moveVotes(f *health.Facts, row *pb.PlanRow) error {
+	e := f.Electorate(row)
 	for _, g := range f.Groups {
-		for _, m := range g.Members {
-			votes[m.Node]++
-		}
-	}
-	for _, g := range f.Groups {
-		i := slices.IndexFunc(g.Members, leaves)
-		if i < 0 {
+		voters := f.Voters(g)
+		staying := root.Without(voters, row.Nodes)
+		leaving := root.Without(voters, staying)
+		if len(leaving) == 0 {
 			continue
 		}
-		name, old := health.GroupName(g.Id), nodeByID(f, g.Members[i].Node)
-		others := slices.Delete(slices.Clone(g.Members), i, i+1)
-		able := successors(f, row, g, old)
-		switch {
-		case len(others) == 0:
-			return nil, refuse("drain its disks instead", "%s is the only voter of group %s, and that vote cannot be moved", old.GetName(), name)
-		case slices.ContainsFunc(others, leaves):
-			return nil, refuse("drain the nodes one at a time", "several of the nodes vote in group %s", name)
-		case !allVote(f, g.Id, others):
-			return nil, refuse("try again later; see `cairn status`", "group %s has no leader, or is waiting for another new voter", name)
-		case len(able) == 0:
-			return nil, refuse("add a node to zone "+old.GetZone()+" first", "no node can replace %s as a voter in group %s", old.GetName(), name)
+		name, best := health.GroupName(g.Id), e.Best(g, voters)
+		now, then := f.VoterMargin(voters, placement.Majority(len(voters))), f.VoterMargin(best, placement.Majority(len(best)))
+		if z := now.Zones(); then.After[z] < now.After[z] {
+			old := nodeByID(f, leaving[0])
+			return refuse("add a node to zone "+old.GetZone()+" first", "no node can replace %s as a voter in group %s", old.GetName(), name)
 		}
-		next := slices.MinFunc(able, func(a, b *pb.NodeRow) int { return cmp.Compare(votes[a.Id], votes[b.Id]) })
-		if n := nodeNamed(f, preferred); slices.Contains(able, n) {
-			next = n
-		}
-		votes[next.Id]++
-		groups = append(groups, &pb.GroupRow{Id: g.Id, Members: append(others, &pb.GroupMember{Node: next.Id})})
-		p.Votes = append(p.Votes, Vote{Group: name, From: old.GetName(), To: next.Name})
-	}
-	return groups, nil
-}
-
-// successors returns the nodes with which in place of old a group is spread over zones
-// at least as evenly.
-func successors(f *health.Facts, row *pb.PlanRow, g *pb.GroupRow, old *pb.NodeRow) (able []*pb.NodeRow) {
-	inZone, member := map[string]int{}, map[uint32]bool{}
-	for _, m := range g.Members {
-		inZone[nodeByID(f, m.Node).GetZone()]++
-		member[m.Node] = true
-	}
-	for _, n := range f.Nodes {
-		if !member[n.Id] && stays(f, row, n) && (n.Zone == old.GetZone() || inZone[n.Zone] < inZone[old.GetZone()]) {
-			able = append(able, n)
+		joining := root.Without(best, voters)
+		for _, id := range leaving {
+			old := nodeByID(f, id)
+			vote := Vote{Group: name, From: old.GetName()}
+			if len(joining) > 0 {
+				i := max(slices.Index(joining, row.Successor), 0)
+				if row.Successor == 0 {
+					i = max(slices.IndexFunc(joining, func(n uint32) bool { return nodeByID(f, n).GetZone() == old.GetZone() }), 0)
+				}
+				vote.To, joining = nodeByID(f, joining[i]).GetName(), slices.Delete(joining, i, i+1)
+			}
+			p.Votes = append(p.Votes, vote)
 		}
 	}
-	return able
-}
-
-// allVote reports whether a group's leader counts all the members as voters.
-func allVote(f *health.Facts, group uint32, members []*pb.GroupMember) bool {
-	_, leader := f.Leader(group)
-	return !slices.ContainsFunc(members, func(m *pb.GroupMember) bool { return !slices.Contains(leader.GetVoters(), m.Node) })
+	return nil
 }

@@ -82,6 +82,11 @@ func toS3(err error) *s3err.Error {
 	if e = ofMarker(err); e != nil {
 		return e
 	}
+	if store.NoQuorum(err) {
+		e = s3err.New(s3err.ServiceUnavailable).Because(err)
+		e.Message = "Too many of the cluster's nodes are down: its metadata has no quorum. Run `cairn status` to see which."
+		return e
+	}
 	kind, reason := store.KindOf(err), store.ReasonOf(err)
 	code := codeOf(kind, reason)
 	e = s3err.New(code).Because(err)

@@ -20,7 +20,7 @@ func (g *Gateway) patiently(ctx context.Context, f func() error) error {
 	backoff := retry.Exponential(g.retryAfter, time.Minute)
 	for try := 1; ; try++ {
 		err := f()
-		if !store.Is(err, store.KindUnavailable) || try == blobTries {
+		if !store.Is(err, store.KindUnavailable) || store.NoQuorum(err) || try == blobTries {
 			return err
 		}
 		if backoff.Wait(ctx) != nil {

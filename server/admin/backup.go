@@ -7,6 +7,7 @@ import (
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/backup"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -34,6 +35,14 @@ func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
 		last = BackupLine{Error: &client.Error{Message: err.Error(), Kind: client.Kind(store.KindOf(err))}}
 	}
 	_ = lines.Encode(last) // the client is gone if this fails
+}
+
+func (s *Server) backupStored(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	return OK{true}, n.Root().RecordBackup(r.Context(), &pb.BackupRecord{TakenMs: n.Now().UnixMilli()})
 }
 
 // CheckLine is a line of a check's answer. The last one has all groups done, or an error.

@@ -1,12 +1,16 @@
 package admin
 
 import (
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement/durability"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -42,10 +46,39 @@ func (s *Server) durability(r *http.Request) (any, error) {
 		}
 		out.Policies = append(out.Policies, d)
 	}
+	groups := voterZones(s.collect(r.Context(), n))
+	out.Metadata = []client.GroupDurability{}
+	var promised []float64
+	for _, g := range groups {
+		nines, err := in.ForGroup(g)
+		if err != nil {
+			return nil, err
+		}
+		out.Metadata, promised = append(out.Metadata, client.GroupDurability{Name: g.Name, Voters: g.Voters(), Nines: nines}), append(promised, nines)
+	}
+	for _, p := range out.Policies {
+		if p.Class == store.ClassStandard.String() && p.Error == "" {
+			promised = append(promised, p.Nines)
+		}
+	}
 	var text strings.Builder
-	err = in.Print(&text, topo, policies)
+	if len(promised) > 0 {
+		out.Nines = slices.Min(promised)
+		fmt.Fprintf(&text, "%.1f nines a year: the lowest of the standard class and the metadata\n\n", out.Nines)
+	}
+	err = in.Print(&text, topo, policies, groups...)
 	out.Text = text.String()
 	return out, err
+}
+
+// voterZones returns how the voters of each Raft group are spread over the zones.
+func voterZones(f *health.Facts) (groups []durability.Group) {
+	for _, row := range f.Groups {
+		if zones := slices.Sorted(maps.Values(f.VotersByZone(f.Voters(row)))); len(zones) > 0 {
+			groups = append(groups, durability.Group{Name: health.GroupName(row.Id), Zones: zones})
+		}
+	}
+	return groups
 }
 
 // modelInput reads the rates that the caller knows better.

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"net/http"
 
@@ -60,11 +61,15 @@ func (s *Server) planProgress(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return topology.Follow(f, func(disks []uint32) ([]string, error) {
+	return topology.Follow(f, s.journals(r.Context())), nil
+}
+
+func (s *Server) journals(ctx context.Context) topology.Journals {
+	return func(disks []uint32) ([]string, error) {
 		v := s.block.Load()
 		if v == nil {
 			return nil, errors.New("this process does not serve volumes yet")
 		}
-		return v.JournalsOn(r.Context(), disks)
-	}), nil
+		return v.JournalsOn(ctx, disks)
+	}
 }

@@ -33,7 +33,7 @@ var referenceSections = []struct {
 	files []string
 }{
 	{"Health and diagnostics", []string{"status.go", "scrub.go", "diagnostics.go"}},
-	{"Topology", []string{"topology.go"}},
+	{"Topology", []string{"topology.go", "recovery.go"}},
 	{"Metadata backup", []string{"backup.go"}},
 	{"Accounts and audit", []string{"accounts.go", "analyzer.go", "audit.go"}},
 	{"KMS keys", []string{"kms.go"}},

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -30,6 +31,10 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/apply", answer(s.plan(true)))
 	m.HandleFunc("POST /v1/plan/reencode", answer(s.reencode(false)))
 	m.HandleFunc("POST /v1/apply/reencode", answer(s.reencode(true)))
+	m.HandleFunc("POST /v1/plan/outage", answer(s.planOutage))
+	m.HandleFunc("POST /v1/plan/recover", answer(s.recovery(recovery.Cluster.Plan)))
+	m.HandleFunc("POST /v1/recover", answer(s.recovery(recovery.Cluster.Recover)))
+	m.HandleFunc("DELETE /v1/nodes/{name}", answer(s.removeNode))
 	m.HandleFunc("GET /v1/durability", answer(s.durability))
 	m.HandleFunc("GET /v1/usage", answer(s.usage))
 	m.HandleFunc("GET /v1/usage/buckets", answer(s.measurableBuckets))
@@ -38,6 +43,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/disks/replace", answer(s.replaceDisk))
 	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
 	m.HandleFunc("POST /v1/backup", s.backUp)
+	m.HandleFunc("POST /v1/backup/stored", answer(s.backupStored))
 	m.HandleFunc("POST /v1/restore/check", s.checkRestore)
 	m.HandleFunc("POST /v1/restore/accept", answer(s.acceptRestore))
 	m.HandleFunc("POST /v1/token", answer(s.invite))

@@ -18,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/topology"
 	"github.com/cairn-storage/cairn/node/worker"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
@@ -107,6 +108,9 @@ func TestClientTypesMatchEngineTypes(t *testing.T) {
 		{topology.Change{}, client.TopologyChange{}},
 		{topology.Plan{}, client.Plan{}},
 		{topology.Progress{}, client.PlanProgress{}},
+		{topology.Outage{}, client.Outage{}},
+		{recovery.Request{}, client.RecoveryRequest{}},
+		{recovery.Plan{}, client.RecoveryPlan{}},
 		{backup.Object{}, client.BackupObject{}},
 		{backup.Manifest{}, client.BackupManifest{}},
 		{backup.Checked{}, client.RestoreCheck{}},

@@ -50,14 +50,24 @@ func (c *Client) call(ctx context.Context, q *request) error {
 	patient, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	unknown, backoff := false, retry.Jittered(firstPause, maxPause, 0.5)
+	// A node that reports no quorum may still serve reads, so the other calls stay there. This one
+	// looks aside, in case it is only that node which is cut off.
+	aside := uint64(0)
 	for tried := uint64(1); ; tried++ {
 		all, at := c.nodes(), c.at.Load()
 		nodes := uint64(len(all))
-		err := c.attempt(patient, all[at%nodes], q)
+		err := c.attempt(patient, all[(at+aside)%nodes], q, aside%nodes != 0)
 		if err == nil || !elsewhere(err, tried <= nodes) {
+			if aside != 0 {
+				c.at.CompareAndSwap(at, (at+aside)%nodes)
+			}
 			return err
 		}
-		if !badToken(err) {
+		switch {
+		case badToken(err):
+		case store.NoQuorum(err) && q.path == pathDo, aside%nodes != 0:
+			aside++
+		default:
 			c.at.CompareAndSwap(at, (at+1)%nodes)
 		}
 		unknown = unknown || !store.Is(err, store.KindUnavailable) && !badToken(err)
@@ -92,8 +102,9 @@ func gaveUp(ctx context.Context, unknown bool, last error) error {
 }
 
 // attempt sends q to one node. After a call that broke off, the next one signs in
-// first: that is small, and shows whether the node serves before much is sent.
-func (c *Client) attempt(ctx context.Context, node string, q *request) error {
+// first: that is small, and shows whether the node serves before much is sent. That does
+// not apply to a node aside of the one in use.
+func (c *Client) attempt(ctx context.Context, node string, q *request, aside bool) error {
 	ctx, cancel := whileTold(ctx, transferTime(len(q.tail)+len(q.into)))
 	defer cancel()
 	defer time.AfterFunc(quiet, func() { c.watch(ctx, cancel, node) }).Stop()
@@ -105,7 +116,7 @@ func (c *Client) attempt(ctx context.Context, node string, q *request) error {
 	if err == nil && q.check != nil {
 		err = q.check()
 	}
-	if errors.As(err, new(*brokenError)) || badToken(err) {
+	if errors.As(err, new(*brokenError)) && !aside || badToken(err) {
 		c.entry.drop(token)
 	}
 	return err

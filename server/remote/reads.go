@@ -58,7 +58,7 @@ func (c *Client) tell(ctx context.Context, ago time.Duration) {
 	know, nodes, at := 0, uint64(len(all)), c.at.Load()
 	for i := uint64(0); i < nodes && know < 2; i++ {
 		q := &request{path: pathReading, head: &pb.RemoteReading{AgoMs: ago.Milliseconds()}, reply: &pb.RemoteDone{}}
-		if c.attempt(ctx, all[(at+i)%nodes], q) == nil {
+		if c.attempt(ctx, all[(at+i)%nodes], q, false) == nil {
 			know++
 		}
 	}

@@ -99,6 +99,9 @@ func runBackup(ctx context.Context, g *global, f *backupFlags, url string) error
 	if err != nil {
 		return err
 	}
+	if err := api.BackupStored(ctx); err != nil {
+		fmt.Fprintf(g.err, "the backup is complete, but `cairn doctor` will not know of it: %v\n", err)
+	}
 	fmt.Fprintln(g.err, "a restore needs the cluster key; check your copy of it with `cairn backup verify`")
 	url = to.Where(path.Join(folder, m.ID))
 	return g.result(struct {

@@ -14,8 +14,8 @@ func newDoctorCommand(g *global) *cobra.Command {
 		Use:   "doctor",
 		Short: "Run all health checks and suggest fixes",
 		Long: `Check nodes, zones, quorum, replicas, disks, space, redundancy, repairs, missing
-shards, clocks, versions and host settings. Checks that pass are listed too. The
-exit code is 1 if any check fails.`,
+shards, backups, clocks, versions and host settings. Checks that pass are listed too.
+The exit code is 1 if any check fails.`,
 		Example: "  cairn doctor\n  cairn doctor --json | jq '.[] | select(.ok | not)'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runDoctor(c.Context(), g) },

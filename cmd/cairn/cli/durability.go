@@ -16,8 +16,8 @@ func newDurabilityCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "durability",
 		Short: "Estimate the annual probability of data loss",
-		Long: `Compute the probability of losing a blob within a year, using an exact Markov chain
-over this cluster's erasure codes and topology. The report also lists the risks that
+		Long: `Compute the probability of losing a blob or a Raft group within a year, using an exact
+Markov chain over this cluster's erasure codes and voters. The report also lists the risks that
 the model ignores. The default rates are published averages; use the flags to supply
 your own.`,
 		Example: "  cairn durability\n  cairn durability --afr 0.04 --disk-repair 12h",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -38,7 +39,7 @@ func newJoinCommand(g *global) *cobra.Command {
 join token when it bootstraps the cluster, and "cairn node token" creates more.
 
 If the directory already holds this node, the command only runs it, so it is safe to
-repeat.`,
+repeat. A new token then also tells it where the cluster is, if addresses have changed.`,
 		Example: "  cairn join cairn-join-… --config /etc/cairn/node.yaml\n  cairn join cairn-join-… --config /etc/cairn/node.yaml --once && systemctl start cairn",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -68,6 +69,9 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 		}
 	}
 	if !o.once {
+		if t, err := pki.ParseToken(token); err == nil {
+			cfg.Peers = append(cfg.Peers, t.Addrs...)
+		}
 		return runServer(ctx, g, cfg, o.testClock)
 	}
 	id, err := node.LoadIdentity(cfg.Dir)

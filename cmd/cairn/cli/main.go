@@ -76,7 +76,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		newNodeCommand(g), newDiskCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newBucketCommand(g),
 		newKeyCommand(g), newTargetCommand(g), newAuditCommand(g), newAccountCommand(g), newIAMCommand(g), newBenchCommand(g), newChaosCommand(g),
-		newBackupCommand(g), newRestoreCommand(g),
+		newBackupCommand(g), newRestoreCommand(g), newRecoverCommand(g),
 		newVersionCommand(g),
 		newExitCodesTopic(),
 	)

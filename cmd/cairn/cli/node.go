@@ -13,11 +13,17 @@ import (
 )
 
 func newNodeCommand(g *global) *cobra.Command {
-	c := group("node", "List nodes, create join tokens, and kill or start dev nodes")
-	c.Long = `List nodes and create join tokens. In "cairn dev", you can also kill and start nodes
-to try out failures; its gateways keep serving through the remaining nodes.`
+	c := group("node", "List and remove nodes, create join tokens, kill or start dev nodes")
+	c.Long = `List and remove nodes, and create join tokens. In "cairn dev", you can also kill and start
+nodes to try out failures; its gateways keep serving through the remaining nodes.`
 	c.Example = "  cairn node list"
-	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g),
+	remove := newActCommand(g, (*client.Client).RemoveNode, "node", "remove", "Permanently remove a drained or lost node", "c1")
+	remove.Long = `Remove a node from the cluster, its status and its metrics. The node must be drained,
+or down. The shards of a node that is down are rebuilt elsewhere at once.
+
+A removed node can never rejoin with its old state, but a new node can take its name.
+If the cluster has no quorum, use "cairn recover".`
+	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g), remove,
 		newActCommand(g, (*client.Client).KillNode, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),
 		newActCommand(g, (*client.Client).StartNode, "node", "start", "Restart a killed node (cairn dev only)", "a1"))
 	return c
@@ -70,10 +76,10 @@ func runNodeList(ctx context.Context, g *global) error {
 	return nil
 }
 
-// nodeCall is a client method that kills or starts a node or a zone.
+// nodeCall is a client method that acts on a node or a zone.
 type nodeCall func(*client.Client, context.Context, string) (*client.NodeAction, error)
 
-// newActCommand builds the four commands that stop and start nodes.
+// newActCommand builds a command that stops, starts or removes nodes.
 func newActCommand(g *global, call nodeCall, noun, verb, short, example string) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " " + strings.ToUpper(noun),
@@ -96,7 +102,7 @@ func runAct(ctx context.Context, g *global, call nodeCall, name string) error {
 	if g.json {
 		return writeJSON(g.out, done)
 	}
-	past := map[string]string{"kill": "killed", "start": "started"}[done.Action]
+	past := map[string]string{"kill": "killed", "start": "started", "remove": "removed"}[done.Action]
 	_, err = fmt.Fprintf(g.out, "%s %s\n", past, strings.Join(done.Nodes, ", "))
 	return err
 }

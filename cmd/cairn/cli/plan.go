@@ -66,13 +66,25 @@ func (f *changeFlags) send(ctx context.Context, g *global, apply bool) (*client.
 
 func newPlanCommand(g *global) *cobra.Command {
 	var change changeFlags
+	var without []string
 	c := &cobra.Command{
 		Use:     "plan",
-		Short:   "Preview a rebalance, drain, replacement or re-encoding",
-		Long:    changeHelp,
-		Example: "  cairn plan\n  cairn plan --reencode\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4",
-		Args:    cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		Short:   "Preview a rebalance, drain, replacement, re-encoding or outage",
+		Long:    changeHelp + "\n\n--without shows what stays readable and writable if zones or nodes fail.",
+		Example: "  cairn plan\n  cairn plan --reencode\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4\n  cairn plan --without a,b1",
+		Args: func(c *cobra.Command, args []string) error {
+			if len(without) > 0 {
+				return nil // more zones and nodes
+			}
+			return cobra.NoArgs(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(without) > 0 {
+				if change.reencode || len(change.Drain)+len(change.Cancel) > 0 || change.replace+change.With+change.OneZone != "" {
+					return usagef("--without cannot be combined with a change")
+				}
+				return runPlanOutage(c.Context(), g, splitNames(append(without, args...)))
+			}
 			plan, err := change.send(c.Context(), g, false)
 			if err != nil {
 				return err
@@ -81,6 +93,7 @@ func newPlanCommand(g *global) *cobra.Command {
 		},
 	}
 	change.addTo(c)
+	c.Flags().StringSliceVar(&without, "without", nil, "zones and nodes whose failure to predict (default none)")
 	var wait bool
 	status := &cobra.Command{
 		Use:     "status",

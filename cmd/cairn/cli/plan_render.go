@@ -24,7 +24,11 @@ func renderPlan(p client.Plan) string {
 		}
 	})
 	for _, v := range p.Replicas {
-		fmt.Fprintf(w, "The voting replica of %s in group %s moves to %s.\n", v.From, v.Group, v.To)
+		if v.To == "" {
+			fmt.Fprintf(w, "Group %s continues without the voting replica of %s.\n", v.Group, v.From)
+		} else {
+			fmt.Fprintf(w, "The voting replica of %s in group %s moves to %s.\n", v.From, v.Group, v.To)
+		}
 	}
 	return w.String()
 }

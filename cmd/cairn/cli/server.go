@@ -102,6 +102,11 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, testClock str
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP)
 	defer signal.Stop(hup)
+	if restored, err := node.RestoreFromMirror(cfg); err != nil {
+		return err
+	} else if restored {
+		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
+	}
 	founded, err := foundIfAsked(ctx, cfg)
 	if err != nil {
 		return err

@@ -93,9 +93,10 @@ func newStory(t *testing.T) *story {
 		f.addNode(uint32(i+1), fmt.Sprintf("%c%d", 'a'+i/2, i%2+1))
 	}
 	f.place(t)
+	f.Cluster.Backup = &pb.BackupRecord{TakenMs: storyTime.Add(-3 * time.Hour).UnixMilli()}
 	for g := range uint32(4) {
 		row := &pb.GroupRow{Id: g}
-		for _, n := range [][]uint32{{1, 2, 3, 4, 5}, {1, 3, 5}, {2, 4, 6}, {1, 3, 5}}[g] {
+		for _, n := range [][]uint32{{1, 2, 3, 4, 5, 6}, {1, 3, 5, 2, 4, 6}, {2, 4, 6, 1, 3, 5}, {1, 3, 5, 2, 4, 6}}[g] {
 			row.Members = append(row.Members, &pb.GroupMember{Node: n})
 			rep := f.Reports[placement.NodeID(n)]
 			rep.Replicas = append(rep.Replicas, &pb.ReplicaReport{

@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/client"
+)
+
+func newRecoverCommand(g *global) *cobra.Command {
+	var req client.RecoveryRequest
+	var yes bool
+	c := &cobra.Command{
+		Use:   "recover --lost NODE,...",
+		Short: "Make a working cluster from the nodes that remain",
+		Long: `Remove nodes that are lost for good, and restore the quorum of every Raft group from
+the remaining nodes. Run it against any one of them; all of them must be up.
+
+Without --yes it shows the plan and changes nothing. If three of six voters remain,
+no acknowledged write is lost. With fewer, the plan says what may be lost, and the
+command needs --accept-loss. The lost nodes can never rejoin with their old state.
+
+An interrupted recovery continues when you run the command again. See
+docs/operate/failures.md.`,
+		Example: "  cairn recover --lost a1,a2,b1\n  cairn recover --lost a1,a2,b1 --yes",
+		// People also separate the names with spaces.
+		Args: cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, more []string) error {
+			if len(req.Lost) == 0 {
+				return usagef("name the lost nodes with --lost")
+			}
+			req.Lost = splitNames(append(req.Lost, more...))
+			return runRecover(c.Context(), g, req, yes)
+		},
+	}
+	c.Flags().StringSliceVar(&req.Lost, "lost", nil, "names of the nodes that are lost for good (required)")
+	c.Flags().BoolVar(&yes, "yes", false, "carry out the plan; irreversible")
+	c.Flags().BoolVar(&req.AcceptLoss, "accept-loss", false, "recover even if acknowledged writes may be lost")
+	return c
+}
+
+// splitNames accepts names that are separated by commas, spaces or both.
+func splitNames(lists []string) []string {
+	return strings.Fields(strings.ReplaceAll(strings.Join(lists, " "), ",", " "))
+}
+
+func runRecover(ctx context.Context, g *global, req client.RecoveryRequest, yes bool) error {
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	step, doing := api.PlanRecovery, "recover: inspecting the remaining nodes"
+	if yes {
+		step, doing = api.Recover, "recover: fencing the lost nodes and electing leaders"
+	}
+	stop := showProgress(g.err, func() string { return doing })
+	plan, err := step(ctx, req)
+	stop()
+	if err != nil {
+		return err
+	}
+	return writeEither(g, plan, renderRecovery(plan))
+}
+
+func renderRecovery(p *client.RecoveryPlan) string {
+	w := &textBuffer{}
+	if len(p.Lost) > 0 {
+		fmt.Fprintf(w, "Lost:      %s\n", strings.Join(p.Lost, ", "))
+	}
+	fmt.Fprintf(w, "Remaining: %s\n\n", strings.Join(p.Survivors, ", "))
+	printTable(w, func(tw *tabwriter.Writer) {
+		fmt.Fprintln(tw, "GROUP\tVOTERS LEFT\tACTION")
+		for _, g := range p.Groups {
+			action := "none: it has a quorum"
+			if g.Action != "keep" {
+				action = fmt.Sprintf("%s from the log of %s, up to entry %d", g.Action, g.From, g.Index)
+			}
+			fmt.Fprintf(tw, "%s\t%d of %d\t%s\n", g.Name, g.Surviving, g.Voters, action)
+		}
+	})
+	flags := "--yes"
+	if len(p.Losses) == 0 {
+		fmt.Fprintln(w, "\nNo acknowledged write is lost: the remaining nodes have all metadata, and enough\nshards of every placement group.")
+	} else {
+		flags += " --accept-loss"
+		fmt.Fprintf(w, "\nData may be lost:\n  - %s\n", plain(strings.Join(p.Losses, "\n  - ")))
+	}
+	if p.Done {
+		fmt.Fprintln(w, "The cluster is recovered. Join new nodes to restore its redundancy (`cairn node token`).\n`cairn restore check` lists any data that cannot be read.")
+	} else {
+		fmt.Fprintf(w, "Nothing was changed. To recover, repeat the command with %s.\n", flags)
+	}
+	return w.String()
+}

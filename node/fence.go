@@ -1,0 +1,125 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// reasonRemoved marks the error that a removed node gets for each of its calls.
+const reasonRemoved = "removed"
+
+// fence is the node's RPC transport. It passes no call to or from a removed node.
+type fence struct {
+	fabric.Fabric
+	removed atomic.Pointer[[]placement.NodeID] // sorted
+	// expelled is called when a peer says that this node is removed.
+	expelled func()
+}
+
+func (f *fence) blocks(id placement.NodeID) bool {
+	_, found := slices.BinarySearch(*f.removed.Load(), id)
+	return found
+}
+
+func removedError(id placement.NodeID) *store.Error {
+	return &store.Error{
+		Op: "call", Kind: store.KindUnavailable, Reason: reasonRemoved, Resource: fmt.Sprintf("node %d", id),
+		Err: errors.New("it was removed from the cluster"),
+	}
+}
+
+// Call implements [fabric.Fabric].
+func (f *fence) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
+	if f.blocks(to) {
+		return nil, removedError(to)
+	}
+	reply, err := f.Fabric.Call(ctx, to, m, req)
+	if err == nil && f.blocks(to) { // a vote or an acknowledgement that was on its way must not count
+		reply.Release()
+		return nil, store.Errorf(store.KindTimeout, "call", "node %d was removed during the call", to)
+	}
+	f.check(err)
+	return reply, err
+}
+
+// check stops the node if err says that it is removed. A peer may also pass on such an error
+// about another node.
+func (f *fence) check(err error) {
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Reason == reasonRemoved && e.Resource == removedError(f.Self()).Resource {
+		f.expelled()
+	}
+}
+
+// Handle implements [fabric.Fabric].
+func (f *fence) Handle(m fabric.Method, h fabric.Handler) {
+	f.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+		if f.blocks(from.Node) {
+			return nil, removedError(from.Node)
+		}
+		reply, err := h(ctx, from, req)
+		if err == nil && f.blocks(from.Node) { // recovery has not seen what this would acknowledge
+			reply.Release()
+			return nil, removedError(from.Node)
+		}
+		return reply, err
+	})
+}
+
+// openFence puts the fence around the node's transport, unless the node itself is removed.
+func (n *Node) openFence() error {
+	if slices.Contains(n.id.Removed, n.id.Node) {
+		return n.expelledError()
+	}
+	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel}
+	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
+	n.fabric = n.fence
+	return nil
+}
+
+// fenceOff durably ends all calls to and from the nodes.
+func (n *Node) fenceOff(nodes []placement.NodeID) error {
+	if !slices.ContainsFunc(nodes, func(id placement.NodeID) bool { return !n.fence.blocks(id) }) {
+		return nil
+	}
+	n.fencing.Lock()
+	defer n.fencing.Unlock()
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(*n.fence.removed.Load(), nodes))))
+	if err := n.amend(func(id *Identity) { id.Removed = all }); err != nil {
+		return fmt.Errorf("record the removed nodes: %w", err)
+	}
+	n.fence.removed.Store(&all)
+	return nil
+}
+
+// followRemovals fences the nodes that the cluster map calls removed.
+func (n *Node) followRemovals() {
+	var removed []placement.NodeID
+	for _, row := range n.root.View().RemovedNodes() {
+		removed = append(removed, nodeID(row))
+	}
+	if slices.Contains(removed, n.id.Node) {
+		n.expel()
+	} else if err := n.fenceOff(removed); err != nil {
+		n.log.Warn("cannot fence removed nodes", "err", err)
+	}
+}
+
+// expel stops this node for good.
+func (n *Node) expel() {
+	if n.expelled.Swap(true) {
+		return
+	}
+	n.fatal(errors.Join(n.expelledError(), n.fenceOff([]placement.NodeID{n.id.Node})))
+}
+
+func (n *Node) expelledError() error {
+	return conflict("run node", fmt.Errorf("node %s was removed from the cluster", n.id.Name),
+		"to use this host again, empty its directory and its disks, and join with a new token")
+}

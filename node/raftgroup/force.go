@@ -1,0 +1,48 @@
+package raftgroup
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Self returns the member that this replica is, without its vote.
+func (g *Group) Self() Member { return g.self }
+
+// Force makes this replica and its voters on the given nodes the group's only members, without
+// a majority. This replica's log becomes the group's history.
+//
+// It is safe only if no other member can reach these ever again. expected is the standing by
+// which the caller chose this replica, and term must be above that of every surviving replica.
+// The change is one log entry, so a crash leaves it done or not done.
+func (g *Group) Force(ctx context.Context, expected Standing, term uint64, nodes []placement.NodeID) error {
+	own, err := g.Standing()
+	if err != nil {
+		return err
+	}
+	if own.Compare(expected) != 0 || own.Term >= term {
+		return store.Errorf(store.KindConflict, "force voters", "the log of group %d changed meanwhile", g.id)
+	}
+	self := g.self.serverID()
+	conf := raft.Configuration{Servers: []raft.Server{{ID: self, Address: raft.ServerAddress(self)}}}
+	for _, m := range g.Members() {
+		if id := m.serverID(); m.Voter && m.Node != g.self.Node && slices.Contains(nodes, m.Node) {
+			conf.Servers = append(conf.Servers, raft.Server{ID: id, Address: raft.ServerAddress(id)})
+		}
+	}
+	entry := &raft.Log{Index: own.LastIndex + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
+	err = g.appendLocally(ctx, &raft.AppendEntriesRequest{
+		Term: term, PrevLogEntry: own.LastIndex, PrevLogTerm: own.LastTerm, Entries: []*raft.Log{entry},
+	})
+	if err != nil {
+		return err
+	}
+	g.h.opts.Killpoint.At("recover/forced")
+	g.log.Warn("recovery replaced the voters of the group", "voters", len(conf.Servers), "index", entry.Index)
+	g.tasks.run(func() { g.campaign(0) })
+	return nil
+}

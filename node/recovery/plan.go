@@ -1,0 +1,107 @@
+package recovery
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+// Plan is what a recovery does, or did.
+type Plan struct {
+	Lost      []string `json:"lost"`
+	Survivors []string `json:"survivors"`
+	Groups    []Group  `json:"groups"`
+	// Losses says what may be lost. If it is empty, no acknowledged write is.
+	Losses []string `json:"losses"`
+	Done   bool     `json:"done"`
+}
+
+// Action is what a recovery does to a Raft group.
+type Action string
+
+// The actions, from best to worst.
+const (
+	Keep    Action = "keep"    // a majority survives
+	Rebuild Action = "rebuild" // a read quorum survives, with every acknowledged write
+	Salvage Action = "salvage" // fewer survive, and the latest writes may be missing
+	Missing Action = "missing" // no replica survives
+)
+
+// Group is the part of a plan for one Raft group.
+type Group struct {
+	Name      string `json:"name"`
+	Action    Action `json:"action"`
+	Voters    int    `json:"voters"`
+	Surviving int    `json:"surviving"`
+	From      string `json:"from,omitempty"` // the node with the most advanced log
+	Index     uint64 `json:"index"`          // of that log's last entry
+
+	source uint32
+	force  *pb.ForceRequest
+	led    bool
+	short  uint64 // blobs
+}
+
+// replicas are the surviving replicas of one group, by node.
+type replicas map[uint32]*pb.SurvivingReplica
+
+func standing(r *pb.SurvivingReplica) raftgroup.Standing {
+	return raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}
+}
+
+// votes reports whether a configuration has the replica on a node as a voter.
+func (rs replicas) votes(in *pb.SurvivingReplica, node uint32) bool {
+	return rs[node] != nil && slices.ContainsFunc(in.Voters, func(v *pb.SurvivingVoter) bool {
+		return v.Node == node && bytes.Equal(v.Incarnation, rs[node].Incarnation)
+	})
+}
+
+// mostAdvanced returns the node with the most advanced log. Among equal logs it prefers a voter,
+// then the lowest number, so that two coordinators agree.
+func (rs replicas) mostAdvanced() (source uint32) {
+	for _, node := range slices.Sorted(maps.Keys(rs)) {
+		if source == 0 {
+			source = node
+		} else if order := standing(rs[node]).Compare(standing(rs[source])); order > 0 {
+			source = node
+		} else if order == 0 && !rs.votes(rs[source], source) && rs.votes(rs[node], node) {
+			source = node
+		}
+	}
+	return source
+}
+
+// decide judges a group by the configuration in its most advanced log.
+func (rs replicas) decide(id uint32) Group {
+	if len(rs) == 0 {
+		return Group{Action: Missing}
+	}
+	g := Group{source: rs.mostAdvanced()}
+	best := rs[g.source]
+	g.Voters, g.Index, g.short = len(best.Voters), best.LastIndex, best.ShortBlobs
+	g.force = &pb.ForceRequest{Group: id, LastIndex: best.LastIndex, LastTerm: best.LastTerm}
+	for _, node := range slices.Sorted(maps.Keys(rs)) {
+		r := rs[node]
+		g.force.Term, g.led = max(g.force.Term, r.Term+1), g.led || r.Leads
+		if !rs.votes(best, node) {
+			continue
+		}
+		// Raft grants a vote only to a known voter. The others are added again afterwards.
+		if g.Surviving++; rs.votes(r, g.source) {
+			g.force.Voters = append(g.force.Voters, node)
+		}
+	}
+	switch {
+	case len(g.force.Voters) >= placement.Majority(g.Voters):
+		g.Action = Keep
+	case g.Surviving >= placement.Majority(g.Voters), g.Surviving >= placement.ReadQuorum(g.Voters) && !best.Changing:
+		g.Action = Rebuild
+	default:
+		g.Action = Salvage
+	}
+	return g
+}

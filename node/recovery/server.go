@@ -1,0 +1,130 @@
+package recovery
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	methodInspect fabric.Method = 0x0230
+	methodFence   fabric.Method = 0x0231
+	methodForce   fabric.Method = 0x0232
+)
+
+// pingTimeout is how long a node that is said to be lost has to respond.
+const pingTimeout = 2 * time.Second
+
+// Survivor is a node's part in a recovery.
+type Survivor struct {
+	Fabric fabric.Fabric
+	View   *root.View
+	// Groups returns the node's replicas.
+	Groups func() []*raftgroup.Group
+	// Fence durably ends all calls to and from the nodes.
+	Fence func([]placement.NodeID) error
+}
+
+// Serve registers the survivor's methods.
+func (s Survivor) Serve() {
+	handle(s.Fabric, methodInspect, s.inspect)
+	handle(s.Fabric, methodFence, s.fence)
+	handle(s.Fabric, methodForce, s.force)
+}
+
+func handle[R any, P interface {
+	*R
+	proto.Message
+}](f fabric.Fabric, m fabric.Method, serve func(context.Context, P) (proto.Message, error)) {
+	f.Handle(m, func(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+		request := P(new(R))
+		if err := proto.Unmarshal(req.Head, request); err != nil {
+			return nil, store.Errorf(store.KindInvalid, "recover", "%w", err)
+		}
+		reply, err := serve(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+		head, err := proto.Marshal(reply)
+		return &fabric.Message{Head: head}, err
+	})
+}
+
+func (s Survivor) inspect(ctx context.Context, lost *pb.LostNodes) (proto.Message, error) {
+	report := &pb.SurvivorReport{Responding: s.responding(ctx, lost.Nodes)}
+	probing, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	for _, g := range s.Groups() {
+		if g.Stats().Muted {
+			continue // it lost entries, so it counts as lost itself
+		}
+		standing, err := g.Standing()
+		if err != nil {
+			return nil, err
+		}
+		self := g.Self()
+		r := &pb.SurvivingReplica{
+			Group: uint32(g.ID()), Incarnation: self.Incarnation[:], Changing: g.ChangingVoters(), Leads: g.IsLeader(),
+			Term: standing.Term, LastIndex: standing.LastIndex, LastTerm: standing.LastTerm,
+		}
+		if r.ShortBlobs, err = s.shortBlobs(probing, g, lost.Nodes); err != nil {
+			return nil, err
+		}
+		for _, m := range g.Members() {
+			if m.Voter {
+				r.Voters = append(r.Voters, &pb.SurvivingVoter{Node: uint32(m.Node), Incarnation: m.Incarnation[:]})
+			}
+		}
+		if standing.LastIndex > 0 {
+			report.Replicas = append(report.Replicas, r)
+		}
+	}
+	return report, nil
+}
+
+func (s Survivor) responding(ctx context.Context, nodes []uint32) []uint32 {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	alive := make([]uint32, len(nodes))
+	var pings sync.WaitGroup
+	for i, id := range nodes {
+		pings.Go(func() {
+			if reply, err := s.Fabric.Call(ctx, placement.NodeID(id), root.MethodPing, &fabric.Message{}); err == nil {
+				reply.Release()
+				alive[i] = id
+			}
+		})
+	}
+	pings.Wait()
+	return root.Without(alive, []uint32{0})
+}
+
+func (s Survivor) fence(_ context.Context, lost *pb.LostNodes) (proto.Message, error) {
+	return &pb.LostNodes{}, s.Fence(nodeIDs(lost.Nodes))
+}
+
+func (s Survivor) force(ctx context.Context, r *pb.ForceRequest) (proto.Message, error) {
+	groups := s.Groups()
+	i := slices.IndexFunc(groups, func(g *raftgroup.Group) bool { return uint32(g.ID()) == r.Group })
+	if i < 0 {
+		return nil, store.Errorf(store.KindConflict, "recover", "group %d no longer runs on this node", r.Group)
+	}
+	return &pb.LostNodes{}, groups[i].Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters))
+}
+
+func nodeIDs(nodes []uint32) (ids []placement.NodeID) {
+	for _, n := range nodes {
+		ids = append(ids, placement.NodeID(n))
+	}
+	return ids
+}

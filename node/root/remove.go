@@ -1,0 +1,112 @@
+package root
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// removedReason is why the disks of a removed node are out.
+const removedReason = "its node was removed"
+
+// RemoveNodes takes nodes out of the cluster for good. It may be repeated.
+func (c *Client) RemoveNodes(ctx context.Context, nodes []uint32) error {
+	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_RemoveNodes{RemoveNodes: &pb.RemoveNodes{Nodes: nodes}}}, nil)
+}
+
+// RemovedNodes returns the rows of the removed nodes, by id.
+func (v *View) RemovedNodes() []*pb.NodeRow {
+	return slices.DeleteFunc(v.allNodes(), func(n *pb.NodeRow) bool { return !n.Removed })
+}
+
+func (v *View) allNodes() (rows []*pb.NodeRow) {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	for _, id := range slices.Sorted(maps.Keys(v.nodes)) {
+		rows = append(rows, v.nodes[id])
+	}
+	return rows
+}
+
+// removeNodes keeps the rows of the nodes and their disks: placement groups name the disks until
+// they are rebuilt, and the rows keep the nodes fenced. Their names become free.
+func (ch *change) removeNodes(nodes []uint32) error {
+	for _, id := range nodes {
+		var n pb.NodeRow
+		ok, err := ch.get(keyU32(colNode, id), &n)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			return &store.Error{Op: "remove node", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %d", id)}
+		}
+		ch.put(keyU32(colNode, id), &pb.NodeRow{Id: id, Name: n.Name, Zone: n.Zone, Removed: true})
+	}
+	disks, err := ch.markOut(nodes)
+	if err != nil {
+		return err
+	}
+	var plan pb.PlanRow
+	if ok, err := ch.get(keyPlan, &plan); err != nil {
+		return err
+	} else if ok {
+		plan.Nodes, plan.Disks = Without(plan.Nodes, nodes), Without(plan.Disks, disks)
+		ch.put(keyPlan, &plan)
+	}
+	return ch.dropVotes(nodes)
+}
+
+// markOut marks the disks of removed nodes out, and returns them.
+func (ch *change) markOut(nodes []uint32) (disks []uint32, err error) {
+	var changed []*pb.DiskRow
+	err = ch.scan(colDisk, func(v []byte) error {
+		d := &pb.DiskRow{}
+		if err := decodeRow(v, d); err != nil || !slices.Contains(nodes, d.Node) {
+			return err
+		}
+		if disks = append(disks, d.Id); placement.AdminState(d.Admin) != placement.DiskRetired {
+			d.Admin, d.Reason, d.ChangedMs = uint32(placement.DiskOut), removedReason, int64(ch.at)
+			changed = append(changed, d)
+		}
+		return nil
+	})
+	for _, d := range changed {
+		ch.put(keyU32(colDisk, d.Id), d)
+	}
+	return disks, err
+}
+
+// dropVotes takes nodes out of the rows of the Raft groups. A row keeps its last members: they
+// are where the group was last seen.
+func (ch *change) dropVotes(nodes []uint32) error {
+	var changed []*pb.GroupRow
+	err := ch.scan(colGroup, func(v []byte) error {
+		g := &pb.GroupRow{}
+		if err := decodeRow(v, g); err != nil {
+			return err
+		}
+		if rest := Without(MemberIDs(g), nodes); len(rest) > 0 && len(rest) < len(g.Members) {
+			changed = append(changed, movedGroup(g.Id, rest))
+		}
+		return nil
+	})
+	for _, g := range changed {
+		ch.put(keyU32(colGroup, g.Id), g)
+	}
+	return err
+}
+
+// movedGroup returns the row of a running group. It names no incarnations, so no member takes it
+// for that of a new group.
+func movedGroup(id uint32, nodes []uint32) *pb.GroupRow {
+	row := &pb.GroupRow{Id: id}
+	for _, node := range nodes {
+		row.Members = append(row.Members, &pb.GroupMember{Node: node})
+	}
+	return row
+}

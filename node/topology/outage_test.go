@@ -1,0 +1,66 @@
+package topology
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// sixVoters is grown, with 200 MiB of the standard class on each of the first six nodes, which all vote.
+func sixVoters(t *testing.T) *health.Facts {
+	f := grown(t)
+	f.LiveAge = time.Hour // the nodes' reports stand in for heartbeats
+	f.Groups[0].Members, f.Reports[3].Replicas[0].Voters = nil, []uint32{1, 2, 3, 4, 5, 6}
+	for id := uint32(1); id <= 6; id++ {
+		f.Groups[0].Members = append(f.Groups[0].Members, &pb.GroupMember{Node: id})
+		report := f.Reports[placement.NodeID(id)]
+		report.Disks = []*pb.DiskReport{{Disk: id, ShardBytes: 200 << 20}}
+		for _, pg := range f.PGs {
+			if pg.Class == placement.PGNormal && standard(f, pg) {
+				report.UsedPgs = append(report.UsedPgs, uint32(pg.ID))
+			}
+		}
+	}
+	return f
+}
+
+func standard(f *health.Facts, pg placement.PG) bool {
+	return slices.ContainsFunc(f.Policies, func(p placement.Policy) bool { return p.ID == pg.Policy && p.Class == store.ClassStandard })
+}
+
+func TestOutages(t *testing.T) {
+	for _, c := range []struct {
+		without            []string
+		readable, writable bool
+		waits              bool // for new nodes
+	}{
+		{[]string{"a1"}, true, true, false},
+		{[]string{"c"}, true, true, true},
+		{[]string{"c", "c1", "a1"}, true, false, true},
+		{[]string{"b", "c"}, false, false, true},
+	} {
+		o, err := Without(sixVoters(t), c.without)
+		require.NoError(t, err)
+		require.Equal(t, []bool{c.readable, c.writable, c.waits}, []bool{o.Readable, o.Writable, o.WaitingBytes > 0}, "%v: %+v", c.without, o)
+		require.Greater(t, o.RebuildBytes, int64(100<<20))
+		require.Positive(t, o.AtLeast)
+	}
+}
+
+func TestOutageCountsNodesThatAreDown(t *testing.T) {
+	f := sixVoters(t)
+	delete(f.Reports, 1)
+	o, err := Without(f, []string{"b"})
+	require.NoError(t, err)
+	require.False(t, o.Writable)
+
+	_, err = Without(f, []string{"d"})
+	require.Equal(t, store.KindNotFound, store.KindOf(err))
+}

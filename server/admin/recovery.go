@@ -1,0 +1,50 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/node/topology"
+)
+
+// recovery serves a step of package recovery, which needs no quorum.
+func (s *Server) recovery(step func(recovery.Cluster, context.Context, recovery.Request) (*recovery.Plan, error)) func(*http.Request) (any, error) {
+	return func(r *http.Request) (any, error) {
+		var req recovery.Request
+		if err := readBody(r, &req); err != nil {
+			return nil, err
+		}
+		n, err := s.first()
+		if err != nil {
+			return nil, err
+		}
+		return step(n.Recovery(), r.Context(), req)
+	}
+}
+
+func (s *Server) removeNode(r *http.Request) (any, error) {
+	f, n, err := s.currentFacts(r)
+	if err != nil {
+		return nil, err
+	}
+	name := r.PathValue("name")
+	id, err := topology.CheckRemoval(f, name, s.journals(r.Context()))
+	if err != nil {
+		return nil, err
+	}
+	return client.NodeAction{Action: "remove", Nodes: []string{name}}, n.Root().RemoveNodes(r.Context(), []uint32{id})
+}
+
+func (s *Server) planOutage(r *http.Request) (any, error) {
+	var req client.OutageRequest
+	if err := readBody(r, &req); err != nil {
+		return nil, err
+	}
+	f, err := s.facts(r)
+	if err != nil {
+		return nil, err
+	}
+	return topology.Without(f, req.Without)
+}
