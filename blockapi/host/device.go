@@ -41,7 +41,14 @@ func (h *Host) Open(ctx context.Context, id catalog.VolumeID) (Device, error) {
 func (h *Host) openFor(ctx context.Context, id catalog.VolumeID, c *Client) (Device, error) {
 	p := h.use(id)
 	for {
-		s, err := p.find(ctx)
+		s, err := p.findFor(ctx, nil)
+		if err == errNoOwner {
+			var row *machine.Takeover
+			if row, err = h.rows.Volume(ctx, id.Family, id.Branch); err == nil {
+				p.grow(int64(row.Volume.Size) << 30)
+				break
+			}
+		}
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			h.unuse(p)
 			return nil, err
@@ -76,7 +83,7 @@ func (d *device) do(ctx context.Context, q *request) error {
 	if d.client != nil {
 		q.host, q.attachment = d.client.id, d.client.attachment
 	}
-	return d.place.do(ctx, q)
+	return d.place.doNoting(ctx, q)
 }
 
 func (d *device) Size() int64 { return d.place.currentSize() }

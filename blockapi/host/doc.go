@@ -10,6 +10,9 @@
 //     by the next one. They end with the volume, or with their context.
 //   - A write that has returned is seen by every read that begins later, through any
 //     process, over any number of takeovers; so is a flush what it promises.
+//   - While the volume's metadata group has only a read quorum, reads go on without an owner and
+//     see every flushed write. Writes wait, and so do reads of bytes that were written through
+//     this process and not flushed.
 //   - The performance of the volume's type holds for all its users together.
 //   - A volume that nobody here has open and nobody asks for is flushed and given up
 //     after five minutes.

@@ -177,6 +177,9 @@ func (h *Host) Close() error {
 	}
 	wg.Wait()
 	h.running.Wait()
+	for _, p := range places {
+		p.unowned.close(nil)
+	}
 	h.volumes.Cache.Close()
 	if h.cfg.Registerer != nil {
 		h.cfg.Registerer.Unregister(metrics{h})

@@ -53,6 +53,7 @@ func (h *Host) forget(p *place) {
 	defer h.mu.Unlock()
 	if p.users == 0 && p.empty() {
 		delete(h.mu.places, p.id)
+		p.unowned.close(nil)
 	}
 }
 

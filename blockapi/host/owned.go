@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"iter"
 	"sync/atomic"
 	"time"
 
@@ -118,20 +119,25 @@ func (o *owned) run(ctx context.Context, q *request) error {
 	case opCache:
 		return v.Cache(ctx, q.off, q.n)
 	}
-	return o.extents(ctx, q)
+	return collectExtents(ctx, v, q)
 }
 
 // maxExtents bounds the extents of one answer. Who wants more asks again.
 const maxExtents = 4096
 
-// extents keeps the request off the heap: all requests pay for one that is there.
-func (o *owned) extents(ctx context.Context, q *request) error {
+// extenter is the part of an [engine] that describes extents.
+type extenter interface {
+	Extents(ctx context.Context, since *machine.Target, off, n int64) iter.Seq2[nbd.Extent, error]
+}
+
+// collectExtents keeps the request off the heap: all requests pay for one that is there.
+func collectExtents(ctx context.Context, v extenter, q *request) error {
 	var since *machine.Target
 	if t := q.since; t != (machine.Target{}) {
 		since = &t
 	}
 	var out []nbd.Extent
-	for e, err := range o.volume.Extents(ctx, since, q.off, q.n) {
+	for e, err := range v.Extents(ctx, since, q.off, q.n) {
 		if err != nil {
 			return err
 		}

@@ -22,6 +22,9 @@ type place struct {
 	size    atomic.Int64         // the greatest that was heard of
 	silence silence              // of the owner
 
+	unowned   unowned
+	unflushed unflushed
+
 	mu struct {
 		sync.Mutex
 		task     *task         // what goes on instead of requests
@@ -53,9 +56,10 @@ type site struct {
 // task finds the volume or gives it up. Requests wait for its end.
 type task struct {
 	done    chan struct{}
-	err     error // why requests that waited must fail
-	waiting int   // under place.mu
-	busy    bool  // under place.mu: the volume is being opened or closed here
+	refused chan struct{} // closed when a claim has found no quorum
+	err     error         // why requests that waited must fail
+	waiting int           // under place.mu
+	busy    bool          // under place.mu: the volume is being opened or closed here
 }
 
 // life of devices ends when their volume is released for good.
@@ -81,11 +85,15 @@ func (p *place) do(ctx context.Context, q *request) error {
 			late = true
 			defer nbd.Late(ctx)()
 		}
-		s, err := p.find(ctx)
-		if err != nil {
+		s, err := p.findFor(ctx, q)
+		switch {
+		case err == errNoOwner:
+			err = p.readUnowned(ctx, q)
+		case err != nil:
 			return err
+		default:
+			err = p.send(ctx, s, q)
 		}
-		err = p.send(ctx, s, q)
 		switch {
 		case err == nil:
 			return nil
@@ -115,9 +123,19 @@ func (p *place) do(ctx context.Context, q *request) error {
 
 // find returns where the volume is served.
 func (p *place) find(ctx context.Context) (*site, error) {
+	return p.findFor(ctx, &request{op: opState})
+}
+
+// findFor is [place.find], but returns errNoOwner if the request can do without one. A nil
+// request is the opening of a device.
+func (p *place) findFor(ctx context.Context, q *request) (*site, error) {
 	for {
 		if s := p.site.Load(); s != nil {
 			return s, nil
+		}
+		optional := p.mayGoUnowned(q)
+		if optional && p.unowned.active() {
+			return nil, errNoOwner
 		}
 		t, err := p.join()
 		if err != nil {
@@ -126,9 +144,15 @@ func (p *place) find(ctx context.Context) (*site, error) {
 		if t == nil {
 			continue // it was found just now
 		}
+		var refused <-chan struct{}
+		if optional {
+			refused = t.refused
+		}
 		select {
 		case <-t.done:
 			err = t.err
+		case <-refused:
+			err = errNoOwner
 		case <-ctx.Done():
 			err = ctx.Err()
 		}
@@ -158,7 +182,7 @@ func (p *place) join() (*task, error) {
 // beginLocked starts a task; there must be none. Its function returns with what
 // [place.end] did.
 func (p *place) beginLocked(f func(t *task)) bool {
-	t := &task{done: make(chan struct{})}
+	t := &task{done: make(chan struct{}), refused: make(chan struct{})}
 	if !p.host.start(func() { f(t) }) {
 		return false
 	}

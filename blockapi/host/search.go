@@ -24,6 +24,7 @@ const (
 func (p *place) search(t *task) {
 	for pause := newBackoff(); ; {
 		s, err := p.look(t)
+		p.noteClaim(t, s, err)
 		if err != nil && passes(err) && p.host.life.Err() == nil {
 			if !p.deserted(t) {
 				pause.Wait(p.host.life)

@@ -6,7 +6,7 @@
 //     replaced acknowledges nothing more, closes [Volume.Lost], and fails every call.
 //   - An answered write is on two holders of the journal, behind [Volume.Flush] and with
 //     FUA on their disks, or in the volume's rows (invariant 13). So it survives the owner;
-//     a flushed one, the power.
+//     a flushed one, the power, and a zone with one more node ([Unowned]).
 //   - Every read sees every write that was answered before it began. Writes that overlap
 //     take effect one behind the other, whole, in memory, in the journal and in the rows
 //     alike. They are exact by bytes.

@@ -75,6 +75,10 @@ func (v *Volume) report(err error) {
 
 // urge makes the flusher begin at once. It takes no lock.
 func (v *Volume) urge() {
+	select {
+	case v.stalled <- struct{}{}:
+	default:
+	}
 	v.urgent.Store(true)
 	v.wakeFlusher()
 }

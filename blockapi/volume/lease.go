@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -17,6 +18,10 @@ func (v *Volume) renewer() {
 	for {
 		select {
 		case <-tick.C:
+		case <-v.stalled:
+			if !v.log.Stalled() || retry.Sleep(v.ctx, stalledRenewal) != nil {
+				continue
+			}
 		case <-v.direct.wanted:
 			v.heed(v.announce(v.ctx))
 			continue
@@ -32,9 +37,14 @@ func (v *Volume) renewer() {
 			v.leasedFrom(began)
 		} else {
 			v.heed(err)
+			v.yieldIfReadOnly(err)
 		}
 	}
 }
+
+// stalledRenewal is the pause before each extra renewal, by which an owner whose journal has
+// stalled learns whether the rows have a quorum.
+const stalledRenewal = 500 * time.Millisecond
 
 // leasedFrom notes a lease that was asked for at the given time. A quarter of it is
 // left for clocks that go wrong.

@@ -53,10 +53,11 @@ type Volume struct {
 		writers   atomic.Int32  // long writes under way
 		shunned   atomic.Int64  // until when no blobs are made for writes, in nanoseconds
 	}
-	space  admission
-	wake   chan struct{} // the flusher
-	urgent atomic.Bool   // it is to begin at once
-	point  sync.Mutex    // one snapshot or clone at a time
+	space   admission
+	wake    chan struct{} // the flusher
+	stalled chan struct{} // the renewer: the journal may be out of reach
+	urgent  atomic.Bool   // it is to begin at once
+	point   sync.Mutex    // one snapshot or clone at a time
 }
 
 // Open claims a volume, recovers what its last owner left in the journal, and serves
@@ -67,14 +68,7 @@ type Volume struct {
 // Errors: those of [crypt.Open]; machine's ReasonOwned; ReasonEpoch if another process was faster;
 // [store.KindUnavailable] with the disks that are missing.
 func Open(ctx context.Context, cfg Config, family store.NS, b machine.Branch, force bool) (*Volume, error) {
-	v := &Volume{cfg: cfg.withDefaults(), branch: b, lost: make(chan struct{}), wake: make(chan struct{}, 1)}
-	v.image = newImage(&v.cfg, family, machine.Target{Branch: b})
-	v.memory = newMemory(maxDirty, v.cache.dirty, v.lost)
-	v.freed = v.memory.give
-	v.lag = newMemory(maxLag, nil, v.lost)
-	v.flush.moved, v.flush.busy = make(chan struct{}), make(map[uint32]struct{})
-	v.direct.wanted, v.space.compact = make(chan struct{}, 1), make(chan struct{}, 1)
-	v.ctx, v.cancel = context.WithCancel(context.Background())
+	v := newVolume(cfg, family, b)
 	t, err := v.claim(ctx, force)
 	if err != nil {
 		return nil, err
@@ -96,6 +90,19 @@ func Open(ctx context.Context, cfg Config, family store.NS, b machine.Branch, fo
 		}
 	}
 	return v, nil
+}
+
+func newVolume(cfg Config, family store.NS, b machine.Branch) *Volume {
+	v := &Volume{cfg: cfg.withDefaults(), branch: b, lost: make(chan struct{}), wake: make(chan struct{}, 1)}
+	v.image = newImage(&v.cfg, family, machine.Target{Branch: b})
+	v.memory = newMemory(maxDirty, v.cache.dirty, v.lost)
+	v.freed = v.memory.give
+	v.lag = newMemory(maxLag, nil, v.lost)
+	v.flush.moved, v.flush.busy = make(chan struct{}), make(map[uint32]struct{})
+	v.direct.wanted, v.space.compact = make(chan struct{}, 1), make(chan struct{}, 1)
+	v.ctx, v.cancel = context.WithCancel(context.Background())
+	v.stalled = make(chan struct{}, 1)
+	return v
 }
 
 func (v *Volume) claim(ctx context.Context, force bool) (*machine.Takeover, error) {

@@ -64,7 +64,7 @@ func (v *Volume) Flush(ctx context.Context) error {
 	if err := v.sure(ctx); err != nil {
 		return err
 	}
-	return v.log.Wait(ctx, v.log.Acked(), true)
+	return v.log.Certain(ctx, v.log.Acked())
 }
 
 // put appends a write when there is memory for it. It takes over the records.
@@ -101,8 +101,10 @@ func (v *Volume) append(ctx context.Context, r *wal.Record, durable bool) error 
 	}
 	lsn, err := v.appendLocked(r)
 	v.mu.Unlock()
-	if err == nil {
-		err = v.log.Wait(ctx, lsn, durable)
+	if err == nil && durable {
+		err = v.log.Certain(ctx, lsn)
+	} else if err == nil {
+		err = v.log.Wait(ctx, lsn, false)
 	}
 	if err != nil {
 		return unwritten(r, err)

@@ -9,6 +9,8 @@
 //   - [Log.Wait] returns when a record is acknowledged: on two holders of its segment, or
 //     on all if there are fewer; or durable: on the disks of as many, and so are all
 //     records before it. What is flushed into rows counts as both.
+//   - [Log.Certain] also waits until any one holder can vouch for the record, which is what
+//     [Peek] finds without changing the rows.
 //   - After the death of an owner, [Recover] finds every acknowledged record, whichever
 //     holder died with it; after a loss of power everywhere, every durable one. What it
 //     has found, the next recovery finds too.

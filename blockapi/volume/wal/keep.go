@@ -142,6 +142,7 @@ func (l *Log) seal(ctx context.Context) error {
 		}
 		l.mu.Lock()
 		s.sealed = true
+		l.certifyLocked()
 		l.mu.Unlock()
 	}
 }

@@ -51,6 +51,10 @@ type Log struct {
 		acking  waiters
 		syncing waiters
 
+		certain    machine.LSN // see certain.go
+		certified  time.Time   // when certain moved, or somebody began to wait for it
+		certifying waiters
+
 		segments []*segment // up to the present one, which is the last; flushed ones go
 		spares   []spare    // registered and not begun
 		number   uint32     // of the last registered one
@@ -69,7 +73,7 @@ func Open(cfg Config, r *Recovered) *Log {
 	l.mu.holders = make(map[uint32]*holder)
 	l.mu.owed = make(map[uint32]uint32)
 	l.mu.last, l.mu.acked, l.mu.durable, l.mu.flushed = r.End, r.End, r.durable, r.flushed
-	l.mu.number = r.number
+	l.mu.number, l.mu.certain = r.number, r.End
 	for _, s := range r.segments {
 		l.mu.segments = append(l.mu.segments, &segment{Segment: cfg.segment(s.Number, 0), end: s.End, sealed: true, holders: s.Holders})
 	}
@@ -165,6 +169,7 @@ func (l *Log) failLocked(err error) {
 		l.mu.err = err
 		l.mu.acking.wake(maxLSN, err)
 		l.mu.syncing.wake(maxLSN, err)
+		l.mu.certifying.wake(maxLSN, err)
 		l.cancel()
 	}
 }

@@ -107,6 +107,7 @@ func (l *Log) advanceLocked() {
 	}
 	l.mu.acking.wake(acked, nil)
 	l.mu.syncing.wake(durable, nil)
+	l.certifyLocked()
 	needed := acked
 	for _, h := range l.mu.holders {
 		for _, r := range h.work {
@@ -137,8 +138,7 @@ func (l *Log) endedLocked() bool {
 	return false
 }
 
-// worthLocked says how good a segment with these holders would be: how many of
-// them answer, or 0 if that is not enough to write.
+// worthLocked says how good a segment with these holders would be; see [worth].
 func (l *Log) worthLocked(holders []uint32) int {
 	n := 0
 	for _, id := range holders {
@@ -146,10 +146,7 @@ func (l *Log) worthLocked(holders []uint32) int {
 			n++
 		}
 	}
-	if n < enough(len(holders)) {
-		return 0
-	}
-	return n
+	return worth(n, len(holders))
 }
 
 // worth is the same of a segment that was begun.
@@ -160,10 +157,7 @@ func (s *segment) worth() int {
 			n++
 		}
 	}
-	if n < enough(len(s.replicas)) {
-		return 0
-	}
-	return n
+	return worth(n, len(s.replicas))
 }
 
 // chooseLocked goes on in another segment if that has more holders that answer

@@ -28,6 +28,7 @@ type survey struct {
 	segments []machine.Segment // those that are not flushed
 	answers  map[uint32][]store.HeldSegment
 	retired  map[uint32]bool // taken out of service for good, with what they had
+	peeking  bool            // one holder of each segment is enough; see [Peek]
 }
 
 func newSurvey(cfg *Config, t *machine.Takeover) *survey {
@@ -158,6 +159,9 @@ func (s *survey) sure() bool {
 // machine went down vouches only for what was synced; then all answers are wanted.
 // A sealed segment is on the disk of each of those that have it to its end.
 func (s *survey) segmentSettled(x *machine.Segment) (settled, sure bool) {
+	if s.peeking {
+		return s.showsCertain(x), false
+	}
 	whole, over := 0, 0
 	for _, id := range x.Holders {
 		h, ok := s.find(id, x.Number)

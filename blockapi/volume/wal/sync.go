@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -13,7 +14,7 @@ import (
 // syncLocked asks those holders to sync that have what the first of those who
 // wait needs to be durable.
 func (l *Log) syncLocked() {
-	if l.mu.syncing.empty() || l.mu.err != nil {
+	if l.mu.syncing.empty() && l.mu.certifying.empty() || l.mu.err != nil {
 		return
 	}
 	for _, s := range l.mu.segments {
@@ -34,10 +35,15 @@ func (l *Log) startSyncLocked(h *holder) {
 
 // unsyncedLocked reports whether a Sync of the replica would help who waits.
 func (l *Log) unsyncedLocked(r *replica) bool {
-	if r.segment.end <= l.mu.durable || r.dropped || l.mu.syncing.empty() {
+	return !r.dropped && (r.helps(&l.mu.syncing, l.mu.durable) || r.helps(&l.mu.certifying, l.mu.certain))
+}
+
+// helps reports whether a Sync would help the first of some waiters, who need more than reached.
+func (r *replica) helps(ws *waiters, reached machine.LSN) bool {
+	if r.segment.end <= reached || ws.empty() {
 		return false
 	}
-	want := min(l.mu.syncing.first(), r.segment.end)
+	want := min(ws.first(), r.segment.end)
 	return r.synced < want && r.last >= want
 }
 

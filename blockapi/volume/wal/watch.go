@@ -49,7 +49,7 @@ func (l *Log) look() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	waiting := !l.mu.acking.empty() || !l.mu.syncing.empty()
-	busy := waiting
+	busy := waiting || !l.mu.certifying.empty()
 	for _, h := range l.mu.holders {
 		busy = busy || h.sending || h.syncing
 		if late(h.busy, maxSilence) || late(h.asked, maxSilence) {
@@ -75,6 +75,7 @@ func (l *Log) look() bool {
 	}
 	l.advanceLocked()
 	l.chooseLocked()
+	l.leaveFailedLocked()
 	l.mu.watched = busy && l.mu.err == nil
 	return l.mu.watched
 }

@@ -1,0 +1,99 @@
+package volume
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"reflect"
+
+	"github.com/cairn-storage/cairn/blockapi/crypt"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Unowned reads a volume that nobody can claim, because its metadata group has only a read quorum.
+// It has every write that a flush or FUA covered. Later writes may be missing, as after a power
+// loss. Any number of processes may have one.
+type Unowned struct {
+	v   *Volume // without a log or background work
+	row *machine.Takeover
+}
+
+// ErrOutdated reports that the volume has changed since [OpenUnowned].
+var ErrOutdated = &store.Error{Op: "read volume", Kind: store.KindUnavailable, Err: errors.New("its metadata has changed")}
+
+// OpenUnowned replays what the reachable journal replicas have. The volume's owner loses it.
+func OpenUnowned(ctx context.Context, cfg Config, family store.NS, b machine.Branch) (*Unowned, error) {
+	v := newVolume(cfg, family, b)
+	u := &Unowned{v: v}
+	if err := u.open(ctx); err != nil {
+		u.Close()
+		return nil, err
+	}
+	return u, nil
+}
+
+func (u *Unowned) open(ctx context.Context) (err error) {
+	v := u.v
+	if u.row, err = v.rows.Volume(ctx, v.family, v.branch); err != nil {
+		return err
+	}
+	if v.pages, err = crypt.Open(ctx, v.cfg.Keys, v.family, &u.row.Volume.Encryption); err != nil {
+		return err
+	}
+	r, err := wal.Peek(ctx, &wal.Config{
+		Journals: v.cfg.Journals, Family: v.family, Branch: v.branch, Epoch: u.row.Volume.Epoch + 1, Key: v.pages.Key,
+	}, u.row)
+	if err != nil {
+		return err
+	}
+	v.flush.done = u.row.Volume.Flushed
+	return v.replay(ctx, r, nil)
+}
+
+// Info returns the volume's row, for which every successful read is current.
+func (u *Unowned) Info() *machine.Volume { return &u.row.Volume }
+
+// Read is [Volume.Read]. It fails with [ErrOutdated] once the volume may have other contents.
+func (u *Unowned) Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes) error {
+	_, err := u.v.read(ctx, p, off, holes, false)
+	if outdated := u.Check(ctx); outdated != nil {
+		return outdated
+	}
+	return err
+}
+
+// Extents is [Volume.Extents]. The result counts only if a later [Unowned.Check] succeeds.
+func (u *Unowned) Extents(ctx context.Context, since *machine.Target, off, n int64) iter.Seq2[nbd.Extent, error] {
+	return func(yield func(nbd.Extent, error) bool) { u.v.extents(ctx, since, off, n, yield) }
+}
+
+// Check returns [ErrOutdated] if the row has changed. No owner can make a write certain without
+// changing it, so what was read before a successful check is current.
+func (u *Unowned) Check(ctx context.Context) error {
+	now, err := u.v.rows.Volume(ctx, u.v.family, u.v.branch)
+	if err == nil && !reflect.DeepEqual(now, u.row) {
+		return ErrOutdated
+	}
+	return err
+}
+
+// Close frees the replayed writes. No read may be running.
+func (u *Unowned) Close() {
+	u.v.cancel()
+	u.v.dropLayers()
+}
+
+// yieldIfReadOnly gives the volume up if its journal is out of reach and its rows can be read but
+// not changed. Reads then go on without an owner; here they would wait for the journal.
+func (v *Volume) yieldIfReadOnly(renewal error) {
+	if !store.NoQuorum(renewal) || !v.log.Stalled() {
+		return
+	}
+	if _, err := v.rows.Volume(v.ctx, v.family, v.branch); err == nil && v.log.Stalled() {
+		v.lose(renewal)
+		v.log.Fail(v.served())
+	}
+}

@@ -1,0 +1,39 @@
+package wal
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Peek finds the records of a log whose rows cannot be changed, to replay them for reading. It
+// needs one holder of each segment, and finds every certain record.
+//
+// cfg.Epoch must be the one after the owner's. The holders then refuse the owner, which can make no
+// further record certain: that takes all holders of a segment, or a change of the rows.
+func Peek(ctx context.Context, cfg *Config, t *machine.Takeover) (*Recovered, error) {
+	r := &Recovered{cfg: cfg, flushed: t.Volume.Flushed, sealed: t.Volume.Sealed, segments: t.Segments}
+	s := newSurvey(cfg, t)
+	s.peeking = true
+	if slices.ContainsFunc(s.segments, cfg.restored) {
+		return nil, store.Errorf(store.KindUnavailable, "read journal", "%v has not been opened since the restore", cfg.Branch)
+	}
+	if err := s.run(ctx); err != nil {
+		return nil, err
+	}
+	if r.End = r.plan(s); r.End < t.Volume.Sealed {
+		return nil, store.Errorf(store.KindUnavailable, "read journal", "the journal replicas of %v that respond lack flushed writes", cfg.Branch)
+	}
+	r.Lost = r.End
+	return r, nil
+}
+
+// showsCertain reports whether the answers have the certain records of a segment.
+func (s *survey) showsCertain(x *machine.Segment) bool {
+	return slices.ContainsFunc(x.Holders, func(id uint32) bool {
+		h, ok := s.find(id, x.Number)
+		return ok && (!x.Sealed || h.Last >= uint64(x.End))
+	})
+}
