@@ -25,7 +25,7 @@ var errLent = errors.New("lent")
 
 // settled checks that nobody but a session may know more of an inode than the machine.
 func (v view) settled(r *inodeRec, s SessionID) error {
-	if _, past := v.rd.(*moment); past || r.flags&flagWriter == 0 {
+	if _, past := v.rd.(*moment); past || r.flags&flagWriter == 0 || store.Leaderless(v.rd) {
 		return nil
 	}
 	l, err := v.leases(r.Ino)

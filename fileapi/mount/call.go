@@ -66,6 +66,12 @@ func do[T any](ctx context.Context, fs *FS, again bool, f func(context.Context, 
 func give[T any](ctx context.Context, fs *FS, again bool, f func(context.Context, machine.SessionID) (T, error)) (T, error) {
 	for p := newBackoff(); ; {
 		s := fs.session.id()
+		if s == noSession {
+			if err := fs.session.replace(ctx, s); err != nil {
+				return *new(T), err
+			}
+			continue
+		}
 		v, err := f(fs.ctx, s)
 		if store.Is(err, store.KindTimeout) {
 			fs.leases.doubt(s)

@@ -121,6 +121,9 @@ func (l *listener) wait(ctx context.Context) bool {
 
 // tend has the turn.
 func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
+	if s == noSession {
+		return nil
+	}
 	if time.Since(l.swept) >= sweepEvery {
 		l.swept = time.Now()
 		if err := l.yield(ctx, s, l.fs.leases.sweep()); err != nil {

@@ -40,10 +40,10 @@ type FS struct {
 	rest func() <-chan struct{}
 }
 
-// Open begins a session with a filesystem. It waits for the metadata until ctx ends.
+// Open begins a session with a filesystem. It waits until the metadata can be read, or ctx ends.
 func Open(ctx context.Context, cfg Config) (*FS, error) {
 	fs := newFS(cfg)
-	if err := fs.session.begin(ctx); err != nil {
+	if err := fs.session.beginOrRead(ctx); err != nil {
 		fs.stop()
 		return nil, err
 	}
@@ -104,8 +104,12 @@ func (fs *FS) Close(ctx context.Context) error {
 		err = &store.Error{Op: "close mount", Kind: store.KindTimeout, Err: err, Hint: "the most recent writes are lost"}
 	}
 	err = errors.Join(err, fs.behind.lost())
-	fs.uses.tell(ctx)
 	s := fs.session.id()
+	if s == noSession {
+		fs.end()
+		return err
+	}
+	fs.uses.tell(ctx)
 	_, over := ask(ctx, func(ctx context.Context) (struct{}, error) {
 		return struct{}{}, fs.rows.CloseSession(ctx, &machine.CloseSession{Session: s})
 	})

@@ -35,7 +35,7 @@ func (fs *FS) ReportStalled(f Stalled) { fs.reports.stalled.Store(&f) }
 func (fs *FS) report(ctx context.Context, s machine.SessionID) {
 	r := &fs.reports
 	x := machine.Report{Session: s, Health: fs.health()}
-	if x == r.last || s == r.last.Session && time.Since(r.tried) < reportEvery {
+	if s == noSession || x == r.last || s == r.last.Session && time.Since(r.tried) < reportEvery {
 		return
 	}
 	r.tried = time.Now()

@@ -91,7 +91,9 @@ func (s *session) replace(ctx context.Context, old machine.SessionID) error {
 	if s.id() != old {
 		return nil
 	}
-	s.fs.log.Warn("the mount's session expired and other mounts claimed its leases or locks; files on which it held locks must be opened again", "session", old)
+	if old != noSession {
+		s.fs.log.Warn("the mount's session expired and other mounts claimed its leases or locks; files on which it held locks must be opened again", "session", old)
+	}
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
@@ -163,6 +165,9 @@ func (s *session) run(life context.Context) {
 // renew announces what is open and then renews the lease. Whatever began to be opened
 // before the last reply came is in the census, if it is open still.
 func (s *session) renew(ctx context.Context, number machine.SessionID) error {
+	if number == noSession {
+		return s.replace(ctx, number)
+	}
 	s.mu.Lock()
 	said := s.said
 	s.mu.Unlock()
