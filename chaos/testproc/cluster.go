@@ -40,6 +40,7 @@ type Cluster struct {
 
 	mu    sync.Mutex
 	links map[string]link // by the directory of a node or mount
+	keys  Keys
 }
 
 // startTime is what a cluster gets to form on a machine that is busy.

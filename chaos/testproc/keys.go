@@ -14,8 +14,17 @@ type Keys struct{ AccessKey, Secret string }
 // of AWS's shared credentials.
 func (c *Cluster) CredentialsFile() string { return filepath.Join(c.nodes[0].Dir, "credentials") }
 
-// Keys reads the root user's keys.
+// Keys returns the root user's keys. They are remembered, because their node may be lost.
 func (c *Cluster) Keys() (k Keys, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.keys == (Keys{}) {
+		c.keys, err = c.readKeys()
+	}
+	return c.keys, err
+}
+
+func (c *Cluster) readKeys() (k Keys, err error) {
 	b, err := os.ReadFile(c.CredentialsFile())
 	if err != nil {
 		return k, err

@@ -21,6 +21,7 @@ type mishap string
 const (
 	powerLoss   mishap = "loses its power"
 	blackout    mishap = "and every other node loses its power"
+	halfOff     mishap = "loses its power with its zone and one more node"
 	stepStalls  mishap = "stalls in one goroutine"
 	callsStall  mishap = "has its calls held up"
 	nodeCut     mishap = "is cut off"
@@ -44,7 +45,7 @@ func (f fault) String() string {
 
 // schedule draws the faults of a seed. The points take turns to have the first one, which
 // is a loss of power. A fill costs as much as all the rest, so it comes only in its turn,
-// as does a re-encoding.
+// as do a re-encoding, a change of voters and a recovery.
 func schedule(seed int, points []string) []fault {
 	rng := rand.New(rand.NewPCG(uint64(seed), 0))
 	draw := func(point string, of ...mishap) fault {
@@ -55,10 +56,15 @@ func schedule(seed int, points []string) []fault {
 		}
 	}
 	faults := []fault{draw(points[seed%len(points)], powerLoss, powerLoss, blackout)}
-	cheap := slices.DeleteFunc(slices.Clone(points), func(p string) bool { return path.Dir(p) == "fill" || path.Dir(p) == "reencode" })
+	if path.Dir(faults[0].point) == "recover" {
+		faults[0].pass = 1 // it happens once
+	}
+	cheap := slices.DeleteFunc(slices.Clone(points), func(p string) bool {
+		return slices.Contains([]string{"fill", "reencode", "voters", "recover"}, path.Dir(p))
+	})
 	for range 3 {
 		faults = append(faults, draw(cheap[rng.IntN(len(cheap))],
-			powerLoss, powerLoss, blackout, stepStalls, callsStall, nodeCut, zoneCut, requestsCut, repliesCut))
+			powerLoss, powerLoss, blackout, halfOff, stepStalls, callsStall, nodeCut, zoneCut, requestsCut, repliesCut))
 	}
 	if rng.IntN(8) == 0 {
 		faults[rng.IntN(len(faults))].lasts = 20 * time.Second // its disks are given up, and come back
@@ -91,6 +97,9 @@ func (b *bubble) inflict(f fault) {
 	if path.Dir(f.point) == "reencode" && f.pass == 2 {
 		b.replaceDisk(f.other) // a target, and perhaps a holder, is lost midway
 	}
+	if f.what == halfOff {
+		f.lasts += 5 * time.Second // for reads without a majority
+	}
 	b.powerOn(f.lasts)
 	b.Net.SetFaults(nil)
 	b.backups.Wait()
@@ -112,6 +121,12 @@ func (b *bubble) provoke(f fault, round int) {
 	case "reencode":
 		if round == 0 {
 			b.grow()
+		}
+	case "voters":
+		b.loseVoter(f.other[0])
+	case "recover":
+		if round == 0 {
+			b.loseZoneAndNode()
 		}
 	case "delete":
 		b.skip(16 * time.Minute)
@@ -149,6 +164,12 @@ func (b *bubble) pass(name, point string) {
 	case blackout:
 		for _, name := range b.Names() {
 			b.boot(name).powerOff()
+		}
+	case halfOff:
+		for _, other := range b.Names() {
+			if other[0] == name[0] || other == tr.other {
+				b.boot(other).powerOff()
+			}
 		}
 	case stepStalls:
 		defer time.Sleep(tr.lasts)

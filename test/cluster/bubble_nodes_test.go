@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,14 +26,16 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// bubble is a cluster in memory. The first node of each zone has a vote in the one
-// metadata group and no disk; the other two have a disk each.
+// bubble is a cluster in memory. The first node of each zone has no disk; the other
+// two have one each. Two nodes of each zone vote in the root and in the one metadata group.
 type bubble struct {
 	*testcluster.Cluster
 	t     *testing.T
 	seed  uint64
 	boots sync.Map // by name, the newest *boot
 	trap  atomic.Pointer[trap]
+
+	destroyed []string // nodes that are not started again
 
 	backups  sync.WaitGroup
 	history  *history
@@ -129,6 +132,13 @@ func (n *boot) powerOff() media {
 	return n.left
 }
 
+// forget empties the media of a node that has no power.
+func (n *boot) forget() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.left = media{vfs.NewCrashableMem(), vfs.NewCrashableMem(), memfs.New()}
+}
+
 var errNoPower = store.Errorf(store.KindTimeout, "call", "the node has no power")
 
 func (n *boot) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
@@ -165,8 +175,9 @@ func (b *bubble) powerOn(after time.Duration) {
 			for n.clients.Load() > 0 {
 				time.Sleep(50 * time.Millisecond)
 			}
-			b.Kill(name)
-			off = append(off, name)
+			if b.Kill(name); !slices.Contains(b.destroyed, name) {
+				off = append(off, name)
+			}
 		}
 	}
 	time.Sleep(after)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -28,7 +27,10 @@ func TestDebtsArePaidOverALeaderChange(t *testing.T) {
 	row, err := c.Node("a1").Store().ReadName(context.Background(), store.NameBucket, bucket)
 	require.NoError(t, err)
 	ns := store.MakeNS(store.KindObject, row.ID)
-	away, leader := withoutVote(c, ns), leaderOf(c, ns)
+	away, leader := "c2", leaderOf(c, ns)
+	if leader == away {
+		away = "c1"
+	}
 	c.Kill(away)
 	l := &load{sums: map[string][32]byte{}}
 	for i := range 12 {
@@ -66,18 +68,6 @@ func awaitJobs(t *testing.T, c *testcluster.Cluster, check func(*assert.CollectT
 	t.Helper()
 	o := operator{t: t, c: c}
 	require.EventuallyWithT(t, func(t *assert.CollectT) { check(t, health.Compute(o.facts()).Jobs) }, patience, 200*time.Millisecond)
-}
-
-// withoutVote returns a node that is no voter of the group of a namespace.
-func withoutVote(c *testcluster.Cluster, ns store.NS) string {
-	view := c.Node("a1").Root().View()
-	r, _ := view.RangeOf(ns, nil)
-	for _, name := range c.Names() {
-		if name != "a1" && !slices.Contains(view.GroupNodes(r.Group), c.Node(name).ID()) {
-			return name
-		}
-	}
-	return ""
 }
 
 // owed counts the debts of the rows of all groups, as their leaders have them.

@@ -22,7 +22,7 @@ import (
 // read, while the leaders of its metadata die, are cut off and lose answers. No call
 // may fail, and nothing may be lost or done twice.
 func TestFilesOutliveTheirLeaders(t *testing.T) {
-	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 2, Machines: func() []store.Machine { return []store.Machine{files.New()} }})
+	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 3, Machines: func() []store.Machine { return []store.Machine{files.New()} }})
 	row, err := c.Node("a1").Store().CreateName(t.Context(), store.Name{Kind: store.NameFilesystem, Name: "fs", Owner: "o"})
 	require.NoError(t, err)
 	ns := store.MakeNS(store.KindFile, row.ID)
