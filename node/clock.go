@@ -16,7 +16,10 @@ func (n *Node) openClock() {
 	seeds := slices.Sorted(maps.Keys(n.id.Seeds))
 	n.clock = clock.New(clock.Config{
 		Fabric: n.fabric, Logger: n.log, System: n.opts.Clock, Floor: n.latestGroupTime,
-		Nodes: func() (voters, all []placement.NodeID) { return n.rootVoters(seeds), n.nodes() },
+		// A recovery fences the lost nodes, and then needs the time to take them out of the map.
+		Nodes: func() (voters, all []placement.NodeID) {
+			return n.fence.without(n.rootVoters(seeds)), n.fence.without(n.nodes())
+		},
 	})
 	n.opts.Clock = n.clock.Now
 }

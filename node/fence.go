@@ -28,6 +28,11 @@ func (f *fence) blocks(id placement.NodeID) bool {
 	return found
 }
 
+// without returns the nodes that are not removed.
+func (f *fence) without(nodes []placement.NodeID) []placement.NodeID {
+	return slices.DeleteFunc(slices.Clone(nodes), f.blocks)
+}
+
 func removedError(id placement.NodeID) *store.Error {
 	return &store.Error{
 		Op: "call", Kind: store.KindUnavailable, Reason: reasonRemoved, Resource: fmt.Sprintf("node %d", id),
