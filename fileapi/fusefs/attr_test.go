@@ -128,7 +128,7 @@ func TestHandles(t *testing.T) {
 	f, err := os.Create(filepath.Join(here, "a/b/f"))
 	require.NoError(t, err)
 	defer f.Close()
-	root, err := unix.Open(there, unix.O_RDONLY, 0)
+	root, err := unix.Open(there, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	require.NoError(t, err)
 	defer unix.Close(root)
 	opened := func(path string) (string, error) {

@@ -150,7 +150,7 @@ func TestReplacedFilesAreFoundAgain(t *testing.T) {
 	dir := mounted(t, r)
 	require.Equal(t, "new", readFile(t, filepath.Join(dir, "f")))
 
-	fd, err := unix.Open(filepath.Join(dir, "f"), unix.O_PATH, 0)
+	fd, err := unix.Open(filepath.Join(dir, "f"), unix.O_PATH|unix.O_CLOEXEC, 0)
 	require.NoError(t, err)
 	defer unix.Close(fd)
 	_, err = r.Client.Remove(t.Context(), &remove)

@@ -148,7 +148,7 @@ func (op nameOp) run(dir string) (r nameResult, err error) {
 
 // statOpen opens a file and tells which it was.
 func statOpen(name string, flags int, s *unix.Stat_t) error {
-	f, err := unix.Open(name, flags, 0o644)
+	f, err := unix.Open(name, flags|unix.O_CLOEXEC, 0o644)
 	if err != nil {
 		return err
 	}
