@@ -17,6 +17,7 @@ import (
 type csvReader struct {
 	*csvInput
 	in     *text
+	crlf   bool   // the last line ended with CR LF, and the delimiter is LF
 	raw    []byte // the lines of the current record
 	field  []byte
 	fields []string
@@ -80,7 +81,10 @@ func (r *csvReader) line() (_ string, err error) {
 		return "", err
 	}
 	line := bytes.TrimSuffix(r.raw[start:], []byte(r.RecordDelimiter))
-	if !utf8.Valid(line) {
+	if r.crlf = r.RecordDelimiter == "\n" && bytes.HasSuffix(line, []byte("\r")); r.crlf {
+		line = line[:len(line)-1]
+	}
+	if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 { // UTF-16 without a byte order mark has NULs
 		return "", errEncoding
 	}
 	return string(line), nil
@@ -96,12 +100,29 @@ func (r *csvReader) split(line string) (err error) {
 				return err
 			}
 		}
-		if field, line, more = strings.Cut(line, r.FieldDelimiter); quoted {
+		field, line, more = strings.Cut(line, r.FieldDelimiter)
+		if err := r.checkLineEnds(field); err != nil {
+			return err
+		}
+		if quoted {
 			field = string(r.field) + field
 		}
 		r.fields = append(r.fields, field)
 	}
 	return nil
+}
+
+// checkLineEnds rejects an object whose lines end otherwise than the delimiter says, because its
+// records would run together. That shows in a line end outside quotes, in a first record that
+// has no delimiter or the default one.
+func (r *csvReader) checkLineEnds(unquoted string) error {
+	first := r.in.off <= int64(len(r.raw)+len(byteOrderMark))
+	if !first || strings.Trim(r.RecordDelimiter, "\r\n") != "" || !strings.ContainsAny(unquoted, "\r\n") ||
+		r.RecordDelimiter != "\n" && bytes.HasSuffix(r.raw, []byte(r.RecordDelimiter)) {
+		return nil
+	}
+	return s3err.Errorf(s3err.CSVParsingError,
+		"The first record has a line end that is not the RecordDelimiter %q. Set RecordDelimiter to the object's line end.", r.RecordDelimiter)
 }
 
 // quoted reads up to the closing quote into r.field, and returns the rest of the
@@ -134,6 +155,9 @@ func (r *csvReader) continued() (line string, err error) {
 	if !r.AllowQuotedRecordDelimiter {
 		return "", s3err.Errorf(s3err.CSVEscapingRecordDelimiter,
 			"A quote is open at the end of the line before byte %d. If fields hold record delimiters, set AllowQuotedRecordDelimiter.", r.in.off)
+	}
+	if r.crlf {
+		r.field = append(r.field, '\r')
 	}
 	r.field = append(r.field, r.RecordDelimiter...)
 	if line, err = r.line(); err == io.EOF {
