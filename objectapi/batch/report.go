@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/cell"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/internal/uri"
 )
@@ -94,8 +95,11 @@ func rowsOf(results []result, status string) []byte {
 		if r.err != nil && !errors.As(r.err, &outcome) {
 			outcome = &s3client.Error{Status: http.StatusInternalServerError, Code: "InternalError", Message: r.err.Error()}
 		}
-		key := string(uri.AppendEncodedPath(nil, r.key))
-		_ = w.Write([]string{r.bucket, key, r.version, status, strconv.Itoa(outcome.Status), outcome.Code, outcome.Message}) // to memory
+		row := []string{r.bucket, cell.Encoded(string(uri.AppendEncodedPath(nil, r.key))), r.version, status, strconv.Itoa(outcome.Status), outcome.Code, outcome.Message}
+		for i := range row {
+			row[i] = cell.Plain(row[i])
+		}
+		_ = w.Write(row) // to memory
 	}
 	w.Flush()
 	return b.Bytes()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/cairn-storage/cairn/internal/cell"
 	"github.com/cairn-storage/cairn/internal/uri"
 )
 
@@ -56,7 +57,7 @@ func (w *csvWriter) write(row []any) error {
 		switch v := field.(type) {
 		case string:
 			if i == keyColumn {
-				b = uri.AppendEncodedPath(b, v)
+				b = append(b, cell.Encoded(string(uri.AppendEncodedPath(nil, v)))...)
 			} else {
 				b = append(b, v...)
 			}
