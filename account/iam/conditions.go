@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 )
 
 // Origin is when and from where a request came.
@@ -25,7 +26,7 @@ type Origin struct {
 // OriginOf returns that of an HTTP request.
 func OriginOf(r *http.Request, region string, now time.Time) *Origin {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
-	return &Origin{Time: now, Address: host, Secure: r.TLS != nil, Region: region, UserAgent: r.UserAgent(), Referer: r.Referer()}
+	return &Origin{Time: now, Address: host, Secure: forwarded.Secure(r), Region: region, UserAgent: r.UserAgent(), Referer: r.Referer()}
 }
 
 // Keys are condition keys, in lower case, with their values.

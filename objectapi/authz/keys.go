@@ -54,7 +54,7 @@ var keys = withHeaders(map[string]func(*Question) string{
 
 	"s3:tlsversion":       (*Question).tlsVersion,
 	"s3:authtype":         ofCaller((*Question).authType),
-	"s3:signatureversion": ofCaller(func(*Question) string { return "AWS4-HMAC-SHA256" }),
+	"s3:signatureversion": ofCaller((*Question).signatureVersion),
 	"s3:signatureage":     ofCaller((*Question).signatureAge),
 
 	"s3:versionid":                func(q *Question) string { return q.Version },
@@ -137,6 +137,13 @@ func (q *Question) authType() string {
 	return "REST-QUERY-STRING"
 }
 
+func (q *Question) signatureVersion() string {
+	if q.Caller.V2 {
+		return "AWS"
+	}
+	return "AWS4-HMAC-SHA256"
+}
+
 // signatureAge is in milliseconds.
 func (q *Question) signatureAge() string {
 	if q.Caller.Signed.IsZero() {
@@ -150,7 +157,7 @@ func (q *Question) copySource() string {
 	if q.Operation != "CopyObject" && q.Operation != "UploadPartCopy" {
 		return ""
 	}
-	source, _ := uri.Decode(headerValue(q.Header, "x-amz-copy-source")) // the copy refuses what this cannot read
+	source, _ := uri.DecodeForm(headerValue(q.Header, "x-amz-copy-source")) // the copy refuses what this cannot read
 	return strings.TrimPrefix(source, "/")
 }
 

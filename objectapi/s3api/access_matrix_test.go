@@ -1,6 +1,7 @@
 package s3api
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -109,7 +110,7 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 	}
 	type authForm struct {
 		apply  func(*http.Request)
-		status int
+		status int // 0: 403, but 400 from S3 Control, which has no Signature Version 2
 	}
 	forgeries := map[string]authForm{
 		"header":            {forging(emptyHash), 403},
@@ -121,8 +122,8 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 		"unknown key":       {signed(iam.Key{ID: "AKIANOBODY", Secret: "s"}, emptyHash), 403},
 		"another's request": {func(r *http.Request) { signed(fresh(), emptyHash)(r); r.URL.RawQuery += "&more" }, 403},
 		"unknown scheme":    {scheme("Bearer " + alice.key.ID), 400},
-		"version 2":         {scheme("AWS " + alice.key.ID + ":c2ln"), 400},
-		"version 2 query":   {func(r *http.Request) { r.URL.RawQuery += "&AWSAccessKeyId=" + alice.key.ID + "&Signature=c2ln" }, 400},
+		"version 2":         {func(r *http.Request) { headerV2(r, forged(), r.URL.Path) }, 0},
+		"version 2 query":   {func(r *http.Request) { r.URL.RawQuery += "&" + queryV2(forged(), r.Method, time.Minute, r.URL.Path) }, 0},
 		"half presigned":    {func(r *http.Request) { r.URL.RawQuery += "&X-Amz-Credential=" + alice.key.ID }, 400},
 	}
 	strangers := map[string]authForm{
@@ -142,7 +143,10 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 					req := e.rawRequest(method, target, nil, c.headers...)
 					form.apply(req)
 					resp, body := e.send(req)
-					require.Equal(t, form.status, resp.StatusCode, "%s, %s: %s", c.op.name, name, body)
+					if form.status == 0 && strings.HasPrefix(target, controlPrefix) {
+						form.status = 400
+					}
+					require.Equal(t, cmp.Or(form.status, 403), resp.StatusCode, "%s, %s: %s", c.op.name, name, body)
 				}
 			}
 		}

@@ -52,8 +52,8 @@ func TestDenied(t *testing.T) {
 	}
 	resp, _ := e.send(e.rawRequest("GET", "/", nil))
 	require.Equal(t, 403, resp.StatusCode)
-	_, body := e.send(e.rawRequest("GET", "/denied/k", nil, "Authorization", "AWS AKID:c2ln"))
-	require.Equal(t, "InvalidRequest", element(body, "Code"))
+	_, body := e.send(e.rawRequest("GET", "/denied/k", nil, "Authorization", "AWS AKID:c2ln", "Date", time.Now().UTC().Format(http.TimeFormat)))
+	require.Equal(t, "InvalidAccessKeyId", element(body, "Code"))
 	req := e.rawRequest("GET", "/", nil)
 	e.sign(req, e.key, "UNSIGNED-PAYLOAD", time.Now().Add(-16*time.Minute))
 	_, body = e.send(req)

@@ -3,6 +3,7 @@ package s3api
 import (
 	"net/http"
 
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
@@ -15,6 +16,9 @@ const classicRegion = "us-east-1"
 // createBucket answers CreateBucket.
 func (q *request) createBucket() error {
 	if err := q.checkBucketHeaders(); err != nil {
+		return err
+	}
+	if err := q.checkNotVirtualHosted(); err != nil {
 		return err
 	}
 	docs, err := q.readConfiguration()
@@ -71,7 +75,7 @@ func (q *request) readConfiguration() (docs bucket.Docs, err error) {
 	}
 	for _, n := range root.Children {
 		switch at := root.Trimmed("LocationConstraint"); {
-		case n.Name == "LocationConstraint" && at != "" && at != q.g.region:
+		case n.Name == "LocationConstraint" && at != "" && at != q.g.region && !sigv4.AnyRegion(q.ctx()):
 			return docs, s3err.New(s3err.InvalidLocationConstraint).With("LocationConstraint", at)
 		case n.Name == "LocationConstraint":
 		case n.Name == "Tags":

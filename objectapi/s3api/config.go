@@ -42,9 +42,12 @@ type Config struct {
 	// Region is the region that signatures must name; "us-east-1" if empty.
 	Region string
 	// Domains are base domains of virtual-hosted addressing: with
-	// "s3.example.com", the host "b.s3.example.com" addresses the bucket b. Any
-	// other host is addressed by path.
+	// "s3.example.com", the host "b.s3.example.com" addresses the bucket b. So does
+	// "b.localhost". Any other host is addressed by path.
 	Domains []string
+
+	// RejectV2 turns Signature Version 2 off.
+	RejectV2 bool
 
 	// ClassicBuckets makes new buckets as S3 did before April 2023: with ACLs enabled and
 	// without a public access block.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
@@ -53,7 +54,7 @@ func (q *request) mayUseKey(envelope []byte) error {
 
 // private reports whether nobody else can have read the request.
 func (q *request) private() bool {
-	if q.r.TLS != nil {
+	if forwarded.Secure(q.r) {
 		return true
 	}
 	peer, err := netip.ParseAddrPort(q.r.RemoteAddr)

@@ -2,7 +2,10 @@ package s3api
 
 import (
 	"net"
+	"slices"
 	"strings"
+
+	"github.com/cairn-storage/cairn/internal/forwarded"
 )
 
 // endpoint is one of the faces that the gateway shows at its one address.
@@ -27,9 +30,6 @@ type hosts struct {
 // setting: site.s3-website.localhost works in a browser.
 func (h hosts) resolve(host string) (endpoint, string) {
 	labelled := strings.ContainsRune(host, '-')
-	if len(h.domains) == 0 && !labelled {
-		return restEndpoint, ""
-	}
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
@@ -45,12 +45,47 @@ func (h hosts) resolve(host string) (endpoint, string) {
 		}
 		rest = before
 	}
+	if slices.Contains(h.domains, host) {
+		return restEndpoint, ""
+	}
 	for _, d := range h.domains {
 		if b, ok := strings.CutSuffix(host, "."+d); ok {
 			return restEndpoint, b
 		}
 	}
+	if b, ok := strings.CutSuffix(host, ".localhost"); ok {
+		if b = strings.TrimSuffix(b, ".s3"); validBucketName(b) {
+			return restEndpoint, b
+		}
+	}
 	return restEndpoint, ""
+}
+
+// NamesBucket reports whether the requests to a host are about one bucket.
+func (g *Gateway) NamesBucket(host string) bool {
+	endpoint, name := g.hosts.resolve(host)
+	return name != "" || endpoint != restEndpoint
+}
+
+// checkNotVirtualHosted rejects the creation of a bucket that looks like the upload of an object:
+// the host is not known, and begins with the name of a bucket that the caller owns.
+func (q *request) checkNotVirtualHosted() error {
+	host := strings.ToLower(q.r.Host)
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	if q.g.NamesBucket(host) || slices.Contains(q.g.hosts.domains, host) || net.ParseIP(host) != nil {
+		return nil
+	}
+	name, domain, ok := strings.Cut(host, ".")
+	if !ok || !validBucketName(name) {
+		return nil
+	}
+	if b, err := q.g.buckets.Lookup(q.ctx(), name); err != nil || b.Owner != q.owner() {
+		return nil
+	}
+	return invalidRequest("The host %s may name your bucket %s, and %s may be a key. Use path-style requests, or add %s to the setting domains. "+
+		"If this is the server's own name, add %[1]s instead.", host, name, q.bucket, domain)
 }
 
 // checkEndpoint refuses a request that its endpoint does not take from this caller or for this
@@ -68,8 +103,11 @@ func (q *request) checkEndpoint() error {
 // scheme returns that of the URL which the client has asked for. A proxy that ends TLS is
 // believed, and so is everybody else: nothing may be kept secret by this.
 func (q *request) scheme() string {
-	if q.r.TLS != nil || q.header("X-Forwarded-Proto") == "https" {
+	if forwarded.Secure(q.r) || q.header("X-Forwarded-Proto") == "https" {
 		return "https"
 	}
 	return "http"
 }
+
+// ValidBucketName reports whether a bucket may have the name.
+func ValidBucketName(name string) bool { return validBucketName(name) }

@@ -33,21 +33,22 @@ const service = "s3"
 // Gateway serves S3. Make one with [New]; its methods may be called
 // concurrently.
 type Gateway struct {
-	store   store.Store
-	buckets *bucket.Registry
-	objects *machine.Client
-	keys    *sse.Keys
-	plain   bool
-	iam     *iam.Service
-	dirs    Directories
-	auth    *sigv4.Authenticator
-	classic bool // [Config.ClassicBuckets]
-	region  string
-	hosts   hosts
-	day     time.Duration
-	limits  Limits
-	hasher  *checksum.Hasher
-	now     func() time.Time
+	store    store.Store
+	buckets  *bucket.Registry
+	objects  *machine.Client
+	keys     *sse.Keys
+	plain    bool
+	iam      *iam.Service
+	dirs     Directories
+	auth     *sigv4.Authenticator
+	classic  bool // [Config.ClassicBuckets]
+	region   string
+	acceptV2 bool
+	hosts    hosts
+	day      time.Duration
+	limits   Limits
+	hasher   *checksum.Hasher
+	now      func() time.Time
 
 	// keepAliveAfter is how long an operation may take before its answer begins
 	// with white space, so that neither client nor proxy gives up.
@@ -93,22 +94,23 @@ func New(cfg Config) (*Gateway, error) {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	g := &Gateway{
-		store:   cfg.Store,
-		buckets: buckets,
-		objects: machine.NewClient(present{cfg.Store}),
-		keys:    cfg.Keys,
-		plain:   cfg.Plain,
-		iam:     cfg.IAM,
-		audit:   cfg.Audit,
-		dirs:    cfg.Directories,
-		classic: cfg.ClassicBuckets,
-		auth:    sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
-		region:  cfg.Region,
-		hosts:   hosts{cfg.Domains, cfg.Region},
-		day:     cfg.Day,
-		limits:  cfg.Limits,
-		hasher:  checksum.NewHasher(),
-		now:     cfg.Now,
+		store:    cfg.Store,
+		buckets:  buckets,
+		objects:  machine.NewClient(present{cfg.Store}),
+		keys:     cfg.Keys,
+		plain:    cfg.Plain,
+		iam:      cfg.IAM,
+		audit:    cfg.Audit,
+		dirs:     cfg.Directories,
+		classic:  cfg.ClassicBuckets,
+		auth:     sigv4.NewAuthenticator(cfg.IAM, cfg.Region, service),
+		region:   cfg.Region,
+		acceptV2: !cfg.RejectV2,
+		hosts:    hosts{cfg.Domains, cfg.Region},
+		day:      cfg.Day,
+		limits:   cfg.Limits,
+		hasher:   checksum.NewHasher(),
+		now:      cfg.Now,
 
 		keepAliveAfter: 10 * time.Second,
 		retryAfter:     500 * time.Millisecond,

@@ -66,7 +66,7 @@ func (q *request) endSlow(doc *s3xml.Writer, err error) error {
 		q.late = e
 		doc = q.errorDoc(e)
 	}
-	return q.send(bytes.TrimPrefix(doc.Bytes(), []byte(xmlDeclaration)))
+	return q.send(bytes.TrimPrefix(s3xml.WellFormed(doc.Bytes()), []byte(xmlDeclaration)))
 }
 
 // result returns the error for the log.

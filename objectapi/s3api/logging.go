@@ -138,7 +138,7 @@ func (q *request) logLine(code s3err.Code) accesslog.Line {
 		l.Requester = "svc:" + q.who.Service.Principal
 	case q.who.DisplayName == signerName:
 		l.Requester, l.AuthType = "signer:"+q.who.AccessKey, "QueryString"
-	case q.query.Has("X-Amz-Signature"):
+	case q.query.Has("X-Amz-Signature"), q.who.V2 && q.query.Has("Signature"):
 		l.Requester, l.Signature, l.AuthType = q.requester(), "SigV4", "QueryString"
 	case q.form != nil:
 		l.Requester, l.Signature, l.AuthType = q.requester(), "SigV4", "HtmlForm"
@@ -146,6 +146,9 @@ func (q *request) logLine(code s3err.Code) accesslog.Line {
 		l.Requester = q.requester()
 	default:
 		l.Requester, l.Signature, l.AuthType = q.requester(), "SigV4", "AuthHeader"
+	}
+	if q.who != nil && q.who.V2 {
+		l.Signature = "SigV2"
 	}
 	return l
 }

@@ -156,9 +156,5 @@ func readPartChecksum(p *machine.CompletePart, n *s3xml.Node) error {
 
 // location returns the URL of the request's object.
 func (q *request) location() string {
-	scheme := "http://"
-	if q.r.TLS != nil {
-		scheme = "https://"
-	}
-	return scheme + q.r.Host + string(uri.AppendEncodedPath(nil, q.path))
+	return q.scheme() + "://" + q.r.Host + string(uri.AppendEncodedPath(nil, q.path))
 }

@@ -29,7 +29,7 @@ func (q *request) copySource() (s copySource, err error) {
 	raw := q.header("X-Amz-Copy-Source")
 	bad := invalidArgument("x-amz-copy-source", raw, "Copy Source must mention the source bucket and key: sourcebucket/sourcekey")
 	path, query, _ := strings.Cut(raw, "?")
-	decoded, err := uri.Decode(path)
+	decoded, err := uri.DecodeForm(path)
 	if err != nil {
 		return s, bad
 	}

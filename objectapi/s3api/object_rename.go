@@ -66,7 +66,7 @@ func (q *request) checkNothingNew() error {
 // renameSource returns the key that x-amz-rename-source names, with or without "/BUCKET/".
 func (q *request) renameSource() (string, error) {
 	raw := q.header("X-Amz-Rename-Source")
-	key, err := uri.Decode(raw)
+	key, err := uri.DecodeForm(raw)
 	key = strings.TrimPrefix(key, "/"+q.bucket+"/")
 	switch {
 	case err != nil || key == "" || !utf8.ValidString(key):

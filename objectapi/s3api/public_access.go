@@ -21,7 +21,8 @@ func (q *request) effectiveBlock(b *bucket.Bucket) (iam.PublicAccessBlock, error
 }
 
 func blockedBy(flag, what string) error {
-	return s3err.Msg(s3err.AccessDenied, "The setting "+flag+" of the bucket or of its account blocks "+what+". Change it with PutPublicAccessBlock.")
+	return s3err.Msg(s3err.AccessDenied, "The setting "+flag+" of the bucket or of its account blocks "+what+
+		". To allow it, run `aws s3api delete-public-access-block --bucket BUCKET`. With the setting new_buckets: classic, new buckets have no block.")
 }
 
 // getBlock answers GetPublicAccessBlock.

@@ -22,7 +22,7 @@ var signatureParams = []string{
 // headers there when they presign a URL. After this call routing, policies and operations cannot
 // tell the two apart; only the signature is verified against the headers as they were sent.
 //
-// This is safe because Signature Version 4 covers the whole query, and an anonymous caller could
+// This is safe because a signature of either version covers these parameters, and an anonymous caller could
 // send the same headers.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/API/sigv4-query-string-auth.html
 func (q *request) mergeQueryHeaders() error {

@@ -63,7 +63,7 @@ func (q *request) replyXML(doc *s3xml.Writer) error {
 }
 
 func (q *request) replyDoc(status int, doc *s3xml.Writer) error {
-	b := doc.Bytes()
+	b := s3xml.WellFormed(doc.Bytes())
 	q.set("Content-Type", "application/xml")
 	q.set("Content-Length", strconv.Itoa(len(b)))
 	q.w.WriteHeader(status)

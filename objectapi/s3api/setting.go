@@ -108,6 +108,7 @@ func (g *Gateway) spreadRules(ctx context.Context, b *bucket.Bucket) error {
 
 // replyElement answers 200 with an element as its document.
 func (q *request) replyElement(element []byte) error {
+	element = s3xml.WellFormed(element)
 	q.set("Content-Type", "application/xml")
 	q.set("Content-Length", strconv.Itoa(len(xml.Header)+len(element)))
 	q.w.WriteHeader(http.StatusOK)

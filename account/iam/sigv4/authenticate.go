@@ -32,6 +32,7 @@ type Caller struct {
 	Payload Payload
 	Signer  *Signer // verifies a streamed body; nil for a POST form
 	Signed  time.Time
+	V2      bool // it used Signature Version 2
 }
 
 // Authenticate verifies a request's signature. A request without any form of
@@ -54,7 +55,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, r *Request, now time.T
 		return nil, err
 	}
 	a.users.NoteUse(who, a.service, a.region, now)
-	return &Caller{Identity: who, Payload: c.Payload, Signer: signer, Signed: c.Time}, nil
+	return &Caller{Identity: who, Payload: c.Payload, Signer: signer, Signed: c.Time, V2: c.V2}, nil
 }
 
 // Recognize refuses a request whose signature cannot be good, whatever its body is: there is
@@ -75,11 +76,7 @@ func (a *Authenticator) claim(ctx context.Context, r *Request, now time.Time) (*
 	if err != nil || c == nil {
 		return nil, nil, err
 	}
-	region := a.region
-	if a.Global && (c.Region == "us-east-1" || c.Region == "aws-global" || c.Region == "") {
-		region = c.Region
-	}
-	if err := c.Check(region, a.service, now); err != nil {
+	if err := c.Check(a.regionFor(ctx, c), a.service, now); err != nil {
 		return nil, nil, err
 	}
 	who, err := a.identify(ctx, c, now)
@@ -89,7 +86,7 @@ func (a *Authenticator) claim(ctx context.Context, r *Request, now time.Time) (*
 // AuthenticateForm verifies the signature of a POST form's policy. The caller puts
 // the field x-amz-security-token into the claim.
 func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy string, now time.Time) (*Caller, error) {
-	if err := c.CheckScope(a.region, a.service); err != nil {
+	if err := c.CheckScope(a.regionFor(ctx, c), a.service); err != nil {
 		return nil, err
 	}
 	who, err := a.identify(ctx, c, now)
@@ -100,7 +97,7 @@ func (a *Authenticator) AuthenticateForm(ctx context.Context, c *Claim, policy s
 		return nil, err
 	}
 	a.users.NoteUse(who, a.service, a.region, now)
-	return &Caller{Identity: who, Payload: Unsigned, Signed: c.Time}, nil
+	return &Caller{Identity: who, Payload: Unsigned, Signed: c.Time, V2: c.V2}, nil
 }
 
 // identify returns whose the claimed access key is. Nothing is verified yet.

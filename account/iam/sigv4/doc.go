@@ -1,6 +1,7 @@
 // Package sigv4 verifies AWS Signature Version 4 as AWS's services use it: in the
 // Authorization header, in the query of a presigned URL, in the fields of a POST
-// form, and chunk by chunk in a streamed body.
+// form, and chunk by chunk in a streamed body. For S3 it also verifies Signature
+// Version 2; see [Request.V2].
 //
 // An [Authenticator] does it all for one service. Its steps are [Parse], which
 // reads the claim of a request without believing it, [Claim.Check], which compares

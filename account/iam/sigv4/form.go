@@ -30,6 +30,9 @@ func badField(name, value, message string) error {
 // VerifyPolicy checks the signature of a POST form. The policy is signed as it
 // stands in the form, in base64.
 func (c *Claim) VerifyPolicy(policy, secret string) error {
+	if c.V2 {
+		return c.verifyV2Policy(policy, secret)
+	}
 	s := &Signer{key: signingKey(secret, c.Scope)}
 	if !equal(s.sign(policy), c.signature) {
 		return fail(SignatureDoesNotMatch, "").

@@ -17,12 +17,16 @@ type Claim struct {
 	Payload   Payload
 	Token     string // of temporary credentials
 
+	V2 bool // Signature Version 2, which has no scope
+
 	signedHeaders []string
 	signature     string
+	date          string // as a Version 2 signature covers it
+	until         int64  // the last second of a Version 2 URL
 }
 
 // Parse reads the claim of a request. An anonymous request gives nil and no
-// error; one that is signed in any form but Signature Version 4, an error.
+// error. Signature Version 2 is an error unless [Request.V2] is set.
 func Parse(r *Request) (*Claim, error) {
 	auth := r.Header.Get("Authorization")
 	inQuery := hasQueryAuth(r)
@@ -34,7 +38,7 @@ func Parse(r *Request) (*Claim, error) {
 	case r.Query.Has("X-Amz-Algorithm"), inQuery && !isV2Query(r):
 		return parsePresigned(r)
 	case isV2Query(r):
-		return nil, refuseV2()
+		return parseV2Query(r)
 	}
 	return nil, nil
 }
@@ -59,7 +63,7 @@ func parseHeader(r *Request, auth string) (*Claim, error) {
 	scheme, rest, _ := strings.Cut(auth, " ")
 	switch {
 	case scheme == "AWS":
-		return nil, refuseV2()
+		return parseV2Header(r, rest)
 	case strings.HasPrefix(scheme, "AWS4-ECDSA"):
 		return nil, fail(NotImplemented, "Signature Version 4A is not supported. Sign with AWS4-HMAC-SHA256.")
 	case scheme != algorithm:

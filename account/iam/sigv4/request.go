@@ -23,6 +23,8 @@ type Request struct {
 	BodyHash string
 	// OrUnsigned accepts too a signature that leaves the body out without saying so.
 	OrUnsigned bool
+	// V2 is set if Signature Version 2 is accepted.
+	V2 *V2Resource
 }
 
 // headerValue returns the canonical value of a header by its lower-case name:

@@ -23,6 +23,9 @@ func (c *Claim) Check(region, service string, now time.Time) error {
 	if err := c.CheckScope(region, service); err != nil {
 		return err
 	}
+	if c.Presigned && c.V2 {
+		return c.checkV2Expiry(now)
+	}
 	if c.Presigned {
 		return c.checkExpiry(now)
 	}
@@ -38,6 +41,9 @@ func (c *Claim) Check(region, service string, now time.Time) error {
 // CheckScope is Check without the time, for a POST form, whose policy says how
 // long it is good for.
 func (c *Claim) CheckScope(region, service string) error {
+	if c.V2 {
+		return nil
+	}
 	if c.Service != service {
 		return fail(NotImplemented, "This endpoint does not support the service "+strconv.Quote(c.Service)+" that the credential's scope names; it supports "+service+".")
 	}
@@ -72,6 +78,9 @@ func (c *Claim) checkExpiry(now time.Time) error {
 // that every x-amz-* header is signed. The result verifies a streamed body. The
 // claim's scope should have been checked before: its key is remembered in keys.
 func (c *Claim) Verify(r *Request, keys *Keys, secret string) (*Signer, error) {
+	if c.V2 {
+		return nil, c.verifyV2(r, secret)
+	}
 	if missing := r.unsigned(c.signedHeaders); len(missing) > 0 {
 		return nil, fail(AccessDenied, "There were headers present in the request which were not signed").
 			with("HeadersNotSigned", strings.Join(missing, ", "))
