@@ -48,6 +48,18 @@ func (c *Client) CreateAccessKey(ctx context.Context, account string) (*AccessKe
 	return fetch[AccessKey](ctx, c, newRequest("POST /v1/iam/keys").json(map[string]string{"account": account}))
 }
 
+// ImportAccessKeyRequest is an existing access key, such as one from another store.
+type ImportAccessKeyRequest struct {
+	Account string `json:"account"`
+	ID      string `json:"access_key_id"`     // 3 to 128 printable ASCII characters, without "/", "," and space
+	Secret  string `json:"secret_access_key"` // 8 to 128 bytes
+}
+
+// ImportAccessKey gives an account an access key with a chosen ID and secret.
+func (c *Client) ImportAccessKey(ctx context.Context, req ImportAccessKeyRequest) (*AccessKey, error) {
+	return fetch[AccessKey](ctx, c, newRequest("POST /v1/iam/keys/import").json(req))
+}
+
 // DeleteAccessKey deletes an access key.
 func (c *Client) DeleteAccessKey(ctx context.Context, id string) error {
 	return c.exec(ctx, newRequest("DELETE /v1/iam/keys/{id}", id))

@@ -1,10 +1,41 @@
 package client
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // ListBuckets returns the names of all buckets, except those backed by a filesystem.
 func (c *Client) ListBuckets(ctx context.Context) ([]string, error) {
 	return list[string](ctx, c, newRequest("GET /v1/usage/buckets"))
+}
+
+// Bucket is a bucket and its owner.
+type Bucket struct {
+	Name    string    `json:"name"`
+	Account string    `json:"account"`
+	Created time.Time `json:"created"`
+}
+
+// DescribeBuckets returns the buckets of all accounts.
+func (c *Client) DescribeBuckets(ctx context.Context) ([]Bucket, error) {
+	return list[Bucket](ctx, c, newRequest("GET /v1/buckets"))
+}
+
+// CreateBucketRequest names a new bucket.
+type CreateBucketRequest struct {
+	Name    string `json:"name"`
+	Account string `json:"account,omitempty"` // empty: the root account
+}
+
+// CreateBucket creates a bucket, unless the account already has it.
+func (c *Client) CreateBucket(ctx context.Context, req CreateBucketRequest) error {
+	return c.exec(ctx, newRequest("POST /v1/buckets").json(req))
+}
+
+// DeleteBucket deletes an empty bucket.
+func (c *Client) DeleteBucket(ctx context.Context, bucket string) error {
+	return c.exec(ctx, newRequest("DELETE /v1/buckets/{bucket}", bucket))
 }
 
 // BucketUsage measures the next part of a bucket, by storage class. Start with an

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	object "github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -55,6 +56,9 @@ type Config struct {
 
 	// RootKeys wrap the keys of buckets and of KMS. The first one wraps; all unwrap.
 	RootKeys rootkey.Ring
+	// RootAccess, unless empty, is the access key that [Server.RootCredentials] uses instead of
+	// a random one.
+	RootAccess gateway.Credentials
 	// Founder is set on the node that bootstrapped the cluster. Start then calls
 	// [Server.RootCredentials] before it accepts clients.
 	Founder bool

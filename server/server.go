@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // CredentialsFile is the file in the node's directory that holds the root account's
@@ -39,6 +40,7 @@ type Server struct {
 	targets    *targets.Registry
 	metrics    *prometheus.Registry
 	certs      []*gateway.Certificate
+	checks     checks
 
 	// In start order; nil if disabled or not started.
 	admin    *admin.Server
@@ -62,7 +64,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, node: nodes[0], guard: guard, metrics: prometheus.NewRegistry()}
+	s := &Server{cfg: cfg, node: nodes[0], guard: guard, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)
 	s.kms = kms.New(cfg.Names, key, cfg.RootKeys...)
@@ -101,6 +103,11 @@ func (s *Server) start(ctx context.Context) error {
 			return err
 		}
 	}
+	if s.cfg.Founder {
+		if err := s.CreateBuckets(ctx); err != nil {
+			return err
+		}
+	}
 	return s.emit(Ready)
 }
 
@@ -129,9 +136,35 @@ func (s *Server) Addresses() (a Addresses) {
 }
 
 // RootCredentials returns the access key in [CredentialsFile]. If the file does not exist,
-// it creates a key for the root account, writes the file durably and reports created.
+// it creates a key for the root account, writes the file durably and reports created. With
+// [Config.RootAccess] it installs that key instead.
 func (s *Server) RootCredentials(ctx context.Context) (c gateway.Credentials, created bool, err error) {
-	return gateway.RootKeys(ctx, s.iam, filepath.Join(s.cfg.Settings.Dir, CredentialsFile))
+	path := filepath.Join(s.cfg.Settings.Dir, CredentialsFile)
+	if s.cfg.RootAccess == (gateway.Credentials{}) {
+		return gateway.RootKeys(ctx, s.iam, path)
+	}
+	former, err := s.cfg.RootAccess.Install(ctx, s.iam, path)
+	if former != "" {
+		s.cfg.Logger.Warn("the root account has a new access key; its former one works until `cairn iam key remove`", "former", former)
+	}
+	return s.cfg.RootAccess, false, err
+}
+
+// CreateBuckets creates those buckets of the settings that do not exist. The root account must.
+func (s *Server) CreateBuckets(ctx context.Context) error {
+	for _, name := range s.cfg.Settings.Buckets {
+		if s.s3 == nil {
+			return errors.New("the setting bucket needs the setting s3")
+		}
+		// A restart without a quorum must not wait for one.
+		if _, err := s.cfg.Names.Lookup(ctx, store.NameBucket, name); err == nil {
+			continue
+		}
+		if err := s.s3.CreateBucket(ctx, iam.RootAccount, name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ReloadCertificates reads the S3 and NBD certificates from their files again, and returns

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/cloudwatch"
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/fileapi/efs"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/server/admin"
@@ -128,8 +129,13 @@ func (s *Server) startS3() error {
 	if err != nil {
 		return err
 	}
+	proxies, err := forwarded.Parse(set.TrustedProxies)
+	if err != nil {
+		return err
+	}
 	cfg := gateway.Config{
-		Addr: set.S3, Cert: cert, Region: set.Region, Domains: set.Domains,
+		Addr: set.S3, Cert: cert, Region: set.Region, AnyRegion: set.AnyRegion(), Domains: set.Domains,
+		RejectV2: set.RejectSignatureV2, Proxies: proxies, Health: &s.checks,
 		Plain: set.Encryption.Plain(), Classic: set.NewBuckets == "classic", Day: set.LifecycleDay, RestoreTime: set.RestoreTime,
 		Store: s.cfg.Engine.Store(), IAM: s.iam, Keys: s.bucketKeys, Targets: s.targets, Monitor: s.monitor,
 		Audit: s.audit, Ready: s.audit.DeliverBy, Services: maps.Clone(s.volumes.APIs),
@@ -145,6 +151,7 @@ func (s *Server) startS3() error {
 	if s.s3, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
+	s.admin.ServeBuckets(s.s3)
 	s.admin.ServeLifecycle(s.s3.Lifecycle())
 	s.admin.ServeAnalyzer(gateway.NewAnalyzer(set.Region, s.iam, s.kms, s.s3, s.volumes, s.files))
 	return s.admin.Announce(s.s3.URL())

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 )
 
 // Config describes a node. Every field has its name in the YAML file as given
@@ -55,6 +56,12 @@ type Config struct {
 	Region  string   `koanf:"region"`
 	Domains []string `koanf:"domains"`
 
+	// RejectSignatureV2 makes S3 accept only Signature Version 4.
+	RejectSignatureV2 bool `koanf:"reject_signature_v2"`
+
+	// TrustedProxies lists the addresses and prefixes whose X-Forwarded-* headers are believed.
+	TrustedProxies []string `koanf:"trusted_proxies"`
+
 	// EgressAllow lists the addresses and prefixes, besides public ones, that this node
 	// connects to for targets of events and replication. All nodes should have the same.
 	EgressAllow []string `koanf:"egress_allow"`
@@ -80,6 +87,9 @@ type Config struct {
 	// by the first node; later it is `cairn apply --one-zone` that names one.
 	OneZone string `koanf:"one_zone"`
 
+	// Buckets are created for the root account at each start of the first node, unless they exist.
+	Buckets []string `koanf:"bucket"`
+
 	// NewBuckets is private or classic: whether a bucket that is made through this node
 	// begins with ACLs disabled and public access blocked, as at AWS since April 2023, or
 	// with neither. All nodes should have the same.
@@ -104,6 +114,9 @@ type Config struct {
 	// OpenTelemetry collector, none if empty.
 	LogLevel string `koanf:"log_level"`
 	OTLP     string `koanf:"otlp"`
+
+	anyRegion bool     // Complete found no Region
+	given     []string // see Given
 }
 
 // Disk is a directory, normally the mount point of a disk of its own.
@@ -168,7 +181,7 @@ func Default() Config {
 	return Config{
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
 		Encryption: Encryption{Default: "sse-s3"}, Backup: Backup{Interval: 6 * time.Hour, Keep: 28},
-		Region: "us-east-1", NewBuckets: "private", Expect: 1, MetaGroups: 3,
+		NewBuckets: "private", Expect: 1, MetaGroups: 3,
 		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, RestoreTime: 3 * time.Hour, LogLevel: "info",
 	}
 }
@@ -183,6 +196,9 @@ func (c *Config) Complete() {
 			c.Disks[i].Class = "ssd"
 		}
 	}
+	if c.Region == "" {
+		c.Region, c.anyRegion = "us-east-1", true
+	}
 	if c.Advertise == "" {
 		c.Advertise = c.Listen
 	}
@@ -190,6 +206,9 @@ func (c *Config) Complete() {
 		c.NBD = "127.0.0.1" + c.NBD
 	}
 }
+
+// AnyRegion reports whether requests may be signed for any region, because none was set.
+func (c *Config) AnyRegion() bool { return c.anyRegion }
 
 // Validate reports everything that is wrong, with the offending values.
 func (c *Config) Validate() error {
@@ -223,6 +242,9 @@ func (c *Config) Validate() error {
 	}
 	if _, err := egress.New(c.EgressAllow); err != nil {
 		bad("egress_allow: %w", err)
+	}
+	if _, err := forwarded.Parse(c.TrustedProxies); err != nil {
+		bad("trusted_proxies: %w", err)
 	}
 	for _, peer := range c.Peers {
 		if host, _, err := net.SplitHostPort(peer); err != nil || host == "" {

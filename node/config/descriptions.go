@@ -73,8 +73,22 @@ var descriptions = map[string]description{
 		summary: "PEM file of further CAs whose NBD client certificates are accepted",
 		details: "Certificates from `cairn volume certificate` are always accepted.",
 	},
-	"region":  {summary: "region name that AWS clients sign requests for"},
-	"domains": {summary: "base domains for virtual-hosted bucket addresses (BUCKET.DOMAIN)"},
+	"region": {
+		summary: "region name that AWS clients must sign requests for",
+		unset:   "any; the cluster's own is `us-east-1`",
+	},
+	"domains": {
+		summary: "base domains for virtual-hosted bucket addresses (BUCKET.DOMAIN)",
+		details: "`BUCKET.localhost` needs no setting.",
+	},
+	"bucket": {
+		summary: "buckets to create for the root account at the start, unless they exist",
+		details: "Only the node that bootstrapped the cluster creates them.",
+	},
+	"reject_signature_v2": {summary: "accept only Signature Version 4 for S3"},
+	"trusted_proxies": {
+		summary: "IP addresses and CIDR prefixes of reverse proxies whose X-Forwarded-For, -Proto and -Host headers are believed",
+	},
 	"egress_allow": {
 		summary: "non-public IP addresses and CIDR prefixes that event and replication targets may use",
 		details: "Public addresses are always allowed.",

@@ -57,6 +57,7 @@ func keysOf(defaults reflect.Value, prefix string) (out []Key) {
 	for f, value := range defaults.Fields() {
 		path := prefix + f.Tag.Get("koanf")
 		switch {
+		case !f.IsExported():
 		case f.Type.Kind() == reflect.Struct:
 			out = append(out, keysOf(value, path+".")...)
 		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:

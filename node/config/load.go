@@ -16,13 +16,14 @@ import (
 // Source is where a configuration comes from; each part overrides those before
 // it.
 type Source struct {
-	File  string            // YAML; none if empty
-	Env   []string          // as os.Environ returns it
-	Flags map[string]string // values by Key.Path
+	Defaults map[string]string // by Key.Path; they replace those of [Default]
+	File     string            // YAML; none if empty
+	Env      []string          // as os.Environ returns it
+	Flags    map[string]string // values by Key.Path
 }
 
 // foreignEnv are variables that begin like settings and belong to commands.
-var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", RootKeyEnv}
+var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", RootKeyEnv, RootAccessKeyEnv, RootAccessKeyEnv + fileSuffix, RootSecretKeyEnv, RootSecretKeyEnv + fileSuffix}
 
 // Load reads a configuration, completes and checks it. All problems are reported
 // together.
@@ -39,11 +40,20 @@ func Load(src Source) (*Config, error) {
 	env, err := readEnv(src.Env)
 	errs = append(errs, err, k.Load(newLayer(nested(env)), nil), k.Load(newLayer(nested(src.Flags)), nil))
 	cfg := Default()
+	cfg.given = k.Keys()
+	for path, value := range src.Defaults {
+		if !k.Exists(path) {
+			errs = append(errs, k.Set(path, value))
+		}
+	}
 	errs = append(errs, decode(k, &cfg, src.File))
 	cfg.Complete()
 	errs = append(errs, cfg.Validate())
 	return &cfg, errors.Join(errs...)
 }
+
+// Given returns the paths of the settings that the file, the environment or a flag has set.
+func (c *Config) Given() []string { return c.given }
 
 // layer is values as koanf takes them.
 type layer map[string]any

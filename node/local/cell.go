@@ -26,6 +26,8 @@ type Config struct {
 	// DownOut is how long a node may be silent before its shards are rebuilt;
 	// 0 means the usual time.
 	DownOut time.Duration
+	// Configure, if not nil, changes the configuration of each node.
+	Configure func(*config.Config)
 	// Clock is that of all nodes; nil: the machine's.
 	Clock func() time.Time
 }
@@ -86,6 +88,9 @@ func (c *Cell) addMembers() error {
 		}
 		if c.cfg.DownOut > 0 {
 			n.DownOut = c.cfg.DownOut
+		}
+		if c.cfg.Configure != nil {
+			c.cfg.Configure(&n)
 		}
 		c.members = append(c.members, &member{cell: c, name: name, zone: zone, cfg: &n})
 	})

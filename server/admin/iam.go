@@ -88,6 +88,16 @@ func (s *Server) addKey(r *http.Request) (any, error) {
 	return keyOf(k), err
 }
 
+func (s *Server) importKey(r *http.Request) (any, error) {
+	var req client.ImportAccessKeyRequest
+	if err := readBody(r, &req); err != nil {
+		return nil, err
+	}
+	k, err := s.cfg.IAM.AddKey(r.Context(), req.Account, req.ID, req.Secret)
+	k.Secret = ""
+	return keyOf(k), err
+}
+
 func (s *Server) removeKey(r *http.Request) (any, error) {
 	return OK{true}, s.cfg.IAM.RemoveKey(r.Context(), r.PathValue("id"))
 }

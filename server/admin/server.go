@@ -70,6 +70,7 @@ type Server struct {
 	losses   lossScanner
 
 	audit     atomic.Pointer[cloudtrail.Service]
+	s3        atomic.Pointer[gateway.Server]
 	lifecycle atomic.Pointer[lifecycle.Worker]
 	analyzer  atomic.Pointer[analyzer.Analyzer]
 }

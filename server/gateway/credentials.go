@@ -46,6 +46,23 @@ func RootKeys(ctx context.Context, users *iam.Service, path string) (c Credentia
 	return c, fresh, err
 }
 
+// Install gives the root user the key and writes it to a file, unless the file has it already. So
+// a key that somebody removed stays removed. former is the ID of another key that the file had.
+func (c *Credentials) Install(ctx context.Context, users *iam.Service, path string) (former string, err error) {
+	had, err := ReadCredentials(path)
+	if err == nil && had == *c {
+		_, _, err = RootKeys(ctx, users, path)
+		return "", err
+	}
+	if err := users.EnsureRoot(ctx, c.AccessKey, c.Secret); err != nil {
+		return "", err
+	}
+	if had.AccessKey != c.AccessKey {
+		former = had.AccessKey
+	}
+	return former, c.write(path)
+}
+
 func (c *Credentials) write(path string) error {
 	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", c.AccessKey, c.Secret)
 	return durable.WriteFile(path, []byte(text), 0o600)

@@ -23,8 +23,10 @@ import (
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/fileapi/quota"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/objectapi/notify/sinks"
@@ -49,6 +51,10 @@ type Config struct {
 	Targets     *targets.Registry
 	Monitor     *Monitor // reports on buckets; may be nil
 	Region      string
+	AnyRegion   bool // requests may be signed for other regions too
+	RejectV2    bool // see s3api.Config
+	Proxies     forwarded.Proxies
+	Health      Health // nil: no health checks
 	Domains     []string
 	Day         time.Duration           // of rules that count days; 24 hours if zero
 	Classic     bool                    // new buckets have ACLs and no public access block
@@ -64,6 +70,7 @@ const drainTime = 15 * time.Second
 // Server is a running gateway.
 type Server struct {
 	gateway  *s3api.Gateway
+	users    *iam.Service
 	server   *http.Server
 	listener net.Listener
 	scheme   string
@@ -80,7 +87,7 @@ func Start(cfg Config) (*Server, error) {
 	g, err := s3api.New(s3api.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
-		Day: cfg.Day, RestoreTime: cfg.RestoreTime,
+		Day: cfg.Day, RestoreTime: cfg.RestoreTime, RejectV2: cfg.RejectV2,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
 		Targets: cfg.Targets, Connect: sinks.Open,
 	})
@@ -90,11 +97,16 @@ func Start(cfg Config) (*Server, error) {
 	if cfg.Monitor != nil {
 		cfg.Monitor.watch(g)
 	}
+	routes := &router{s3: g, others: cfg.Services, proxies: cfg.Proxies, health: cfg.Health, namesBucket: g.NamesBucket}
 	s := &Server{
-		gateway: g, server: s3api.NewServer(&router{g, cfg.Services}, cfg.Logger), listener: l,
+		gateway: g, users: cfg.IAM, server: s3api.NewServer(routes, cfg.Logger), listener: l,
 		scheme: "http", served: make(chan error, 1),
 	}
-	s.server.BaseContext = func(net.Listener) context.Context { return audit.With(context.Background(), cfg.Audit) }
+	base := audit.With(context.Background(), cfg.Audit)
+	if cfg.AnyRegion {
+		base = sigv4.WithAnyRegion(base)
+	}
+	s.server.BaseContext = func(net.Listener) context.Context { return base }
 	if cfg.Ready != nil {
 		cfg.Ready(g.Transport)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/uri"
 )
 
@@ -13,10 +14,17 @@ import (
 type router struct {
 	s3     http.Handler
 	others map[string]http.Handler
+
+	proxies     forwarded.Proxies
+	health      Health // nil: no health checks
+	namesBucket func(host string) bool
 }
 
 // ServeHTTP implements http.Handler.
 func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r = t.proxies.Resolve(r); t.serveHealth(w, r) {
+		return
+	}
 	name := serviceOf(r)
 	if name == "" || name == "s3" {
 		t.s3.ServeHTTP(w, r)

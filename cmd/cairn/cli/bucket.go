@@ -3,8 +3,9 @@ package cli
 import "github.com/spf13/cobra"
 
 func newBucketCommand(g *global) *cobra.Command {
-	c := group("bucket", "Manage bucket features that the S3 API does not cover")
-	c.Example = "  cairn bucket usage photos"
+	c := group("bucket", "Manage buckets, and their features that the S3 API does not cover")
+	c.Example = "  cairn bucket create photos\n  cairn bucket usage photos"
+	c.AddCommand(newBucketCreateCommand(g), newBucketListCommand(g), newBucketDeleteCommand(g))
 	c.AddCommand(newBucketKeyCommand(g))
 	c.AddCommand(newBucketSignerCommand(g))
 	c.AddCommand(newBucketUsageCommand(g))

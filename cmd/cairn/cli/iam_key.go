@@ -1,7 +1,10 @@
 package cli
 
 import (
+	"bufio"
+	"context"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -11,14 +14,20 @@ import (
 )
 
 func newKeyAddCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+	var id string
+	c := &cobra.Command{
 		Use: "add ACCOUNT", Short: "Create an access key for an account's root user",
-		Long:    `Create an access key for an account's root user. The secret is shown only once.`,
-		Example: "  cairn iam key add alice >> ~/.aws/credentials", Args: cobra.ExactArgs(1),
+		Long: `Create an access key for an account's root user. The secret is shown only once.
+
+With --import, add an existing key instead. Its secret is read from standard input.`,
+		Example: "  cairn iam key add alice >> ~/.aws/credentials\n  cairn iam key add alice --import app-key < secret.txt", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
 			if err != nil {
 				return err
+			}
+			if c.Flags().Changed("import") {
+				return g.importKey(c.Context(), api, args[0], id)
 			}
 			k, err := api.CreateAccessKey(c.Context(), args[0])
 			if err != nil {
@@ -31,6 +40,21 @@ func newKeyAddCommand(g *global) *cobra.Command {
 			return err
 		},
 	}
+	c.Flags().StringVar(&id, "import", "", "ID of an existing access key to add (default none)")
+	return c
+}
+
+func (g *global) importKey(ctx context.Context, api *cluster, account, id string) error {
+	line, err := bufio.NewReader(io.LimitReader(g.in, 1<<10)).ReadString('\n')
+	if err != nil && err != io.EOF {
+		return fmt.Errorf("read the secret from standard input: %w", err)
+	}
+	secret := strings.TrimSpace(strings.TrimPrefix(line, "\ufeff"))
+	k, err := api.ImportAccessKey(ctx, client.ImportAccessKeyRequest{Account: account, ID: id, Secret: secret})
+	if err != nil {
+		return err
+	}
+	return g.result(k, fmt.Sprintf("added access key %s to account %s", k.ID, k.Account))
 }
 
 func newKeyListCommand(g *global) *cobra.Command {

@@ -135,8 +135,12 @@ func (p *process) startServices(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	rootAccess, err := rootAccessKey()
+	if err != nil {
+		return err
+	}
 	s, err := server.Start(ctx, server.Config{
-		Settings: *p.cfg, RootKeys: rootKeys, Founder: p.founder,
+		Settings: *p.cfg, RootKeys: rootKeys, RootAccess: rootAccess, Founder: p.founder,
 		Engine: p.node, Names: p.node.Root(), Nodes: func() []*node.Node { return []*node.Node{p.node} },
 		WaitReady: p.waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log,
 	})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/server/gateway"
 )
 
 // rootKeysOf returns the root keys that the settings and the environment name, the one that
@@ -37,4 +38,12 @@ func rootKeysOf(e config.Encryption) (ring rootkey.Ring, err error) {
 		ring = append(ring, keys...)
 	}
 	return ring, nil
+}
+
+// rootAccessKey returns the access key that the environment gives the root account, if any.
+func rootAccessKey() (c gateway.Credentials, err error) {
+	if c.AccessKey, c.Secret, err = config.RootAccessKey(os.Getenv); err != nil {
+		return c, usageError{err}
+	}
+	return c, nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -62,14 +63,20 @@ func (o *serverOptions) bind(c *cobra.Command) {
 	f.StringVar(&o.testClock, testClockFlag, "", "")
 	f.Lookup(testClockFlag).Hidden = true
 	for _, k := range config.Keys() {
-		flag := f.VarPF(&settingFlag{key: k, into: o.flags}, k.Flag, "", k.Help())
-		if k.Type == "bool" {
-			flag.NoOptDefVal = "true"
-		}
+		bindSetting(f, k, o.flags)
 		if k.Former != nil {
 			keepOldFlag(f, k.Flag, k.Former.Flag)
 		}
 	}
+}
+
+// bindSetting adds the flag of a setting, which writes its value to into.
+func bindSetting(f *pflag.FlagSet, k config.Key, into map[string]string) *pflag.Flag {
+	flag := f.VarPF(&settingFlag{key: k, into: into}, k.Flag, "", k.Help())
+	if k.Type == "bool" {
+		flag.NoOptDefVal = "true"
+	}
+	return flag
 }
 
 // settingFlag is a flag that overrides a setting.
@@ -81,6 +88,9 @@ type settingFlag struct {
 func (v *settingFlag) String() string { return "" }
 
 func (v *settingFlag) Set(s string) error {
+	if earlier := v.into[v.key.Path]; v.key.Type == "list" && earlier != "" && s != "" {
+		s = earlier + "," + s
+	}
 	v.into[v.key.Path] = s
 	return nil
 }

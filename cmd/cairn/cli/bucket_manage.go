@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/client"
+)
+
+// bucketArg accepts a bucket as the aws CLI writes it, too.
+func bucketArg(arg string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(arg, bucketScheme), "/")
+}
+
+func newBucketCreateCommand(g *global) *cobra.Command {
+	var req client.CreateBucketRequest
+	c := &cobra.Command{
+		Use: "create BUCKET", Short: "Create a bucket",
+		Long:    "Create a bucket. The command also succeeds if the account already has it.",
+		Example: "  cairn bucket create photos\n  cairn bucket create reports --account acme", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Name = bucketArg(args[0])
+			return g.act("created bucket "+req.Name, func(api *cluster) error { return api.CreateBucket(c.Context(), req) })
+		},
+	}
+	c.Flags().StringVar(&req.Account, "account", "", "account that owns the bucket (default root)")
+	return c
+}
+
+func newBucketListCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List the buckets of all accounts", Example: "  cairn bucket list", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			fetch := func(api *cluster) ([]client.Bucket, error) { return api.DescribeBuckets(c.Context()) }
+			return list(g, fetch, "BUCKET\tACCOUNT\tCREATED", func(b *client.Bucket) string {
+				return fmt.Sprintf("%s\t%s\t%s", b.Name, b.Account, b.Created.Format(time.RFC3339))
+			})
+		},
+	}
+}
+
+func newBucketDeleteCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "delete BUCKET", Short: "Delete an empty bucket", Example: "  cairn bucket delete photos", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			name := bucketArg(args[0])
+			return g.act("deleted bucket "+name, func(api *cluster) error { return api.DeleteBucket(c.Context(), name) })
+		},
+	}
+}
