@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
@@ -61,7 +62,9 @@ func (s *Server) auditRejection(ctx context.Context, r node.Rejection) {
 
 func (s *Server) startVolumes() error {
 	set, engine := &s.cfg.Settings, s.cfg.Engine
+	budgets := set.Budgets()
 	cfg := gateway.VolumesConfig{
+		Memory: budgets.Volumes, NBDMemory: budgets.NBD,
 		Host: s.advertisedHost(), Region: set.Region, Zones: s.zones,
 		Store: engine.Store(), Journals: engine.Journals(), Peers: engine.Peers(),
 		IAM: s.iam, Keys: s.kms, Key: s.node.ClusterKey(), Audit: s.audit,
@@ -133,8 +136,10 @@ func (s *Server) startS3() error {
 	if err != nil {
 		return err
 	}
+	budgets := set.Budgets()
 	cfg := gateway.Config{
-		Addr: set.S3, Cert: cert, Region: set.Region, AnyRegion: set.AnyRegion(), Domains: set.Domains,
+		Limits: s3api.Limits{Requests: budgets.S3Requests, UploadMemory: budgets.Transfers, DownloadMemory: budgets.Transfers, SelectMemory: budgets.Selects},
+		Addr:   set.S3, Cert: cert, Region: set.Region, AnyRegion: set.AnyRegion(), Domains: set.Domains,
 		RejectV2: set.RejectSignatureV2, Proxies: proxies, Health: &s.checks,
 		Plain: set.Encryption.Plain(), Classic: set.NewBuckets == "classic", Day: set.LifecycleDay, RestoreTime: set.RestoreTime,
 		Store: s.cfg.Engine.Store(), IAM: s.iam, Keys: s.bucketKeys, Targets: s.targets, Monitor: s.monitor,

@@ -41,6 +41,8 @@ type Config struct {
 	Registerer prometheus.Registerer
 	// CacheBytes bounds what is kept of volumes' pages and rows; 0 means 256 MiB.
 	CacheBytes int64
+	// DirtyBytes bounds the writes of all volumes that wait to be flushed; 0 means at least 256 MiB.
+	DirtyBytes int64
 }
 
 // Host serves the volumes that are used in this process. Its methods may be called
@@ -96,7 +98,7 @@ func New(cfg Config) (*Host, error) {
 	}
 	h := &Host{cfg: cfg, log: cfg.Logger, rows: machine.NewClient(cfg.Store), peers: cfg.Peers, self: cfg.Peers.Self()}
 	h.volumes = volume.Config{
-		Store: cfg.Store, Journals: cfg.Journals, Keys: cfg.Keys, Owner: h.self, Logger: cfg.Logger, Cache: volume.NewCache(cfg.CacheBytes),
+		Store: cfg.Store, Journals: cfg.Journals, Keys: cfg.Keys, Owner: h.self, Logger: cfg.Logger, Cache: volume.NewCache(cfg.CacheBytes).WithDirty(cfg.DirtyBytes),
 		BlobClock: clustertime.Now,
 	}
 	h.open = h.openVolume

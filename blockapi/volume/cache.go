@@ -104,3 +104,12 @@ func gather(dst []byte, parts [][]byte, off int) {
 		}
 	}
 }
+
+// WithDirty sets how many bytes may wait to be flushed, unless that is 0. It returns c, which must
+// not be in use yet.
+func (c *Cache) WithDirty(bytes int64) *Cache {
+	if bytes > 0 {
+		c.dirty = newPool(bytes)
+	}
+	return c
+}

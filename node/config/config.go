@@ -110,6 +110,9 @@ type Config struct {
 	// archives take their times in AWS's proportion to it.
 	RestoreTime time.Duration `koanf:"restore_time"`
 
+	// Memory is a size from which the services' buffers and caches follow; see [Config.Budgets].
+	Memory string `koanf:"memory"`
+
 	// LogLevel is debug, info, warn or error; OTLP the address of an
 	// OpenTelemetry collector, none if empty.
 	LogLevel string `koanf:"log_level"`
@@ -252,6 +255,9 @@ func (c *Config) Validate() error {
 		}
 	}
 	errs = append(errs, c.Encryption.Validate(), c.Backup.Validate())
+	if _, err := c.memory(); err != nil {
+		errs = append(errs, err)
+	}
 	if c.Expect < 1 || c.MetaGroups < 1 {
 		bad("expect %d and meta_groups %d must be at least 1", c.Expect, c.MetaGroups)
 	}

@@ -85,6 +85,10 @@ var descriptions = map[string]description{
 		summary: "buckets to create for the root account at the start, unless they exist",
 		details: "Only the node that bootstrapped the cluster creates them.",
 	},
+	"memory": {
+		summary: "memory that buffers and caches are sized for, at least `512MiB`",
+		unset:   "the cgroup's limit, or a quarter of the machine",
+	},
 	"reject_signature_v2": {summary: "accept only Signature Version 4 for S3"},
 	"trusted_proxies": {
 		summary: "IP addresses and CIDR prefixes of reverse proxies whose X-Forwarded-For, -Proto and -Host headers are believed",

@@ -22,10 +22,12 @@ type budget struct {
 	size int64
 	used atomic.Int64
 	sem  *semaphore.Weighted
+
+	holdings holdings
 }
 
 func newBudget(size int64) *budget {
-	return &budget{size: size, sem: semaphore.NewWeighted(size)}
+	return &budget{size: size, sem: semaphore.NewWeighted(size), holdings: holdings{byAccount: map[string]int64{}}}
 }
 
 // take takes n bytes, waiting for others to give theirs back.
@@ -49,9 +51,6 @@ func (b *budget) give(n int) {
 	b.used.Add(-int64(n))
 	b.sem.Release(int64(n))
 }
-
-// crowded reports whether more than half is taken.
-func (b *budget) crowded() bool { return b.used.Load() > b.size/2 }
 
 // admit counts a request in, or refuses it. Work of our own ends after the draining.
 func (g *Gateway) admit(own bool) error {

@@ -76,6 +76,8 @@ type Limits struct {
 	// 48 MiB. Neither may be below 32 MiB. Blobs that are being written take
 	// as much again for their sealed form.
 	UploadMemory, DownloadMemory int64
+	// SelectMemory is shared by the selects; 512 MiB.
+	SelectMemory int64
 	// Stall is how long a connection may make no progress; 30 s. A body must
 	// also arrive at 1 KiB/s or more over that time.
 	Stall time.Duration
@@ -108,6 +110,9 @@ func (c *Config) setDefaults() {
 	}
 	if l.DownloadMemory == 0 {
 		l.DownloadMemory = 48 << 20
+	}
+	if l.SelectMemory == 0 {
+		l.SelectMemory = selectMemory
 	}
 	if l.Stall == 0 {
 		l.Stall = 30 * time.Second

@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync"
+	"slices"
+	"time"
 
 	"github.com/cairn-storage/cairn/objectapi/frame"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -14,61 +15,55 @@ import (
 const (
 	// readAhead is how many pieces are fetched while one is sent.
 	readAhead = 2
-	// crowdedPiece is the largest piece while download memory is crowded, so
-	// that many slow clients share it.
-	crowdedPiece = 1 << 20
+	// sendTime is how long a piece should take to send. A client that needs more gets smaller ones.
+	sendTime = 2 * time.Second
 )
 
-// download fetches the bytes of a source in order, some pieces ahead. It
-// belongs to one goroutine; close it.
+// download fetches the bytes of a source in order, some pieces ahead if they are
+// taken fast. It belongs to one goroutine; close it.
 type download struct {
-	src     *source
-	ctx     context.Context
-	cancel  context.CancelFunc
-	current *fetched
-	err     error  // sticky
-	opened  []byte // a buffer of the store, for what is sealed
-	one     [1][]byte
+	src    *source
+	ctx    context.Context
+	cancel context.CancelFunc
+	share  share
+	queue  []*fetched // the first is being sent
+	err    error      // sticky
+	opened []byte     // a buffer of the store, for what is sealed
+	out    [][]byte
 
-	ahead   chan *fetched // nil: fetch on the caller's goroutine
-	running sync.WaitGroup
+	given   int64         // bytes so far
+	sending time.Duration // that the caller has spent on them
+	since   time.Time     // when the last were given
 }
 
 // fetched is a piece that is there, or will be when ready is closed.
 type fetched struct {
-	g      *Gateway
+	piece  machine.Piece // what is left to give of it
 	parts  [][]byte      // its bytes, unless they are sealed
 	sealed *frame.Opener // gives them then
 	bytes  *store.Bytes
-	charge int
+	charge int // 0: it is inline, or the download's own small piece
 	err    error
 	ready  chan struct{}
 }
 
-func (f *fetched) release() {
-	if f.bytes != nil {
+// release waits for the fetch and frees the piece.
+func (d *download) release(f *fetched) {
+	if <-f.ready; f.bytes != nil {
 		f.bytes.Release()
 	}
-	if f.charge > 0 {
-		f.g.downloads.give(f.charge)
-	}
+	d.share.give(f.charge)
 	f.bytes, f.parts, f.sealed, f.charge = nil, nil, nil, 0
 }
 
 // fetch starts fetching what is left of s. One that needs a client's key must
 // have been unlocked.
 func (s *source) fetch(ctx context.Context) *download {
-	d := &download{src: s}
+	d := &download{src: s, share: share{budget: s.g.downloads, account: s.b.Owner}}
 	d.ctx, d.cancel = context.WithCancel(ctx)
 	if !s.unlocked {
 		d.err = s.unlock(ctx, nil)
 	}
-	if d.err != nil || s.single() {
-		return d
-	}
-	d.ahead = make(chan *fetched, readAhead-1)
-	d.running.Add(1)
-	go d.run()
 	return d
 }
 
@@ -82,165 +77,191 @@ func (d *download) next() ([][]byte, error) {
 	if d.err != nil {
 		return nil, d.err
 	}
-	if f := d.current; f != nil && f.sealed != nil && f.sealed.Left() > 0 {
-		return d.open(f.sealed)
+	if d.given > 0 {
+		d.sending += time.Since(d.since)
 	}
-	d.drop()
-	f, err := d.take()
-	if f != nil {
-		d.current, err = f, f.err
+	parts, err := d.step()
+	if store.Is(err, store.KindNotFound) || store.Is(err, store.KindConflict) {
+		err = errors.Join(errCollected, err)
 	}
-	switch {
-	case err == nil && f == nil:
-		d.err = io.EOF
-	case store.Is(err, store.KindNotFound), store.Is(err, store.KindConflict):
-		d.err = errors.Join(errCollected, err)
-	case err != nil:
-		d.err = err
-	case f.sealed != nil:
-		return d.open(f.sealed)
-	default:
-		return f.parts, nil
-	}
-	return nil, d.err
+	d.err, d.since = err, time.Now()
+	return parts, err
 }
 
-// open returns the next few chunks of a sealed piece: so few that they are still
-// in the processor's cache when they are sent.
-func (d *download) open(o *frame.Opener) ([][]byte, error) {
-	if d.opened == nil {
-		d.opened = d.src.g.store.Buffer(int(min(d.src.obj.Size, sendStep)) + frame.Overhead)
+func (d *download) step() ([][]byte, error) {
+	if len(d.queue) > 0 && d.queue[0].piece.Len == 0 {
+		d.release(d.queue[0])
+		d.queue = slices.Delete(d.queue, 0, 1)
 	}
-	if d.one[0], d.err = o.Next(d.opened); d.err != nil {
-		return nil, d.err
+	size := frame.Max
+	if d.given > 0 {
+		size = max(int(bytesIn(sendTime, d.given, d.sending)), ownDownload)
 	}
-	return d.one[:], nil
+	d.shed(size)
+	if err := d.fill(size); err != nil {
+		return nil, err
+	}
+	if len(d.queue) == 0 {
+		return nil, io.EOF
+	}
+	f := d.queue[0]
+	if <-f.ready; f.err != nil {
+		return nil, f.err
+	}
+	d.out = d.out[:0]
+	n, err := d.cut(f)
+	f.piece.Off, f.piece.Len, d.given = f.piece.Off+n, f.piece.Len-n, d.given+int64(n)
+	if f.piece.Len == 0 && f.sealed != nil {
+		d.release(f) // its last bytes are in d.opened
+	}
+	return d.out, err
 }
 
-// take returns the next piece when it is there, nil behind the last.
-func (d *download) take() (*fetched, error) {
-	if d.ahead == nil {
-		p, ok, err := d.src.next(d.ctx, d.pieceSize())
+// cut puts the next bytes of a piece into d.out, and returns their number. They are few: what is
+// opened is still in the processor's cache when it is sent, and a slow client shows soon.
+func (d *download) cut(f *fetched) (n int, err error) {
+	if f.sealed == nil {
+		for len(f.parts) > 0 && n < 2*sendStep {
+			part := f.parts[0][:min(len(f.parts[0]), 2*sendStep-n)]
+			if f.parts[0] = f.parts[0][len(part):]; len(f.parts[0]) == 0 {
+				f.parts = f.parts[1:]
+			}
+			d.out, n = append(d.out, part), n+len(part)
+		}
+		if n == 0 && f.piece.Len > 0 {
+			return 0, store.Errorf(store.KindCorrupt, "get object", "%d bytes are missing", f.piece.Len)
+		}
+		return n, nil
+	}
+	want := int(min(d.src.obj.Size, sendStep)) + frame.Overhead
+	if f.charge == 0 {
+		want = min(want, ownDownload+frame.Overhead)
+	}
+	if len(d.opened) != want {
+		d.freeOpened()
+		d.opened = d.src.g.store.Buffer(want)
+	}
+	plain, err := f.sealed.Next(d.opened)
+	d.out = append(d.out, plain)
+	return len(plain), err
+}
+
+// shed drops what was fetched if that is far more than the caller takes soon. The pieces go back
+// to the source. A compressed piece stays, since it can only be fetched whole.
+func (d *download) shed(size int) {
+	held := 0
+	for _, f := range d.queue {
+		held += f.charge
+	}
+	for held > (readAhead+2)*size {
+		last := len(d.queue) - 1
+		f := d.queue[last]
+		if last == 0 && f.piece.Frame.Codec != frame.Raw {
+			return
+		}
+		held -= f.charge
+		d.release(f)
+		d.src.unread(f.piece)
+		d.queue = d.queue[:last]
+	}
+}
+
+// fill begins to fetch pieces of up to size bytes. Only the first may wait for memory.
+func (d *download) fill(size int) error {
+	for len(d.queue) <= readAhead {
+		first := len(d.queue) == 0
+		// The source asks for further pieces only when none is queued: it then stops keeping
+		// the blobs of the earlier ones, which shed may need again.
+		if !first && (len(d.src.left) == 0 || size <= ownDownload) {
+			return nil
+		}
+		p, ok, err := d.src.next(d.ctx, size)
 		if !ok || err != nil {
+			return err
+		}
+		f, err := d.reserve(p, first)
+		if f == nil {
+			return err
+		}
+		if d.queue = append(d.queue, f); first && len(d.src.left) == 0 {
+			d.get(f, f.piece)
+			close(f.ready)
+			continue
+		}
+		go func(p machine.Piece) {
+			defer close(f.ready)
+			d.get(f, p)
+		}(f.piece)
+	}
+	return nil
+}
+
+// reserve takes the memory for as much of a piece as it can, and gives the rest back to the
+// source. It returns nil if a piece that is not the first must wait.
+func (d *download) reserve(p machine.Piece, first bool) (*fetched, error) {
+	f := &fetched{piece: p, ready: make(chan struct{})}
+	switch whole := p.Stored() + int(p.Frame.Size); {
+	case p.Data != nil, first && p.Frame.Codec == frame.Raw && p.Len <= ownDownload:
+		return f, nil
+	case p.Frame.Codec == frame.Raw:
+		if f.charge = d.share.borrow(min(p.Len-1, ownDownload), p.Len); f.charge > 0 {
+			f.piece.Len = f.charge
+		} else if first {
+			f.piece.Len = ownDownload
+		}
+	case first:
+		if err := d.share.need(d.ctx, whole); err != nil {
 			return nil, err
 		}
-		f := d.begin(p)
-		d.get(f, p)
-		return f, nil
+		f.charge = whole
+	default:
+		f.charge = d.share.borrow(whole-1, whole)
 	}
-	f, ok := <-d.ahead
-	if !ok {
-		return nil, d.ctx.Err()
+	if f.charge == 0 && !first {
+		d.src.unread(p)
+		return nil, nil
 	}
-	<-f.ready
+	if p.Off, p.Len = p.Off+f.piece.Len, p.Len-f.piece.Len; p.Len > 0 {
+		d.src.unread(p)
+	}
 	return f, nil
-}
-
-// run fetches pieces in order until the last, an error, or close.
-func (d *download) run() {
-	defer d.running.Done()
-	defer close(d.ahead)
-	for {
-		p, ok, err := d.src.next(d.ctx, d.pieceSize())
-		if !ok && err == nil {
-			return
-		}
-		var f *fetched
-		if err != nil {
-			f = &fetched{g: d.src.g, err: err, ready: make(chan struct{})}
-		} else {
-			f = d.begin(p)
-		}
-		last := f.err != nil
-		if last {
-			close(f.ready)
-		} else {
-			d.running.Add(1)
-			go func() {
-				defer d.running.Done()
-				defer close(f.ready)
-				d.get(f, p)
-			}()
-		}
-		select {
-		case d.ahead <- f:
-		case <-d.ctx.Done():
-			<-f.ready
-			f.release()
-			return
-		}
-		if last {
-			return
-		}
-	}
-}
-
-// begin takes the memory for a piece.
-func (d *download) begin(p machine.Piece) *fetched {
-	f := &fetched{g: d.src.g, ready: make(chan struct{})}
-	if p.Data != nil {
-		return f
-	}
-	charge := p.Len
-	if p.Frame.Codec != frame.Raw {
-		charge = p.Stored() + int(p.Frame.Size)
-	}
-	if f.err = f.g.downloads.take(d.ctx, charge); f.err == nil {
-		f.charge = charge
-	}
-	return f
 }
 
 // get fetches a piece whose memory was taken: all of a blob that is compressed,
 // the chunks that it touches of one that is sealed.
 func (d *download) get(f *fetched, p machine.Piece) {
-	key := d.src.opener
+	g, key := d.src.g, d.src.opener
 	switch {
-	case f.err != nil:
 	case p.Frame.Codec != frame.Raw:
 		var run []byte
-		if run, f.err = f.g.getRun(d.ctx, key, &p); f.err == nil {
+		if run, f.err = g.getRun(d.ctx, key, &p); f.err == nil {
 			f.parts = [][]byte{run[p.Off : p.Off+p.Len]}
-			f.bytes = store.NewBytes(f.parts, func() { f.g.store.FreeBuffer(run) })
+			f.bytes = store.NewBytes(nil, func() { g.store.FreeBuffer(run) })
 		}
 	case key != nil:
 		p.Ref = p.Ref.Unsummed()
 		from, n := frame.Span(p.Stored(), p.Off, p.Len)
-		if f.bytes, f.err = f.g.getStored(d.ctx, &p, from, n); f.err == nil {
+		if f.bytes, f.err = g.getStored(d.ctx, &p, from, n); f.err == nil {
 			f.sealed = key.Open(p.Frame, p.Place, p.Stored(), f.bytes.Parts(), p.Off, p.Len)
 		}
 	default:
-		if f.bytes, f.err = f.g.getStored(d.ctx, &p, p.Off, p.Len); f.err == nil {
-			f.parts = f.bytes.Parts()
+		if f.bytes, f.err = g.getStored(d.ctx, &p, p.Off, p.Len); f.err == nil {
+			f.parts = slices.Clone(f.bytes.Parts())
 		}
-	}
-}
-
-func (d *download) pieceSize() int {
-	if d.src.g.downloads.crowded() {
-		return crowdedPiece
-	}
-	return frame.Max
-}
-
-func (d *download) drop() {
-	if d.current != nil {
-		d.current.release()
-		d.current = nil
 	}
 }
 
 // close ends fetching and gives all memory back.
 func (d *download) close() {
 	d.cancel()
-	d.drop()
-	if d.ahead != nil {
-		for f := range d.ahead {
-			<-f.ready
-			f.release()
-		}
+	for _, f := range d.queue {
+		d.release(f)
 	}
-	d.running.Wait()
+	d.queue = nil
+	d.freeOpened()
+}
+
+func (d *download) freeOpened() {
 	if d.opened != nil {
 		d.src.g.store.FreeBuffer(d.opened)
 		d.opened = nil

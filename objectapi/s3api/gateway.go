@@ -116,7 +116,7 @@ func New(cfg Config) (*Gateway, error) {
 		retryAfter:     500 * time.Millisecond,
 		uploads:        newBudget(cfg.Limits.UploadMemory),
 		downloads:      newBudget(cfg.Limits.DownloadMemory),
-		selects:        newBudget(selectMemory),
+		selects:        newBudget(cfg.Limits.SelectMemory),
 		observer:       observer,
 		tracer:         otel.Tracer("cairn/objectapi"),
 		drains:         make(chan drain, queuedDrains),

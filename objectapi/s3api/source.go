@@ -2,6 +2,7 @@ package s3api
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/objectapi/frame"
@@ -98,7 +99,14 @@ func (s *source) narrow(read capacity.Read) {
 	read.Narrow(blobs)
 }
 
-// single reports whether all bytes are in one piece that is left.
-func (s *source) single() bool {
-	return len(s.left) == 1 && s.obj.Next >= s.obj.Off+s.obj.Len
+// unread makes a piece, or the end of one, the next that is given out.
+func (s *source) unread(p machine.Piece) {
+	left := slices.Clone(s.left)
+	if s.at > 0 {
+		left[0].Off, left[0].Len = left[0].Off+s.at, left[0].Len-s.at
+	}
+	if len(left) > 0 && p.Data == nil && left[0].Ref == p.Ref && left[0].Place == p.Place && left[0].Off == p.Off+p.Len {
+		p.Len, left = p.Len+left[0].Len, left[1:]
+	}
+	s.left, s.at = append([]machine.Piece{p}, left...), 0
 }

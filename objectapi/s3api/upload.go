@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
-	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -46,6 +45,9 @@ type writer struct {
 	part int
 	hash *checksum.Stream
 
+	share share
+	own   chan struct{} // holds a token while the writer's own buffer is in use
+
 	group  *errgroup.Group
 	ctx    context.Context // of the group
 	placed []*placedRun    // one a blob, filled in when it is placed
@@ -72,7 +74,8 @@ func (q *request) storeBody(body io.Reader, size int64, class store.Class, algs 
 	}
 	w := &writer{
 		g: q.g, part: max(q.part, 1), hash: q.g.hasher.Start(estimate, algs...),
-		to: destination{owner: q.objectOwner(), class: class, compress: class == store.ClassArchive && q.home == nil, key: q.sealing.Key},
+		to:    destination{owner: q.objectOwner(), class: class, compress: class == store.ClassArchive && q.home == nil, key: q.sealing.Key},
+		share: share{budget: q.g.uploads, account: q.owner()}, own: make(chan struct{}, 1),
 	}
 	defer w.hash.Close()
 	s, err := w.store(q.ctx(), body, size)
@@ -137,10 +140,7 @@ func (w *writer) inline(body io.Reader, size int) (*stored, error) {
 // read cuts body into blobs and starts placing them.
 func (w *writer) read(body io.Reader, size int64) (total int64, err error) {
 	p := &pace{Reader: body}
-	head := heads.Get().(*[headSize]byte)
-	defer heads.Put(head)
-	n, _ := fill(p, head[:]) // an error comes again behind these bytes
-	body = io.MultiReader(bytes.NewReader(head[:n]), p)
+	body = p
 	end := size
 	var ahead *bufio.Reader // tells whether a body of unknown size goes on
 	if size == unknownSize {
@@ -148,7 +148,7 @@ func (w *writer) read(body io.Reader, size int64) (total int64, err error) {
 		body = ahead
 	}
 	for at := (frame.Place{Part: w.part}); !at.Last; at.Offset = total {
-		b, n, err := w.readRun(body, p.blobSize(end-total, len(w.placed)))
+		b, n, err := w.readRun(body, p, end-total, leastBlob(end-total, len(w.placed), ahead != nil))
 		if err == nil && ahead != nil {
 			_, err = ahead.Peek(1)
 		}
@@ -170,27 +170,61 @@ func (w *writer) read(body io.Reader, size int64) (total int64, err error) {
 	return total, expectEOF(body)
 }
 
-// readRun fills one buffer, with which the caller must be done, also after an
-// error. io.EOF means that the body ended before the buffer was full.
-func (w *writer) readRun(body io.Reader, want int) (b *buffer, n int, err error) {
-	if err := w.g.uploads.take(w.ctx, want); err != nil {
+// readRun fills one buffer with at least least of the left bytes, and the caller must
+// be done with it, also after an error. io.EOF means that the body ended before that.
+func (w *writer) readRun(body io.Reader, p *pace, left int64, least int) (b *buffer, n int, err error) {
+	if b, err = w.takeBuffer(least, p.blobSize(left, least)); err != nil {
 		return nil, 0, err
 	}
-	b = &buffer{g: w.g, b: w.g.store.Buffer(want)}
-	b.users.Store(1)
-	for n < want && err == nil {
+	began, hashed := p.reading, 0
+	for err == nil {
+		if n == len(b.b) {
+			larger := w.grown(b, p.blobSize(left, least))
+			if larger == nil {
+				break
+			}
+			b = larger
+		}
+		if n >= least && p.reading-began > 2*fillTime {
+			*p = pace{Reader: p.Reader} // the client has slowed down
+			break
+		}
 		var step int
-		step, err = fill(body, b.b[n:min(n+hashStep, want)])
-		if step > 0 {
-			b.users.Add(1)
-			w.hash.Write(b.b[n:n+step], b.done)
-			n += step
+		step, err = body.Read(b.b[n:min(hashed+hashStep, len(b.b))])
+		if n += step; n == len(b.b) && err == io.EOF && int64(n) == left {
+			err = nil
+		}
+		if n == len(b.b) || n-hashed == hashStep {
+			hashed = w.hashUpTo(b, hashed, n)
 		}
 		if err == nil {
 			err = w.ctx.Err()
 		}
 	}
+	w.hashUpTo(b, hashed, n)
 	return b, n, err
+}
+
+func (w *writer) hashUpTo(b *buffer, from, to int) int {
+	if to > from {
+		b.users.Add(1)
+		w.hash.Write(b.b[from:to], b.done)
+	}
+	return to
+}
+
+// grown moves the bytes of the writer's own buffer, which is full, to one of up to most bytes.
+// It returns nil if b is another buffer, or no larger one is due or free.
+func (w *writer) grown(b *buffer, most int) *buffer {
+	if b.charge > 0 {
+		return nil
+	}
+	larger := w.borrowed(len(b.b), most)
+	if larger != nil {
+		copy(larger.b, b.b)
+		b.done()
+	}
+	return larger
 }
 
 // place puts the first n bytes of b as the body's next blob, and is then done
@@ -216,22 +250,6 @@ func (w *writer) body() (b machine.Body) {
 		}
 	}
 	return b
-}
-
-// buffer is a blob's buffer with the number of those who still read it.
-type buffer struct {
-	g     *Gateway
-	b     []byte
-	users atomic.Int32
-}
-
-// done ends one user's reading; the last gives the buffer back.
-func (b *buffer) done() {
-	if b != nil && b.users.Add(-1) == 0 {
-		n := len(b.b)
-		b.g.store.FreeBuffer(b.b)
-		b.g.uploads.give(n)
-	}
 }
 
 // fill reads until p is full. Unlike io.ReadFull it gives the reader's own error:

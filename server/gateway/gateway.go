@@ -54,6 +54,7 @@ type Config struct {
 	AnyRegion   bool // requests may be signed for other regions too
 	RejectV2    bool // see s3api.Config
 	Proxies     forwarded.Proxies
+	Limits      s3api.Limits
 	Health      Health // nil: no health checks
 	Domains     []string
 	Day         time.Duration           // of rules that count days; 24 hours if zero
@@ -87,7 +88,7 @@ func Start(cfg Config) (*Server, error) {
 	g, err := s3api.New(s3api.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
-		Day: cfg.Day, RestoreTime: cfg.RestoreTime, RejectV2: cfg.RejectV2,
+		Day: cfg.Day, RestoreTime: cfg.RestoreTime, RejectV2: cfg.RejectV2, Limits: cfg.Limits,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
 		Targets: cfg.Targets, Connect: sinks.Open,
 	})

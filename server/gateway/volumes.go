@@ -28,21 +28,24 @@ import (
 
 // VolumesConfig is what volumes need.
 type VolumesConfig struct {
-	Addr       string     // of NBD; empty: not served
-	Host       string     // that clients dial if Addr stands for all of the machine's
-	TLS        *ClientTLS // nil: whoever reaches Addr may use every volume
-	Store      store.Store
-	Keys       *kms.Service
-	Journals   store.Journals
-	Peers      store.Peers
-	IAM        *iam.Service
-	Key        [32]byte       // the cluster's
-	Audit      audit.Recorder // nil: connections are not recorded
-	Region     string
-	Zones      func() []string // of the cluster
-	Logger     *slog.Logger
-	Requests   *slog.Logger // gets a line for each request of the APIs
-	Registerer prometheus.Registerer
+	Addr     string     // of NBD; empty: not served
+	Host     string     // that clients dial if Addr stands for all of the machine's
+	TLS      *ClientTLS // nil: whoever reaches Addr may use every volume
+	Store    store.Store
+	Keys     *kms.Service
+	Journals store.Journals
+	Peers    store.Peers
+	IAM      *iam.Service
+	Key      [32]byte       // the cluster's
+	Audit    audit.Recorder // nil: connections are not recorded
+	Region   string
+	// Memory is for the read cache, and again for unflushed writes; NBDMemory is for payloads.
+	// Both are in bytes, and 0 selects the default.
+	Memory, NBDMemory int64
+	Zones             func() []string // of the cluster
+	Logger            *slog.Logger
+	Requests          *slog.Logger // gets a line for each request of the APIs
+	Registerer        prometheus.Registerer
 }
 
 // Volumes are the volumes that a process serves, over NBD and to the APIs about them.
@@ -79,7 +82,7 @@ func StartVolumes(cfg VolumesConfig) (_ *Volumes, err error) {
 func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	v.host, err = host.New(host.Config{
 		Store: cfg.Store, Keys: cfg.Keys, Journals: cfg.Journals, Peers: cfg.Peers, Catalog: catalog.New(cfg.Store),
-		Address: v.Addr(), Logger: cfg.Logger, Registerer: cfg.Registerer,
+		Address: v.Addr(), CacheBytes: cfg.Memory, DirtyBytes: cfg.Memory, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return err
@@ -95,7 +98,7 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	if err := v.serveAPIs(cfg, exports.Authority); err != nil || v.listener == nil {
 		return err
 	}
-	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Logger: cfg.Logger}); err != nil {
+	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger}); err != nil {
 		return err
 	}
 	v.running.Go(func() {
