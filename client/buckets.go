@@ -49,6 +49,19 @@ func (c *Client) BucketReplication(ctx context.Context, bucket string) (*BucketR
 	return fetch[BucketReplication](ctx, c, newRequest("GET /v1/buckets/{bucket}/replication", bucket))
 }
 
+// RetriedReplication is the result of one call of [Client.RetryReplication].
+type RetriedReplication struct {
+	Scanned int64  `json:"scanned"` // versions
+	Queued  int64  `json:"queued"`
+	Next    string `json:"next,omitempty"`
+}
+
+// RetryReplication queues the failed replicas in the next part of a bucket again. Start with an
+// empty after, and pass each result's Next until that is empty.
+func (c *Client) RetryReplication(ctx context.Context, bucket, after string) (*RetriedReplication, error) {
+	return fetch[RetriedReplication](ctx, c, newRequest("POST /v1/buckets/{bucket}/replication/retry", bucket).param("after", after))
+}
+
 // ListBucketKeys returns the state of each bucket's encryption key.
 func (c *Client) ListBucketKeys(ctx context.Context) ([]BucketKey, error) {
 	return list[BucketKey](ctx, c, newRequest("GET /v1/bucket-keys"))

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/cairn-storage/cairn/internal/awsconfig"
+	"github.com/cairn-storage/cairn/internal/outbound"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -37,17 +38,7 @@ func NewClient(ctx context.Context, endpoint string) (*s3.Client, error) {
 		if endpoint != "" {
 			o.BaseEndpoint = &endpoint
 		}
-		if o.Region == "" {
-			o.Region = "us-east-1"
-		}
-		if o.RetryMaxAttempts == 0 {
-			o.RetryMaxAttempts = 8 // over a minute or two
-		}
-		// Few stores but AWS's have a name for each bucket, or know its newer checksums.
-		o.UsePathStyle = o.BaseEndpoint != nil
-		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
-		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
-	}), nil
+	}, outbound.Configure), nil
 }
 
 // maxObject bounds what is read of an object, in bytes: the manifest of 64 TiB has a
@@ -90,7 +81,7 @@ func (b *Bucket) Put(ctx context.Context, key string, body []byte) error {
 
 // Get returns an object, in buf if that is large enough.
 func (b *Bucket) Get(ctx context.Context, key string, buf []byte) ([]byte, error) {
-	out, err := b.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &b.name, Key: &key})
+	out, err := outbound.Get(ctx, b.client, s3.GetObjectInput{Bucket: &b.name, Key: &key})
 	if err != nil {
 		return nil, b.failed("read", key, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/cairn-storage/cairn/internal/outbound"
 	"github.com/cairn-storage/cairn/internal/uri"
 )
 
@@ -69,8 +70,7 @@ func Temporary(err error) bool {
 	if !refused {
 		return err != nil
 	}
-	return e.Status >= 500 && e.Status != http.StatusNotImplemented || e.Status == http.StatusTooManyRequests ||
-		e.Code == "RequestTimeout" || e.Code == "IncompleteBody" || e.Code == "OperationAborted"
+	return outbound.Classify(e.Status, e.Code) == outbound.Temporary
 }
 
 // open sends a request and returns an answer of success, whose body the caller closes. Any other

@@ -7,15 +7,15 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
+	"github.com/cairn-storage/cairn/internal/outbound"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // stall is how long another store may take and send nothing.
-const stall = 2 * time.Minute
+const stall = outbound.Stall
 
 // link is the way to a destination. It may be used concurrently.
 type link struct {
@@ -36,16 +36,10 @@ func OpenTarget(ctx context.Context, registry *targets.Registry, owner, name str
 	return t, err
 }
 
-// doer is an HTTP client that follows no redirect, as a transport.
-type doer func(*http.Request) (*http.Response, error)
-
-// RoundTrip implements http.RoundTripper.
-func (do doer) RoundTrip(r *http.Request) (*http.Response, error) { return do(r) }
-
 func linkTo(t *targets.Target) *link {
 	c, u := t.Client(), t.URL()
 	signed := &s3client.Signed{
-		Next: doer(c.Do), AccessKey: t.Secret(targets.AccessKey), Secret: t.Secret(targets.SecretKey),
+		Next: outbound.Doer(c.Do), AccessKey: t.Secret(targets.AccessKey), Secret: t.Secret(targets.SecretKey),
 		Token: t.Secret(targets.SessionToken), Region: cmp.Or(t.Option("region"), "us-east-1"), Stall: stall,
 	}
 	return &link{client: s3client.Client{Transport: signed, Endpoint: u.Scheme + "://" + u.Host}, scrub: t.Scrub, close: c.Close}
@@ -116,9 +110,7 @@ type refusal struct {
 // judge returns a [*refusal] for what a store has answered about this one version. All else
 // passes, or is the same for all versions, which wait until it is mended.
 func judge(reason string, err error) error {
-	switch codeOf(err) {
-	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "AuthorizationHeaderMalformed", "RequestTimeTooSkewed",
-		"NoSuchBucket", "NoSuchUpload", "InvalidBucketState", "BadDigest":
+	if code := codeOf(err); code == "NoSuchUpload" || outbound.Classify(s3client.Status(err), code) == outbound.Setup {
 		return err
 	}
 	if _, judged := errors.AsType[*refusal](err); judged || s3client.Temporary(err) || s3client.Status(err) < http.StatusBadRequest {

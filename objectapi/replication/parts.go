@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -19,9 +20,13 @@ const partTries = 3
 
 // sendParts uploads the version in the parts that it has, so that its ETag stays.
 func (t *transfer) sendParts(ctx context.Context) (err error) {
+	parts, own, err := t.parts(ctx)
+	if err != nil {
+		return err
+	}
 	create := t.request(http.MethodPost, url.Values{"uploads": {""}}, t.carried)
 	t.describe(create.Header, t.Now())
-	if c := t.v.Checksum; t.to.cairn && c.Algorithm != checksum.None {
+	if c := t.v.Checksum; t.to.cairn && own && c.Algorithm != checksum.None {
 		create.Header.Set("X-Amz-Checksum-Algorithm", c.Algorithm.String())
 		create.Header.Set("X-Amz-Checksum-Type", c.Type.String())
 	}
@@ -37,7 +42,7 @@ func (t *transfer) sendParts(ctx context.Context) (err error) {
 		}
 	}()
 	complete := t.request(http.MethodPost, url.Values{"uploadId": {upload.ID}}, t.carried)
-	if complete.Document, err = t.uploadParts(ctx, upload.ID); err != nil {
+	if complete.Document, err = t.uploadParts(ctx, upload.ID, parts, own); err != nil {
 		return err
 	}
 	return t.do(ctx, complete, nil)
@@ -51,36 +56,54 @@ func (t *transfer) abort(ctx context.Context, id string) {
 	_ = t.do(ctx, t.request(http.MethodDelete, url.Values{"uploadId": {id}}, t.carried), nil)
 }
 
+// evenPart is the least size of the parts into which an object is cut anew.
+const evenPart = 16 << 20
+
+// parts returns the version's own parts, unless one is too small for an upload, as appends make
+// them. It then returns even ones that have only a size, and the replica gets another ETag.
+func (t *transfer) parts(ctx context.Context) (all []machine.Part, own bool, err error) {
+	for len(all) < t.v.Parts {
+		_, page, _, err := t.Objects.ObjectParts(ctx, t.bucket.NS(), t.key, t.v.ID(), len(all), machine.MaxPage)
+		if err != nil {
+			return nil, false, err
+		}
+		all = append(all, page...)
+	}
+	if !slices.ContainsFunc(all[:len(all)-1], func(p machine.Part) bool { return p.Size < machine.MinPart }) {
+		return all, true, nil
+	}
+	all = nil
+	for left, size := t.v.Size, max(evenPart, t.v.Size/machine.MaxParts+1); left > 0 || all == nil; left -= size {
+		all = append(all, machine.Part{Size: min(size, left)})
+	}
+	return all, false, nil
+}
+
 // uploadParts returns the document that completes the upload.
-func (t *transfer) uploadParts(ctx context.Context, id string) ([]byte, error) {
-	list := s3xml.NewWriter("CompleteMultipartUpload")
-	for n, off := 0, int64(0); n < t.v.Parts; {
-		_, parts, _, err := t.Objects.ObjectParts(ctx, t.bucket.NS(), t.key, t.v.ID(), n, machine.MaxPage)
+func (t *transfer) uploadParts(ctx context.Context, id string, parts []machine.Part, own bool) ([]byte, error) {
+	list, off := s3xml.NewWriter("CompleteMultipartUpload"), int64(0)
+	for i, p := range parts {
+		r := t.request(http.MethodPut, url.Values{"uploadId": {id}, "partNumber": {strconv.Itoa(i + 1)}}, t.carried)
+		if own {
+			t.vouch(r.Header, p.MD5[:], p.Algorithm, p.Sum)
+		}
+		etag, err := t.uploadPart(ctx, r, off, &p)
 		if err != nil {
 			return nil, err
 		}
-		for _, p := range parts {
-			n++
-			etag, err := t.uploadPart(ctx, id, n, off, &p)
-			if err != nil {
-				return nil, err
-			}
-			off += p.Size
-			list.Open("Part")
-			list.Int("PartNumber", int64(n))
-			list.Text("ETag", etag)
-			if t.to.cairn && p.Algorithm != checksum.None {
-				list.Text(p.Algorithm.Element(), checksum.Encode(p.Sum))
-			}
-			list.Close()
+		off += p.Size
+		list.Open("Part")
+		list.Int("PartNumber", int64(i+1))
+		list.Text("ETag", etag)
+		if t.to.cairn && p.Algorithm != checksum.None {
+			list.Text(p.Algorithm.Element(), checksum.Encode(p.Sum))
 		}
+		list.Close()
 	}
 	return list.Bytes(), nil
 }
 
-func (t *transfer) uploadPart(ctx context.Context, id string, n int, off int64, p *machine.Part) (etag string, err error) {
-	r := t.request(http.MethodPut, url.Values{"uploadId": {id}, "partNumber": {strconv.Itoa(n)}}, t.carried)
-	t.vouch(r.Header, p.MD5[:], p.Algorithm, p.Sum)
+func (t *transfer) uploadPart(ctx context.Context, r s3client.Request, off int64, p *machine.Part) (etag string, err error) {
 	for try := 1; ; try++ {
 		h, err := t.stream(ctx, r, off, p.Size)
 		if !s3client.Temporary(err) || try == partTries || ctx.Err() != nil {

@@ -18,7 +18,7 @@ const (
 	surveyPause = 100 * time.Millisecond
 	rowPause    = 20 * time.Microsecond
 	// troubleLasts is after how long without another failure a lane is well again.
-	troubleLasts = 2 * stall
+	troubleLasts = 4 * time.Minute
 )
 
 // survey counts what waits, if that is due; tells of what is late; and begins the sweeps that

@@ -1,14 +1,18 @@
 package replication
 
 import (
+	"cmp"
 	"context"
+	"crypto/md5"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
 
+	"github.com/cairn-storage/cairn/internal/outbound"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -61,6 +65,13 @@ func (t *transfer) send(ctx context.Context, data bool) error {
 // none.
 func (t *transfer) currentOfPlain(ctx context.Context) (v machine.VersionID, exists bool, err error) {
 	h, err := t.to.client.Do(ctx, t.request(http.MethodHead, nil, t.v.Revised), nil)
+	if s3client.Status(err) == http.StatusBadRequest { // it has no body to say why
+		get := t.request(http.MethodGet, nil, t.v.Revised)
+		get.Header.Set("Range", "bytes=0-0")
+		if why := t.do(ctx, get, nil); outbound.Classify(s3client.Status(why), codeOf(why)) != outbound.Permanent || s3client.Status(why) == 0 {
+			return v, false, cmp.Or(why, err)
+		}
+	}
 	switch status := s3client.Status(err); {
 	case status == http.StatusNotFound:
 		return v, false, nil
@@ -123,7 +134,15 @@ func (t *transfer) vouch(h http.Header, md5 []byte, alg checksum.Algorithm, sum 
 func (t *transfer) stream(ctx context.Context, r s3client.Request, off, n int64) (http.Header, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // a transport may go on reading after an early answer
-	source := t.client.Read(ctx, s3client.Span{Bucket: t.bucket.Name, Key: t.key, Version: t.v.ID().String(), Off: off, Len: n})
+	span := s3client.Span{Bucket: t.bucket.Name, Key: t.key, Version: t.v.ID().String(), Off: off, Len: n}
+	if !t.to.cairn && r.Header.Get("Content-Md5") == "" { // a bucket with Object Lock requires it
+		sum := md5.New()
+		if _, err := io.Copy(sum, t.client.Read(ctx, span)); err != nil {
+			return nil, judge("SrcGetObjectNotPermitted", fmt.Errorf("read the source: %w", err))
+		}
+		r.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(sum.Sum(nil)))
+	}
+	source := t.client.Read(ctx, span)
 	if err := source.Fill(); err != nil {
 		return nil, judge("SrcGetObjectNotPermitted", fmt.Errorf("read the source: %w", err))
 	}

@@ -129,3 +129,17 @@ func (q *request) initiateReplication() error {
 	}
 	return q.reply(http.StatusAccepted)
 }
+
+// RetryReplication is [replication.RetryFailed] for a bucket's name.
+func (g *Gateway) RetryReplication(ctx context.Context, name, after string) (*replication.Retried, error) {
+	b, err := g.buckets.Read(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := g.rowsOf(b, machine.Cause{})
+	if err != nil {
+		return nil, err
+	}
+	defer g.jobs.Nudge(b, replication.JobName)
+	return replication.RetryFailed(ctx, rows, b, after, store.TimeOf(g.now()))
+}

@@ -20,3 +20,11 @@ func (s *Server) bucketReplication(r *http.Request) (any, error) {
 	}
 	return replication.StatusOf(r.Context(), machine.NewClient(n.Store()), b, clustertime.Now())
 }
+
+func (s *Server) retryReplication(r *http.Request) (any, error) {
+	g, err := s.bucketGateway()
+	if err != nil {
+		return nil, err
+	}
+	return g.RetryReplication(r.Context(), r.PathValue("bucket"), r.URL.Query().Get("after"))
+}

@@ -57,6 +57,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/bucket-signers/{bucket}", answer(s.addSigner))
 	m.HandleFunc("DELETE /v1/bucket-signers/{bucket}/{id}", answer(s.removeSigner))
 	m.HandleFunc("GET /v1/buckets/{bucket}/replication", answer(s.bucketReplication))
+	m.HandleFunc("POST /v1/buckets/{bucket}/replication/retry", answer(s.retryReplication))
 	m.HandleFunc("GET /v1/iam/accounts", answer(s.accounts))
 	m.HandleFunc("POST /v1/iam/accounts", answer(s.addAccount))
 	m.HandleFunc("DELETE /v1/iam/accounts/{name}", answer(s.removeAccount))

@@ -9,6 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/replication"
 	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -26,6 +27,11 @@ func (s *Server) CreateBucket(ctx context.Context, account, name string) error {
 // DeleteBucket deletes an empty bucket as the root user of its account would.
 func (s *Server) DeleteBucket(ctx context.Context, account, name string) error {
 	return bucketError("delete bucket", name, s.asRoot(ctx, account, s3client.Request{Method: http.MethodDelete, Bucket: name}))
+}
+
+// RetryReplication queues some of a bucket's failed replicas again; see [replication.RetryFailed].
+func (s *Server) RetryReplication(ctx context.Context, bucket, after string) (*replication.Retried, error) {
+	return s.gateway.RetryReplication(ctx, bucket, after)
 }
 
 func (s *Server) asRoot(ctx context.Context, account string, r s3client.Request) error {

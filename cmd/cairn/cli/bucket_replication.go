@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,13 +13,44 @@ import (
 )
 
 func newBucketReplicationCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+	var retry bool
+	c := &cobra.Command{
 		Use: "replication BUCKET", Short: "Show a bucket's replication backlog and lag per destination",
 		Long: `Show, for each replication destination of a bucket, the backlog and its age, the
 numbers of completed and failed operations, and the last error. To configure
 replication, use "aws s3api put-bucket-replication".`,
-		Example: "  cairn bucket replication photos\n  cairn bucket replication photos --json", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return runBucketReplication(c.Context(), g, args[0]) },
+		Example: "  cairn bucket replication photos\n  cairn bucket replication photos --retry", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if retry {
+				return retryReplication(c.Context(), g, args[0])
+			}
+			return runBucketReplication(c.Context(), g, args[0])
+		},
+	}
+	c.Flags().BoolVar(&retry, "retry", false, "queue all versions whose replication has failed again")
+	return c
+}
+
+func retryReplication(ctx context.Context, g *global, name string) error {
+	api, err := g.client()
+	if err != nil {
+		return err
+	}
+	var total client.RetriedReplication
+	for said := time.Now(); ; {
+		part, err := api.RetryReplication(ctx, name, total.Next)
+		if err != nil {
+			return err
+		}
+		total = client.RetriedReplication{Scanned: total.Scanned + part.Scanned, Queued: total.Queued + part.Queued, Next: part.Next}
+		text := fmt.Sprintf("queued %d of %d versions again", total.Queued, total.Scanned)
+		if total.Next == "" {
+			return g.result(total, text)
+		}
+		if time.Since(said) > 2*time.Second {
+			said = time.Now()
+			fmt.Fprintln(g.err, text, "so far")
+		}
 	}
 }
 
@@ -48,7 +80,7 @@ func renderReplication(s *client.BucketReplication) string {
 			fmt.Fprintf(w, "\n%s is being retried:\n  %s\n", d.ARN, d.RetryError)
 		}
 		if d.LastFailure != "" {
-			fmt.Fprintf(w, "\n%s last rejected an operation with:\n  %s\n  After you fix the cause, resend it with an S3ReplicateObject batch job.\n", d.ARN, d.LastFailure)
+			fmt.Fprintf(w, "\n%s last rejected an operation with:\n  %s\n  After you fix the cause, repeat this command with --retry.\n", d.ARN, d.LastFailure)
 		}
 	}
 	return w.String()

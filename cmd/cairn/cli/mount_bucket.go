@@ -4,20 +4,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/http"
 	"os"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/cairn-storage/cairn/fileapi/bucketfs"
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/outbound"
 )
 
 // bucketScheme begins the source of a mount that is a bucket.
@@ -63,7 +61,7 @@ func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir str
 // bucketClient finds S3 and the access key: --server and the settings of AWS's tools go before
 // the cluster's own address.
 func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, error) {
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(f.profile), config.WithHTTPClient(bucketHTTP()))
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(f.profile))
 	if err != nil {
 		return nil, usagef("load the AWS configuration: %w", err)
 	}
@@ -89,30 +87,10 @@ func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, e
 		return nil, err
 	}
 	return s3.NewFromConfig(cfg, func(o *s3.Options) {
-		o.BaseEndpoint, o.Region, o.UsePathStyle = &endpoint, region, true
+		o.BaseEndpoint, o.Region = &endpoint, region
 		o.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 			k, err := key.Retrieve(ctx)
 			return aws.Credentials{AccessKeyID: k.ID, SecretAccessKey: k.Secret, SessionToken: k.Token}, err
 		})
-		o.RetryMaxAttempts = bucketTries
-		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired // there is none of a part
-	}), nil
-}
-
-const (
-	// bucketTries is how often a request is made before programs are told of an error: for a
-	// minute or so.
-	bucketTries = 8
-	// bucketSilence is how long a server may be silent before it is asked again, and
-	// bucketRequest how long a request may take in all.
-	bucketSilence = 30 * time.Second
-	bucketRequest = 10 * time.Minute
-)
-
-// bucketHTTP returns a client that waits for no server for ever: a program that uses the mount
-// cannot be stopped while it does.
-func bucketHTTP() *awshttp.BuildableClient {
-	return awshttp.NewBuildableClient().WithTimeout(bucketRequest).WithTransportOptions(func(t *http.Transport) {
-		t.ResponseHeaderTimeout, t.MaxIdleConnsPerHost = bucketSilence, t.MaxIdleConns
-	})
+	}, outbound.Configure), nil
 }

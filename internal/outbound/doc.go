@@ -1,0 +1,7 @@
+// Package outbound is how Cairn behaves as a client of any S3 store: for exports, imports,
+// backups, replication and mounted buckets.
+//
+// [Classify] is the one table of which errors are retried, [Watch] times out every phase of a
+// request, and [Configure] applies both to a client of the AWS SDK. Bodies carry Content-MD5 and
+// no other checksum, because that is the one which every store accepts and Object Lock requires.
+package outbound
