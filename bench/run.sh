@@ -56,6 +56,8 @@ mkdir -p bench/out
 	printf '\n## Six nodes in one process\n\n```\n'
 	one_process "$cairn" bench objects
 	echo
+	one_process "$cairn" bench slow
+	echo
 	one_process "$cairn" bench block
 	printf '```\n\n## Files, six nodes in one process\n\nLOOPBACK is what FUSE costs: that of go-fuse, which syncs and copies nothing.\n\n```\n'
 	one_process "$cairn" bench files --dir "$work"
