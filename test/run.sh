@@ -122,8 +122,8 @@ esac
 echo
 cat "$tmp/summary"
 if grep -q FAILED "$tmp/summary"; then
-	# The first failures again, for those who see only the end of the output.
-	grep -E -m 4 -A 8 -e '--- FAIL|: (panic|fatal error): |DATA RACE' "$tmp/log" | cut -c 1-200 || true
+	# The first failures again, without the nodes' logs, for those who see only the end of the output.
+	grep -v ' level=[A-Z]* ' "$tmp/log" | grep -E -m 3 -A 7 -e '--- FAIL|Error Trace:|: (panic|fatal error): |DATA RACE' | tr -s ' \t' ' ' | cut -c 1-240 || true
 	grep -E -e '--- FAIL|: FAIL\s' "$tmp/log" | head -n 12 || true
 	exit 1
 fi

@@ -124,19 +124,22 @@ func TestNodesDieUnderLoad(t *testing.T) {
 // waitPaid waits until no group owes a shard.
 func waitPaid(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
+	since := time.Now() // an earlier pass has not seen the last writes
 	require.Eventually(t, func() bool {
 		groups, debts := 0, 0
 		for _, name := range c.Names() {
 			if n := c.Node(name); n != nil && n.Worker() != nil {
 				for _, s := range n.Worker().Stats() {
-					groups++
-					debts += s.Debts
+					if s.At.After(since) {
+						groups++
+						debts += s.Debts
+					}
 				}
 			}
 		}
 		t.Logf("%d groups owe %d", groups, debts)
 		return groups == 3 && debts == 0
-	}, patience, time.Second)
+	}, patience, 500*time.Millisecond)
 }
 
 // The disks of a zone and of one more node are lost for good: everything
