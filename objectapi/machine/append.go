@@ -165,7 +165,7 @@ func (t *txn) extend(key []byte, r *objRec, x *indexRec, p *partRec) {
 	} else {
 		r.Checksum = Checksum{}
 	}
-	r.Size, r.Parts, r.Modified = r.Size+p.size, r.Parts+1, t.at
+	r.Size, r.Parts, r.Modified, r.Source = r.Size+p.size, r.Parts+1, t.at, ""
 	r.MD5, r.Override = md5.Sum(append(r.MD5[:], p.md5[:]...)), ""
 	putRow(t, key, r)
 }

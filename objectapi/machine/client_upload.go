@@ -13,7 +13,7 @@ import (
 // CreateUpload starts a multipart upload of key. What u says is fixed by it;
 // u.Initiated is not looked at.
 func (c *Client) CreateUpload(ctx context.Context, ns store.NS, key string, u *Upload) (UploadID, error) {
-	cmd := createCmd{key: []byte(key), nonce: rand.Uint64(), Meta: u.Meta, alg: u.Algorithm, typ: u.Type}
+	cmd := createCmd{key: []byte(key), nonce: c.uploadNonce(), Meta: u.Meta, alg: u.Algorithm, typ: u.Type}
 	reply, err := c.rows.Do(ctx, ns, cmd.key, cmd.encode())
 	if err != nil {
 		return UploadID{}, err

@@ -115,6 +115,9 @@ func (c *deleteCmd) run(t *txn) (Deleted, error) {
 	case r == nil:
 		return Deleted{}, nil
 	}
+	if err := t.checkSource(c.key, r); err != nil {
+		return Deleted{}, err
+	}
 	out := Deleted{Existed: true, Marker: r.Marker, Version: r.ID()}
 	if out.Drain, err = t.destroy(c.key, r, c.Bypass); err != nil {
 		return out, err
@@ -133,6 +136,9 @@ func (c *deleteCmd) mark(t *txn, current *objRec) (out Deleted, err error) {
 	marker := &objRec{Record: Record{Meta: Meta{Owner: c.Owner}, Marker: true}}
 	if err := t.stamp(c.key, marker, current, c.nonce); err != nil {
 		return out, err
+	}
+	if c.Expiry && current != nil && current.Source != "" {
+		marker.Source = ExpiredSource
 	}
 	out = Deleted{Marker: true, Version: marker.ID()}
 	if out.Drain, err = t.install(c.key, marker, current); err != nil {

@@ -36,6 +36,7 @@ const (
 	opReplica  opcode = 40 // part of an envelope
 	opDispatch opcode = 41
 	opSettle   opcode = 42
+	opImport   opcode = 43 // part of an envelope
 )
 
 // The queries.

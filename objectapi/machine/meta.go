@@ -36,8 +36,9 @@ const (
 	tlvStay               tlv = 25
 	tlvFormer             tlv = 30
 	tlvRenameToken        tlv = 31
+	tlvSource             tlv = 32
 
-	lastTLV = tlvRenameToken
+	lastTLV = tlvSource
 )
 
 // texts pairs the tags of plain strings with their fields.

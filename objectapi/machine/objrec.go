@@ -75,6 +75,7 @@ func (r *objRec) encode() []byte {
 	e.opaque(tlvStay, r.Stay.field())
 	e.opaque(tlvFormer, r.former.field())
 	e.opaque(tlvRenameToken, r.RenameToken)
+	e.text(tlvSource, r.Source)
 	return e.b
 }
 
@@ -97,6 +98,8 @@ func decodeObjRec(b []byte) (*objRec, error) {
 			r.former = decodeFormer(value, &d.bad)
 		case tlvRenameToken:
 			r.RenameToken = value
+		case tlvSource:
+			r.Source = string(value)
 		default:
 			return false
 		}

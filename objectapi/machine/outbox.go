@@ -52,6 +52,8 @@ type Cause struct {
 	Request   string // its id
 	// Origin, if set, makes the command that of a replica. It is not kept with a change.
 	Origin *Origin
+	// Import, if set in its place, makes the command that of a migration.
+	Import *Import
 }
 
 func (e *encoder) cause(c *Cause) {

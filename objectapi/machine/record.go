@@ -65,6 +65,9 @@ type Record struct {
 	Stay      Stay
 	// RenameToken is that of the last [Rename], if any.
 	RenameToken []byte
+	// Source is the version's id in the store that it was imported from; see [Import]. It is
+	// cleared when a client changes the version.
+	Source string
 }
 
 // ID returns the id by which clients know the version.

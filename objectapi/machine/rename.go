@@ -61,7 +61,7 @@ func applyRename(t *txn, d *decoder) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Encryption, r.RenameToken = encryption, token
+	r.Encryption, r.RenameToken, r.Source = encryption, token, ""
 	left, err := t.rename(from, to, r, old)
 	e := newEncoder()
 	e.bool(left)

@@ -128,9 +128,9 @@ func (t *txn) stampReplica(key []byte, r *objRec) error {
 	return nil
 }
 
-// overtaken reports whether r is a replica that arrives after a newer version of its key.
+// overtaken reports whether r is a replica or an import that arrives after a newer version of its key.
 func (t *txn) overtaken(key []byte, r *objRec) (bool, error) {
-	if t.cause.Origin == nil {
+	if t.cause.Origin == nil && t.cause.Import == nil {
 		return false, nil
 	}
 	newest, err := loadVersion(t, key, Current)

@@ -88,7 +88,7 @@ func begin(tx store.Txn, at store.Time, under *envelope) (*txn, error) {
 
 // envelope is what may stand before a command.
 //
-// Format 1: u8 format | u8 opUnder | rules | cause | an [Origin], if there is one | the command without its format byte.
+// Format 1: u8 format | u8 opUnder | rules | cause | an [Origin] or an [Import], if there is one | the command without its format byte.
 type envelope struct {
 	rules Rules
 	cause Cause
@@ -102,6 +102,9 @@ func (d *decoder) command() (op opcode, under envelope, err error) {
 	under = envelope{d.rules(), d.cause()}
 	if op, err = d.opcode(); err == nil && op == opReplica {
 		under.cause.Origin = d.origin()
+		op, err = d.opcode()
+	} else if err == nil && op == opImport {
+		under.cause.Import = d.imported()
 		op, err = d.opcode()
 	}
 	return op, under, err
@@ -120,6 +123,7 @@ func (r *enveloped) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed
 	e.rules(&r.rules)
 	e.cause(&r.cause)
 	e.origin(r.cause.Origin)
+	e.imported(r.cause.Import)
 	e.raw(cmd[1:])
 	return r.Rows.Do(ctx, ns, key, e.b, placed...)
 }

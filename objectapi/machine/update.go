@@ -90,8 +90,14 @@ func (u *Update) run(t *txn, key []byte) (*objRec, error) {
 	if err := checkStamp(updating, key, r, u.Stamp); err != nil {
 		return nil, err
 	}
+	if err := t.checkSource(key, r); err != nil {
+		return nil, err
+	}
 	if err := u.revise(t, key, r); err != nil {
 		return nil, err
+	}
+	if t.cause.Import == nil && u.Set&(AttrTags|AttrACL|AttrRetention|AttrHold) != 0 {
+		r.Source = ""
 	}
 	if u.Set&AttrRetention != 0 {
 		if err := r.Retention.checkChange(key, u.Retention, t.at, u.Bypass); err != nil {

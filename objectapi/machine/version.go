@@ -94,6 +94,9 @@ func (t *txn) stamp(key []byte, r, head *objRec, nonce uint32) (err error) {
 	if !t.rules.Replicates {
 		r.Replication = "" // its gateway was behind, and nothing would end its being pending
 	}
+	if t.cause.Import != nil {
+		return t.stampImport(key, r)
+	}
 	r.Modified, r.Version, r.Versioned = t.at, makeVersion(t.at, nonce), t.rules.Versioning == Enabled
 	if t.rules.Versioning == Unversioned {
 		return nil
@@ -122,7 +125,7 @@ func (v VersionID) Compare(o VersionID) int { return bytes.Compare(v[:], o[:]) }
 
 // install makes r, which is stamped, the current version of key in place of head. A null
 // version ends the one before it; any other stays. It reports whether parts were left to Drain.
-// Only a replica can be older than the current version, and then goes below it.
+// Only a replica or an import can be older than the current version, and then goes below it.
 func (t *txn) install(key []byte, r, head *objRec) (left bool, err error) {
 	if !r.Versioned {
 		null := head
@@ -147,11 +150,14 @@ func (t *txn) install(key []byte, r, head *objRec) (left bool, err error) {
 	if head != nil && !overtaken {
 		t.moveRow(key, head, false)
 	}
-	if !r.Marker && r.Retention.Mode == NoRetention && t.rules.Mode != NoRetention {
+	if !r.Marker && r.Retention.Mode == NoRetention && t.rules.Mode != NoRetention && t.cause.Import == nil {
 		r.Retention = Retention{t.rules.Mode, t.at + store.Time(t.rules.RetainFor.Milliseconds())}
 	}
 	r.head = !r.Marker && !overtaken
 	putRow(t, key, r)
+	if overtaken && !r.Versioned { // the null version that it replaces may have been the current one
+		return left, t.promote(key)
+	}
 	return left, nil
 }
 

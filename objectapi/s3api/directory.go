@@ -67,7 +67,9 @@ func (g *Gateway) contentsOf(b *bucket.Bucket, cause machine.Cause) (c contents,
 	if g.dirs == nil {
 		return c, notImplemented("A bucket that is a directory")
 	}
-	c.home = new(store.Owner)
+	if c.home = new(store.Owner); cause.Import != nil {
+		return c, c.refuseInDirectory("Migration")
+	}
 	c.objects, *c.home, err = g.dirs.OpenDirectory(b.Doc(bucket.FieldDirectory))
 	return c, err
 }

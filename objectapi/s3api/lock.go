@@ -85,7 +85,7 @@ func (q *request) retention(mode, until string) (machine.Retention, error) {
 	if err != nil {
 		return machine.Retention{}, invalidArgument(lockUntilHeader, until, "The retain until date must be provided in ISO 8601 format")
 	}
-	if !t.After(q.g.now()) {
+	if !t.After(q.g.now()) && q.imported == nil {
 		return machine.Retention{}, invalidArgument(lockUntilHeader, until, "The retain until date must be in the future!")
 	}
 	return machine.Retention{Mode: machine.ParseLockMode(mode), Until: store.TimeOf(t)}, nil

@@ -38,6 +38,7 @@ type request struct {
 	aclRequired bool            // nothing but an ACL has allowed the request
 	mfa         bool            // the caller has given a good one-time code
 	origin      *machine.Origin // nil unless it is the write of a replica
+	imported    *machine.Import // nil unless it is the write of a migration
 
 	pass     *iam.Pass // its share of an account's budgets
 	reserved []func()  // give back what it has of a quota
@@ -104,7 +105,7 @@ func (q *request) owner() string {
 
 // cause returns what the events of a bucket say of the request.
 func (q *request) cause(b *bucket.Bucket) (c machine.Cause) {
-	if c.Origin = q.origin; !b.Has(bucket.FieldNotification) {
+	if c.Origin, c.Import = q.origin, q.imported; !b.Has(bucket.FieldNotification) {
 		return c
 	}
 	c.Operation, c.Request = q.op.name, q.id

@@ -89,6 +89,9 @@ func (q *request) run() error {
 	if err := q.readOrigin(); err != nil {
 		return q.fail(err)
 	}
+	if err := q.readImport(); err != nil {
+		return q.fail(err)
+	}
 	if err := q.authorize(); err != nil {
 		return q.fail(err)
 	}

@@ -164,5 +164,6 @@ func (q *request) versionElement(w *s3xml.Writer, l *listing, v *machine.Version
 		q.entryElements(w, v.Entry())
 	}
 	q.writeOwner(w, v.Owner)
+	q.importedElement(w, v)
 	w.Close()
 }
