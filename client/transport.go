@@ -128,17 +128,9 @@ func (c *Client) send(ctx context.Context, r *request, receive func(*http.Respon
 		bounded, cancel = context.WithTimeout(ctx, c.timeout)
 		defer cancel()
 	}
-	target := c.base + r.path
-	if len(r.query) > 0 {
-		target += "?" + r.query.Encode()
-	}
-	req, err := http.NewRequestWithContext(bounded, r.method, target, bytes.NewReader(r.body))
+	req, err := c.build(bounded, r)
 	if err != nil {
-		return newError(KindInvalid, "build request", err, "")
-	}
-	maps.Copy(req.Header, r.header)
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
+		return err
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
@@ -148,6 +140,27 @@ func (c *Client) send(ctx context.Context, r *request, receive func(*http.Respon
 	if resp.StatusCode == http.StatusOK {
 		return receive(resp)
 	}
+	return c.refusal(ctx, r, resp)
+}
+
+func (c *Client) build(ctx context.Context, r *request) (*http.Request, error) {
+	target := c.base + r.path
+	if len(r.query) > 0 {
+		target += "?" + r.query.Encode()
+	}
+	req, err := http.NewRequestWithContext(ctx, r.method, target, bytes.NewReader(r.body))
+	if err != nil {
+		return nil, newError(KindInvalid, "build request", err, "")
+	}
+	maps.Copy(req.Header, r.header)
+	if c.token != "" {
+		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	return req, nil
+}
+
+// refusal returns the error that a response describes.
+func (c *Client) refusal(ctx context.Context, r *request, resp *http.Response) error {
 	b, err := io.ReadAll(io.LimitReader(resp.Body, maxErrorBody))
 	if err != nil {
 		return c.interrupted(ctx, err)

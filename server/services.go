@@ -156,6 +156,7 @@ func (s *Server) startS3() error {
 	if s.s3, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
+	s.admin.ServeIAM(s.identity.Entities)
 	s.admin.ServeBuckets(s.s3)
 	s.admin.ServeLifecycle(s.s3.Lifecycle())
 	s.admin.ServeAnalyzer(gateway.NewAnalyzer(set.Region, s.iam, s.kms, s.s3, s.volumes, s.files))

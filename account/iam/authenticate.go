@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -15,6 +16,10 @@ type KeyRow struct {
 	Inactive bool      `json:",omitempty"`
 	Created  time.Time `json:",omitzero"` // zero: the row's
 	Sealed   []byte    // the secret, bound to the key's id, the account and UserID
+
+	// Only imported keys have these. Policy must allow a request in addition to the user's policies.
+	Expires time.Time `json:",omitzero"`
+	Policy  string    `json:",omitempty"`
 }
 
 // DecodeKey reads the row of an access key; [Encode] writes it.
@@ -51,6 +56,7 @@ type openKey struct {
 	account string
 	number  uint64 // of the account's row
 	secret  string
+	limits  []Source
 }
 
 func (s *Service) prepareKey(n store.Name) (*openKey, error) {
@@ -59,6 +65,9 @@ func (s *Service) prepareKey(n store.Name) (*openKey, error) {
 		return nil, err
 	}
 	k := &openKey{KeyRow: row, account: n.Owner}
+	if k.limits, err = row.limit(n.Name); err != nil {
+		return nil, err
+	}
 	k.number, k.secret, err = s.open(store.Name{Name: boundKey(n.Name, row.UserID), Attrs: row.Sealed})
 	return k, err
 }
@@ -68,7 +77,7 @@ func (s *Service) activeKey(ctx context.Context, id string) (*openKey, error) {
 		return nil, noSuchKey(id)
 	}
 	k, err := s.keys.lookup(ctx, s.names, id)
-	if err == nil && k.Inactive {
+	if err == nil && (k.Inactive || !k.Expires.IsZero() && !clustertime.Now().Before(k.Expires)) {
 		return nil, noSuchKey(id)
 	}
 	return k, err
@@ -89,7 +98,7 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (*Identity
 	if account.ID != k.number || account.State != store.NameActive {
 		return nil, noSuchKey(accessKey)
 	}
-	who, err := s.identity(ctx, Reference{Account: account.Name, CanonicalID: account.Owner, Key: accessKey, User: k.User, ID: k.UserID})
+	who, err := s.identity(ctx, Reference{Account: account.Name, CanonicalID: account.Owner, Key: accessKey, User: k.User, ID: k.UserID, limits: k.limits})
 	if err != nil {
 		if now, kerr := s.activeKey(ctx, accessKey); kerr == nil && now.User != k.User { // renamed since the key was read
 			return s.Authenticate(ctx, accessKey)

@@ -3,7 +3,6 @@ package iam
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -26,11 +25,8 @@ func (s *Service) CreateKey(ctx context.Context, account string) (Key, error) {
 // bytes but "/", "," and space) and secret (8 to 128 bytes).
 // Errors: [store.KindExists], [store.KindNotFound] for the account.
 func (s *Service) AddKey(ctx context.Context, account, id, secret string) (Key, error) {
-	if !validKeyID(id) || len(secret) < 8 || len(secret) > 128 {
-		return Key{}, &store.Error{
-			Op: "add access key", Kind: store.KindInvalid, Resource: fmt.Sprintf("%.40q", id),
-			Hint: `an id has 3 to 128 printable bytes without "/", "," and space; a secret 8 to 128 bytes`,
-		}
+	if err := checkChosenKey(id, secret); err != nil {
+		return Key{}, err
 	}
 	u, err := s.names.ReadName(ctx, store.NameAccount, account)
 	if err != nil {

@@ -22,6 +22,8 @@ type Reference struct {
 	Role        string   `json:",omitempty"`
 	ID          string   `json:",omitempty"` // of the user or role, so that a namesake is another
 	Session     *Session `json:",omitempty"`
+
+	limits []Source // of Key, once it has been read
 }
 
 // Reference returns the identity's. A service has none.
@@ -56,6 +58,7 @@ func (s *Service) Resolve(ctx context.Context, r Reference, now time.Time) (*Ide
 			return nil, noSuchKey(r.Key)
 		}
 		r.User = k.User // it may have been renamed
+		r.limits = k.limits
 	}
 	account, err := s.names.Lookup(ctx, store.NameAccount, r.Account)
 	if err != nil {
@@ -102,7 +105,7 @@ func (s *Service) principal(ctx context.Context, r Reference) (*Principal, error
 	if h.ID != r.ID || h.owner != r.CanonicalID {
 		return nil, gone(name)
 	}
-	p := &Principal{Type: kind, ARN: h.arn, ID: h.ID, Tags: h.Tags, Issuer: &h.Entity, IssuerARN: h.arn}
+	p := &Principal{Type: kind, ARN: h.arn, ID: h.ID, Tags: h.Tags, Issuer: &h.Entity, IssuerARN: h.arn, SessionPolicies: r.limits}
 	if p.Policies, err = s.policiesOf(ctx, accountID, h); err == nil && h.Boundary != "" {
 		p.Boundary, err = s.appendManaged(ctx, []Source{}, accountID, h.Boundary)
 	}

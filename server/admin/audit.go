@@ -47,7 +47,7 @@ func (s *Server) audited(routes *http.ServeMux) http.Handler {
 		guarded.ServeHTTP(rec, r)
 		a, c := s.audit.Load(), &rec.call
 		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead
-		if a == nil || c.Caller != nil && (c.ReadOnly || strings.HasSuffix(r.Pattern, "/{chunk}")) {
+		if a == nil || c.Caller != nil && (c.ReadOnly || strings.HasSuffix(r.Pattern, "/{chunk}") || r.Pattern == "POST /v1/s3") { // S3 records its own
 			return
 		}
 		_, route := routes.Handler(r)

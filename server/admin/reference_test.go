@@ -38,6 +38,7 @@ var referenceSections = []struct {
 	{"Accounts and audit", []string{"accounts.go", "analyzer.go", "audit.go"}},
 	{"KMS keys", []string{"kms.go"}},
 	{"Buckets", []string{"buckets.go", "lifecycle.go", "targets.go"}},
+	{"Migration", []string{"migration.go"}},
 	{"Volumes and snapshots", []string{"volumes.go", "snapshots.go", "chunks.go"}},
 	{"Filesystems", []string{"filesystems.go", "files.go"}},
 }

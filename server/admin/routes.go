@@ -68,6 +68,8 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/iam/keys", answer(s.addKey))
 	m.HandleFunc("POST /v1/iam/keys/import", answer(s.importKey))
 	m.HandleFunc("DELETE /v1/iam/keys/{id}", answer(s.removeKey))
+	m.HandleFunc("POST /v1/iam/import", answer(s.importIAM))
+	m.HandleFunc("POST /v1/s3", s.sendS3)
 	m.HandleFunc("GET /v1/iam/findings", s.ofAnalyzer(findings))
 	m.HandleFunc("POST /v1/iam/explain", s.ofAnalyzer(explain))
 	m.HandleFunc("POST /v1/iam/mfa", answer(s.addDevice))

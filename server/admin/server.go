@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/account/api/cloudtrail"
+	"github.com/cairn-storage/cairn/account/api/iamapi"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/kms"
@@ -71,6 +72,7 @@ type Server struct {
 
 	audit     atomic.Pointer[cloudtrail.Service]
 	s3        atomic.Pointer[gateway.Server]
+	entities  atomic.Pointer[iamapi.API] // set before s3
 	lifecycle atomic.Pointer[lifecycle.Worker]
 	analyzer  atomic.Pointer[analyzer.Analyzer]
 }

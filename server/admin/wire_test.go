@@ -59,7 +59,7 @@ func populate(v reflect.Value, scalars bool, parents ...reflect.Type) {
 		populate(value, scalars, parents...)
 		v.Set(reflect.MakeMap(t))
 		v.SetMapIndex(key, value)
-	case !scalars, t.Kind() == reflect.Func:
+	case !scalars, t.Kind() == reflect.Func, t.Kind() == reflect.Interface:
 	case t.Kind() == reflect.String:
 		v.SetString("x")
 	case t.Kind() == reflect.Bool:

@@ -16,6 +16,8 @@ import (
 type Identity struct {
 	// APIs are those that [Config.Services] wants.
 	APIs map[string]http.Handler
+	// Entities is the one of IAM.
+	Entities *iamapi.API
 
 	closers []func()
 }
@@ -36,6 +38,7 @@ func (i *Identity) start(cfg *Config, keys *kms.Service, guard *egress.Guard) er
 	if err != nil {
 		return err
 	}
+	i.Entities = entities
 	i.APIs[iamapi.Service], i.closers = entities, append(i.closers, entities.Close)
 	sessions, err := sts.New(sts.Config{Store: cfg.Store, IAM: cfg.IAM, Guard: guard, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer})
 	if err != nil {

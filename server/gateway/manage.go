@@ -34,19 +34,27 @@ func (s *Server) RetryReplication(ctx context.Context, bucket, after string) (*r
 	return s.gateway.RetryReplication(ctx, bucket, after)
 }
 
+// RootUser returns the root user of an account; for "", of the account root.
+func (s *Server) RootUser(ctx context.Context, account string) (*iam.Identity, error) {
+	a, err := s.users.Find(ctx, cmp.Or(account, iam.RootAccount))
+	if err != nil {
+		return nil, err
+	}
+	return s.users.Resolve(ctx, iam.Reference{Account: a.Name, CanonicalID: a.CanonicalID}, clustertime.Now())
+}
+
+// Transport is [s3api.Gateway.Transport].
+func (s *Server) Transport(who *iam.Identity) http.RoundTripper { return s.gateway.Transport(who) }
+
 func (s *Server) asRoot(ctx context.Context, account string, r s3client.Request) error {
 	if !s3api.ValidBucketName(r.Bucket) { // with a slash it would name an object
 		return &s3client.Error{Status: http.StatusBadRequest, Code: "InvalidBucketName", Message: "The name is not valid."}
 	}
-	a, err := s.users.Find(ctx, cmp.Or(account, iam.RootAccount))
+	who, err := s.RootUser(ctx, account)
 	if err != nil {
 		return err
 	}
-	who, err := s.users.Resolve(ctx, iam.Reference{Account: a.Name, CanonicalID: a.CanonicalID}, clustertime.Now())
-	if err != nil {
-		return err
-	}
-	_, err = s3client.Client{Transport: s.gateway.Transport(who)}.Do(ctx, r, nil)
+	_, err = s3client.Client{Transport: s.Transport(who)}.Do(ctx, r, nil)
 	return err
 }
 

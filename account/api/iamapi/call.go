@@ -53,24 +53,27 @@ func reads[In, Out any](a *API, run func(*call, *In) (*Out, error)) query.Operat
 
 // writes makes an operation of a function that may run more than once.
 func writes[In, Out any](a *API, run func(*call, *In) (*Out, error)) query.Operation {
-	return query.Op(func(r *access.Request, in *In) (*Out, error) {
-		held, _ := a.turns.LoadOrStore(r.Who.CanonicalID, make(chan struct{}, 1))
-		turn := held.(chan struct{})
-		select {
-		case turn <- struct{}{}:
-			defer func() { <-turn }()
-		case <-r.Context().Done():
-			return nil, r.Context().Err()
+	return query.Op(func(r *access.Request, in *In) (*Out, error) { return serially(a, r, in, run) })
+}
+
+// serially runs a change in its account's turn, and again if another gateway's came between.
+func serially[In, Out any](a *API, r *access.Request, in *In, run func(*call, *In) (*Out, error)) (*Out, error) {
+	held, _ := a.turns.LoadOrStore(r.Who.CanonicalID, make(chan struct{}, 1))
+	turn := held.(chan struct{})
+	select {
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
+	backoff := retry.Jittered(time.Millisecond, 128*time.Millisecond, 1)
+	for try := 1; ; try++ {
+		out, err := attempt(a, r, in, run)
+		if !store.Is(err, store.KindConflict) || try == attempts {
+			return out, err
 		}
-		backoff := retry.Jittered(time.Millisecond, 128*time.Millisecond, 1)
-		for try := 1; ; try++ {
-			out, err := attempt(a, r, in, run)
-			if !store.Is(err, store.KindConflict) || try == attempts {
-				return out, err
-			}
-			backoff.Wait(r.Context())
-		}
-	})
+		backoff.Wait(r.Context())
+	}
 }
 
 func attempt[In, Out any](a *API, r *access.Request, in *In, run func(*call, *In) (*Out, error)) (*Out, error) {

@@ -1,0 +1,230 @@
+package iamapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	admin "github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// maxImportedKeys is how many keys an imported user may have. All are saved in one commit.
+const maxImportedKeys = 250
+
+var (
+	importedName = regexp.MustCompile(`^[\w+=,.@-]+$`)
+	importedPath = regexp.MustCompile(`^/[!-~]{1,510}/$`)
+)
+
+// notImported is why one entity is left out. The others are still imported.
+type notImported string
+
+func (e notImported) Error() string { return string(e) }
+
+// importer is one run of [API.Import].
+type importer struct {
+	*admin.ImportIAMRequest
+	api    *API
+	caller *access.Request
+	result admin.IAMImport
+	// done has the entities that were imported by "kind/name", and the reference to each: the ARN
+	// of a policy, the ID of a group or user.
+	done map[string]string
+}
+
+// Import makes an account's users, groups and policies below req.Path equal to those of req. Each
+// entity is one transaction, so after a failure the call can be repeated.
+//
+// Nobody gains a permission by what is left out: a group or user that names a skipped entity is
+// skipped too, because that may have denied something. A user below the path that is skipped or
+// not in req loses its keys. Entities outside the path are never changed.
+func (a *API) Import(ctx context.Context, root *iam.Identity, req *admin.ImportIAMRequest) (*admin.IAMImport, error) {
+	if !importedPath.MatchString(req.Path) {
+		return nil, store.Errorf(store.KindInvalid, "import users", `the path %.80q must be printable ASCII between two "/"`, req.Path)
+	}
+	m := &importer{ImportIAMRequest: req, api: a, done: map[string]string{}, result: admin.IAMImport{Skipped: []admin.SkippedEntity{}}}
+	m.caller = &access.Request{Request: new(http.Request).WithContext(ctx), Who: root, Origin: &iam.Origin{Time: clustertime.Now()}}
+	for _, p := range req.Policies {
+		if err := m.put(policies, p.Name, &m.result.Policies, func(c *call, e *entity) error { return setDocument(c, e, p.Document) }); err != nil {
+			return nil, err
+		}
+	}
+	for _, g := range req.Groups {
+		err := m.put(groups, g.Name, &m.result.Groups, func(_ *call, e *entity) (err error) {
+			e.Attached, err = m.references(policies, g.Policies)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	for _, u := range req.Users {
+		if err := m.put(users, u.Name, &m.result.Users, func(c *call, e *entity) error { return m.setUser(c, e, &u) }); err != nil {
+			return nil, err
+		}
+	}
+	return &m.result, m.revokeOthers()
+}
+
+// transact commits what change does, unless this is a dry run.
+func (m *importer) transact(change func(*call) error) error {
+	_, err := serially(m.api, m.caller, &none{}, func(c *call, _ *none) (*none, error) {
+		c.authorized = true // by the admin API
+		err := change(c)
+		if m.DryRun {
+			c.changes = nil
+		}
+		return nil, err
+	})
+	return err
+}
+
+// put creates or updates one entity, which fill completes, and counts it or says why it is skipped.
+func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entity) error) error {
+	var e *entity
+	err := m.transact(func(c *call) (err error) {
+		if e, err = m.open(c, k, name); err != nil {
+			return err
+		}
+		if err := fill(c, e); err != nil {
+			return err
+		}
+		if e.stored.ID == 0 {
+			return c.add(e)
+		}
+		c.save(e)
+		return nil
+	})
+	if why, skipped := errors.AsType[notImported](err); skipped {
+		m.result.Skipped = append(m.result.Skipped, admin.SkippedEntity{Kind: k.word, Name: name, Reason: string(why)})
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("import %s %q: %w", k.word, name, err)
+	}
+	*count++
+	if m.done[k.word+"/"+name] = e.ID; k == policies {
+		m.done[k.word+"/"+name] = e.arn
+	}
+	return nil
+}
+
+// open returns the entity from an earlier import, or a draft.
+func (m *importer) open(c *call, k *kind, name string) (*entity, error) {
+	longest := 128
+	if k == users {
+		longest = 64
+	}
+	if !importedName.MatchString(name) || len(name) > longest {
+		return nil, notImported(fmt.Sprintf("a name has at most %d letters, digits and _+=,.@-", longest))
+	}
+	switch e := c.named(k, name); {
+	case e == nil && c.ledger.Counts[k.row] >= k.max:
+		return nil, notImported(fmt.Sprintf("the account has reached its limit of %d", k.max))
+	case e == nil:
+		return c.draft(k, m.Path, name), nil
+	case e.Path != m.Path:
+		return nil, notImported("the account has " + e.arn + ", which is not from this source")
+	case e.Name != name:
+		return nil, notImported("its name differs from " + e.Name + " only in case")
+	default:
+		return e, nil
+	}
+}
+
+// setDocument ignores AWS's limit on the size of a policy, which other stores do not have.
+func setDocument(c *call, e *entity, document string) error {
+	if _, err := policy.Parse(policy.OfIdentity, []byte(document)); err != nil {
+		return notImported(err.Error())
+	}
+	if p := e.policy; p.Document() != document {
+		p.Deleted += len(p.Versions)
+		p.Default = fmt.Sprint("v", p.Deleted+1)
+		p.Versions = []iam.PolicyVersion{{ID: p.Default, Document: document, Created: c.now}}
+	}
+	return nil
+}
+
+// references returns how an entity refers to those of the given names.
+func (m *importer) references(k *kind, names []string) (all []string, err error) {
+	for _, name := range names {
+		reference, ok := m.done[k.word+"/"+name]
+		if !ok {
+			return nil, notImported("it depends on the " + k.word + " " + name + ", which was not imported")
+		}
+		all = append(all, reference)
+	}
+	return all, nil
+}
+
+func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) (err error) {
+	if e.Attached, err = m.references(policies, u.Policies); err != nil {
+		return err
+	}
+	if e.user.Groups, err = m.references(groups, u.Groups); err != nil {
+		return err
+	}
+	if len(u.Keys) > maxImportedKeys {
+		return notImported(fmt.Sprintf("it has more than %d access keys", maxImportedKeys))
+	}
+	var ids []string
+	for _, k := range u.Keys {
+		row := c.row(store.NameAccessKey, k.ID)
+		if own := c.decodeKey(row); row.ID != 0 && (own == nil || own.UserID != e.ID) || slices.Contains(ids, k.ID) {
+			return notImported("the access key " + k.ID + " already belongs to somebody else")
+		}
+		limits := iam.KeyRow{Inactive: k.Inactive, Expires: k.Expires, Policy: k.Policy}
+		if row.Attrs, err = c.api.iam.UserKeyAttrs(c.account, e.Entity, k.ID, k.Secret, limits); err != nil {
+			return notImported(err.Error())
+		}
+		row.Owner, ids = c.account.Name, append(ids, k.ID)
+		c.change(store.NamePut, row)
+	}
+	keepKeys(c, e, ids)
+	return nil
+}
+
+// keepKeys deletes a user's keys except the given ones.
+func keepKeys(c *call, e *entity, ids []string) {
+	for _, k := range c.accessKeys(e) {
+		if !slices.Contains(ids, k.stored.Name) {
+			c.change(store.NameDelete, k.stored)
+			if use := c.row(store.NameKeyUse, k.stored.Name); use.ID != 0 {
+				c.change(store.NameDelete, use)
+			}
+		}
+	}
+	e.user.Keys = ids
+}
+
+// revokeOthers deletes the keys of the users that only an earlier import had.
+func (m *importer) revokeOthers() error {
+	var names []string
+	err := m.transact(func(c *call) error {
+		names = nil
+		for u := range c.all(users) {
+			if u.Path == m.Path && len(u.user.Keys) > 0 && m.done["user/"+u.Name] == "" {
+				names = append(names, u.Name)
+			}
+		}
+		return nil
+	})
+	for _, name := range names {
+		err = errors.Join(err, m.transact(func(c *call) error {
+			if u := c.named(users, name); u != nil && u.Path == m.Path {
+				keepKeys(c, u, nil)
+				c.save(u)
+			}
+			return nil
+		}))
+	}
+	m.result.Revoked = len(names)
+	return err
+}

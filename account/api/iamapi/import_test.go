@@ -1,0 +1,107 @@
+package iamapi
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
+	admin "github.com/cairn-storage/cairn/client"
+)
+
+func importRequest() *admin.ImportIAMRequest {
+	return &admin.ImportIAMRequest{
+		Path:     "/migrated/old/",
+		Policies: []admin.ImportedPolicy{{Name: "all", Document: allow("s3:*")}, {Name: "keep", Document: iamtest.Policy("Deny", "s3:DeleteObject", "*")}},
+		Groups:   []admin.ImportedGroup{{Name: "careful", Policies: []string{"keep"}}},
+		Users: []admin.ImportedUser{{Name: "ann", Policies: []string{"all"}, Groups: []string{"careful"}, Keys: []admin.ImportedKey{
+			{ID: "ann", Secret: "secret-of-ann"},
+			{ID: "reader", Secret: "secret-of-reader", Policy: allow("s3:Get*"), Expires: time.Now().Add(time.Hour)},
+			{ID: "expired", Secret: "secret-of-expired", Expires: time.Now().Add(-time.Hour)},
+			{ID: "off", Secret: "secret-of-off", Inactive: true},
+		}}},
+	}
+}
+
+func (c client) imports(req *admin.ImportIAMRequest) *admin.IAMImport {
+	a, err := c.IAM.Find(c.T.Context(), "acme")
+	require.NoError(c.T, err)
+	root, err := c.IAM.Resolve(c.T.Context(), iam.Reference{Account: a.Name, CanonicalID: a.CanonicalID}, time.Now())
+	require.NoError(c.T, err)
+	result, err := c.api.Import(c.T.Context(), root, req)
+	require.NoError(c.T, err)
+	return result
+}
+
+// rights returns which of three actions a key may do, directly and through a reference.
+func (c client) rights(key string) (allowed []string) {
+	who, err := c.IAM.Authenticate(c.T.Context(), key)
+	if err != nil {
+		return nil
+	}
+	require.Equal(c.T, "secret-of-"+key, who.Secret)
+	later, err := c.IAM.Resolve(c.T.Context(), who.Reference(), time.Now())
+	require.NoError(c.T, err)
+	for _, action := range []string{"Get", "Put", "Delete"} {
+		r := &iam.Request{Action: "s3:" + action + "Object", Resource: "arn:aws:s3:::b/k"}
+		if require.Equal(c.T, who.Decide(r), later.Decide(r)); who.Decide(r).Allowed() {
+			allowed = append(allowed, action)
+		}
+	}
+	return allowed
+}
+
+func TestImportedKeysHaveTheirOwnLimits(t *testing.T) {
+	c, req := newClient(t), importRequest()
+	req.DryRun = true
+	require.Equal(t, 1, c.imports(req).Users)
+	require.Empty(t, c.do("ListUsers").all("UserName"))
+	for range 2 {
+		require.Equal(t, &admin.IAMImport{Users: 1, Groups: 1, Policies: 2, Skipped: []admin.SkippedEntity{}}, c.imports(importRequest()))
+		require.Equal(t, []string{"Get", "Put"}, c.rights("ann"))
+		require.Equal(t, []string{"Get"}, c.rights("reader"))
+		require.Empty(t, c.rights("expired"))
+		require.Empty(t, c.rights("off"))
+	}
+	c.do("UpdateAccessKey", "UserName=ann", "AccessKeyId=reader", "Status=Active")
+	require.Equal(t, []string{"Get"}, c.rights("reader"))
+}
+
+func TestASecondImportTakesPermissionsAway(t *testing.T) {
+	c, req := newClient(t), importRequest()
+	c.imports(req)
+	req.Policies[0].Document, req.Users[0].Keys = allow("s3:PutObject"), req.Users[0].Keys[:1]
+	c.imports(req)
+	require.Equal(t, []string{"Put"}, c.rights("ann"))
+	require.Equal(t, []string{"ann"}, c.do("ListAccessKeys", "UserName=ann").all("AccessKeyId"))
+
+	req.Users = nil
+	require.Equal(t, 1, c.imports(req).Revoked)
+	require.Empty(t, c.rights("ann"))
+}
+
+func TestNobodyGainsByWhatIsNotImported(t *testing.T) {
+	for name, spoil := range map[string]func(client, *admin.ImportIAMRequest){
+		"a Deny that is not valid": func(_ client, r *admin.ImportIAMRequest) { r.Policies[1].Document = "{}" },
+		"another policy's name":    func(c client, _ *admin.ImportIAMRequest) { c.policy("keep", allow("*")) },
+		"another group's name":     func(c client, _ *admin.ImportIAMRequest) { c.do("CreateGroup", "GroupName=careful") },
+		"another user's name":      func(c client, _ *admin.ImportIAMRequest) { c.do("CreateUser", "UserName=Ann") },
+		"a short secret":           func(_ client, r *admin.ImportIAMRequest) { r.Users[0].Keys[3].Secret = "short" },
+		"another account's key": func(c client, _ *admin.ImportIAMRequest) {
+			c.Root("other")
+			_, err := c.IAM.AddKey(c.T.Context(), "other", "off", "not the same secret")
+			require.NoError(c.T, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, req := newClient(t), importRequest()
+			spoil(c, req)
+			result := c.imports(req)
+			require.Zero(t, result.Users)
+			require.Equal(t, "ann", result.Skipped[len(result.Skipped)-1].Name)
+			require.Empty(t, c.rights("ann"))
+		})
+	}
+}

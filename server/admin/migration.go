@@ -1,0 +1,78 @@
+package admin
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+
+	"github.com/cairn-storage/cairn/account/api/iamapi"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// maxIAMImport bounds the body of an import, in bytes.
+const maxIAMImport = 32 << 20
+
+// ServeIAM lets the API import users.
+func (s *Server) ServeIAM(a *iamapi.API) { s.entities.Store(a) }
+
+// importIAM does not use readBody, which would put thousands of users into one audit record.
+func (s *Server) importIAM(r *http.Request) (any, error) {
+	var req client.ImportIAMRequest
+	d := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxIAMImport))
+	d.DisallowUnknownFields()
+	if err := d.Decode(&req); err != nil {
+		return nil, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: fmt.Errorf("JSON: %w", err)}
+	}
+	g, err := s.bucketGateway()
+	if err != nil {
+		return nil, err
+	}
+	root, err := g.RootUser(r.Context(), req.Account)
+	if err != nil {
+		return nil, err
+	}
+	return s.entities.Load().Import(r.Context(), root, &req)
+}
+
+// sendS3 passes a request to the gateway. Its target is a parameter, because a ServeMux would
+// clean the path of a key such as "a//b".
+func (s *Server) sendS3(w http.ResponseWriter, r *http.Request) {
+	resp, err := s.forward(r)
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	defer resp.Body.Close()
+	maps.Copy(w.Header(), resp.Header)
+	if resp.Request.Method == http.MethodHead {
+		w.Header().Del("Content-Length")
+	}
+	w.WriteHeader(resp.StatusCode)
+	if _, err := io.Copy(w, resp.Body); err != nil {
+		panic(http.ErrAbortHandler) // the client must not take a part for the whole
+	}
+}
+
+func (s *Server) forward(r *http.Request) (*http.Response, error) {
+	query := r.URL.Query()
+	target, err := url.ParseRequestURI(query.Get("target"))
+	if err != nil {
+		return nil, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: err, Hint: "the target is a path such as /bucket/key"}
+	}
+	g, err := s.bucketGateway()
+	if err != nil {
+		return nil, err
+	}
+	root, err := g.RootUser(r.Context(), query.Get("account"))
+	if err != nil {
+		return nil, err
+	}
+	out := r.Clone(r.Context())
+	out.Method, out.URL = query.Get("method"), target
+	out.Header.Del("Authorization")
+	return g.Transport(root).RoundTrip(out)
+}
