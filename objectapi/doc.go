@@ -41,6 +41,7 @@
 //	lifecycle       lifecycle rules and the daily pass that applies them
 //	calendar        counts days as lifecycle rules do
 //	replication     copies versions to other buckets and other S3 stores
+//	migrate         copies buckets from another store; migrate/minio translates its users
 //	notify          event notifications; notify/sinks has the webhook and broker clients
 //	targets         the registered destinations of events and replication
 //	inventory       inventory reports

@@ -92,8 +92,7 @@ func checkNames(o policy.Outline, bucketName string) error {
 		}
 	}
 	for _, action := range o.Actions {
-		pattern := strings.ToLower(action)
-		if !slices.ContainsFunc(allActions(), func(known string) bool { return policy.Match(pattern, known) }) {
+		if !NamesAction(action) {
 			return malformed("Policy has invalid action: %.100q.", action)
 		}
 	}

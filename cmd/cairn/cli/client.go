@@ -70,7 +70,7 @@ func clusterIn(dir string) (*cluster, error) {
 
 func newClient(address, token string) (*client.Client, error) {
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.MaxIdleConnsPerHost = 16 // a volume export or import has this many requests in flight
+	t.MaxIdleConns, t.MaxIdleConnsPerHost = 256, 256 // a migration may have this many requests in flight
 	return client.New(client.Config{Address: address, Token: token, HTTPClient: &http.Client{Transport: t}})
 }
 

@@ -1,0 +1,158 @@
+package migrate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/objectapi/s3xml"
+)
+
+// attributes are the parts of a version that can change while its time and ETag stay.
+type attributes struct {
+	tags      string // a sorted query string
+	retention retention
+	hold      bool
+}
+
+type retention struct{ mode, until string }
+
+func newRetention(mode, until string) retention {
+	t, err := time.Parse(time.RFC3339, until)
+	if mode == "" || err != nil {
+		return retention{}
+	}
+	return retention{strings.ToUpper(mode), t.UTC().Format("2006-01-02T15:04:05.000Z")}
+}
+
+func sortedTags(tags string) string {
+	v, _ := url.ParseQuery(tags) // both stores write them encoded
+	return s3client.EncodeQuery(v)
+}
+
+func importedAttributes(v *version) attributes {
+	i := v.Imported
+	return attributes{sortedTags(i.Tags), newRetention(i.Mode, i.Until), i.Hold == "ON"}
+}
+
+// listedAttributes returns those of a source's version, if its listing has them.
+func listedAttributes(v *version) (a attributes, known bool) {
+	if v.UserMetadata == nil {
+		return a, false
+	}
+	h := v.listedHeaders()
+	return attributes{sortedTags(v.UserTags), newRetention(h.Get(modeHeader), h.Get(untilHeader)), strings.EqualFold(h.Get(holdHeader), "ON")}, true
+}
+
+const (
+	modeHeader  = "X-Amz-Object-Lock-Mode"
+	untilHeader = "X-Amz-Object-Lock-Retain-Until-Date"
+	holdHeader  = "X-Amz-Object-Lock-Legal-Hold"
+)
+
+// attributesOf returns those of a source's version. Locks are asked for by name, because GetObject
+// silently omits them for a key that may not read them.
+func (b *bucket) attributesOf(ctx context.Context, v *version, mayHaveTags bool) (attributes, error) {
+	if a, known := listedAttributes(v); known {
+		return a, nil
+	}
+	var doc struct {
+		Tags                          []struct{ Key, Value string } `xml:"TagSet>Tag"`
+		Mode, RetainUntilDate, Status string
+	}
+	for subresource, wanted := range map[string]bool{"tagging": mayHaveTags, "retention": b.locked, "legal-hold": b.locked} {
+		if !wanted {
+			continue
+		}
+		_, err := b.do(ctx, b.From, b.sourceRequest(http.MethodGet, v, subresource), &doc)
+		switch code := codeOf(err); {
+		case code == "NoSuchKey" || code == "NoSuchVersion":
+			return attributes{}, errChanged
+		case err != nil && !unset(err) && code != "NoSuchObjectLockConfiguration":
+			return attributes{}, fmt.Errorf("read its %s: %w", subresource, err)
+		}
+	}
+	tags := url.Values{}
+	for _, t := range doc.Tags {
+		tags.Set(t.Key, t.Value)
+	}
+	return attributes{s3client.EncodeQuery(tags), newRetention(doc.Mode, doc.RetainUntilDate), doc.Status == "ON"}, nil
+}
+
+// maxTagHeader bounds the tags that go with the data, in bytes: all headers may have 8 KiB.
+const maxTagHeader = 2 << 10
+
+// setHeaders adds the attributes to a request that creates a version, and returns those that fit.
+func (a attributes) setHeaders(h http.Header) attributes {
+	if len(a.tags) > maxTagHeader {
+		a.tags = ""
+	} else if a.tags != "" {
+		h.Set("X-Amz-Tagging", a.tags)
+	}
+	if a.retention.mode != "" {
+		h.Set(modeHeader, a.retention.mode)
+		h.Set(untilHeader, a.retention.until)
+	}
+	if a.hold {
+		h.Set(holdHeader, "ON")
+	}
+	return a
+}
+
+// update gives a copy the attributes that its source has now.
+func (b *bucket) update(ctx context.Context, x pair) error {
+	want, err := b.attributesOf(ctx, x.from, true)
+	have := importedAttributes(x.to)
+	if err == nil {
+		err = b.setAttributes(ctx, x, have, want)
+	}
+	switch {
+	case err != nil:
+	case have == want:
+		b.Progress.passed(x.from, &b.Progress.Unchanged)
+	default:
+		b.Progress.passed(x.from, &b.Progress.Updated)
+	}
+	return err
+}
+
+func (b *bucket) setAttributes(ctx context.Context, x pair, have, want attributes) error {
+	changes := map[string]*s3xml.Writer{}
+	if have.tags != want.tags {
+		w := s3xml.NewWriter("Tagging")
+		w.Open("TagSet")
+		tags, _ := url.ParseQuery(want.tags)
+		for _, name := range slices.Sorted(maps.Keys(tags)) {
+			w.Open("Tag")
+			w.Text("Key", name)
+			w.Text("Value", tags.Get(name))
+			w.Close()
+		}
+		changes["tagging"] = w
+	}
+	if have.retention != want.retention {
+		w := s3xml.NewWriter("Retention")
+		w.TextIf("Mode", want.retention.mode)
+		w.TextIf("RetainUntilDate", want.retention.until)
+		changes["retention"] = w
+	}
+	if have.hold != want.hold {
+		w := s3xml.NewWriter("LegalHold")
+		w.Text("Status", map[bool]string{true: "ON", false: "OFF"}[want.hold])
+		changes["legal-hold"] = w
+	}
+	for subresource, w := range changes {
+		r := b.clusterRequest(http.MethodPut, x, subresource)
+		r.Document = w.Bytes()
+		if err := b.write(ctx, r); err != nil {
+			return fmt.Errorf("set its %s: %w", subresource, err)
+		}
+	}
+	return nil
+}

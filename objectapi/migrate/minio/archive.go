@@ -1,0 +1,95 @@
+package minio
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"time"
+)
+
+// maxFile bounds one file of an archive when unpacked, in bytes.
+const maxFile = 64 << 20
+
+// Archive is the result of `mc admin cluster iam export`.
+type Archive struct {
+	policies        map[string]json.RawMessage
+	users           map[string]user
+	groups          map[string]group
+	serviceAccounts map[string]serviceAccount
+	// The policies of users, groups and identities of an external provider.
+	userPolicies, groupPolicies, externalPolicies map[string]mapping
+}
+
+type user struct{ SecretKey, Status string }
+
+type group struct {
+	Status  string
+	Members []string
+}
+
+type serviceAccount struct {
+	Parent, SecretKey, Status string
+	SessionPolicy             json.RawMessage
+	Expiration                time.Time // in 1970: none
+	Claims                    struct {
+		Policy string `json:"sa-policy"`
+	}
+}
+
+type mapping struct{ Policy string }
+
+func (m mapping) names() []string {
+	return strings.FieldsFunc(m.Policy, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// ReadArchive reads and checks a whole archive. Its errors never quote a secret.
+func ReadArchive(name string) (*Archive, error) {
+	z, err := zip.OpenReader(name)
+	if err != nil {
+		return nil, err
+	}
+	defer z.Close()
+	a := &Archive{}
+	// A missing file could hide a Deny, so all but the last are required.
+	missing := map[string]any{
+		"policies.json": &a.policies, "users.json": &a.users, "groups.json": &a.groups, "svcaccts.json": &a.serviceAccounts,
+		"user_mappings.json": &a.userPolicies, "group_mappings.json": &a.groupPolicies, "stsuser_mappings.json": &a.externalPolicies,
+	}
+	for _, f := range z.File {
+		if v := missing[path.Base(f.Name)]; v != nil {
+			if err := readFile(f, v); err != nil {
+				return nil, fmt.Errorf("%s: %w", path.Base(f.Name), err)
+			}
+			delete(missing, path.Base(f.Name))
+		}
+	}
+	delete(missing, "stsuser_mappings.json")
+	if names := sortedKeys(missing); len(names) > 0 {
+		return nil, fmt.Errorf("it has no %s", strings.Join(names, ", "))
+	}
+	return a, nil
+}
+
+func readFile(f *zip.File, v any) error {
+	if f.UncompressedSize64 > maxFile {
+		return fmt.Errorf("it is larger than %d MiB", maxFile>>20)
+	}
+	r, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	text, err := io.ReadAll(r) // zip checks the size and the checksum
+	if err != nil {
+		return err
+	}
+	err = json.Unmarshal([]byte(strings.TrimPrefix(string(text), "\ufeff")), v)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("it is not valid JSON at byte %d", syntax.Offset)
+	}
+	return err
+}

@@ -1,0 +1,108 @@
+package migrate
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// pair is a version of the source and its copy in the cluster. Either may be nil.
+type pair struct {
+	from, to *version
+	id       machine.VersionID // for a copy that is still to be made
+}
+
+// plan is what differs between the two sides in one key.
+type plan struct {
+	copy    []pair // newest first, so that the right version is current early
+	present []pair // only their tags and locks may differ
+	stale   []pair // imported versions that the source has replaced or does not list
+	kept    []pair // a client has written or changed the cluster's version
+}
+
+// compare plans one key. Both lists are newest first.
+func compare(source, cluster []version) (p plan) {
+	imported, native := map[string][]*version{}, map[int64][]*version{}
+	var nativeNull *version
+	for i := range cluster {
+		switch v := &cluster[i]; {
+		case v.Imported != nil:
+			imported[v.Imported.Source] = append(imported[v.Imported.Source], v)
+		case v.ID == nullID:
+			nativeNull = v
+		default:
+			native[v.Modified.UnixMilli()] = append(native[v.Modified.UnixMilli()], v)
+		}
+	}
+	var last machine.VersionID
+	seen := map[string]bool{}
+	for i := len(source) - 1; i >= 0; i-- {
+		v := &source[i]
+		if seen[v.ID] { // a listing under load may repeat a version
+			continue
+		}
+		seen[v.ID] = true
+		var same *version
+		for _, c := range imported[v.ID] {
+			if v.sameAs(c) && same == nil {
+				same = c
+			} else if v.ID != nullID { // a new null version replaces the old one by itself
+				p.stale = append(p.stale, pair{from: v, to: c})
+			}
+		}
+		delete(imported, v.ID)
+		changed := native[v.Modified.UnixMilli()]
+		switch j := slices.IndexFunc(changed, v.sameAs); {
+		case same != nil:
+			p.present = append(p.present, pair{from: v, to: same})
+			if id, _ := machine.ParseVersionID(same.Imported.Position); id.Compare(last) > 0 {
+				last = id
+			}
+		case v.ID == nullID && nativeNull != nil:
+			p.kept = append(p.kept, pair{from: v, to: nativeNull})
+		case v.ID != nullID && j >= 0:
+			last = idAfter(last, v)
+			p.kept = append(p.kept, pair{from: v, to: changed[j]})
+		default:
+			last = idAfter(last, v)
+			p.copy = append(p.copy, pair{from: v, id: last})
+		}
+	}
+	slices.Reverse(p.copy)
+	for _, gone := range imported {
+		for _, c := range gone {
+			p.stale = append(p.stale, pair{to: c})
+		}
+	}
+	return p
+}
+
+// idAfter returns the id of a version that follows last: u64 time | u16 rank | u16 hash. The rank
+// orders versions of the same time. It also keeps the source's order where times do not, as for a
+// multipart object at AWS, which has the time at which its upload began.
+func idAfter(last machine.VersionID, v *version) (id machine.VersionID) {
+	at, rank := uint64(max(v.Modified.UnixMilli(), 0)), uint16(1)
+	if before := binary.BigEndian.Uint64(last[:]); before >= at {
+		if at, rank = before, binary.BigEndian.Uint16(last[8:])+1; rank == 0 {
+			at++
+		}
+	}
+	binary.BigEndian.PutUint64(id[:], at)
+	binary.BigEndian.PutUint16(id[8:], rank)
+	binary.BigEndian.PutUint16(id[10:], uint16(crc32.ChecksumIEEE([]byte(v.ID+v.ETag))))
+	return id
+}
+
+// describe returns what the cluster is told about the pair's version.
+func (p pair) describe() machine.Import {
+	if p.to != nil {
+		id, _ := machine.ParseVersionID(p.to.Imported.Position)
+		return machine.Import{Source: p.to.Imported.Source, Version: id}
+	}
+	return machine.Import{
+		Source: p.from.ID, Version: p.id, Null: p.from.ID == nullID, Modified: store.Time(max(p.from.Modified.UnixMilli(), 0)), ETag: p.from.ETag,
+	}
+}
