@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs, with apt, the clients and servers that the tests run. Without root it installs nothing.
+# For `make test-all`, those that Debian lacks go into $TEST_CAIRN_TOOLS, with micromamba and npm.
 set -euo pipefail
 
 install() {
@@ -23,21 +24,22 @@ install() {
 	command -v mkfs.ext4 >/dev/null || want+=(e2fsprogs)
 	command -v ip >/dev/null || want+=(iproute2)
 	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
+	/usr/bin/python3 -c 'import boto3' 2>/dev/null || want+=(python3-boto3)
 	command -v sqlite3 >/dev/null || want+=(sqlite3)
 	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
 	if [ -n "${TEST_CAIRN_ALL:-}" ]; then # for the guest of TestVolumeGuest
 		compgen -G '/boot/vmlinuz-*-cloud-amd64' >/dev/null || want+=(linux-image-cloud-amd64)
 		dpkg -s busybox-static >/dev/null 2>&1 || want+=(busybox-static)
 	fi
-	local brokers=() name
-	for name in redis-server nats-server mosquitto; do
-		PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || brokers+=("$name")
+	local servers=() name
+	for name in redis-server nats-server mosquitto nginx ${TEST_CAIRN_ALL:+docker-registry pgbackrest}; do
+		PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || servers+=("$name")
 	done
-	[ $((${#want[@]} + ${#brokers[@]})) = 0 ] && return
+	[ $((${#want[@]} + ${#servers[@]})) = 0 ] && return
 	export DEBIAN_FRONTEND=noninteractive
 	apt-get update -qq
 	[ ${#want[@]} = 0 ] || apt-get install -y -qq --no-install-recommends "${want[@]}" >/dev/null
-	[ ${#brokers[@]} = 0 ] || install_idle "${brokers[@]}"
+	[ ${#servers[@]} = 0 ] || install_idle "${servers[@]}"
 }
 
 # install_idle installs servers that the tests start themselves, so that none runs now or
@@ -53,4 +55,14 @@ install_idle() (
 	! command -v systemctl >/dev/null || systemctl -q disable "$@" || true
 )
 
+install_tools() {
+	local dir=$TEST_CAIRN_TOOLS
+	[ ! -d "$dir/node_modules/@aws-sdk/client-s3" ] || return 0
+	command -v micromamba >/dev/null || { echo "make test-all needs micromamba, for MinIO, SeaweedFS, pyarrow and Node.js"; return 1; }
+	micromamba create -y -q -p "$dir" -c conda-forge minio-server minio-client seaweedfs pyarrow nodejs
+	PATH=$dir/bin:$PATH npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir" \
+		@aws-sdk/{client-s3,lib-storage,s3-request-presigner,s3-presigned-post}
+}
+
 install
+[ -z "${TEST_CAIRN_ALL:-}" ] || install_tools

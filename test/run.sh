@@ -101,7 +101,7 @@ test)
 	wait
 	;;
 test-all)
-	export TEST_CAIRN_ALL=1
+	export TEST_CAIRN_ALL=1 TEST_CAIRN_TOOLS=${TEST_CAIRN_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-tools}
 	build
 	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048 &
 	CGO_ENABLED=1 step build-race compile -race ./...

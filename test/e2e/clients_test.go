@@ -18,6 +18,9 @@ func TestClients(t *testing.T) {
 	t.Run("rclone", func(t *testing.T) { testRclone(t, c, "c1") })
 	t.Run("restic", func(t *testing.T) { testRestic(t, c, "b2") })
 	t.Run("sdk", func(t *testing.T) { testSDK(t, c) })
+	t.Run("boto3", func(t *testing.T) { testBoto(t, c) })
+	t.Run("nginx", func(t *testing.T) { testNginx(t, c) })
+	t.Run("migrate", func(t *testing.T) { testMigrate(t, c) })
 	t.Run("list-10000", func(t *testing.T) { testList(t, c) })
 	if *long {
 		testLong(t, c)
