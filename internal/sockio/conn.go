@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // Conn is a TCP connection. Reads and writes behave as those of [net.TCPConn],
@@ -190,6 +192,9 @@ type Listener struct {
 	// wakes a writer only when a third of its buffer, of up to 4 MiB, is free: without this, a
 	// peer that reads slowly looks like one that does not read.
 	Lenient bool
+	// Unsent, if not 0, bounds the bytes that wait in the kernel beyond the peer's window. Without
+	// it each slow reader holds up to 4 MiB of kernel memory, which counts against a cgroup's limit.
+	Unsent int
 }
 
 // Accept implements [net.Listener].
@@ -201,6 +206,9 @@ func (l Listener) Accept() (net.Conn, error) {
 	c = Wrap(c)
 	if direct, ok := c.(*Conn); ok {
 		direct.lenient = l.Lenient
+		if l.Unsent > 0 {
+			_ = direct.raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, l.Unsent) }) // it works without
+		}
 	}
 	return c, nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/objectapi/frame"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -16,7 +17,9 @@ const (
 	// readAhead is how many pieces are fetched while one is sent.
 	readAhead = 2
 	// sendTime is how long a piece should take to send. A client that needs more gets smaller ones.
-	sendTime = 2 * time.Second
+	sendTime = time.Second
+	// slowSize is the piece size below which a client gains nothing from reading ahead or large writes.
+	slowSize = 1 << 20
 )
 
 // download fetches the bytes of a source in order, some pieces ahead if they are
@@ -28,7 +31,7 @@ type download struct {
 	share  share
 	queue  []*fetched // the first is being sent
 	err    error      // sticky
-	opened []byte     // a buffer of the store, for what is sealed
+	opened []byte     // a pooled buffer, for what is sealed
 	out    [][]byte
 
 	given   int64         // bytes so far
@@ -95,7 +98,7 @@ func (d *download) step() ([][]byte, error) {
 	}
 	size := frame.Max
 	if d.given > 0 {
-		size = max(int(bytesIn(sendTime, d.given, d.sending)), ownDownload)
+		size = max(int(bytesIn(sendTime, d.given, d.sending))&^(frame.Chunk-1), ownDownload)
 	}
 	d.shed(size)
 	if err := d.fill(size); err != nil {
@@ -109,7 +112,7 @@ func (d *download) step() ([][]byte, error) {
 		return nil, f.err
 	}
 	d.out = d.out[:0]
-	n, err := d.cut(f)
+	n, err := d.cut(f, size)
 	f.piece.Off, f.piece.Len, d.given = f.piece.Off+n, f.piece.Len-n, d.given+int64(n)
 	if f.piece.Len == 0 && f.sealed != nil {
 		d.release(f) // its last bytes are in d.opened
@@ -118,8 +121,9 @@ func (d *download) step() ([][]byte, error) {
 }
 
 // cut puts the next bytes of a piece into d.out, and returns their number. They are few: what is
-// opened is still in the processor's cache when it is sent, and a slow client shows soon.
-func (d *download) cut(f *fetched) (n int, err error) {
+// opened is still in the processor's cache when it is sent, and a slow client shows soon. size
+// is how many the client takes in sendTime.
+func (d *download) cut(f *fetched, size int) (n int, err error) {
 	if f.sealed == nil {
 		for len(f.parts) > 0 && n < 2*sendStep {
 			part := f.parts[0][:min(len(f.parts[0]), 2*sendStep-n)]
@@ -134,12 +138,12 @@ func (d *download) cut(f *fetched) (n int, err error) {
 		return n, nil
 	}
 	want := int(min(d.src.obj.Size, sendStep)) + frame.Overhead
-	if f.charge == 0 {
+	if f.charge == 0 || size < slowSize {
 		want = min(want, ownDownload+frame.Overhead)
 	}
 	if len(d.opened) != want {
 		d.freeOpened()
-		d.opened = d.src.g.store.Buffer(want)
+		d.opened = arena.Get(want)
 	}
 	plain, err := f.sealed.Next(d.opened)
 	d.out = append(d.out, plain)
@@ -172,7 +176,7 @@ func (d *download) fill(size int) error {
 		first := len(d.queue) == 0
 		// The source asks for further pieces only when none is queued: it then stops keeping
 		// the blobs of the earlier ones, which shed may need again.
-		if !first && (len(d.src.left) == 0 || size <= ownDownload) {
+		if !first && (len(d.src.left) == 0 || size < slowSize) {
 			return nil
 		}
 		p, ok, err := d.src.next(d.ctx, size)
@@ -208,6 +212,9 @@ func (d *download) reserve(p machine.Piece, first bool) (*fetched, error) {
 			f.piece.Len = f.charge
 		} else if first {
 			f.piece.Len = ownDownload
+		}
+		if over := (p.Off + f.piece.Len) % frame.Chunk; f.piece.Len < p.Len && over < f.piece.Len {
+			f.piece.Len -= over // or the chunk at the cut would be fetched twice
 		}
 	case first:
 		if err := d.share.need(d.ctx, whole); err != nil {
@@ -263,7 +270,7 @@ func (d *download) close() {
 
 func (d *download) freeOpened() {
 	if d.opened != nil {
-		d.src.g.store.FreeBuffer(d.opened)
+		arena.Put(d.opened)
 		d.opened = nil
 	}
 }

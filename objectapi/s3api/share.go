@@ -9,7 +9,7 @@ import (
 // transfer. Larger buffers and more of them only make it faster, and it takes them if they are free.
 const (
 	ownUpload   = 256 << 10
-	ownDownload = 128 << 10
+	ownDownload = 64 << 10
 )
 
 // accountFactor is how many times the free memory of a budget one account may hold. An account

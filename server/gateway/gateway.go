@@ -68,6 +68,9 @@ type Config struct {
 // drainTime is what running requests get when the gateway closes.
 const drainTime = 15 * time.Second
 
+// unsent is how many bytes of a response may wait in the kernel for a slow client.
+const unsent = 256 << 10
+
 // Server is a running gateway.
 type Server struct {
 	gateway  *s3api.Gateway
@@ -111,7 +114,7 @@ func Start(cfg Config) (*Server, error) {
 	if cfg.Ready != nil {
 		cfg.Ready(g.Transport)
 	}
-	l = sockio.Listener{Listener: l, Lenient: true}
+	l = sockio.Listener{Listener: l, Lenient: true, Unsent: unsent}
 	if cfg.Cert != nil {
 		s.scheme = "https"
 		l = tls.NewListener(l, cfg.Cert.TLS())
