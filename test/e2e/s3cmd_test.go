@@ -32,20 +32,11 @@ func testS3cmd(t *testing.T, c *testproc.Cluster, node string) {
 	s.run(t, "get", "--recursive", "s3://s3cmd/x/", filepath.Join(dir, "down")+"/")
 	requireSame(t, filepath.Join(dir, "up"), filepath.Join(dir, "down"))
 
-	requireOldSignatureRefused(t, c, strings.TrimSpace(s.run(t, "signurl", "s3://s3cmd/x/small", "+60")))
+	small, err := os.ReadFile(filepath.Join(dir, "up", "small"))
+	require.NoError(t, err)
+	require.Equal(t, string(small), fetch(t, c, strings.TrimSpace(s.run(t, "signurl", "s3://s3cmd/x/small", "+60"))))
 	s.run(t, "del", "s3://s3cmd/x/small")
 	s.run(t, "del", "--recursive", "--force", "s3://s3cmd")
 	require.Empty(t, s.run(t, "ls", "--recursive", "s3://s3cmd"))
 	s.run(t, "rb", "s3://s3cmd")
-}
-
-// requireOldSignatureRefused: s3cmd signs addresses with Signature Version 2,
-// which is refused by design, as S3 does in every region since 2014. What
-// matters is that the answer says so.
-func requireOldSignatureRefused(t *testing.T, c *testproc.Cluster, address string) {
-	t.Helper()
-	out, _, err := newTool(t, c, "curl").try(t, "--silent", address)
-	require.NoError(t, err)
-	require.Contains(t, out, "<Code>InvalidRequest</Code>")
-	require.Contains(t, out, "AWS4-HMAC-SHA256")
 }
