@@ -64,6 +64,11 @@ func Prepare(ctx context.Context, cfg Config) (*Migration, error) {
 	switch {
 	case codeOf(err) == "AccessDenied" && len(cfg.Buckets) > 0: // the key is for these buckets only
 		theirs = cfg.Buckets
+		for _, name := range theirs {
+			if _, err := m.From.Do(ctx, s3client.Request{Method: http.MethodGet, Bucket: name, Query: query("", "max-keys", "1")}, nil); err != nil {
+				return nil, explainSource("list the source's bucket "+name, err)
+			}
+		}
 	case err != nil:
 		return nil, explainSource("list the source's buckets", err)
 	}
@@ -125,9 +130,11 @@ func explainSource(op string, err error) error {
 		e.Kind, e.Hint = store.KindInvalid, "give the source's region with --region, and that region's address with --from"
 	case code == "RequestTimeTooSkewed":
 		e.Kind, e.Hint = store.KindDenied, "set the clocks of this machine and of the source"
+	case code == "NoSuchBucket":
+		e.Kind, e.Hint = store.KindNotFound, "check the bucket's name"
 	case code == "AccessDenied":
-		e.Kind, e.Hint = store.KindDenied, "use a key that may read everything, or name the buckets"
-	case s3client.Status(err) == http.StatusForbidden || outbound.Classify(s3client.Status(err), code) == outbound.Setup && code != "NoSuchBucket":
+		e.Kind, e.Hint = store.KindDenied, "use a key that may read everything, or name the buckets that it may read"
+	case s3client.Status(err) == http.StatusForbidden || outbound.Classify(s3client.Status(err), code) == outbound.Setup:
 		e.Kind, e.Hint = store.KindDenied, "check the source's access key and secret"
 	}
 	return e

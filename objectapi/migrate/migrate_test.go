@@ -125,10 +125,12 @@ func TestASourceThatCannotBeUsedIsExplained(t *testing.T) {
 		kind      store.ErrKind
 	}{
 		{403, "<Error><Code>SignatureDoesNotMatch</Code></Error>", "secret", store.KindDenied},
+		{403, "<Error><Code>AccessDenied</Code></Error>", "may read", store.KindDenied},
 		{400, "<Error><Code>AuthorizationHeaderMalformed</Code></Error>", "--region", store.KindInvalid},
 		{200, "<html></html>", "console", store.KindUnavailable},
 	} {
-		_, err := Prepare(t.Context(), Config{From: fakeStore(func(*http.Request) (int, string) { return c.status, c.doc }), To: generated(1, "", func() {})})
+		source := fakeStore(func(*http.Request) (int, string) { return c.status, c.doc })
+		_, err := Prepare(t.Context(), Config{From: source, To: generated(1, "", func() {}), Buckets: []string{"big"}})
 		require.Equal(t, c.kind, store.KindOf(err))
 		require.ErrorContains(t, err, c.hint)
 	}
