@@ -20,6 +20,7 @@
 //	xgcm         XAES-256-GCM on the standard library's AES-GCM
 //	md5lanes     MD5 of several streams at once
 //	offsite      the bucket access, compression and encryption of exports
+//	units        sizes and durations as people type them
 //	tally        statistic sets that can be merged
 //
 // # Network

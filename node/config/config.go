@@ -3,15 +3,10 @@
 package config
 
 import (
-	"errors"
-	"fmt"
-	"net"
+	"cmp"
 	"path/filepath"
 	"strings"
 	"time"
-
-	"github.com/cairn-storage/cairn/internal/egress"
-	"github.com/cairn-storage/cairn/internal/forwarded"
 )
 
 // Config describes a node. Every field has its name in the YAML file as given
@@ -118,18 +113,18 @@ type Config struct {
 	LogLevel string `koanf:"log_level"`
 	OTLP     string `koanf:"otlp"`
 
-	anyRegion bool     // Complete found no Region
-	given     []string // see Given
+	anyRegion, anyName, anyZone bool     // Complete found no Region, Name or Zone
+	given                       []string // see Given
 }
 
 // Disk is a directory, normally the mount point of a disk of its own.
 type Disk struct {
-	Path string `koanf:"path"`
+	Path string `koanf:"path" json:"path"`
 	// Bytes bounds what is stored there; 0: the filesystem's size.
-	Bytes int64 `koanf:"bytes"`
+	Bytes int64 `koanf:"bytes" json:"bytes,omitempty"`
 	// Class is ssd, hdd or archive. Archive disks hold the archive classes and nothing
 	// else; whether a disk is one is fixed when the cluster first sees it.
-	Class string `koanf:"class"`
+	Class string `koanf:"class" json:"class"`
 }
 
 // Encryption says whether objects are encrypted unasked, and names the root keys that wrap the
@@ -151,17 +146,6 @@ const RootKeyEnv = "CAIRN_ROOT_KEY"
 
 // Plain reports whether objects are encrypted only if that is asked for.
 func (e *Encryption) Plain() bool { return e.Default == "none" }
-
-// Validate reports what is wrong.
-func (e *Encryption) Validate() (err error) {
-	if e.Default != "sse-s3" && !e.Plain() {
-		err = fmt.Errorf("encryption.default %q is not sse-s3 or none", e.Default)
-	}
-	if (e.VaultKey == "") != (e.VaultTokenFile == "") {
-		err = errors.Join(err, errors.New("encryption needs both vault_key and vault_token_file"))
-	}
-	return err
-}
 
 // TLS names a certificate and its key, both PEM files.
 type TLS struct {
@@ -195,16 +179,18 @@ func (c *Config) Complete() {
 		c.Disks = []Disk{{Path: filepath.Join(c.Dir, "disk")}}
 	}
 	for i := range c.Disks {
-		if c.Disks[i].Class == "" {
-			c.Disks[i].Class = "ssd"
-		}
+		c.Disks[i].Class = cmp.Or(strings.ToLower(c.Disks[i].Class), "ssd")
 	}
 	if c.Region == "" {
 		c.Region, c.anyRegion = "us-east-1", true
 	}
-	if c.Advertise == "" {
-		c.Advertise = c.Listen
+	if c.Name == "" {
+		c.Name, c.anyName = hostName(), true
 	}
+	if c.Zone == "" {
+		c.Zone, c.anyZone = DefaultZone, true
+	}
+	c.completeAddresses()
 	if c.NBDTLS == (ClientTLS{}) && strings.HasPrefix(c.NBD, ":") {
 		c.NBD = "127.0.0.1" + c.NBD
 	}
@@ -213,73 +199,13 @@ func (c *Config) Complete() {
 // AnyRegion reports whether requests may be signed for any region, because none was set.
 func (c *Config) AnyRegion() bool { return c.anyRegion }
 
-// Validate reports everything that is wrong, with the offending values.
-func (c *Config) Validate() error {
-	var errs []error
-	bad := func(f string, a ...any) { errs = append(errs, fmt.Errorf(f, a...)) }
-	if c.Name == "" {
-		bad("name is empty: give the node a name that is unique in the cluster")
+// Adopt takes the name and the zone of an existing node, except where they were set. So a node
+// keeps both when its host is renamed.
+func (c *Config) Adopt(name, zone string) {
+	if c.anyName {
+		c.Name = name
 	}
-	if c.Zone == "" {
-		bad("zone is empty: set it to the node's failure domain, such as its rack, room or site")
+	if c.anyZone {
+		c.Zone = zone
 	}
-	if c.Dir == "" {
-		bad("dir is empty: set it to the directory for the node's identity and metadata")
-	}
-	for field, addr := range map[string]string{"listen": c.Listen, "advertise": c.Advertise, "s3": c.S3, "nbd": c.NBD, "files": c.Files, "admin": c.Admin} {
-		if addr == "" && field != "listen" && field != "advertise" {
-			continue
-		}
-		if _, _, err := net.SplitHostPort(addr); err != nil {
-			bad("%s %q is not host:port", field, addr)
-		}
-	}
-	if host, _, err := net.SplitHostPort(c.Advertise); err == nil && (host == "" || host == "0.0.0.0" || host == "::") {
-		bad("advertise %q has no host: set advertise to an address that other nodes can dial", c.Advertise)
-	}
-	if (c.S3TLS.Cert == "") != (c.S3TLS.Key == "") {
-		bad("s3_tls needs both cert and key")
-	}
-	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Auto == (t.Cert != "") || t.Auto == (t.Key != "")) {
-		bad("nbd_tls needs either auto, or both cert and key")
-	}
-	if _, err := egress.New(c.EgressAllow); err != nil {
-		bad("egress_allow: %w", err)
-	}
-	if _, err := forwarded.Parse(c.TrustedProxies); err != nil {
-		bad("trusted_proxies: %w", err)
-	}
-	for _, peer := range c.Peers {
-		if host, _, err := net.SplitHostPort(peer); err != nil || host == "" {
-			bad("peers: %q is not host:port", peer)
-		}
-	}
-	errs = append(errs, c.Encryption.Validate(), c.Backup.Validate())
-	if _, err := c.memory(); err != nil {
-		errs = append(errs, err)
-	}
-	if c.Expect < 1 || c.MetaGroups < 1 {
-		bad("expect %d and meta_groups %d must be at least 1", c.Expect, c.MetaGroups)
-	}
-	for _, d := range c.Disks {
-		if d.Path == "" || d.Bytes < 0 || (d.Class != "ssd" && d.Class != "hdd" && d.Class != "archive") {
-			bad("disk %+v: path is required, bytes must not be negative, and class must be ssd, hdd or archive", d)
-		}
-	}
-	if c.DownOut <= 0 {
-		bad("down_out %v must be greater than 0", c.DownOut)
-	}
-	if c.ScrubInterval < time.Second {
-		bad("scrub_interval %v must be at least 1s; 336h is 14 days", c.ScrubInterval)
-	}
-	if c.NewBuckets != "private" && c.NewBuckets != "classic" {
-		bad("new_buckets %q must be private or classic", c.NewBuckets)
-	}
-	if c.RestoreTime < time.Millisecond || c.RestoreTime > 24*time.Hour {
-		bad("restore_time %v must be between 1ms and 24h", c.RestoreTime)
-	}
-	if c.LifecycleDay < time.Second || c.LifecycleDay > 24*time.Hour {
-		bad("lifecycle_day %v must be between 1s and 24h", c.LifecycleDay)
-	}
-	return errors.Join(errs...)
 }

@@ -19,17 +19,22 @@ var descriptions = map[string]description{
 	"name": {
 		summary: "name of this node, unique in the cluster",
 		details: "It cannot change after the node has joined.",
-		unset:   required,
+		unset:   "the host name when the node joins",
 	},
 	"zone": {
 		summary: "failure domain of this node, such as a rack, room or site",
 		details: "It cannot change after the node has joined.",
-		unset:   required,
+		unset:   "the zone named `" + DefaultZone + "`",
 	},
 	"dir": {
 		summary: "directory for the node's identity, keys and metadata",
 		details: "Put it on an SSD.",
 		unset:   required,
+	},
+	"disks": {
+		summary: "directory of a data disk; repeat it for each disk",
+		details: "In the file, an item can also be a section with a capacity and a class.",
+		unset:   "`DIR/disk`",
 	},
 	"format_empty_disks": {
 		summary: "format every empty disk path at each start, for hosts with disposable disks",
@@ -38,8 +43,8 @@ var descriptions = map[string]description{
 	"listen": {summary: "address to listen on for other nodes"},
 	"advertise": {
 		summary: "address that other nodes dial to reach this node",
-		details: "It must name a host, so it is required when `listen` names none or a wildcard.",
-		unset:   "the value of `listen`",
+		details: "Without a port it has that of `listen`.",
+		unset:   "the host of `listen`, or else the address of the interface with the default route",
 	},
 	"s3": {summary: "address of S3 and the other AWS APIs; empty disables them"},
 	"nbd": {
@@ -139,7 +144,7 @@ var descriptions = map[string]description{
 	"down_out": {summary: "how long a node may be down before its shards and its Raft votes move to other nodes"},
 	"scrub_interval": {
 		summary: "period in which each disk reads and verifies all its data",
-		details: "At least `1s`. `336h` is 14 days.",
+		details: "At least `1s`.",
 	},
 	"lifecycle_day": {
 		summary: "length of a day in lifecycle and tiering rules; shorten it only for tests",

@@ -3,10 +3,13 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/units"
 )
 
 // Spelling is the name of a setting in the file, the environment and flags.
@@ -39,8 +42,7 @@ func (k Key) Help() string {
 	return strings.ReplaceAll(text, "`", "")
 }
 
-// Keys returns the settings that have one value, in the order of [Config]. Disks
-// are a list of sections, and only the file has them.
+// Keys returns the settings, in the order of [Config].
 func Keys() []Key { return keysOf(reflect.ValueOf(Default()), "") }
 
 // Lookup returns the setting with the given path. It panics if there is none.
@@ -60,7 +62,6 @@ func keysOf(defaults reflect.Value, prefix string) (out []Key) {
 		case !f.IsExported():
 		case f.Type.Kind() == reflect.Struct:
 			out = append(out, keysOf(value, path+".")...)
-		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:
 		default:
 			out = append(out, newKey(path, value.Interface()))
 		}
@@ -77,9 +78,11 @@ func newKey(path string, defaultValue any) Key {
 	var text string
 	switch v := defaultValue.(type) {
 	case time.Duration:
-		k.Type, text = "duration", shortDuration(v)
+		k.Type, text = "duration", units.FormatDuration(v)
 	case []string:
 		k.Type, text = "list", strings.Join(v, ",")
+	case []Disk:
+		k.Type, k.Flag = "list", "disk"
 	default:
 		k.Type, text = fmt.Sprintf("%T", v), fmt.Sprint(v)
 	}
@@ -89,20 +92,9 @@ func newKey(path string, defaultValue any) Key {
 	return k
 }
 
-// shortDuration formats whole hours and minutes as "3h" and "10m", not "3h0m0s".
-func shortDuration(d time.Duration) string {
-	switch {
-	case d%time.Hour == 0:
-		return fmt.Sprintf("%dh", d/time.Hour)
-	case d%time.Minute == 0:
-		return fmt.Sprintf("%dm", d/time.Minute)
-	}
-	return d.String()
-}
-
 // paths are all names that may stand in the file.
 func paths() []string {
-	out := []string{"disks", "s3_tls", "nbd_tls", "encryption", "backup", "path", "bytes", "class"}
+	var out []string
 	for _, k := range Keys() {
 		out = append(out, k.Path)
 	}
@@ -111,13 +103,15 @@ func paths() []string {
 
 // unknown is the complaint about a name that no setting has, with the nearest
 // that one does.
-func unknown(where, name string, known []string) error {
+func unknown(name string, known []string) string {
 	best := slices.MinFunc(known, func(a, b string) int { return distance(name, a) - distance(name, b) })
 	if distance(name, best) <= 1+len(name)/3 {
-		return fmt.Errorf("%s: %q is not a setting; did you mean %q?", where, name, best)
+		return fmt.Sprintf("%q is not a setting; did you mean %q?", name, best)
 	}
-	return fmt.Errorf("%s: %q is not a setting", where, name)
+	return fmt.Sprintf("%q is not a setting", name)
 }
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // distance is the number of letters to insert, delete or replace (Levenshtein).
 func distance(a, b string) int {

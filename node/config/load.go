@@ -3,11 +3,13 @@ package config
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/go-viper/mapstructure/v2"
 	"github.com/knadh/koanf/maps"
 	"github.com/knadh/koanf/v2"
 	"gopkg.in/yaml.v3"
@@ -20,36 +22,60 @@ type Source struct {
 	File     string            // YAML; none if empty
 	Env      []string          // as os.Environ returns it
 	Flags    map[string]string // values by Key.Path
+
+	// Verify, if set, makes further checks of the completed configuration.
+	Verify func(*Config) Problems
 }
 
-// foreignEnv are variables that begin like settings and belong to commands.
-var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", RootKeyEnv, RootAccessKeyEnv, RootAccessKeyEnv + fileSuffix, RootSecretKeyEnv, RootSecretKeyEnv + fileSuffix}
+// foreignEnv are variables that begin like settings and belong to commands. Each may have the
+// suffix _FILE.
+var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", RootKeyEnv, RootAccessKeyEnv, RootSecretKeyEnv, JoinTokenEnv}
+
+// serviceLink matches the variables that Kubernetes and Docker set for a service named cairn or
+// cairn-something.
+var serviceLink = regexp.MustCompile(`^CAIRN_(\w+_)?(SERVICE_HOST|SERVICE_PORT\w*|PORT|PORT_\d+_\w+)$`)
 
 // Load reads a configuration, completes and checks it. All problems are reported
 // together.
 func Load(src Source) (*Config, error) {
-	k := koanf.New(".")
-	var errs []error
+	cfg, problems := Check(src)
+	return cfg, problems.Err()
+}
+
+// Check is [Load] with each problem by itself, and with warnings. The configuration is nil if the
+// file cannot be read or is not YAML.
+func Check(src Source) (*Config, Problems) {
+	values, from := map[string]any{}, origins{}
 	if src.File != "" {
-		values, err := readYAML(src.File)
-		if err != nil {
-			return nil, err
+		if problems := readYAML(src.File, values, from); problems != nil {
+			return nil, problems
 		}
-		errs = append(errs, k.Load(newLayer(values), nil))
 	}
-	env, err := readEnv(src.Env)
-	errs = append(errs, err, k.Load(newLayer(nested(env)), nil), k.Load(newLayer(nested(src.Flags)), nil))
+	env, problems := readEnv(src.Env, from)
+	for _, key := range Keys() {
+		if _, ok := src.Flags[key.Path]; ok {
+			from.override(key.Path, "--"+key.Flag)
+		}
+	}
+	k := koanf.New(".")
+	for _, l := range []map[string]any{values, nested(env), nested(src.Flags)} {
+		problems.addDecodeErrors(k.Load(newLayer(l), nil))
+	}
 	cfg := Default()
 	cfg.given = k.Keys()
 	for path, value := range src.Defaults {
 		if !k.Exists(path) {
-			errs = append(errs, k.Set(path, value))
+			problems.addDecodeErrors(k.Set(path, value))
 		}
 	}
-	errs = append(errs, decode(k, &cfg, src.File))
+	problems = append(problems, decode(k, &cfg)...)
 	cfg.Complete()
-	errs = append(errs, cfg.Validate())
-	return &cfg, errors.Join(errs...)
+	problems = append(problems, cfg.problems()...)
+	if src.Verify != nil {
+		problems = append(problems, src.Verify(&cfg)...)
+	}
+	from.locate(problems)
+	return &cfg, problems
 }
 
 // Given returns the paths of the settings that the file, the environment or a flag has set.
@@ -84,27 +110,61 @@ func (l layer) ReadBytes() ([]byte, error) {
 // maxFile bounds a configuration file.
 const maxFile = 1 << 20
 
-func readYAML(path string) (map[string]any, error) {
-	st, err := os.Stat(path)
+// readYAML fills values and from.
+func readYAML(path string, values map[string]any, from origins) Problems {
+	b, err := readFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("configuration: %w", err)
+		return Problems{{Message: "configuration: " + err.Error(), cause: err}}
 	}
-	if st.Size() > maxFile {
-		return nil, fmt.Errorf("configuration %s is too large (%d bytes); check that --config names the right file", path, st.Size())
+	var document yaml.Node
+	if err = yaml.Unmarshal(b, &document); err == nil && len(document.Content) > 0 {
+		err = document.Decode(values)
 	}
-	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("configuration: %w", err)
+		return yamlProblems(path, err)
 	}
-	values := map[string]any{}
-	if err := yaml.Unmarshal(b, &values); err != nil {
-		return nil, fmt.Errorf("configuration %s: %w", path, err)
-	}
-	return values, nil
+	from.addYAML(path, "", &document)
+	return nil
 }
 
-// readEnv picks the settings out of the environment.
-func readEnv(env []string) (map[string]string, error) {
+func readFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	if len(b) > maxFile {
+		return nil, fmt.Errorf("%s is too large (over 1 MiB); check that --config names the right file", path)
+	}
+	return b, err
+}
+
+var yamlLine = regexp.MustCompile(`^(?:yaml: )?line (\d+): (.*)`)
+
+// yamlProblems takes the line numbers out of the parser's messages.
+func yamlProblems(path string, err error) (problems Problems) {
+	messages := []string{err.Error()}
+	if e, ok := errors.AsType[*yaml.TypeError](err); ok {
+		messages = e.Errors
+	}
+	for _, text := range messages {
+		p := Problem{Source: path, Message: text}
+		if m := yamlLine.FindStringSubmatch(text); m != nil {
+			p.Line, _ = strconv.Atoi(m[1])
+			p.Message = m[2]
+		}
+		if strings.Contains(text, "cannot start any token") || strings.Contains(text, "tab character") {
+			p.Message += "; indent with spaces, not tabs"
+		}
+		problems = append(problems, p)
+	}
+	return problems
+}
+
+// readEnv picks the settings out of the environment. Other programs set CAIRN_ variables too, so an
+// unknown one is only a warning.
+func readEnv(env []string, from origins) (values map[string]string, warnings Problems) {
 	byEnv := map[string]string{}
 	var names []string
 	for _, k := range Keys() {
@@ -114,20 +174,17 @@ func readEnv(env []string) (map[string]string, error) {
 			byEnv[k.Former.Env] = k.Former.Path
 		}
 	}
-	out := map[string]string{}
-	var errs []error
+	values = map[string]string{}
 	for _, kv := range env {
 		name, value, _ := strings.Cut(kv, "=")
-		if !strings.HasPrefix(name, "CAIRN_") || slices.Contains(foreignEnv, name) {
-			continue
-		}
 		if path, ok := byEnv[name]; ok {
-			out[path] = value
-		} else {
-			errs = append(errs, unknown("environment", name, names))
+			values[path] = value
+			from.override(path, name)
+		} else if strings.HasPrefix(name, "CAIRN_") && !slices.Contains(foreignEnv, strings.TrimSuffix(name, fileSuffix)) && !serviceLink.MatchString(name) {
+			warnings = append(warnings, Problem{Source: "environment", Message: unknown(name, names), Warning: true})
 		}
 	}
-	return out, errors.Join(errs...)
+	return values, warnings
 }
 
 // nested turns dotted names into sections.
@@ -137,22 +194,4 @@ func nested(flat map[string]string) map[string]any {
 		values[k] = v
 	}
 	return maps.Unflatten(values, ".")
-}
-
-// decode lays the values over the defaults and refuses names that it does not
-// know.
-func decode(k *koanf.Koanf, cfg *Config, file string) error {
-	var meta mapstructure.Metadata
-	err := k.UnmarshalWithConf("", cfg, koanf.UnmarshalConf{DecoderConfig: &mapstructure.DecoderConfig{
-		Metadata: &meta, WeaklyTypedInput: true,
-		DecodeHook: mapstructure.ComposeDecodeHookFunc(
-			mapstructure.StringToTimeDurationHookFunc(), mapstructure.StringToSliceHookFunc(","),
-		),
-	}})
-	errs := []error{err}
-	slices.Sort(meta.Unused)
-	for _, name := range meta.Unused {
-		errs = append(errs, unknown("configuration "+file, name, paths()))
-	}
-	return errors.Join(errs...)
 }

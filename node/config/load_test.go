@@ -38,11 +38,11 @@ func TestLayers(t *testing.T) {
 func TestAllProblemsAtOnce(t *testing.T) {
 	_, err := Load(Source{
 		File: write(t, "nmae: a1\ns3_tls: {crt: x}\ndisks: [{pth: /d}]\ndown_out: 0s\n"),
-		Env:  []string{"CAIRN_ZON=a"},
+		Env:  []string{"CAIRN_ZONE=a b"},
 	})
 	for _, want := range []string{
 		`"nmae" is not a setting; did you mean "name"`, `"s3_tls.crt" is not a setting; did you mean "s3_tls.cert"`,
-		`did you mean "CAIRN_ZONE"`, "name is empty", "zone is empty", "dir is empty", "down_out 0s", `pth" is not a setting`,
+		`CAIRN_ZONE: zone "a b" must be`, "dir is empty", "down_out 0s", `pth" is not a setting`,
 	} {
 		require.ErrorContains(t, err, want)
 	}

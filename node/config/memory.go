@@ -2,10 +2,10 @@ package config
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
-	"github.com/docker/go-units"
+
+	"github.com/cairn-storage/cairn/internal/units"
 )
 
 const mib = 1 << 20
@@ -41,11 +41,7 @@ func (c *Config) memory() (int64, error) {
 	if c.Memory == "" {
 		return defaultMemory(), nil
 	}
-	text := strings.TrimSpace(c.Memory)
-	if strings.HasSuffix(text, "i") { // as Kubernetes writes it
-		text += "B"
-	}
-	n, err := units.RAMInBytes(text)
+	n, err := units.ParseSize(c.Memory)
 	if err != nil || n < minMemory {
 		return minMemory, fmt.Errorf("memory %q must be a size of at least 512MiB, such as 4GiB", c.Memory)
 	}

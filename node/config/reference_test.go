@@ -15,17 +15,17 @@ const referenceHead = `<!-- Generated from node/config by "make generate". Do no
 
 # Configuration
 
-'cairn server', 'cairn join' and 'cairn restore' read the same settings. A flag overrides an
+'cairn server', 'cairn join', 'cairn restore' and 'cairn dev' read the same settings. A flag overrides an
 environment variable, which overrides the YAML file named by '--config'.
 [node.example.yaml](../../deploy/node.example.yaml) is a starting point, and
-[Deploying a cluster](../operate/deploy.md) shows it in use. 'cairn dev' has
-[its own flags](cli.md) and reads no file.
+[Deploying a cluster](../operate/deploy.md) shows it in use.
 
-- Settings are read at start. Restart the node to change one.
-- An unknown key in the file, or an unknown 'CAIRN_*' variable, stops the start with exit code 2.
+- 'cairn config check FILE' reports every mistake with its line.
+- Settings are read at start. Restart the node to change one; a reload only adds disks and rereads certificates.
+- An unknown key in the file stops the start with exit code 2. An unknown 'CAIRN_*' variable is a warning.
 - A dotted key is nested in the file: 's3_tls.cert' is 'cert' under 's3_tls'.
-- A duration needs a unit: '90s', '10m', '336h'. There is no unit for days, and a bare number in the file means nanoseconds.
-- A list is a YAML sequence in the file, and comma-separated in a variable or flag.
+- Write sizes and durations [as in flags](cli.md#sizes-and-durations): '10GiB', '10 min', '14d'.
+- A list is a YAML sequence in the file, and comma-separated in a variable or flag. A flag can also be repeated.
 - Give all nodes the same values, except for names, paths and addresses.
 - The client commands also read 'CAIRN_ADMIN', as the node to contact. Do not export it where you start a node.
 
@@ -38,12 +38,12 @@ environment variable, which overrides the YAML file named by '--config'.
 const referenceDisks = `
 ## Disks
 
-'disks' is a list and exists only in the file. Without it the node has one disk, 'DIR/disk'.
+In the file, each item of 'disks' is a path, or a section with these keys:
 
 | Key | Type | Default | Meaning |
 |---|---|---|---|
 | 'path' | string | required | Directory of the disk, normally the mount point of its own filesystem. |
-| 'bytes' | int | '0' | Capacity to use, as a plain number of bytes. 0 means the size of the filesystem. |
+| 'bytes' | size | '0' | Capacity to use, such as '500GiB'. 0 means the size of the filesystem. |
 | 'class' | string | 'ssd' | 'ssd', 'hdd' or 'archive'. Archive disks hold only the [archive classes](../objects/classes.md). Whether a disk is an archive disk is fixed when the cluster first sees it. |
 
 ## Root keys in the environment
@@ -100,10 +100,10 @@ func TestEverySettingIsDescribed(t *testing.T) {
 
 func TestHelpStatesTheDefault(t *testing.T) {
 	for path, want := range map[string]string{
-		"name":               "(required)",
-		"advertise":          "(default the value of listen)",
+		"dir":                "(required)",
+		"advertise":          "(default the host of listen, or else",
 		"down_out":           "(default 10m)",
-		"scrub_interval":     "(default 336h)",
+		"scrub_interval":     "(default 14d)",
 		"meta_groups":        "(default 3)",
 		"encryption.default": "sse-s3 or none (default sse-s3)",
 		"domains":            "(default none)",

@@ -14,13 +14,16 @@ const (
 	fileSuffix       = "_FILE"
 )
 
+// JoinTokenEnv is the variable with the token for `cairn join`. It has a _FILE form too.
+const JoinTokenEnv = "CAIRN_JOIN_TOKEN"
+
 // RootAccessKey returns the access key that the environment gives the root account, or two empty
 // strings. getenv is [os.Getenv].
 func RootAccessKey(getenv func(string) string) (id, secret string, err error) {
-	if id, err = readSecret(getenv, RootAccessKeyEnv); err != nil {
+	if id, err = ReadSecret(getenv, RootAccessKeyEnv); err != nil {
 		return "", "", err
 	}
-	if secret, err = readSecret(getenv, RootSecretKeyEnv); err != nil {
+	if secret, err = ReadSecret(getenv, RootSecretKeyEnv); err != nil {
 		return "", "", err
 	}
 	if (id == "") != (secret == "") {
@@ -29,8 +32,8 @@ func RootAccessKey(getenv func(string) string) (id, secret string, err error) {
 	return id, secret, nil
 }
 
-// readSecret returns a variable's value, or the one line of the file that its _FILE form names.
-func readSecret(getenv func(string) string, name string) (string, error) {
+// ReadSecret returns a variable's value, or the one line of the file that its _FILE form names.
+func ReadSecret(getenv func(string) string, name string) (string, error) {
 	value, path := getenv(name), getenv(name+fileSuffix)
 	if path == "" {
 		return value, nil
