@@ -60,8 +60,9 @@ func (c *Client) DeleteRetentionRule(ctx context.Context, name string) error {
 // Snapshot is a point-in-time copy of a volume.
 type Snapshot struct {
 	ID          string            `json:"id"`
-	Volume      string            `json:"volume"`         // the source volume's ID
-	VolumeName  string            `json:"name,omitempty"` // the source volume's name, if it has one
+	Name        string            `json:"snapshot_name,omitempty"` // its tag Name
+	Volume      string            `json:"volume"`                  // the source volume's ID
+	VolumeName  string            `json:"name,omitempty"`          // the source volume's name, if it has one
 	Account     string            `json:"account"`
 	State       string            `json:"state"`              // pending, completed, error or recoverable (in the recycle bin)
 	Progress    int               `json:"progress,omitempty"` // percent copied, for a pending copy
@@ -77,6 +78,9 @@ type Snapshot struct {
 
 // CreateSnapshotRequest describes a new snapshot.
 type CreateSnapshotRequest struct {
+	// Name must differ from those of the volume's other snapshots. "VOLUME@NAME" then works
+	// wherever a snapshot's ID does.
+	Name        string            `json:"name,omitempty"`
 	Description string            `json:"description,omitempty"`
 	Tags        map[string]string `json:"tags,omitempty"`
 }

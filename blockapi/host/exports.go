@@ -17,7 +17,7 @@ import (
 )
 
 // Exports returns the volumes as an NBD server offers them. An export is called by
-// the volume's name or id; with "@" and the id of a snapshot behind it, it is that
+// the volume's name or id; with "@" and the name or id of a snapshot behind it, it is that
 // snapshot, read-only.
 //
 // To reservations, the client's host is what stands behind a ":" at the end of the
@@ -96,7 +96,7 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 }
 
 func (e exports) snapshot(ctx context.Context, f *found, name string) error {
-	id, err := catalog.ParseSnapshotID(name)
+	id, err := e.host.cfg.Catalog.ResolveSnapshot(ctx, f.volume, name)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ import (
 // Catalog is what a host needs of [catalog.Catalog].
 type Catalog interface {
 	Resolve(ctx context.Context, nameOrID string) (catalog.VolumeID, error)
+	ResolveSnapshot(ctx context.Context, volume catalog.VolumeID, nameOrID string) (catalog.SnapshotID, error)
 	Names(ctx context.Context, owner string) (map[catalog.VolumeID]string, error)
 	Families(ctx context.Context, user string, shared bool) ([]store.NS, error)
 	Note(ctx context.Context, name string) (catalog.Note, error)

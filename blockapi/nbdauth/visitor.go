@@ -82,11 +82,16 @@ func (v *visitor) admit(ctx context.Context, name string) (err error) {
 		return err
 	}
 	x := host.SplitExport(name)
-	if v.volume, err = v.Catalog.Resolve(ctx, x.Volume); err == nil {
+	if v.volume, err = v.Catalog.Resolve(ctx, x.Volume); err == nil && x.Snapshot != "" {
+		var id catalog.SnapshotID // the export is opened by id, so a rename cannot change what was authorized
+		id, err = v.Catalog.ResolveSnapshot(ctx, v.volume, x.Snapshot[1:])
+		x.Snapshot = "@" + id.String()
+	}
+	if err == nil {
 		v.export, v.taken = v.volume.String()+x.Snapshot+x.Host, x.Snapshot
 		err = v.load(ctx)
 	}
-	if store.Is(err, store.KindNotFound) || store.Is(err, store.KindInvalid) { // one answer, whatever is missing and whosever it is
+	if store.Is(err, store.KindNotFound) || store.Is(err, store.KindInvalid) || store.Is(err, store.KindConflict) { // one answer, whatever is missing and whosever it is
 		return &store.Error{Op: "find export", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", name), Hint: "name a volume of your account, by its name or id"}
 	}
 	if err != nil {

@@ -20,7 +20,7 @@ var snapshotStates = map[machine.SnapshotState]string{
 
 func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, accounts map[string]string) client.Snapshot {
 	out := client.Snapshot{
-		ID: x.ID.String(), Volume: x.Volume().String(), VolumeName: names[x.Volume()], Account: cmp.Or(accounts[x.Owner], x.Owner),
+		ID: x.ID.String(), Name: catalog.SnapshotName(&x.Snapshot), Volume: x.Volume().String(), VolumeName: names[x.Volume()], Account: cmp.Or(accounts[x.Owner], x.Owner),
 		State: snapshotStates[x.State], SizeGiB: x.Size, DataBytes: x.FullSize(), Key: x.Encryption.KeyID, Description: x.Description,
 		Created: x.Started.Std(), Tags: tagMap(x.Tags),
 	}
@@ -89,7 +89,12 @@ func (s *Server) takeSnapshot(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, err := c.TakeSnapshot(r.Context(), control.Operator, v.ID, "", machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)})
+	var x *control.Snapshot
+	if a := (machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)}); body.Name == "" {
+		x, err = c.TakeSnapshot(r.Context(), control.Operator, v.ID, "", a)
+	} else {
+		x, err = c.TakeNamedSnapshot(r.Context(), control.Operator, v.ID, body.Name, a)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -123,6 +128,6 @@ func (s *Server) findSnapshot(r *http.Request) (*control.Service, catalog.Snapsh
 	if err != nil {
 		return nil, catalog.SnapshotID{}, err
 	}
-	id, err := catalog.ParseSnapshotID(r.PathValue("id"))
+	id, err := c.ResolveSnapshot(r.Context(), control.Operator, r.PathValue("id"))
 	return c, id, err
 }

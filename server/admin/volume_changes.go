@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/client"
@@ -37,7 +36,7 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	}
 	switch {
 	case isSnapshot(body.From):
-		x.Snapshot, err = catalog.ParseSnapshotID(body.From)
+		x.Snapshot, err = c.ResolveSnapshot(r.Context(), control.Operator, body.From)
 	case body.From != "":
 		var src *control.Volume
 		if src, err = c.Resolve(r.Context(), control.Operator, body.From); err == nil {
@@ -58,7 +57,7 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	return view(v), nil
 }
 
-func isSnapshot(id string) bool { return strings.HasPrefix(id, "snap-") }
+func isSnapshot(id string) bool { return strings.HasPrefix(id, "snap-") || strings.Contains(id, "@") }
 
 func (s *Server) modifyVolume(r *http.Request) (any, error) {
 	var body client.CreateVolumeRequest
