@@ -30,6 +30,11 @@ func (c *Client) PlanProgress(ctx context.Context) (*PlanProgress, error) {
 	return fetch[PlanProgress](ctx, c, newRequest("GET /v1/plan"))
 }
 
+// AddDisk gives a running node another disk.
+func (c *Client) AddDisk(ctx context.Context, req AddDiskRequest) (*AddedDisk, error) {
+	return fetch[AddedDisk](ctx, c, newRequest("POST /v1/disks").json(req))
+}
+
 // ReplaceDisk formats an empty directory in place of a missing disk.
 func (c *Client) ReplaceDisk(ctx context.Context, req ReplaceDiskRequest) (*ReplacedDisk, error) {
 	return fetch[ReplacedDisk](ctx, c, newRequest("POST /v1/disks/replace").json(req))
@@ -132,6 +137,21 @@ type Drain struct {
 	Name     string   `json:"name"`  // such as "node a1" or "disk 3"
 	Safe     bool     `json:"safe"`  // it can be switched off
 	Blockers []string `json:"waits"` // why it cannot
+}
+
+// AddDiskRequest describes a new disk.
+type AddDiskRequest struct {
+	Node  string `json:"node"`
+	Path  string `json:"path"`            // of an empty directory on that node; absolute
+	Class string `json:"class,omitempty"` // ssd (the default), hdd or archive
+	Bytes int64  `json:"bytes,omitempty"` // 0 means the size of its filesystem
+}
+
+// AddedDisk is the result of [Client.AddDisk].
+type AddedDisk struct {
+	Node string `json:"node"`
+	Path string `json:"path"`
+	Disk uint32 `json:"disk"`
 }
 
 // ReplaceDiskRequest identifies a disk by its node and its configured path.

@@ -53,13 +53,13 @@ func (n *Node) serveReplaceDisk(ctx context.Context, _ fabric.Peer, req *fabric.
 	if i < 0 {
 		return nil, &store.Error{
 			Op: op, Kind: store.KindNotFound, Resource: r.Path, Err: fmt.Errorf("it is not a disk of node %s", n.id.Name),
-			Hint: "give the path as `cairn status` shows it; to add a disk, put it into the node's configuration and restart the node",
+			Hint: "give the path as `cairn status` shows it; to add a disk, use `cairn disk add`",
 		}
 	}
 	if err := n.checkPaths(ctx); err != nil {
 		return nil, err
 	}
-	if err := n.checkEmpty(n.paths.all[i]); err != nil || r.CheckOnly {
+	if err := n.checkEmpty(op, n.paths.all[i]); err != nil || r.CheckOnly {
 		return &fabric.Message{}, err
 	}
 	reply, err := n.replace(ctx, n.paths.all[i])
@@ -91,9 +91,9 @@ func (n *Node) replace(ctx context.Context, p *diskPath) (*pb.ReplaceDiskReply, 
 	return reply, n.root.MarkReplaced(ctx, placement.DiskID(old.Id))
 }
 
-func (n *Node) checkEmpty(p *diskPath) error {
+func (n *Node) checkEmpty(op string, p *diskPath) error {
 	e := &store.Error{
-		Op: "replace disk", Kind: store.KindNotEmpty, Resource: p.Path,
+		Op: op, Kind: store.KindNotEmpty, Resource: p.Path,
 		Hint: "cairn never overwrites data: mount an empty filesystem there, or empty the directory yourself",
 	}
 	if p.open != nil {

@@ -42,6 +42,7 @@ func (n *Node) openDisks() error {
 		}
 	}
 	n.fabric.Handle(methodReplaceDisk, n.serveReplaceDisk)
+	n.fabric.Handle(methodAddDisk, n.serveAddDisk)
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
@@ -60,6 +61,9 @@ type Identity struct {
 	SpareWriters uint32 `json:"spare_writers,omitempty"`
 	// MirrorRestores counts how often the directory was restored from its mirror.
 	MirrorRestores uint64 `json:"mirror_restores,omitempty"`
+	// AddedDisks are those of `cairn disk add`.
+	AddedDisks []config.Disk `json:"added_disks,omitempty"`
+
 	// ClusterKey seals secrets; CACert, Cert and Key are PEM.
 	ClusterKey hexBytes `json:"cluster_key"`
 	CACert     string   `json:"ca_cert,omitempty"`

@@ -32,8 +32,8 @@ const remirrorAfter = time.Minute
 
 // disksOf returns the configured disks that are mounted and formatted, and belong to the cluster.
 // A nil cluster matches all.
-func disksOf(cfg *config.Config, cluster []byte) (disks []mirror.Disk) {
-	for _, d := range cfg.Disks {
+func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk) {
+	for _, d := range configured {
 		id, err := disk.Identify(d.Path)
 		if err == nil && (cluster == nil || bytes.Equal(id.Cluster[:], cluster)) {
 			disks = append(disks, mirror.Disk{Path: d.Path, Drive: data.DriveOf(d.Path)})
@@ -48,7 +48,7 @@ func (n *Node) openMirror() error {
 	if n.opts.Credentials == nil || n.opts.MetaFS != nil {
 		return nil
 	}
-	switch restores := mirror.Restores(disksOf(n.cfg, n.id.Cluster)); {
+	switch restores := mirror.Restores(disksOf(n.Disks(), n.id.Cluster)); {
 	case restores > n.id.MirrorRestores && n.id.NewDir: // it has joined anew
 		n.id.MirrorRestores = restores
 		if err := n.amend(func(id *Identity) { id.MirrorRestores = restores }); err != nil {
@@ -71,7 +71,7 @@ func (n *Node) renewMirror() error {
 	if n.opts.Credentials == nil || n.opts.MetaFS != nil {
 		return nil
 	}
-	disks := disksOf(n.cfg, n.id.Cluster)
+	disks := disksOf(n.Disks(), n.id.Cluster)
 	if n.mirror != nil && n.attachMirror(disks) {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (n *Node) keepMirrored(ctx context.Context) {
 	var known []mirror.Disk
 	var next time.Time
 	for ; ctx.Err() == nil; retry.Sleep(ctx, pathInterval) {
-		disks := disksOf(n.cfg, n.id.Cluster)
+		disks := disksOf(n.Disks(), n.id.Cluster)
 		changed := !slices.Equal(disks, known)
 		known = disks
 		at, _ := n.mirror.Disk()
@@ -149,7 +149,7 @@ func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
 	if _, err := LoadIdentity(cfg.Dir); !store.Is(err, store.KindNotFound) {
 		return false, nil
 	}
-	found, err := mirror.Find(disksOf(cfg, nil))
+	found, err := mirror.Find(disksOf(cfg.Disks, nil))
 	if found == nil {
 		return false, err
 	}
@@ -157,7 +157,7 @@ func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if id.Name != cfg.Name {
+	if cfg.Adopt(id.Name, id.Zone); id.Name != cfg.Name {
 		return false, conflict("start", fmt.Errorf("the disks belong to node %s, not to %s", id.Name, cfg.Name), "use that name, or other disks")
 	}
 	if err := durable.MkdirAll(vfs.Default, cfg.Dir, 0o700); err != nil {

@@ -76,7 +76,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 			return nil, err
 		}
 	}
-	mirrors := disksOf(cfg, id.Cluster)
+	mirrors := disksOf(cfg.Disks, id.Cluster)
 	if err := mirror.Invalidate(mirrors); err != nil {
 		return nil, err
 	}

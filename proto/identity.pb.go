@@ -319,6 +319,67 @@ func (x *ReplaceDiskRequest) GetCheckOnly() bool {
 	return false
 }
 
+// AddDiskRequest describes a disk as the configuration does. Its reply is a ReplaceDiskReply.
+type AddDiskRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Class         string                 `protobuf:"bytes,3,opt,name=class,proto3" json:"class,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddDiskRequest) Reset() {
+	*x = AddDiskRequest{}
+	mi := &file_identity_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddDiskRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddDiskRequest) ProtoMessage() {}
+
+func (x *AddDiskRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_identity_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddDiskRequest.ProtoReflect.Descriptor instead.
+func (*AddDiskRequest) Descriptor() ([]byte, []int) {
+	return file_identity_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *AddDiskRequest) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *AddDiskRequest) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *AddDiskRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
 type ReplaceDiskReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Disk          uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"`
@@ -329,7 +390,7 @@ type ReplaceDiskReply struct {
 
 func (x *ReplaceDiskReply) Reset() {
 	*x = ReplaceDiskReply{}
-	mi := &file_identity_proto_msgTypes[5]
+	mi := &file_identity_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -341,7 +402,7 @@ func (x *ReplaceDiskReply) String() string {
 func (*ReplaceDiskReply) ProtoMessage() {}
 
 func (x *ReplaceDiskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_identity_proto_msgTypes[5]
+	mi := &file_identity_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -354,7 +415,7 @@ func (x *ReplaceDiskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskReply.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskReply) Descriptor() ([]byte, []int) {
-	return file_identity_proto_rawDescGZIP(), []int{5}
+	return file_identity_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReplaceDiskReply) GetDisk() uint32 {
@@ -382,7 +443,7 @@ type Addresses struct {
 
 func (x *Addresses) Reset() {
 	*x = Addresses{}
-	mi := &file_identity_proto_msgTypes[6]
+	mi := &file_identity_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -394,7 +455,7 @@ func (x *Addresses) String() string {
 func (*Addresses) ProtoMessage() {}
 
 func (x *Addresses) ProtoReflect() protoreflect.Message {
-	mi := &file_identity_proto_msgTypes[6]
+	mi := &file_identity_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -407,7 +468,7 @@ func (x *Addresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Addresses.ProtoReflect.Descriptor instead.
 func (*Addresses) Descriptor() ([]byte, []int) {
-	return file_identity_proto_rawDescGZIP(), []int{6}
+	return file_identity_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Addresses) GetNodes() []*NodeAddress {
@@ -427,7 +488,7 @@ type NodeAddress struct {
 
 func (x *NodeAddress) Reset() {
 	*x = NodeAddress{}
-	mi := &file_identity_proto_msgTypes[7]
+	mi := &file_identity_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -439,7 +500,7 @@ func (x *NodeAddress) String() string {
 func (*NodeAddress) ProtoMessage() {}
 
 func (x *NodeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_identity_proto_msgTypes[7]
+	mi := &file_identity_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -452,7 +513,7 @@ func (x *NodeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeAddress.ProtoReflect.Descriptor instead.
 func (*NodeAddress) Descriptor() ([]byte, []int) {
-	return file_identity_proto_rawDescGZIP(), []int{7}
+	return file_identity_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *NodeAddress) GetNode() uint32 {
@@ -500,7 +561,11 @@ const file_identity_proto_rawDesc = "" +
 	"\x12ReplaceDiskRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1d\n" +
 	"\n" +
-	"check_only\x18\x02 \x01(\bR\tcheckOnly\"B\n" +
+	"check_only\x18\x02 \x01(\bR\tcheckOnly\"P\n" +
+	"\x0eAddDiskRequest\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x14\n" +
+	"\x05class\x18\x03 \x01(\tR\x05class\"B\n" +
 	"\x10ReplaceDiskReply\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\rR\breplaces\"5\n" +
@@ -522,23 +587,24 @@ func file_identity_proto_rawDescGZIP() []byte {
 	return file_identity_proto_rawDescData
 }
 
-var file_identity_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_identity_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_identity_proto_goTypes = []any{
 	(*PresenceReply)(nil),      // 0: cairn.PresenceReply
 	(*HandshakeRequest)(nil),   // 1: cairn.HandshakeRequest
 	(*HandshakeReply)(nil),     // 2: cairn.HandshakeReply
 	(*HandshakeState)(nil),     // 3: cairn.HandshakeState
 	(*ReplaceDiskRequest)(nil), // 4: cairn.ReplaceDiskRequest
-	(*ReplaceDiskReply)(nil),   // 5: cairn.ReplaceDiskReply
-	(*Addresses)(nil),          // 6: cairn.Addresses
-	(*NodeAddress)(nil),        // 7: cairn.NodeAddress
-	nil,                        // 8: cairn.HandshakeState.WitnessedEntry
+	(*AddDiskRequest)(nil),     // 5: cairn.AddDiskRequest
+	(*ReplaceDiskReply)(nil),   // 6: cairn.ReplaceDiskReply
+	(*Addresses)(nil),          // 7: cairn.Addresses
+	(*NodeAddress)(nil),        // 8: cairn.NodeAddress
+	nil,                        // 9: cairn.HandshakeState.WitnessedEntry
 }
 var file_identity_proto_depIdxs = []int32{
 	3, // 0: cairn.HandshakeRequest.state:type_name -> cairn.HandshakeState
 	3, // 1: cairn.HandshakeReply.state:type_name -> cairn.HandshakeState
-	8, // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
-	7, // 3: cairn.Addresses.nodes:type_name -> cairn.NodeAddress
+	9, // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
+	8, // 3: cairn.Addresses.nodes:type_name -> cairn.NodeAddress
 	4, // [4:4] is the sub-list for method output_type
 	4, // [4:4] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name
@@ -557,7 +623,7 @@ func file_identity_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_identity_proto_rawDesc), len(file_identity_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,14 +1,19 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -21,18 +26,11 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	n, err := s.first()
-	if err != nil {
-		return nil, err
-	}
 	ctx, cancel := context.WithTimeout(r.Context(), replaceTimeout)
 	defer cancel()
-	if err := n.Root().Sync(ctx); err != nil {
+	n, row, err := s.findNode(ctx, body.Node)
+	if err != nil {
 		return nil, err
-	}
-	row := n.Root().View().NodeNamed(body.Node)
-	if row == nil {
-		return nil, &store.Error{Op: op, Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", body.Node), Hint: "see `cairn node list`"}
 	}
 	done := client.ReplacedDisk{Node: body.Node, Path: body.Path}
 	reply, err := n.ReplaceDisk(ctx, placement.NodeID(row.Id), body.Path, func() error {
@@ -51,4 +49,38 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 	}
 	done.Disk, done.Replaces = reply.Disk, reply.Replaces
 	return done, nil
+}
+
+func (s *Server) addDisk(r *http.Request) (any, error) {
+	var body client.AddDiskRequest
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	if s.cfg.Cell != nil {
+		return nil, &store.Error{Op: "add disk", Kind: store.KindInvalid, Hint: "the nodes of `cairn dev` have a fixed set of disks"}
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), replaceTimeout)
+	defer cancel()
+	n, row, err := s.findNode(ctx, body.Node)
+	if err != nil {
+		return nil, err
+	}
+	id, err := n.AddDisk(ctx, placement.NodeID(row.Id), config.Disk{Path: body.Path, Bytes: body.Bytes, Class: cmp.Or(strings.ToLower(body.Class), "ssd")})
+	return client.AddedDisk{Node: body.Node, Path: body.Path, Disk: uint32(id)}, err
+}
+
+// findNode returns the node to ask, and the current row of the node with a name.
+func (s *Server) findNode(ctx context.Context, name string) (*node.Node, *pb.NodeRow, error) {
+	n, err := s.first()
+	if err == nil {
+		err = n.Root().Sync(ctx)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	row := n.Root().View().NodeNamed(name)
+	if row == nil {
+		return nil, nil, &store.Error{Op: "find node", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", name), Hint: "see `cairn node list`"}
+	}
+	return n, row, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/units"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement/durability"
 	"github.com/cairn-storage/cairn/store"
@@ -93,7 +94,7 @@ func modelInput(r *http.Request) (durability.Input, error) {
 		case rates[name] != nil:
 			*rates[name], err = strconv.ParseFloat(q.Get(name), 64)
 		case times[name] != nil:
-			*times[name], err = time.ParseDuration(q.Get(name))
+			*times[name], err = units.ParseDuration(q.Get(name))
 		default:
 			err = store.Errorf(store.KindInvalid, "model durability", "unknown parameter %q", name)
 		}

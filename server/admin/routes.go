@@ -43,6 +43,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("GET /v1/usage/buckets", answer(s.measurableBuckets))
 	m.HandleFunc("GET /v1/usage/buckets/{bucket}", answer(s.bucketUsage))
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))
+	m.HandleFunc("POST /v1/disks", answer(s.addDisk))
 	m.HandleFunc("POST /v1/disks/replace", answer(s.replaceDisk))
 	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
 	m.HandleFunc("POST /v1/backup", s.backUp)

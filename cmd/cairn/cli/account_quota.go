@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -147,29 +145,4 @@ func limitTable(head string, row func(quotaLimit) string) string {
 	}
 	w.Flush()
 	return text.String()
-}
-
-var amountForm = regexp.MustCompile(`^(\d+)(?:([KMGTP])(?:iB)?)?$`)
-
-// parseAmount reads "500", "2K" or "10TiB".
-func parseAmount(s string, bytes bool) (int64, error) {
-	m := amountForm.FindStringSubmatch(s)
-	if m == nil {
-		return 0, usagef("%q is not an amount; write a whole number, as in 500, 2K or 10TiB", s)
-	}
-	base, power := int64(1000), 0
-	if bytes {
-		base = 1024
-	}
-	if m[2] != "" {
-		power = strings.Index("KMGTP", m[2]) + 1
-	}
-	n, err := strconv.ParseInt(m[1], 10, 64)
-	for ; power > 0 && n <= math.MaxInt64/base; power-- {
-		n *= base
-	}
-	if err != nil || power > 0 {
-		return 0, usagef("%s is too large; use 0 for no limit", s)
-	}
-	return n, nil
 }

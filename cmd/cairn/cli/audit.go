@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/audit/history"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/units"
 )
 
 type auditOptions struct {
@@ -54,11 +54,7 @@ this CLI and calls from unidentified callers are logged in the root account. Wit
 
 // moment reads a time, or how long ago it was.
 func moment(s string, now time.Time) (time.Time, error) {
-	days, inDays := strings.CutSuffix(s, "d")
-	if n, err := strconv.ParseUint(days, 10, 16); inDays && err == nil {
-		return now.AddDate(0, 0, -int(n)), nil
-	}
-	if ago, err := time.ParseDuration(s); err == nil {
+	if ago, err := units.ParseDuration(s); err == nil {
 		return now.Add(-ago), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateOnly} {

@@ -1,18 +1,54 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/units"
 )
 
 func newDiskCommand(g *global) *cobra.Command {
-	c := group("disk", "Replace disks")
+	c := group("disk", "Add and replace disks")
 	c.Example = "  cairn disk replace b1 /mnt/disk2"
-	c.AddCommand(newDiskReplaceCommand(g))
+	c.AddCommand(newDiskAddCommand(g), newDiskReplaceCommand(g))
+	return c
+}
+
+func newDiskAddCommand(g *global) *cobra.Command {
+	var req client.AddDiskRequest
+	var bytes string
+	c := &cobra.Command{
+		Use:   "add NODE PATH",
+		Short: "Add a disk to a running node",
+		Long: `Format the empty directory PATH on a running node and use it as another disk. The
+node remembers the path in its directory. Run "cairn apply" to move data onto it.
+
+You can also add the disk to the configuration file and reload the node.`,
+		Example: "  cairn disk add b1 /srv/cairn/disk2 --class hdd && cairn apply",
+		Args:    cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			req.Node, req.Path = args[0], args[1]
+			if req.Bytes, err = units.ParseSize(cmp.Or(bytes, "0")); err != nil {
+				return usageError{err}
+			}
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			done, err := api.AddDisk(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			return g.result(done, fmt.Sprintf("%s on %s is now disk %d; `cairn apply` moves data onto it.\n"+
+				"List it in the node's configuration too, so that the node finds it if its directory is lost.", done.Path, done.Node, done.Disk))
+		},
+	}
+	c.Flags().StringVar(&req.Class, "class", "ssd", "ssd, hdd or archive")
+	c.Flags().StringVar(&bytes, "bytes", "", "capacity to use, such as 500GiB (default the size of its filesystem)")
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/units"
 )
 
 func newDurabilityCommand(g *global) *cobra.Command {
@@ -33,7 +34,7 @@ your own.`,
 	}
 	duration := func(into **time.Duration, name, usage string) {
 		c.Flags().Func(name, usage, func(s string) error {
-			v, err := time.ParseDuration(s)
+			v, err := units.ParseDuration(s)
 			*into = &v
 			return err
 		})

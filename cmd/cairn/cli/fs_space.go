@@ -72,15 +72,11 @@ quota it fails with "No space left on device".`,
 				q.MaxInodes = &inodes
 			}
 			if data != "" {
-				most := uint64(0)
-				if data != "0" {
-					gib, err := parseSize(data)
-					if err != nil {
-						return err
-					}
-					most = uint64(gib) << 30
+				most, err := parseBytes(data)
+				if err != nil {
+					return err
 				}
-				q.MaxBytes = &most
+				q.MaxBytes = new(uint64(most))
 			}
 			if q.MaxBytes == nil && q.MaxInodes == nil {
 				return usagef("--data or --inodes is required (see `%s --help`)", c.CommandPath())

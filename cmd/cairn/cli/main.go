@@ -71,7 +71,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		return usagef("%w (see `%s --help`)", err, c.CommandPath())
 	})
 	root.AddCommand(
-		newDevCommand(g), newServerCommand(g), newJoinCommand(g),
+		newDevCommand(g), newServerCommand(g), newJoinCommand(g), newConfigCommand(g),
 		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
 		newNodeCommand(g), newDiskCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newBucketCommand(g), newMigrateCommand(g),
@@ -81,6 +81,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		newExitCodesTopic(),
 	)
 	wrapArgs(root)
+	wrapDurations(root)
 	return root
 }
 

@@ -10,7 +10,10 @@ import (
 	"github.com/cairn-storage/cairn/node"
 )
 
-const defaultCacheSize = "10GiB"
+const (
+	defaultCacheSize = "10GiB"
+	minCacheSize     = 64 << 20
+)
 
 // mountCaching is what a mount keeps on its machine.
 type mountCaching struct {
@@ -29,11 +32,12 @@ func (f *mountFlags) caching() (c mountCaching, err error) {
 		}
 		return c, err
 	}
-	gib, err := parseSize(cmp.Or(f.cacheSize, defaultCacheSize))
-	if err != nil {
+	if c.Bytes, err = parseBytes(cmp.Or(f.cacheSize, defaultCacheSize)); err != nil {
 		return c, err
 	}
-	c.Bytes = int64(gib) << 30
+	if c.Bytes < minCacheSize {
+		return c, usagef("--cache-size must be at least 64MiB")
+	}
 	c.Dir, err = filepath.Abs(f.cacheDir)
 	return c, err
 }

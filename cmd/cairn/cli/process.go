@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/server"
+	"github.com/cairn-storage/cairn/server/gateway"
 )
 
 // process is one node in its own process.
@@ -31,7 +34,7 @@ type process struct {
 	fatal   chan error
 	hup     <-chan os.Signal
 
-	testClock string // see testClockFlag
+	options *serverOptions
 
 	node    *node.Node
 	fabric  *fabric.GRPC
@@ -114,7 +117,7 @@ func (p *process) startNode(ctx context.Context) error {
 	p.onStop(func() error { p.fabric.Close(); return nil })
 	p.onStop(p.node.Close)
 	p.onStop(func() error { p.node.Resign(); return nil }) // it may have been elected while it drained
-	if p.testClock == "" {                                 // a test clock is days ahead of the clients that sign requests
+	if p.options.testClock == "" {                         // a test clock is days ahead of the clients that sign requests
 		restore := clustertime.Use(p.node.Now)
 		p.onStop(func() error { restore(); return nil })
 	}
@@ -194,7 +197,24 @@ func (p *process) announce(at server.Addresses) error {
 	}
 	expires := time.Now().Add(inviteLife).UTC()
 	return p.say(serverEvent{Event: "invitation", Node: p.cfg.Name, Token: token, Expires: &expires},
-		"the cluster forms when it has %d node(s); to add a node, run this on it within 24 hours:\n\n  cairn join %s --config node.yaml\n\n", p.cfg.Expect, token)
+		"the cluster forms when it has %d node(s); to add a node, run this on it within 24 hours:\n\n  cairn join %s %s\n\n", p.cfg.Expect, token, p.joinFlags())
+}
+
+// joinFlags returns the flags that the next node needs if it is set up like this one.
+func (p *process) joinFlags() string {
+	if p.options.file != "" {
+		return "--config " + shellQuote(p.options.file)
+	}
+	flags := "--dir " + shellQuote(p.cfg.Dir)
+	if slices.Contains(p.cfg.Given(), "disks") {
+		for _, d := range p.cfg.Disks {
+			flags += " --disk " + shellQuote(d.Path)
+		}
+	}
+	if p.cfg.Zone != config.DefaultZone {
+		flags += " --zone ZONE"
+	}
+	return flags
 }
 
 func (p *process) announceReady(at server.Addresses) error {
@@ -216,10 +236,18 @@ func (p *process) announceReady(at server.Addresses) error {
 	if ready.Credentials != "" {
 		text, args = text+"; the root account's access key is in %s", append(args, ready.Credentials)
 	}
+	if given, _ := rootAccessKey(); p.founded && given.Secret == "" {
+		key, err := gateway.ReadCredentials(ready.Credentials)
+		if err != nil {
+			return err
+		}
+		ready.AccessKey, ready.Secret = key.AccessKey, key.Secret
+		text, args = text+", and is shown only now:\n\n  export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s\n", append(args, key.AccessKey, key.Secret)
+	}
 	return p.say(ready, text+"\n", args...)
 }
 
-// reload reads the TLS certificates again at each SIGHUP.
+// reload reads the TLS certificates and the list of disks again at each SIGHUP.
 func (p *process) reload(ctx context.Context, s *server.Server) {
 	for {
 		select {
@@ -231,10 +259,27 @@ func (p *process) reload(ctx context.Context, s *server.Server) {
 			} else {
 				p.log.Info("reloaded the TLS certificates")
 			}
+			if err := p.addDisks(ctx); err != nil {
+				p.log.Error("cannot add the configuration's new disks", "err", err)
+			}
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+func (p *process) addDisks(ctx context.Context) error {
+	cfg, err := p.options.load(io.Discard)
+	if err != nil || !slices.Contains(cfg.Given(), "disks") {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	added, err := p.node.AddConfiguredDisks(ctx, cfg.Disks)
+	for _, path := range added {
+		p.log.Info("added a disk; `cairn apply` moves data onto it", "disk", path)
+	}
+	return err
 }
 
 // say writes an event: a line of JSON, or text.

@@ -50,7 +50,7 @@ other nodes.`,
 }
 
 func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) error {
-	cfg, err := o.load()
+	cfg, err := o.load(g.err)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -34,22 +35,22 @@ func newServerCommand(g *global) *cobra.Command {
 		Long: `Run one node of a cluster. Flags override CAIRN_* environment variables, which
 override the configuration file; see docs/reference/config.md.
 
-Start the first node once with --bootstrap. It creates the cluster and prints a
-join token for the other nodes (see "cairn join"). Leave the flag out afterwards:
+Start the first node once with --bootstrap. It creates the cluster, and prints its
+access key and the command that adds the next node. Leave the flag out afterwards:
 it does nothing while the directory holds a node, but if the directory is lost it
 can create a second, empty cluster.
 
 SIGTERM hands the node's Raft leaderships and volumes to other nodes, lets
-running requests finish, and exits. SIGHUP reloads the TLS certificate files of
-S3 and NBD.`,
-		Example: "  cairn server --config /etc/cairn/node.yaml --bootstrap\n  cairn server --config /etc/cairn/node.yaml",
+running requests finish, and exits. SIGHUP reloads the TLS certificate files, and
+opens the disks that were added to the configuration file.`,
+		Example: "  cairn server --bootstrap --dir /var/lib/cairn --disk /srv/cairn/1 --disk /srv/cairn/2\n  cairn server --config /etc/cairn/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cfg, err := o.load()
+			cfg, err := o.load(g.err)
 			if err != nil {
 				return err
 			}
-			return runServer(c.Context(), g, cfg, o.testClock)
+			return runServer(c.Context(), g, cfg, &o)
 		},
 	}
 	o.bind(c)
@@ -97,16 +98,25 @@ func (v *settingFlag) Set(s string) error {
 
 func (v *settingFlag) Type() string { return v.key.Type }
 
-func (o *serverOptions) load() (*config.Config, error) {
-	cfg, err := config.Load(config.Source{File: o.file, Env: os.Environ(), Flags: o.flags})
-	if err != nil {
+func (o *serverOptions) source() config.Source {
+	return config.Source{File: o.file, Env: os.Environ(), Flags: o.flags}
+}
+
+// load reads the configuration, and prints its warnings.
+func (o *serverOptions) load(warnings io.Writer) (*config.Config, error) {
+	cfg, problems := config.Check(o.source())
+	for _, p := range problems.Warnings() {
+		fmt.Fprintf(warnings, "cairn: %v\n", p)
+	}
+	if err := problems.Err(); err != nil {
 		return nil, usageError{err}
 	}
+	node.CompleteConfig(cfg)
 	return cfg, nil
 }
 
 // runServer runs the node of cfg.Dir, founding it first if that is asked for.
-func runServer(ctx context.Context, g *global, cfg *config.Config, testClock string) error {
+func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOptions) error {
 	// SIGHUP means reload and must never end the node. One that arrives before the
 	// services run is handled once they do.
 	hup := make(chan os.Signal, 1)
@@ -116,6 +126,7 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, testClock str
 		return err
 	} else if restored {
 		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
+		node.CompleteConfig(cfg)
 	}
 	founded, err := foundIfAsked(ctx, cfg)
 	if err != nil {
@@ -130,11 +141,12 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, testClock str
 		return errors.Join(err, lock.release())
 	}
 	for ; ; founded = false {
-		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), hup: hup, testClock: testClock}
+		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), hup: hup, options: o}
 		if err := p.run(ctx); !errors.Is(err, node.ErrRestart) {
 			return errors.Join(err, lock.release())
 		}
 		log.Warn("restarting the node to copy its metadata from other nodes")
+		cfg.Disks = p.node.Disks()
 	}
 }
 
@@ -177,4 +189,8 @@ type serverEvent struct {
 	Token       string     `json:"token,omitempty"`
 	Expires     *time.Time `json:"expires,omitempty"`
 	Credentials string     `json:"credentials,omitempty"` // the file with the root user's keys
+
+	// The root account's key, in the process that bootstraps the cluster.
+	AccessKey string `json:"access_key_id,omitempty"`
+	Secret    string `json:"secret_access_key,omitempty"`
 }

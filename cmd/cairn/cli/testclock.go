@@ -14,13 +14,13 @@ const testClockFlag = "unsafe-test-clock"
 
 // clock returns the node's clock. It follows the file of testClockFlag until ctx ends.
 func (p *process) clock(ctx context.Context) func() time.Time {
-	if p.testClock == "" {
+	if p.options.testClock == "" {
 		return time.Now
 	}
-	p.log.Warn("a test moves this node's clock: keep no data in this cluster", "file", p.testClock)
+	p.log.Warn("a test moves this node's clock: keep no data in this cluster", "file", p.options.testClock)
 	var ahead atomic.Int64
 	read := func() {
-		b, _ := os.ReadFile(p.testClock) // while it is absent or empty the clock stays
+		b, _ := os.ReadFile(p.options.testClock) // while it is absent or empty the clock stays
 		if d, err := time.ParseDuration(string(b)); err == nil {
 			ahead.Store(int64(d))
 		}

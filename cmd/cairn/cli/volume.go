@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -54,24 +53,6 @@ func (f *volumeFlags) complete() (err error) {
 	return err
 }
 
-// parseSize reads a size in GiB or TiB: "10GiB", "10G", "10", "2TiB".
-func parseSize(s string) (uint32, error) {
-	if s == "" {
-		return 0, nil
-	}
-	digits, factor := strings.TrimSuffix(strings.TrimSuffix(s, "iB"), "i"), uint64(1)
-	if d, ok := strings.CutSuffix(digits, "T"); ok {
-		digits, factor = d, 1024
-	} else {
-		digits = strings.TrimSuffix(digits, "G")
-	}
-	n, err := strconv.ParseUint(digits, 10, 22)
-	if err != nil || n == 0 {
-		return 0, usagef("%q is not a size; write GiB or TiB, as in 10GiB", s)
-	}
-	return uint32(n * factor), nil
-}
-
 func parseTags(pairs []string) (map[string]string, error) {
 	var tags map[string]string
 	for _, p := range pairs {
@@ -105,7 +86,7 @@ is encrypted, or if you use --new-data-key.`,
 		},
 	}
 	c.Flags().StringVar(&f.size, "size", "", "size, such as 10GiB or 2TiB (required unless --from)")
-	c.Flags().StringVar(&f.From, "from", "", "snapshot ID, or volume name or ID, to clone (default an empty volume)")
+	c.Flags().StringVar(&f.From, "from", "", "snapshot ID, VOLUME@SNAPSHOT, or volume name or ID, to clone (default an empty volume)")
 	c.Flags().StringArrayVar(&f.tags, "tag", nil, "tag as KEY=VALUE; repeatable (default none)")
 	f.encryption(c)
 	c.Flags().BoolVar(&f.NewDataKey, "new-data-key", false, "copy an encrypted source under a new data key instead of sharing its data")

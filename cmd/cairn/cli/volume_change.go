@@ -84,7 +84,7 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 	var tags []string
 	c := &cobra.Command{
 		Use: "snapshot VOLUME", Short: "Take a snapshot of a volume and print its ID",
-		Example: "  cairn volume snapshot db --description nightly", Args: cobra.ExactArgs(1),
+		Example: "  cairn volume snapshot db --name before-upgrade\n  cairn volume clone db@before-upgrade test", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if x.Tags, err = parseTags(tags); err != nil {
 				return err
@@ -104,6 +104,7 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 			return err
 		},
 	}
+	c.Flags().StringVar(&x.Name, "name", "", "name for use in VOLUME@NAME, stored as the tag Name (default none)")
 	c.Flags().StringVar(&x.Description, "description", "", "description of the snapshot (default none)")
 	c.Flags().StringArrayVar(&tags, "tag", nil, "tag as KEY=VALUE; repeatable (default none)")
 	return c
@@ -116,15 +117,17 @@ func newVolumeSnapshotsCommand(g *global) *cobra.Command {
 			fetch := func(api *cluster) ([]client.Snapshot, error) {
 				return api.ListSnapshots(c.Context(), strings.Join(args, ""))
 			}
-			return list(g, fetch, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(s *client.Snapshot) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", s.ID, cmp.Or(s.VolumeName, s.Volume), s.Created.Format(time.RFC3339), s.SizeGiB, size(uint64(s.DataBytes)), progress(s.State, s.Progress), plain(s.Description))
+			return list(g, fetch, "SNAPSHOT\tVOLUME\tNAME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(s *client.Snapshot) string {
+				return fmt.Sprintf("%s\t%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", s.ID, cmp.Or(s.VolumeName, s.Volume), orDash(plain(s.Name)), s.Created.Format(time.RFC3339), s.SizeGiB, size(uint64(s.DataBytes)), progress(s.State, s.Progress), plain(s.Description))
 			})
 		},
 	}
 }
 
 // isSnapshot reports whether an argument names a snapshot rather than a volume.
-func isSnapshot(nameOrID string) bool { return strings.HasPrefix(nameOrID, "snap-") }
+func isSnapshot(nameOrID string) bool {
+	return strings.HasPrefix(nameOrID, "snap-") || strings.Contains(nameOrID, "@")
+}
 
 func newVolumeDeleteCommand(g *global) *cobra.Command {
 	keep, force := uint32(0), false

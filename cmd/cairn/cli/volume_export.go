@@ -29,7 +29,7 @@ rand -hex 32 > FILE". The export cannot be read without it.`,
 		Example: "  cairn volume export db@$(cairn volume snapshot db) s3://backups/cairn --key-file backup.key", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			volume, id, ok := strings.Cut(args[0], "@")
-			if !ok || !strings.HasPrefix(id, "snap-") {
+			if !ok || id == "" {
 				return usagef("%q names no snapshot; write VOLUME@SNAPSHOT, as `cairn volume snapshots` lists them", args[0])
 			}
 			archive, more, err := f.open(c.Context(), args[1])
@@ -86,10 +86,17 @@ func (s *source) find(ctx context.Context, volume string) (_ *transfer.Snapshot,
 	if s.snapshots, err = s.api.ListSnapshots(ctx, ""); err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(s.snapshots, func(x client.Snapshot) bool { return x.ID == s.id && (x.VolumeName == volume || x.Volume == volume) })
+	named := func(x client.Snapshot) bool {
+		return (x.ID == s.id || x.Name == s.id) && (x.VolumeName == volume || x.Volume == volume)
+	}
+	i := slices.IndexFunc(s.snapshots, named)
 	if i < 0 {
 		return nil, &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: volume + "@" + s.id, Hint: "see `cairn volume snapshots`"}
 	}
+	if slices.ContainsFunc(s.snapshots[i+1:], named) {
+		return nil, &store.Error{Op: "find snapshot", Kind: store.KindConflict, Resource: volume + "@" + s.id, Hint: "several snapshots have this name; use an ID"}
+	}
+	s.id = s.snapshots[i].ID
 	if x := &s.snapshots[i]; x.State != "completed" {
 		return nil, &store.Error{Op: "export snapshot", Kind: store.KindConflict, Resource: s.id, Err: fmt.Errorf("it is %s", x.State), Hint: "if it is pending, retry when it has completed"}
 	}

@@ -1,0 +1,146 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const methodAddDisk fabric.Method = 0x0622
+
+// CompleteConfig adds to a configuration what the node in its directory remembers: its name, its
+// zone, and the disks of [Node.AddDisk]. Without a node it changes nothing.
+func CompleteConfig(cfg *config.Config) {
+	id, err := LoadIdentity(cfg.Dir)
+	if err != nil {
+		return // whoever needs the identity reports it
+	}
+	cfg.Adopt(id.Name, id.Zone)
+	for _, d := range id.AddedDisks {
+		if !slices.ContainsFunc(cfg.Disks, d.SamePath) {
+			cfg.Disks = append(cfg.Disks, d)
+		}
+	}
+}
+
+// AddDisk gives a running node another disk, and returns its number. The directory must be empty,
+// or hold a disk that the node may use. The node remembers the path in its identity.
+func (n *Node) AddDisk(ctx context.Context, at placement.NodeID, d config.Disk) (placement.DiskID, error) {
+	reply := &pb.ReplaceDiskReply{}
+	err := call(ctx, n.fabric, at, methodAddDisk, &pb.AddDiskRequest{Path: d.Path, Bytes: d.Bytes, Class: d.Class}, reply)
+	return placement.DiskID(reply.Disk), err
+}
+
+// AddConfiguredDisks adds those of the disks that the node does not have, and returns their paths.
+func (n *Node) AddConfiguredDisks(ctx context.Context, disks []config.Disk) (added []string, err error) {
+	for _, d := range disks {
+		if slices.ContainsFunc(n.Disks(), d.SamePath) {
+			continue
+		}
+		if _, failed := n.addDisk(ctx, d, false); failed != nil {
+			err = errors.Join(err, failed)
+		} else {
+			added = append(added, d.Path)
+		}
+	}
+	return added, err
+}
+
+// Disks returns the configured disks and those that were added since the start.
+func (n *Node) Disks() []config.Disk {
+	if all := n.withAdded.Load(); all != nil {
+		return *all
+	}
+	return n.cfg.Disks
+}
+
+func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var r pb.AddDiskRequest
+	err := proto.Unmarshal(req.Head, &r)
+	d := config.Disk{Path: filepath.Clean(r.Path), Bytes: r.Bytes, Class: r.Class}
+	if err = errors.Join(err, d.Validate()); err == nil && !filepath.IsAbs(d.Path) {
+		err = fmt.Errorf("%q is not an absolute path", r.Path)
+	}
+	if err != nil {
+		return nil, store.Errorf(store.KindInvalid, "add disk", "%w", err)
+	}
+	id, err := n.addDisk(ctx, d, true)
+	if err != nil {
+		return nil, err
+	}
+	return encode(&pb.ReplaceDiskReply{Disk: uint32(id)})
+}
+
+// addDisk formats a path, remembers it, opens it and registers it, in this order. After a crash
+// before the second step the call can be repeated; after it, the next start does the rest.
+func (n *Node) addDisk(ctx context.Context, d config.Disk, remember bool) (placement.DiskID, error) {
+	if !n.isRegistered() {
+		return 0, &store.Error{Op: "add disk", Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
+	}
+	if err := n.paths.lock(ctx); err != nil {
+		return 0, err
+	}
+	defer n.paths.unlock()
+	p := &diskPath{Disk: d}
+	if err := n.prepareNewDisk(ctx, p); err != nil {
+		return 0, err
+	}
+	if remember {
+		err := n.amend(func(id *Identity) { id.AddedDisks = append(slices.DeleteFunc(id.AddedDisks, d.SamePath), d) })
+		if err != nil {
+			return 0, fmt.Errorf("record the new disk: %w", err)
+		}
+	}
+	n.paths.all = append(n.paths.all, p)
+	n.withAdded.Store(new(append(slices.Clone(n.Disks()), d)))
+	if err := n.attach(p); err != nil {
+		return 0, err
+	}
+	n.paths.remember()
+	if err := n.registerDisks(ctx); err != nil {
+		return 0, err
+	}
+	return p.open.Identity().Disk, nil
+}
+
+// prepareNewDisk checks a new path, and formats it if it is empty.
+func (n *Node) prepareNewDisk(ctx context.Context, p *diskPath) error {
+	const op = "add disk"
+	for _, other := range n.Disks() {
+		if other.SamePath(p.Disk) {
+			return &store.Error{Op: op, Kind: store.KindExists, Resource: p.Path, Hint: "it is a disk of this node; if that disk is missing, use `cairn disk replace`"}
+		}
+		if within(other.Path, p.Path) || within(metaDir(n.cfg), p.Path) {
+			return conflict(op, fmt.Errorf("%s is inside the node's data or metadata", p.Path), "mount the new disk at a directory of its own")
+		}
+	}
+	err := n.identify(p)
+	switch {
+	case p.empty:
+		if err := n.checkEmpty(op, p); err != nil {
+			return err
+		}
+		if err := n.format(p); err != nil {
+			return &store.Error{Op: op, Kind: store.KindInvalid, Resource: p.Path, Err: err, Hint: "the node's user must own the directory, and its systemd unit must allow writing there"}
+		}
+		return nil
+	case err == nil && n.paths.openAt(p.found.UUID[:]) != nil:
+		err = errors.New("it holds a disk that is open at another path, or a copy of it")
+	case err == nil:
+		err = n.checkFound(ctx, p)
+	}
+	if err != nil {
+		return conflict(op, fmt.Errorf("%s: %w", p.Path, err), "use an empty directory")
+	}
+	return nil
+}
