@@ -21,6 +21,7 @@
 //	md5lanes     MD5 of several streams at once
 //	offsite      the bucket access, compression and encryption of exports
 //	units        sizes and durations as people type them
+//	version      the release, and the cluster versions that gate formats
 //	tally        statistic sets that can be merged
 //
 // # Network

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
@@ -61,7 +62,7 @@ func (n *Node) beginOnce(ctx context.Context) error {
 func (n *Node) openClients(writer uint32) {
 	sessions, view := raftgroup.NewSessions(writer), n.root.View()
 	remote := data.NewClient(n.fabric)
-	n.rows = meta.NewClient(n.fabric, n.root, sessions)
+	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.blobs = blob.New(blob.Config{
 		Shards: remote, View: view, Live: n.root.Live(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
@@ -121,7 +122,8 @@ func (n *Node) initCluster(ctx context.Context) error {
 		return err
 	}
 	row := &pb.ClusterRow{
-		ClusterId: n.id.Cluster, FeatureLevel: 1, ExpectNodes: uint32(n.cfg.Expect), MetaGroups: uint32(n.cfg.MetaGroups),
+		ClusterId: n.id.Cluster, FeatureLevel: uint32(version.Active(n.id.ClusterVersion)), Release: n.id.ClusterRelease,
+		ExpectNodes: uint32(n.cfg.Expect), MetaGroups: uint32(n.cfg.MetaGroups),
 		CaCert: []byte(n.id.CACert), CaKeySealed: sealed,
 	}
 	for {
@@ -139,8 +141,10 @@ func (n *Node) initCluster(ctx context.Context) error {
 // of the groups.
 func (n *Node) followMap(ctx context.Context) {
 	var saved savedMap
+	savedVersion := version.Active(n.id.ClusterVersion)
 	for ctx.Err() == nil {
 		_, changed := n.root.View().Epoch()
+		n.followVersion(&savedVersion)
 		n.followRemovals()
 		n.openGroups()
 		n.saveMap(&saved)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -25,6 +26,7 @@ func Found(cfg *config.Config) error {
 		}
 	}
 	id := &Identity{Cluster: make([]byte, 16), Node: 1, Name: cfg.Name, Zone: cfg.Zone, Fresh: true, NewDir: true, Founder: true}
+	id.ClusterVersion, id.ClusterRelease = uint32(maxVersion(cfg.MaxVersion)), version.Release
 	if _, err := rand.Read(id.Cluster); err != nil {
 		return err
 	}

@@ -61,6 +61,13 @@ type Identity struct {
 	SpareWriters uint32 `json:"spare_writers,omitempty"`
 	// MirrorRestores counts how often the directory was restored from its mirror.
 	MirrorRestores uint64 `json:"mirror_restores,omitempty"`
+	// ClusterVersion is the latest that the node has seen active, and ClusterRelease the release
+	// that made it so.
+	ClusterVersion uint32 `json:"cluster_version,omitempty"`
+	ClusterRelease string `json:"cluster_release,omitempty"`
+	// AdminTLS is set in clusters whose admin API rejects plain HTTP from other hosts by default.
+	AdminTLS bool `json:"admin_tls,omitempty"`
+
 	// AddedDisks are those of `cairn disk add`.
 	AddedDisks []config.Disk `json:"added_disks,omitempty"`
 
@@ -74,7 +81,7 @@ type Identity struct {
 
 const (
 	identityFile   = "node.json"
-	identityFormat = 1
+	identityFormat = 2 // 1 has the same fields; its readers know no cluster version
 )
 
 // hexBytes is written as hex.
@@ -110,7 +117,7 @@ func parseIdentity(b []byte, path string) (*Identity, error) {
 	if err := json.Unmarshal(b, id); err != nil {
 		return nil, fmt.Errorf("read identity %s: %w", path, err)
 	}
-	if id.Format != identityFormat {
+	if id.Format != 1 && id.Format != identityFormat {
 		return nil, &store.Error{
 			Op: "read identity", Kind: store.KindUnknownFormat, Resource: fmt.Sprintf("%s format %d", path, id.Format),
 			Hint: "a newer version wrote it; use that one",

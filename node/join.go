@@ -9,9 +9,11 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -106,6 +108,7 @@ func (id *Identity) accept(cfg *config.Config, raw []byte) error {
 	}
 	id.Cluster, id.Node = r.Registered.GetClusterId(), placement.NodeID(r.Registered.GetNode())
 	id.CACert, id.Cert, id.ClusterKey = string(r.CaCert), string(r.NodeCert), r.ClusterKey
+	id.ClusterVersion, id.ClusterRelease, id.AdminTLS = r.ClusterVersion, r.ClusterRelease, r.AdminTls
 	id.Seeds = map[placement.NodeID]string{}
 	for _, m := range r.Members {
 		id.Seeds[placement.NodeID(m.Id)] = m.Addr
@@ -165,6 +168,8 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) (*pb.JoinReply, err
 	if reply.NodeCert, err = n.sign(placement.NodeID(reply.Registered.Node), r.PublicKey); err != nil {
 		return nil, err
 	}
+	cluster := n.root.View().Cluster()
+	reply.ClusterVersion, reply.ClusterRelease, reply.AdminTls = cluster.FeatureLevel, cluster.Release, n.id.AdminTLS
 	for _, m := range n.root.View().Nodes() {
 		if m.Id != reply.Registered.Node {
 			reply.Members = append(reply.Members, m)
@@ -179,6 +184,9 @@ func (n *Node) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
 		return store.Errorf(store.KindInvalid, "join", "no node given")
 	}
 	if err := n.root.Sync(ctx); err != nil {
+		return err
+	}
+	if err := root.CheckVersion(n.root.View().Cluster(), r.Node); err != nil {
 		return err
 	}
 	old := n.root.View().NodeNamed(r.Node.Name)
@@ -223,5 +231,6 @@ func nodeRow(cfg *config.Config, inc [16]byte) *pb.NodeRow {
 	return &pb.NodeRow{
 		Name: cfg.Name, Zone: cfg.Zone, Addr: cfg.Advertise, Incarnation: inc[:], Voter: true,
 		AdminAddr: cfg.Admin, S3Addr: cfg.S3, Build: Version,
+		MinVersion: uint32(version.Min), MaxVersion: uint32(maxVersion(cfg.MaxVersion)),
 	}
 }

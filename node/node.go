@@ -147,6 +147,9 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 }
 
 func (n *Node) open(ctx context.Context) error {
+	if err := n.openVersion(); err != nil {
+		return err
+	}
 	if err := n.openFence(); err != nil {
 		return err
 	}

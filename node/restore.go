@@ -59,6 +59,9 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 	if err != nil {
 		return nil, err
 	}
+	if err := root.CheckVersion(view.Cluster(), nodeRow(cfg, [16]byte{})); err != nil {
+		return nil, err
+	}
 	r := &restorer{cfg: cfg, from: from, machines: o.Machines, fs: cmp.Or(o.MetaFS, vfs.Default), view: view}
 	r.Era, r.Incarnation = cmp.Or(era, store.Era(view.Cluster().Era+1)), r.incarnation
 	id, err := r.identity()
@@ -151,6 +154,7 @@ func (r *restorer) identity() (*Identity, error) {
 		Cluster: r.view.Cluster().ClusterId, Node: nodeID(row), Name: row.Name, Zone: row.Zone,
 		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true, NewDir: true,
 		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], CACert: string(ca.CertPEM),
+		ClusterVersion: r.view.Cluster().FeatureLevel, ClusterRelease: r.view.Cluster().Release,
 	}
 	return id, id.certify(ca)
 }

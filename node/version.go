@@ -1,38 +1,54 @@
 package node
 
-import "runtime/debug"
+import (
+	"cmp"
 
-// Version identifies this build. `make build` sets it with the linker's -X flag; otherwise
-// it comes from the build information that the go command embeds.
-var Version string
+	"github.com/cairn-storage/cairn/internal/version"
+)
 
-func init() {
-	if Version == "" {
-		info, _ := debug.ReadBuildInfo()
-		Version = versionOf(info)
-	}
+// Version identifies this build.
+var Version = version.Build
+
+// maxVersion is the newest cluster version that a node says it knows.
+func maxVersion(limit version.Cluster) version.Cluster { return cmp.Or(limit, version.Max) }
+
+// KnownVersions returns the cluster versions that the node can run at.
+func (n *Node) KnownVersions() version.Range {
+	return version.Range{Min: version.Min, Max: maxVersion(n.cfg.MaxVersion)}
 }
 
-// versionOf returns the module version, as `go install` records it, or else the VCS
-// revision, or else "dev". info may be nil.
-func versionOf(info *debug.BuildInfo) string {
-	if info == nil {
-		return "dev"
+// ClusterVersion returns the latest version that the node has seen active, also in earlier runs.
+func (n *Node) ClusterVersion() version.Cluster {
+	return max(version.Active(n.id.ClusterVersion), n.root.View().Version())
+}
+
+// openVersion runs before any stored state is opened. It rejects a binary that does not fit the
+// directory, and rewrites an identity of the first release so that that release rejects it.
+func (n *Node) openVersion() error {
+	if err := n.KnownVersions().Check(Version, version.Active(n.id.ClusterVersion), n.id.ClusterRelease); err != nil || n.id.Format == identityFormat {
+		return err
 	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
-		return v
+	if err := n.amend(func(*Identity) {}); err != nil {
+		n.log.Warn("cannot update the format of the identity", "err", err) // a full disk must not stop the start
 	}
-	var revision, dirty string
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			revision = s.Value[:min(len(s.Value), 12)]
-		case s.Key == "vcs.modified" && s.Value == "true":
-			dirty = "-dirty"
-		}
+	return nil
+}
+
+// followVersion saves a new cluster version, and stops a node that was down when it became active
+// and does not know it. saved is the version that the identity has.
+func (n *Node) followVersion(saved *version.Cluster) {
+	row := n.root.View().Cluster()
+	active := version.Active(row.FeatureLevel)
+	if active <= *saved {
+		return
 	}
-	if revision == "" {
-		return "dev"
+	if err := n.amend(func(id *Identity) { id.ClusterVersion, id.ClusterRelease = uint32(active), row.Release }); err != nil {
+		n.log.Warn("cannot save the cluster version", "err", err)
+	} else {
+		*saved = active
+		n.log.Info("the cluster version is raised", "version", active)
 	}
-	return revision + dirty
+	if err := n.KnownVersions().Check(Version, active, row.Release); err != nil {
+		n.fatal(err)
+	}
 }

@@ -30,7 +30,7 @@ type ClusterRow struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId      []byte                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                      // 16 bytes
 	Formed         bool                   `protobuf:"varint,2,opt,name=formed,proto3" json:"formed,omitempty"`                                            // placement exists and the services are open
-	FeatureLevel   uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`            // formats up to this one may be written
+	FeatureLevel   uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`            // the cluster version; see internal/version
 	ExpectNodes    uint32                 `protobuf:"varint,4,opt,name=expect_nodes,json=expectNodes,proto3" json:"expect_nodes,omitempty"`               // nodes that must have joined before it forms
 	MetaGroups     uint32                 `protobuf:"varint,5,opt,name=meta_groups,json=metaGroups,proto3" json:"meta_groups,omitempty"`                  // metadata groups to make when it forms
 	CaCert         []byte                 `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`                               // PEM
@@ -39,6 +39,7 @@ type ClusterRow struct {
 	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`      // since a restore, until it is accepted
 	UsedFallbacks  []uint32               `protobuf:"varint,10,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that have held data
 	Backup         *BackupRecord          `protobuf:"bytes,11,opt,name=backup,proto3" json:"backup,omitempty"`
+	Release        string                 `protobuf:"bytes,12,opt,name=release,proto3" json:"release,omitempty"` // that made feature_level active
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -148,6 +149,13 @@ func (x *ClusterRow) GetBackup() *BackupRecord {
 		return x.Backup
 	}
 	return nil
+}
+
+func (x *ClusterRow) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
 }
 
 // BackupRecord is about the last metadata backups.
@@ -315,8 +323,10 @@ type NodeRow struct {
 	Build         string                 `protobuf:"bytes,7,opt,name=build,proto3" json:"build,omitempty"`
 	AdminAddr     string                 `protobuf:"bytes,8,opt,name=admin_addr,json=adminAddr,proto3" json:"admin_addr,omitempty"`
 	S3Addr        string                 `protobuf:"bytes,9,opt,name=s3_addr,json=s3Addr,proto3" json:"s3_addr,omitempty"`
-	Paths         []*DiskPath            `protobuf:"bytes,10,rep,name=paths,proto3" json:"paths,omitempty"`      // in the order of its configuration
-	Removed       bool                   `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"` // for good; all nodes reject its calls
+	Paths         []*DiskPath            `protobuf:"bytes,10,rep,name=paths,proto3" json:"paths,omitempty"`                              // in the order of its configuration
+	Removed       bool                   `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"`                         // for good; all nodes reject its calls
+	MinVersion    uint32                 `protobuf:"varint,12,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"` // the cluster versions that its binary knows
+	MaxVersion    uint32                 `protobuf:"varint,13,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -426,6 +436,20 @@ func (x *NodeRow) GetRemoved() bool {
 		return x.Removed
 	}
 	return false
+}
+
+func (x *NodeRow) GetMinVersion() uint32 {
+	if x != nil {
+		return x.MinVersion
+	}
+	return 0
+}
+
+func (x *NodeRow) GetMaxVersion() uint32 {
+	if x != nil {
+		return x.MaxVersion
+	}
+	return 0
 }
 
 // DiskPath is a configured path of a node, and the disk that belongs there.
@@ -1069,6 +1093,7 @@ type RootCommand struct {
 	//	*RootCommand_RemoveNodes
 	//	*RootCommand_UsedFallbacks
 	//	*RootCommand_RecordBackup
+	//	*RootCommand_Finalize
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1264,6 +1289,15 @@ func (x *RootCommand) GetRecordBackup() *BackupRecord {
 	return nil
 }
 
+func (x *RootCommand) GetFinalize() *Finalize {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_Finalize); ok {
+			return x.Finalize
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1336,6 +1370,10 @@ type RootCommand_RecordBackup struct {
 	RecordBackup *BackupRecord `protobuf:"bytes,17,opt,name=record_backup,json=recordBackup,proto3,oneof"`
 }
 
+type RootCommand_Finalize struct {
+	Finalize *Finalize `protobuf:"bytes,18,opt,name=finalize,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1369,6 +1407,8 @@ func (*RootCommand_RemoveNodes) isRootCommand_Cmd() {}
 func (*RootCommand_UsedFallbacks) isRootCommand_Cmd() {}
 
 func (*RootCommand_RecordBackup) isRootCommand_Cmd() {}
+
+func (*RootCommand_Finalize) isRootCommand_Cmd() {}
 
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1482,6 +1522,59 @@ func (x *RegisterReply) GetClusterId() []byte {
 	return nil
 }
 
+// Finalize raises the cluster version, if all nodes know the new one.
+type Finalize struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Release       string                 `protobuf:"bytes,2,opt,name=release,proto3" json:"release,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Finalize) Reset() {
+	*x = Finalize{}
+	mi := &file_root_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Finalize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Finalize) ProtoMessage() {}
+
+func (x *Finalize) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Finalize.ProtoReflect.Descriptor instead.
+func (*Finalize) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Finalize) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Finalize) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
+}
+
 type AcceptRestore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1490,7 +1583,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1595,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1608,7 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{16}
 }
 
 type RemoveNodes struct {
@@ -1527,7 +1620,7 @@ type RemoveNodes struct {
 
 func (x *RemoveNodes) Reset() {
 	*x = RemoveNodes{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1632,7 @@ func (x *RemoveNodes) String() string {
 func (*RemoveNodes) ProtoMessage() {}
 
 func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1645,7 @@ func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
 func (*RemoveNodes) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveNodes) GetNodes() []uint32 {
@@ -1571,7 +1664,7 @@ type UsedFallbacks struct {
 
 func (x *UsedFallbacks) Reset() {
 	*x = UsedFallbacks{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1676,7 @@ func (x *UsedFallbacks) String() string {
 func (*UsedFallbacks) ProtoMessage() {}
 
 func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1689,7 @@ func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedFallbacks.ProtoReflect.Descriptor instead.
 func (*UsedFallbacks) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UsedFallbacks) GetPgs() []uint32 {
@@ -1616,7 +1709,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1721,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1734,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *NextWriter) GetSpare() uint32 {
@@ -1660,7 +1753,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1672,7 +1765,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1685,7 +1778,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1707,7 +1800,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1812,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1825,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1766,7 +1859,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1871,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1884,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1818,7 +1911,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1830,7 +1923,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +1936,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1870,7 +1963,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +1975,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +1988,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -1916,7 +2009,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1928,7 +2021,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1941,7 +2034,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -1974,7 +2067,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2079,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2092,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -2022,7 +2115,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2127,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2140,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -2090,7 +2183,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2195,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2208,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -2148,7 +2241,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2253,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2266,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -2194,7 +2287,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2299,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2312,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -2253,7 +2346,7 @@ type CommitNames struct {
 
 func (x *CommitNames) Reset() {
 	*x = CommitNames{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2265,7 +2358,7 @@ func (x *CommitNames) String() string {
 func (*CommitNames) ProtoMessage() {}
 
 func (x *CommitNames) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2278,7 +2371,7 @@ func (x *CommitNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
 func (*CommitNames) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CommitNames) GetChanges() []*NameChange {
@@ -2298,7 +2391,7 @@ type NameChange struct {
 
 func (x *NameChange) Reset() {
 	*x = NameChange{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2403,7 @@ func (x *NameChange) String() string {
 func (*NameChange) ProtoMessage() {}
 
 func (x *NameChange) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2416,7 @@ func (x *NameChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
 func (*NameChange) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NameChange) GetOp() uint32 {
@@ -2353,7 +2446,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2365,7 +2458,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2378,7 +2471,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -2419,7 +2512,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2524,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2537,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -2472,7 +2565,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2484,7 +2577,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2497,7 +2590,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2526,7 +2619,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2631,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2644,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2593,7 +2686,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2698,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2711,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2657,7 +2750,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2669,7 +2762,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2775,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2738,7 +2831,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2750,7 +2843,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +2856,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2805,7 +2898,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2910,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2923,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2900,7 +2993,7 @@ type LedGroup struct {
 
 func (x *LedGroup) Reset() {
 	*x = LedGroup{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +3005,7 @@ func (x *LedGroup) String() string {
 func (*LedGroup) ProtoMessage() {}
 
 func (x *LedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +3018,7 @@ func (x *LedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedGroup.ProtoReflect.Descriptor instead.
 func (*LedGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LedGroup) GetGroup() uint32 {
@@ -2971,7 +3064,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2983,7 +3076,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2996,7 +3089,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -3108,7 +3201,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +3213,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +3226,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{42}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -3172,7 +3265,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3184,7 +3277,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3197,7 +3290,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{43}
+	return file_root_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -3260,7 +3353,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3365,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3378,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{44}
+	return file_root_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -3322,7 +3415,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3427,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3440,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{45}
+	return file_root_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -3388,7 +3481,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3493,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3506,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{46}
+	return file_root_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -3432,7 +3525,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3444,7 +3537,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3457,7 +3550,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{47}
+	return file_root_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -3468,19 +3561,22 @@ func (x *RenewReply) GetNodeCert() []byte {
 }
 
 type JoinReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Registered    *RegisterReply         `protobuf:"bytes,1,opt,name=registered,proto3" json:"registered,omitempty"`
-	CaCert        []byte                 `protobuf:"bytes,2,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`
-	NodeCert      []byte                 `protobuf:"bytes,3,opt,name=node_cert,json=nodeCert,proto3" json:"node_cert,omitempty"`
-	ClusterKey    []byte                 `protobuf:"bytes,4,opt,name=cluster_key,json=clusterKey,proto3" json:"cluster_key,omitempty"`
-	Members       []*NodeRow             `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Registered     *RegisterReply         `protobuf:"bytes,1,opt,name=registered,proto3" json:"registered,omitempty"`
+	CaCert         []byte                 `protobuf:"bytes,2,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`
+	NodeCert       []byte                 `protobuf:"bytes,3,opt,name=node_cert,json=nodeCert,proto3" json:"node_cert,omitempty"`
+	ClusterKey     []byte                 `protobuf:"bytes,4,opt,name=cluster_key,json=clusterKey,proto3" json:"cluster_key,omitempty"`
+	Members        []*NodeRow             `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
+	ClusterVersion uint32                 `protobuf:"varint,6,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`
+	ClusterRelease string                 `protobuf:"bytes,7,opt,name=cluster_release,json=clusterRelease,proto3" json:"cluster_release,omitempty"`
+	AdminTls       bool                   `protobuf:"varint,8,opt,name=admin_tls,json=adminTls,proto3" json:"admin_tls,omitempty"` // see Identity.AdminTLS
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3492,7 +3588,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3505,7 +3601,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{48}
+	return file_root_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -3543,12 +3639,33 @@ func (x *JoinReply) GetMembers() []*NodeRow {
 	return nil
 }
 
+func (x *JoinReply) GetClusterVersion() uint32 {
+	if x != nil {
+		return x.ClusterVersion
+	}
+	return 0
+}
+
+func (x *JoinReply) GetClusterRelease() string {
+	if x != nil {
+		return x.ClusterRelease
+	}
+	return ""
+}
+
+func (x *JoinReply) GetAdminTls() bool {
+	if x != nil {
+		return x.AdminTls
+	}
+	return false
+}
+
 var File_root_proto protoreflect.FileDescriptor
 
 const file_root_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"root.proto\x12\x05cairn\"\xf8\x02\n" +
+	"root.proto\x12\x05cairn\"\x92\x03\n" +
 	"\n" +
 	"ClusterRow\x12\x1d\n" +
 	"\n" +
@@ -3564,7 +3681,8 @@ const file_root_proto_rawDesc = "" +
 	"\x0fcollection_held\x18\t \x01(\bR\x0ecollectionHeld\x12%\n" +
 	"\x0eused_fallbacks\x18\n" +
 	" \x03(\rR\rusedFallbacks\x12+\n" +
-	"\x06backup\x18\v \x01(\v2\x13.cairn.BackupRecordR\x06backup\"\x83\x01\n" +
+	"\x06backup\x18\v \x01(\v2\x13.cairn.BackupRecordR\x06backup\x12\x18\n" +
+	"\arelease\x18\f \x01(\tR\arelease\"\x83\x01\n" +
 	"\fBackupRecord\x12\x19\n" +
 	"\btaken_ms\x18\x01 \x01(\x03R\atakenMs\x12!\n" +
 	"\fscheduled_ms\x18\x02 \x01(\x03R\vscheduledMs\x12\x1f\n" +
@@ -3577,7 +3695,7 @@ const file_root_proto_rawDesc = "" +
 	"\x06writer\x18\x03 \x01(\rR\x06writer\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x05 \x01(\x04R\x05range\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\x04R\x04name\"\x9c\x02\n" +
+	"\x04name\x18\x06 \x01(\x04R\x04name\"\xde\x02\n" +
 	"\aNodeRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3591,7 +3709,11 @@ const file_root_proto_rawDesc = "" +
 	"\as3_addr\x18\t \x01(\tR\x06s3Addr\x12%\n" +
 	"\x05paths\x18\n" +
 	" \x03(\v2\x0f.cairn.DiskPathR\x05paths\x12\x18\n" +
-	"\aremoved\x18\v \x01(\bR\aremoved\"h\n" +
+	"\aremoved\x18\v \x01(\bR\aremoved\x12\x1f\n" +
+	"\vmin_version\x18\f \x01(\rR\n" +
+	"minVersion\x12\x1f\n" +
+	"\vmax_version\x18\r \x01(\rR\n" +
+	"maxVersion\"h\n" +
 	"\bDiskPath\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1a\n" +
 	"\bexpected\x18\x02 \x01(\bR\bexpected\x12\x12\n" +
@@ -3650,7 +3772,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
 	"\x0fSuccessorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xfe\x06\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xad\a\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -3674,7 +3796,8 @@ const file_root_proto_rawDesc = "" +
 	"\fcommit_names\x18\x0e \x01(\v2\x12.cairn.CommitNamesH\x00R\vcommitNames\x127\n" +
 	"\fremove_nodes\x18\x0f \x01(\v2\x12.cairn.RemoveNodesH\x00R\vremoveNodes\x12=\n" +
 	"\x0eused_fallbacks\x18\x10 \x01(\v2\x14.cairn.UsedFallbacksH\x00R\rusedFallbacks\x12:\n" +
-	"\rrecord_backup\x18\x11 \x01(\v2\x13.cairn.BackupRecordH\x00R\frecordBackupB\x05\n" +
+	"\rrecord_backup\x18\x11 \x01(\v2\x13.cairn.BackupRecordH\x00R\frecordBackup\x12-\n" +
+	"\bfinalize\x18\x12 \x01(\v2\x0f.cairn.FinalizeH\x00R\bfinalizeB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -3683,7 +3806,10 @@ const file_root_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05disks\x18\x02 \x03(\rR\x05disks\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x03 \x01(\fR\tclusterId\"\x0f\n" +
+	"cluster_id\x18\x03 \x01(\fR\tclusterId\">\n" +
+	"\bFinalize\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
+	"\arelease\x18\x02 \x01(\tR\arelease\"\x0f\n" +
 	"\rAcceptRestore\"#\n" +
 	"\vRemoveNodes\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\rR\x05nodes\"!\n" +
@@ -3824,7 +3950,7 @@ const file_root_proto_rawDesc = "" +
 	"public_key\x18\x01 \x01(\fR\tpublicKey\")\n" +
 	"\n" +
 	"RenewReply\x12\x1b\n" +
-	"\tnode_cert\x18\x01 \x01(\fR\bnodeCert\"\xc2\x01\n" +
+	"\tnode_cert\x18\x01 \x01(\fR\bnodeCert\"\xb1\x02\n" +
 	"\tJoinReply\x124\n" +
 	"\n" +
 	"registered\x18\x01 \x01(\v2\x14.cairn.RegisterReplyR\n" +
@@ -3833,7 +3959,10 @@ const file_root_proto_rawDesc = "" +
 	"\tnode_cert\x18\x03 \x01(\fR\bnodeCert\x12\x1f\n" +
 	"\vcluster_key\x18\x04 \x01(\fR\n" +
 	"clusterKey\x12(\n" +
-	"\amembers\x18\x05 \x03(\v2\x0e.cairn.NodeRowR\amembersB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\amembers\x18\x05 \x03(\v2\x0e.cairn.NodeRowR\amembers\x12'\n" +
+	"\x0fcluster_version\x18\x06 \x01(\rR\x0eclusterVersion\x12'\n" +
+	"\x0fcluster_release\x18\a \x01(\tR\x0eclusterRelease\x12\x1b\n" +
+	"\tadmin_tls\x18\b \x01(\bR\badminTlsB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_root_proto_rawDescOnce sync.Once
@@ -3847,7 +3976,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*BackupRecord)(nil),     // 1: cairn.BackupRecord
@@ -3864,96 +3993,98 @@ var file_root_proto_goTypes = []any{
 	(*RootCommand)(nil),      // 12: cairn.RootCommand
 	(*RegisterNode)(nil),     // 13: cairn.RegisterNode
 	(*RegisterReply)(nil),    // 14: cairn.RegisterReply
-	(*AcceptRestore)(nil),    // 15: cairn.AcceptRestore
-	(*RemoveNodes)(nil),      // 16: cairn.RemoveNodes
-	(*UsedFallbacks)(nil),    // 17: cairn.UsedFallbacks
-	(*NextWriter)(nil),       // 18: cairn.NextWriter
-	(*WriterReply)(nil),      // 19: cairn.WriterReply
-	(*Form)(nil),             // 20: cairn.Form
-	(*PolicyRow)(nil),        // 21: cairn.PolicyRow
-	(*PGRow)(nil),            // 22: cairn.PGRow
-	(*SetPGs)(nil),           // 23: cairn.SetPGs
-	(*SetDisk)(nil),          // 24: cairn.SetDisk
-	(*SetGroup)(nil),         // 25: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 26: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 27: cairn.StepPlan
-	(*CreateName)(nil),       // 28: cairn.CreateName
-	(*DeleteName)(nil),       // 29: cairn.DeleteName
-	(*CommitNames)(nil),      // 30: cairn.CommitNames
-	(*NameChange)(nil),       // 31: cairn.NameChange
-	(*ProposeRequest)(nil),   // 32: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 33: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 34: cairn.WatchRequest
-	(*WatchReply)(nil),       // 35: cairn.WatchReply
-	(*Row)(nil),              // 36: cairn.Row
-	(*ReadNamesRequest)(nil), // 37: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 38: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 39: cairn.HeartbeatRequest
-	(*LedGroup)(nil),         // 40: cairn.LedGroup
-	(*DiskBeat)(nil),         // 41: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 42: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 43: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 44: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 45: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 46: cairn.RenewRequest
-	(*RenewReply)(nil),       // 47: cairn.RenewReply
-	(*JoinReply)(nil),        // 48: cairn.JoinReply
-	nil,                      // 49: cairn.Reencoding.SuccessorsEntry
+	(*Finalize)(nil),         // 15: cairn.Finalize
+	(*AcceptRestore)(nil),    // 16: cairn.AcceptRestore
+	(*RemoveNodes)(nil),      // 17: cairn.RemoveNodes
+	(*UsedFallbacks)(nil),    // 18: cairn.UsedFallbacks
+	(*NextWriter)(nil),       // 19: cairn.NextWriter
+	(*WriterReply)(nil),      // 20: cairn.WriterReply
+	(*Form)(nil),             // 21: cairn.Form
+	(*PolicyRow)(nil),        // 22: cairn.PolicyRow
+	(*PGRow)(nil),            // 23: cairn.PGRow
+	(*SetPGs)(nil),           // 24: cairn.SetPGs
+	(*SetDisk)(nil),          // 25: cairn.SetDisk
+	(*SetGroup)(nil),         // 26: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 27: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 28: cairn.StepPlan
+	(*CreateName)(nil),       // 29: cairn.CreateName
+	(*DeleteName)(nil),       // 30: cairn.DeleteName
+	(*CommitNames)(nil),      // 31: cairn.CommitNames
+	(*NameChange)(nil),       // 32: cairn.NameChange
+	(*ProposeRequest)(nil),   // 33: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 34: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 35: cairn.WatchRequest
+	(*WatchReply)(nil),       // 36: cairn.WatchReply
+	(*Row)(nil),              // 37: cairn.Row
+	(*ReadNamesRequest)(nil), // 38: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 39: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 40: cairn.HeartbeatRequest
+	(*LedGroup)(nil),         // 41: cairn.LedGroup
+	(*DiskBeat)(nil),         // 42: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 43: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 44: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 45: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 46: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 47: cairn.RenewRequest
+	(*RenewReply)(nil),       // 48: cairn.RenewReply
+	(*JoinReply)(nil),        // 49: cairn.JoinReply
+	nil,                      // 50: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
 	1,  // 0: cairn.ClusterRow.backup:type_name -> cairn.BackupRecord
 	4,  // 1: cairn.NodeRow.paths:type_name -> cairn.DiskPath
 	7,  // 2: cairn.GroupRow.members:type_name -> cairn.GroupMember
 	11, // 3: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	49, // 4: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	50, // 4: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
 	0,  // 5: cairn.RootCommand.init:type_name -> cairn.ClusterRow
 	13, // 6: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	18, // 7: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	20, // 8: cairn.RootCommand.form:type_name -> cairn.Form
-	23, // 9: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	24, // 10: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	28, // 11: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	19, // 7: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	21, // 8: cairn.RootCommand.form:type_name -> cairn.Form
+	24, // 9: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	25, // 10: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	29, // 11: cairn.RootCommand.create_name:type_name -> cairn.CreateName
 	9,  // 12: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	29, // 13: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	25, // 14: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	26, // 15: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	27, // 16: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	15, // 17: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	30, // 18: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
-	16, // 19: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
-	17, // 20: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
+	30, // 13: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	26, // 14: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	27, // 15: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	28, // 16: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	16, // 17: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	31, // 18: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	17, // 19: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
+	18, // 20: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
 	1,  // 21: cairn.RootCommand.record_backup:type_name -> cairn.BackupRecord
-	3,  // 22: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	5,  // 23: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	21, // 24: cairn.Form.policies:type_name -> cairn.PolicyRow
-	22, // 25: cairn.Form.pgs:type_name -> cairn.PGRow
-	6,  // 26: cairn.Form.groups:type_name -> cairn.GroupRow
-	22, // 27: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	6,  // 28: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	10, // 29: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	6,  // 30: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	21, // 31: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	22, // 32: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	22, // 33: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	9,  // 34: cairn.CreateName.name:type_name -> cairn.NameRow
-	31, // 35: cairn.CommitNames.changes:type_name -> cairn.NameChange
-	9,  // 36: cairn.NameChange.name:type_name -> cairn.NameRow
-	36, // 37: cairn.WatchReply.rows:type_name -> cairn.Row
-	9,  // 38: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	41, // 39: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	40, // 40: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
-	42, // 41: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	44, // 42: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	41, // 43: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	3,  // 44: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	5,  // 45: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	14, // 46: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	3,  // 47: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	48, // [48:48] is the sub-list for method output_type
-	48, // [48:48] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	15, // 22: cairn.RootCommand.finalize:type_name -> cairn.Finalize
+	3,  // 23: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	5,  // 24: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	22, // 25: cairn.Form.policies:type_name -> cairn.PolicyRow
+	23, // 26: cairn.Form.pgs:type_name -> cairn.PGRow
+	6,  // 27: cairn.Form.groups:type_name -> cairn.GroupRow
+	23, // 28: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	6,  // 29: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	10, // 30: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	6,  // 31: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	22, // 32: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	23, // 33: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	23, // 34: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	9,  // 35: cairn.CreateName.name:type_name -> cairn.NameRow
+	32, // 36: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	9,  // 37: cairn.NameChange.name:type_name -> cairn.NameRow
+	37, // 38: cairn.WatchReply.rows:type_name -> cairn.Row
+	9,  // 39: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	42, // 40: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	41, // 41: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
+	43, // 42: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	45, // 43: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	42, // 44: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	3,  // 45: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	5,  // 46: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	14, // 47: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	3,  // 48: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	49, // [49:49] is the sub-list for method output_type
+	49, // [49:49] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -3979,6 +4110,7 @@ func file_root_proto_init() {
 		(*RootCommand_RemoveNodes)(nil),
 		(*RootCommand_UsedFallbacks)(nil),
 		(*RootCommand_RecordBackup)(nil),
+		(*RootCommand_Finalize)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3986,7 +4118,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   50,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

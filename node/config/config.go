@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // Config describes a node. Every field has its name in the YAML file as given
@@ -112,6 +114,10 @@ type Config struct {
 	// OpenTelemetry collector, none if empty.
 	LogLevel string `koanf:"log_level"`
 	OTLP     string `koanf:"otlp"`
+
+	// MaxVersion, unless 0, makes the node act as a binary that knows no later cluster version.
+	// It is no setting: only tests of upgrades use it.
+	MaxVersion version.Cluster `koanf:"-"`
 
 	anyRegion, anyName, anyZone bool     // Complete found no Region, Name or Zone
 	given                       []string // see Given

@@ -41,7 +41,7 @@ func (ps *Problems) addUnknown(path string, value any, t reflect.Type) {
 	}
 	fields := map[string]reflect.Type{}
 	for f := range t.Fields() {
-		if f.IsExported() {
+		if f.IsExported() && f.Tag.Get("koanf") != "-" {
 			fields[f.Tag.Get("koanf")] = f.Type
 		}
 	}

@@ -59,7 +59,7 @@ func keysOf(defaults reflect.Value, prefix string) (out []Key) {
 	for f, value := range defaults.Fields() {
 		path := prefix + f.Tag.Get("koanf")
 		switch {
-		case !f.IsExported():
+		case !f.IsExported(), f.Tag.Get("koanf") == "-":
 		case f.Type.Kind() == reflect.Struct:
 			out = append(out, keysOf(value, path+".")...)
 		default:

@@ -30,6 +30,7 @@ var checks = []check{
 	{"group-time", okGroupTime, findGroupTime},
 	{"boot-id", okBootID, findBootID},
 	{"versions", okVersions, findVersions},
+	{"upgrade", okUpgrade, findUpgrade},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},
 }

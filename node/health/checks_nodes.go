@@ -87,7 +87,7 @@ func findVersions(v *view) []Condition {
 	}
 	c := Condition{
 		Name: "versions-differ", Severity: Warning, Later: true, What: "the nodes run different versions:",
-		Next: "finish the upgrade: stop all nodes, install the same version on each, then start them",
+		Next: "finish the upgrade, one node at a time; see `cairn upgrade status`",
 	}
 	for _, build := range sortedKeys(by) {
 		c.What += fmt.Sprintf(" %s on %s;", build, list(by[build]))

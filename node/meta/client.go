@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -37,17 +38,38 @@ type Client struct {
 	root     *root.Client
 	sessions *raftgroup.Sessions
 	finder   *leader.Finder
+	gated    map[store.Kind]version.Gated
 }
 
 var _ store.NamedRows = (*Client)(nil)
 
-// NewClient returns a client whose commands are named by sessions.
-func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions) *Client {
-	return &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f)}
+// NewClient returns a client whose commands are named by sessions. It sends no command of the
+// machines that needs a later version than the cluster's.
+func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, machines ...store.Machine) *Client {
+	c := &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f), gated: map[store.Kind]version.Gated{}}
+	for _, m := range machines {
+		if g, ok := m.(version.Gated); ok {
+			c.gated[m.Kind()] = g
+		}
+	}
+	return c
+}
+
+// checkVersion rejects a command that a node with an older binary could not apply.
+func (c *Client) checkVersion(ctx context.Context, ns store.NS, cmd []byte) error {
+	if g := c.gated[ns.Kind()]; g != nil {
+		if need := g.Requires(cmd); need > version.Baseline {
+			return c.root.Require(ctx, "command", need)
+		}
+	}
+	return nil
 }
 
 // Do replicates a machine's command.
 func (c *Client) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
+	if err := c.checkVersion(ctx, ns, cmd); err != nil {
+		return nil, err
+	}
 	run := newRun(ns, key, cmd, placed)
 	return c.named(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
 		return c.run(ctx, r, to, name, run)
@@ -56,6 +78,9 @@ func (c *Client) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ..
 
 // DoNamed replicates a machine's command that another process has named.
 func (c *Client) DoNamed(ctx context.Context, name store.CommandName, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
+	if err := c.checkVersion(ctx, ns, cmd); err != nil {
+		return nil, err
+	}
 	run := newRun(ns, key, cmd, placed)
 	return c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
 		return c.run(ctx, r, to, raftgroup.Command{Client: name.Client, Seq: name.Seq, Low: name.Low}, run)

@@ -76,6 +76,8 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.setUsedFallbacks(c.UsedFallbacks.GetPgs())
 	case *pb.RootCommand_RecordBackup:
 		return nil, ch.recordBackup(c.RecordBackup)
+	case *pb.RootCommand_Finalize:
+		return nil, ch.finalize(c.Finalize)
 	case *pb.RootCommand_ApplyPlan:
 		return nil, ch.applyPlan(c.ApplyPlan)
 	case *pb.RootCommand_StepPlan:

@@ -24,6 +24,11 @@ func (ch *change) register(r *pb.RegisterNode) (proto.Message, error) {
 	if err := checkNode(r.GetNode(), ok); err != nil {
 		return nil, err
 	}
+	if cluster.FeatureLevel > 1 { // the log of a cluster at 1 has nodes without versions
+		if err := CheckVersion(&cluster, r.Node); err != nil {
+			return nil, err
+		}
+	}
 	reply := &pb.RegisterReply{ClusterId: cluster.ClusterId}
 	old, err := ch.nodeByName(r.Node.Name)
 	if err != nil {

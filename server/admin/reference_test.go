@@ -34,6 +34,7 @@ var referenceSections = []struct {
 }{
 	{"Health and diagnostics", []string{"status.go", "scrub.go", "diagnostics.go"}},
 	{"Topology", []string{"topology.go", "recovery.go"}},
+	{"Upgrades", []string{"upgrade.go"}},
 	{"Metadata backup", []string{"backup.go"}},
 	{"Accounts and audit", []string{"accounts.go", "analyzer.go", "audit.go"}},
 	{"KMS keys", []string{"kms.go"}},

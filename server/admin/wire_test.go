@@ -109,6 +109,7 @@ func TestClientTypesMatchEngineTypes(t *testing.T) {
 		{topology.Plan{}, client.Plan{}},
 		{topology.Progress{}, client.PlanProgress{}},
 		{topology.Outage{}, client.Outage{}},
+		{topology.StopCheck{}, client.StopCheck{}},
 		{recovery.Request{}, client.RecoveryRequest{}},
 		{recovery.Plan{}, client.RecoveryPlan{}},
 		{backup.Object{}, client.BackupObject{}},

@@ -62,7 +62,13 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
-		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	printVersion := root.Flags().Bool("version", false, "print the version")
+	root.RunE = func(c *cobra.Command, _ []string) error {
+		if *printVersion {
+			return runVersion(g)
+		}
+		return c.Help()
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.PersistentFlags().BoolVar(&g.json, "json", false, "print the result as JSON")
@@ -76,7 +82,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		newNodeCommand(g), newDiskCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newBucketCommand(g), newMigrateCommand(g),
 		newKeyCommand(g), newTargetCommand(g), newAuditCommand(g), newAccountCommand(g), newIAMCommand(g), newBenchCommand(g), newChaosCommand(g),
-		newBackupCommand(g), newRestoreCommand(g), newRecoverCommand(g),
+		newUpgradeCommand(g), newBackupCommand(g), newRestoreCommand(g), newRecoverCommand(g),
 		newVersionCommand(g),
 		newExitCodesTopic(),
 	)

@@ -23,7 +23,7 @@ or down. The shards of a node that is down are rebuilt elsewhere at once.
 
 A removed node can never rejoin with its old state, but a new node can take its name.
 If the cluster has no quorum, use "cairn recover".`
-	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g), remove,
+	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g), newNodeOKToStopCommand(g), remove,
 		newActCommand(g, (*client.Client).KillNode, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),
 		newActCommand(g, (*client.Client).StartNode, "node", "start", "Restart a killed node (cairn dev only)", "a1"))
 	return c

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/store"
@@ -24,7 +25,8 @@ type serverOptions struct {
 	file  string
 	flags map[string]string // settings by their path in the file
 
-	testClock string
+	testClock      string
+	testMaxVersion uint32 // see config.Config.MaxVersion
 }
 
 func newServerCommand(g *global) *cobra.Command {
@@ -63,6 +65,8 @@ func (o *serverOptions) bind(c *cobra.Command) {
 	f.StringVar(&o.file, "config", "", "YAML configuration file (default none)")
 	f.StringVar(&o.testClock, testClockFlag, "", "")
 	f.Lookup(testClockFlag).Hidden = true
+	f.Uint32Var(&o.testMaxVersion, "test-max-version", 0, "")
+	f.Lookup("test-max-version").Hidden = true
 	for _, k := range config.Keys() {
 		bindSetting(f, k, o.flags)
 		if k.Former != nil {
@@ -111,6 +115,7 @@ func (o *serverOptions) load(warnings io.Writer) (*config.Config, error) {
 	if err := problems.Err(); err != nil {
 		return nil, usageError{err}
 	}
+	cfg.MaxVersion = min(version.Cluster(o.testMaxVersion), version.Max)
 	node.CompleteConfig(cfg)
 	return cfg, nil
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // versionInfo is the JSON of `cairn version`.
@@ -14,6 +14,9 @@ type versionInfo struct {
 	Version  string `json:"version"`
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
+
+	Min version.Cluster `json:"min_cluster_version"`
+	Max version.Cluster `json:"max_cluster_version"`
 }
 
 func newVersionCommand(g *global) *cobra.Command {
@@ -22,13 +25,11 @@ func newVersionCommand(g *global) *cobra.Command {
 		Short:   "Print the version",
 		Example: "  cairn version --json",
 		Args:    cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			v := versionInfo{Version: node.Version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-			if g.json {
-				return writeJSON(g.out, v)
-			}
-			_, err := fmt.Fprintf(g.out, "cairn %s (%s, %s)\n", v.Version, v.Go, v.Platform)
-			return err
-		},
+		RunE:    func(*cobra.Command, []string) error { return runVersion(g) },
 	}
+}
+
+func runVersion(g *global) error {
+	v := versionInfo{Version: version.Build, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Min: version.Min, Max: version.Max}
+	return g.result(v, fmt.Sprintf("cairn %s (%s, %s)", v.Version, v.Go, v.Platform))
 }

@@ -1,0 +1,90 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/topology"
+)
+
+// mountsTimeout bounds the listing of mounts, which needs a quorum when nothing else here does.
+const mountsTimeout = 5 * time.Second
+
+func (s *Server) upgradeStatus(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	f := health.Collect(r.Context(), n.Fabric(), n.Root())
+	active := version.Active(f.Cluster.FeatureLevel)
+	common, target := health.KnownVersions(f.Nodes)
+	status := client.UpgradeStatus{State: "upgrading", Version: uint32(active), Target: uint32(max(target, active)), Nodes: []client.NodeVersion{}}
+	if target <= active {
+		status.State = "finalized"
+	} else if common == target {
+		status.State = "ready"
+	}
+	for _, n := range f.Nodes {
+		status.Nodes = append(status.Nodes, client.NodeVersion{
+			Name: n.Name, Zone: n.Zone, Up: f.ReportOf(n.Id) != nil, Build: n.Build, MinVersion: max(n.MinVersion, 1), MaxVersion: max(n.MaxVersion, 1),
+		})
+	}
+	if status.Mounts, err = s.mountVersions(r.Context()); err != nil {
+		status.MountsError = err.Error()
+	}
+	return status, nil
+}
+
+func (s *Server) mountVersions(ctx context.Context) ([]client.MountVersion, error) {
+	ctx, cancel := context.WithTimeout(ctx, mountsTimeout)
+	defer cancel()
+	mounts := []client.MountVersion{}
+	c, err := s.filesystems()
+	if err != nil {
+		return mounts, err
+	}
+	all, err := c.List(ctx, "")
+	for _, f := range all {
+		for after, more := machine.SessionID(0), !f.Deleting; more; {
+			page, failed := c.Rows(f).Sessions(ctx, after, machine.MaxPage)
+			if failed != nil {
+				err = cmp.Or(err, failed)
+				break
+			}
+			for _, x := range page.List {
+				mounts, after = append(mounts, client.MountVersion{Filesystem: f.Name, Host: x.Host, Build: x.Version}), x.ID
+			}
+			more = len(page.List) == machine.MaxPage
+		}
+	}
+	return mounts, err
+}
+
+func (s *Server) finalizeUpgrade(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err == nil {
+		err = n.Root().Sync(r.Context())
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, target := health.KnownVersions(n.Root().View().Nodes())
+	if err := n.Root().Finalize(r.Context(), target); err != nil {
+		return nil, err
+	}
+	return s.upgradeStatus(r)
+}
+
+func (s *Server) okToStop(r *http.Request) (any, error) {
+	f, err := s.facts(r)
+	if err != nil {
+		return nil, err
+	}
+	return topology.OKToStop(f, r.PathValue("name"))
+}
