@@ -36,7 +36,7 @@ const (
 // The range that this binary knows.
 const (
 	Min = Baseline
-	Max = Baseline
+	Max = V3
 )
 
 const (
