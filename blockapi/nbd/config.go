@@ -23,6 +23,8 @@ type Config struct {
 	// Logger hears of attachments and of connections that fail.
 	// The default is slog.Default.
 	Logger *slog.Logger
+	// Metrics may be nil.
+	Metrics *Metrics
 }
 
 // TLS is a server's policy about encryption.

@@ -13,7 +13,7 @@ const leastHole = 4 << 10
 
 // execute carries a request out and makes its reply ready to be sent.
 func (s *session) execute(r *request) {
-	err := s.perform(r)
+	err := s.measure(r)
 	switch {
 	case err == nil:
 	case s.hangsUpOn(err):

@@ -98,7 +98,7 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	if err := v.serveAPIs(cfg, exports.Authority); err != nil || v.listener == nil {
 		return err
 	}
-	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger}); err != nil {
+	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger, Metrics: nbd.NewMetrics(cfg.Registerer)}); err != nil {
 		return err
 	}
 	v.running.Go(func() {
