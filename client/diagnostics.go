@@ -23,6 +23,18 @@ func (c *Client) ResourceUsage(ctx context.Context) (*ResourceUsage, error) {
 	return fetch[ResourceUsage](ctx, c, newRequest("GET /v1/usage"))
 }
 
+// Load returns the request counters, CPU time and memory of every node. Rates are the
+// differences between two calls. It needs no quorum.
+func (c *Client) Load(ctx context.Context) (*Load, error) {
+	return fetch[Load](ctx, c, newRequest("GET /v1/load"))
+}
+
+// NodeDiagnostics returns the settings, metrics, stacks and recent log of any node, without
+// secrets. It needs no quorum.
+func (c *Client) NodeDiagnostics(ctx context.Context, node string) (*NodeDiagnostics, error) {
+	return fetch[NodeDiagnostics](ctx, c, newRequest("GET /v1/nodes/{name}/diagnostics", node))
+}
+
 // OrphanCensus lists the unreferenced blobs on this node, for test clusters. It
 // fails with [KindTooLarge] if the node holds more than a million blobs.
 func (c *Client) OrphanCensus(ctx context.Context) (*OrphanCensus, error) {
@@ -72,6 +84,63 @@ type ProcessUsage struct {
 	CPUSeconds float64  `json:"cpu_s"`
 	RSS        uint64   `json:"rss_bytes"`
 	Nodes      []string `json:"nodes"`
+}
+
+// Load is the result of [Client.Load].
+type Load struct {
+	// Nodes is sorted by zone and name. A development cluster is one process, and has one
+	// entry named "dev".
+	Nodes []NodeLoad `json:"nodes"`
+}
+
+// NodeLoad is what a node has counted since it started.
+type NodeLoad struct {
+	Name  string `json:"name"`
+	Zone  string `json:"zone"`
+	Error string `json:"error,omitempty"` // why the fields below are empty
+
+	Started    time.Time `json:"started,omitzero"` // changes when the counters restart from 0
+	Uptime     Seconds   `json:"uptime_s"`         // by a monotonic clock
+	CPUSeconds float64   `json:"cpu_s"`
+	RSS        uint64    `json:"rss_bytes"`
+	// Services has the requests that clients sent to this node, for "s3", "volumes" and "files".
+	Services map[string]ServiceLoad `json:"services,omitempty"`
+}
+
+// ServiceLoad counts the completed requests of one service.
+type ServiceLoad struct {
+	Requests      uint64 `json:"requests"`
+	Errors        uint64 `json:"errors"` // failures and throttling, not the clients' mistakes
+	ReceivedBytes uint64 `json:"received_bytes"`
+	SentBytes     uint64 `json:"sent_bytes"`
+	// Latency is a cumulative histogram, in ascending order. Requests includes slower ones.
+	Latency []LatencyBucket `json:"latency"`
+}
+
+// LatencyBucket counts the requests that took at most a given time.
+type LatencyBucket struct {
+	AtMost   Seconds `json:"le_s"`
+	Requests uint64  `json:"requests"`
+}
+
+// NodeDiagnostics describes the process of one node, for a bug report.
+type NodeDiagnostics struct {
+	Process    ProcessInfo    `json:"process"`
+	Settings   map[string]any `json:"settings"`   // in effect, by their paths in the configuration file
+	Metrics    string         `json:"metrics"`    // of the process, in the Prometheus text format
+	Goroutines string         `json:"goroutines"` // stacks, without the values of arguments
+	Log        string         `json:"log"`        // recent records
+	Problems   []string       `json:"problems"`   // what is missing or incomplete, and why
+}
+
+// ProcessInfo identifies a node's binary and host.
+type ProcessInfo struct {
+	Version  string    `json:"version"`
+	Go       string    `json:"go"`
+	Platform string    `json:"platform"`
+	Kernel   string    `json:"kernel"`
+	CPUs     int       `json:"cpus"`
+	Started  time.Time `json:"started"`
 }
 
 // OrphanCensus is one node's part of a count of orphans. In an idle cluster, a blob

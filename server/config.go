@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/account/table"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
 	file "github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/logring"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	object "github.com/cairn-storage/cairn/objectapi/machine"
@@ -65,6 +66,8 @@ type Config struct {
 
 	// Logger receives the services' log, RequestLogger one record for each API request.
 	Logger, RequestLogger *slog.Logger
+	// RecentLog, if set, holds the end of both logs, for support bundles.
+	RecentLog *logring.Ring
 	// OnEvent, if set, is called on the goroutine of Start, once for each [Event] and in
 	// their order. An error aborts the start.
 	OnEvent func(Event, Addresses) error

@@ -22,13 +22,14 @@ import (
 
 func (s *Server) startAdmin() (err error) {
 	set := &s.cfg.Settings
+	inspector := s.startInspector()
 	if set.Admin == "" {
 		return nil
 	}
 	s.admin, err = admin.Start(admin.Config{
 		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Targets: s.targets, Probe: gateway.Probe,
-		Gatherer: s.metrics, Logger: s.cfg.Logger,
+		Gatherer: s.metrics, Logger: s.cfg.Logger, Inspector: inspector,
 	})
 	return err
 }

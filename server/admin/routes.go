@@ -40,6 +40,8 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/upgrade/finalize", answer(s.finalizeUpgrade))
 	m.HandleFunc("GET /v1/durability", answer(s.durability))
 	m.HandleFunc("GET /v1/usage", answer(s.usage))
+	m.HandleFunc("GET /v1/load", answer(s.load))
+	m.HandleFunc("GET /v1/nodes/{name}/diagnostics", answer(s.diagnostics))
 	m.HandleFunc("GET /v1/buckets", answer(s.describeBuckets))
 	m.HandleFunc("POST /v1/buckets", answer(s.createBucket))
 	m.HandleFunc("DELETE /v1/buckets/{bucket}", answer(s.deleteBucket))

@@ -28,6 +28,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/server/inspect"
 )
 
 // Cell is what dev mode can do to its nodes; package local implements it.
@@ -56,6 +57,7 @@ type Config struct {
 	BucketKeys *sse.Keys
 	Gatherer   prometheus.Gatherer
 	Logger     *slog.Logger
+	Inspector  *inspect.Inspector
 }
 
 // Server is a running server.

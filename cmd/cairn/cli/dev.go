@@ -102,7 +102,7 @@ func runDev(ctx context.Context, g *global, o devOptions) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, logFile.Close()) }()
-	return serveDev(ctx, g, o, log)
+	return serveDev(ctx, g, o, recentLog.Tee(log))
 }
 
 // serveDev runs the cell and its services until ctx or the command ends.
@@ -174,7 +174,7 @@ func (o *devOptions) serverConfig(cell *local.Cell, log *slog.Logger) server.Con
 	cfg := server.Config{
 		Settings: *o.settings,
 		Engine:   cell, Names: cell.Store(), Nodes: cell.Live, Dev: cell, Zones: devZones(o.layout),
-		Logger: log, RequestLogger: requestLog(log, o.settings.LogLevel),
+		Logger: log, RequestLogger: requestLog(log, o.settings.LogLevel), RecentLog: &recentLog,
 	}
 	// The fallbacks let a second dev cluster run beside the first.
 	if o.settings.NBD == "" {

@@ -51,6 +51,7 @@ var errStoppedEarly = errors.New("stopped before the node was ready")
 
 // run starts everything, waits for the end, and stops in the opposite order.
 func (p *process) run(ctx context.Context) (err error) {
+	p.log = recentLog.Tee(p.log)
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
 		cancel()
@@ -145,7 +146,7 @@ func (p *process) startServices(ctx context.Context) error {
 	s, err := server.Start(ctx, server.Config{
 		Settings: *p.cfg, RootKeys: rootKeys, RootAccess: rootAccess, Founder: p.founder,
 		Engine: p.node, Names: p.node.Root(), Nodes: func() []*node.Node { return []*node.Node{p.node} },
-		WaitReady: p.waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log,
+		WaitReady: p.waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log, RecentLog: &recentLog,
 	})
 	if err != nil {
 		return err

@@ -3,7 +3,12 @@ package cli
 import (
 	"context"
 	"log/slog"
+
+	"github.com/cairn-storage/cairn/internal/logring"
 )
+
+// recentLog keeps the end of this process's log for `cairn support-bundle`.
+var recentLog logring.Ring
 
 // requestLog returns the logger for the per-request records of `cairn dev`. Unless the
 // level is debug, it keeps only warnings and errors.

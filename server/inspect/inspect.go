@@ -1,0 +1,165 @@
+// Package inspect collects what each process of a cluster knows only about itself: its request
+// counters, for `cairn top`, and its settings, stacks and log, for `cairn support-bundle`.
+//
+// Calls go straight to the nodes in the local copy of the cluster map, so they need no quorum,
+// and they change nothing. Replies are JSON, so nodes of different versions understand each
+// other. A node removes secrets before it replies.
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"golang.org/x/sync/singleflight"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/logring"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	methodLoad        fabric.Method = 0x0630
+	methodDiagnostics fabric.Method = 0x0631
+)
+
+const (
+	// loadTime and diagnosticsTime are how long a node has to respond.
+	loadTime        = 2 * time.Second
+	diagnosticsTime = 15 * time.Second
+	// devName stands for all nodes of a dev cluster.
+	devName = "dev"
+)
+
+// Config describes the local process.
+type Config struct {
+	Node     *node.Node // nil in a dev cluster
+	Settings config.Config
+	Gatherer prometheus.Gatherer // the services' metrics
+	Log      *logring.Ring       // may be nil
+}
+
+// An Inspector asks the processes of a cluster, and responds for its own.
+type Inspector struct {
+	cfg       Config
+	started   time.Time
+	cpuBefore float64 // a node can restart within its process
+
+	process, runtime *prometheus.Registry
+	gathering        singleflight.Group
+}
+
+// New returns an inspector that responds to other nodes for as long as cfg.Node runs. A node
+// can have only one.
+func New(cfg Config) *Inspector {
+	in := &Inspector{cfg: cfg, started: time.Now(), cpuBefore: cpuSeconds(), process: prometheus.NewRegistry(), runtime: prometheus.NewRegistry()}
+	in.process.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	in.runtime.MustRegister(collectors.NewGoCollector())
+	if cfg.Node != nil {
+		handle(cfg.Node.Fabric(), methodLoad, in.ownLoad)
+		handle(cfg.Node.Fabric(), methodDiagnostics, in.ownDiagnostics)
+	}
+	return in
+}
+
+func handle[T any](f fabric.Fabric, m fabric.Method, respond func(context.Context) (T, error)) {
+	f.Handle(m, func(ctx context.Context, _ fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
+		v, err := respond(ctx)
+		if err != nil {
+			return nil, err
+		}
+		body, err := json.Marshal(v)
+		return &fabric.Message{Body: [][]byte{body}}, err
+	})
+}
+
+// member is a process to ask.
+type member struct {
+	id         placement.NodeID
+	name, zone string
+	self       bool
+}
+
+// members includes the local node even before it has the cluster map.
+func (in *Inspector) members() []member {
+	n := in.cfg.Node
+	if n == nil {
+		return []member{{name: devName, self: true}}
+	}
+	all := []member{{name: in.cfg.Settings.Name, zone: in.cfg.Settings.Zone, self: true}}
+	for _, row := range n.Root().View().Nodes() {
+		if id := placement.NodeID(row.Id); id != n.Fabric().Self() {
+			all = append(all, member{id: id, name: row.Name, zone: row.Zone})
+		}
+	}
+	slices.SortFunc(all, func(a, b member) int { return cmp.Or(cmp.Compare(a.zone, b.zone), cmp.Compare(a.name, b.name)) })
+	return all
+}
+
+func ask[T any](ctx context.Context, in *Inspector, to member, m fabric.Method, own func(context.Context) (T, error)) (v T, err error) {
+	if to.self {
+		return own(ctx)
+	}
+	reply, err := in.cfg.Node.Fabric().Call(ctx, to.id, m, &fabric.Message{})
+	if err != nil {
+		return v, err
+	}
+	defer reply.Release()
+	err = json.Unmarshal(slices.Concat(reply.Body...), &v)
+	return v, err
+}
+
+// Load asks all nodes at once. One that does not respond in time has only its error.
+func (in *Inspector) Load(ctx context.Context) *client.Load {
+	ctx, cancel := context.WithTimeout(ctx, loadTime)
+	defer cancel()
+	members := in.members()
+	nodes := make([]client.NodeLoad, len(members))
+	var wg sync.WaitGroup
+	for i, m := range members {
+		wg.Go(func() {
+			load, err := ask(ctx, in, m, methodLoad, in.ownLoad)
+			if err != nil {
+				load = client.NodeLoad{Error: err.Error()}
+			}
+			load.Name, load.Zone = m.name, m.zone
+			nodes[i] = load
+		})
+	}
+	wg.Wait()
+	return &client.Load{Nodes: nodes}
+}
+
+// Diagnostics asks the node with the given name.
+func (in *Inspector) Diagnostics(ctx context.Context, name string) (*client.NodeDiagnostics, error) {
+	ctx, cancel := context.WithTimeout(ctx, diagnosticsTime)
+	defer cancel()
+	for _, m := range in.members() {
+		if m.name == name {
+			return ask(ctx, in, m, methodDiagnostics, in.ownDiagnostics)
+		}
+	}
+	return nil, &store.Error{Op: "inspect node", Kind: store.KindNotFound, Resource: fmt.Sprintf("%q", name), Hint: "`cairn top` lists the names"}
+}
+
+// gather runs f, which reads metrics, until ctx ends. Collectors take the locks of their services,
+// so f may never return; further callers then wait for the same call.
+func gather[T any](ctx context.Context, in *Inspector, key string, f func() (T, error)) (v T, err error) {
+	select {
+	case r := <-in.gathering.DoChan(key, func() (any, error) { return f() }):
+		return r.Val.(T), r.Err
+	case <-ctx.Done():
+		return v, &store.Error{Op: "read metrics", Kind: store.KindTimeout, Err: errors.New("a service does not respond")}
+	}
+}
