@@ -17,12 +17,15 @@ const DefaultTimeout = time.Minute
 
 // Config configures a [Client]. Only Address is required.
 type Config struct {
-	// Address is a node's admin address: "host:port", "http://host:port" or, for a
-	// TLS proxy, "https://host:port".
+	// Address is a node's admin address: "https://host:port" or, on the node's own
+	// host, "http://host:port" or "host:port".
 	Address string
 	// Token is the content of the file admin-token in that node's data directory.
 	// A development cluster on a loopback address needs none.
 	Token string
+	// Credentials sign the requests if Token is empty. They work on every node.
+	Credentials Credentials
+
 	// HTTPClient sends the requests; nil means http.DefaultClient. Redirects are
 	// never followed. Its Timeout would also cut off backups, so prefer Timeout.
 	HTTPClient *http.Client
@@ -34,10 +37,11 @@ type Config struct {
 // Client calls the admin API of one node. It is safe for concurrent use and does
 // not need to be closed.
 type Client struct {
-	base    string
-	token   string
-	http    http.Client
-	timeout time.Duration
+	base        string
+	token       string
+	credentials Credentials
+	http        http.Client
+	timeout     time.Duration
 }
 
 // New returns a client. It checks the address but does not contact the server.
@@ -53,10 +57,11 @@ func New(cfg Config) (*Client, error) {
 			"use host:port, http://host:port or https://host:port")
 	}
 	c := &Client{
-		base:    u.Scheme + "://" + u.Host,
-		token:   strings.TrimSpace(cfg.Token),
-		http:    *cmp.Or(cfg.HTTPClient, http.DefaultClient),
-		timeout: cmp.Or(cfg.Timeout, DefaultTimeout),
+		base:        u.Scheme + "://" + u.Host,
+		token:       strings.TrimSpace(cfg.Token),
+		credentials: cfg.Credentials,
+		http:        *cmp.Or(cfg.HTTPClient, http.DefaultClient),
+		timeout:     cmp.Or(cfg.Timeout, DefaultTimeout),
 	}
 	// A redirect would repeat the request, with its token, on another resource.
 	c.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

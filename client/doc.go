@@ -5,8 +5,8 @@
 //
 // Create a [Client] with [New]. On a host that runs a node, [ReadServerInfo] finds
 // the address and the token in the node's data directory. Any node serves the whole
-// API. The admin listener speaks plain HTTP, so use it on loopback, on a trusted
-// network or through a TLS proxy.
+// API. From another host, use https and [Config.Credentials], with an HTTP client that
+// trusts the cluster's CA (the file ca.pem in a node's directory).
 //
 // # Errors
 //

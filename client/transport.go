@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 )
 
 // maxErrorBody bounds how much of an error response is read.
@@ -155,6 +156,8 @@ func (c *Client) build(ctx context.Context, r *request) (*http.Request, error) {
 	maps.Copy(req.Header, r.header)
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
+	} else if c.credentials.AccessKeyID != "" {
+		c.credentials.sign(req, time.Now())
 	}
 	return req, nil
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"maps"
 	"net"
 	"sync"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
-	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -191,17 +189,13 @@ func (n *Node) contacts(ctx context.Context, adrift bool) (addrs []string) {
 
 // exchange tells whichever member answers at addr where this node is, and considers its addresses.
 func (n *Node) exchange(ctx context.Context, addr string) {
-	config, err := n.anyMemberTLS()
-	if err != nil {
-		return
-	}
 	req, err := encode(&pb.Addresses{Nodes: []*pb.NodeAddress{{Node: uint32(n.id.Node), Addr: n.cfg.Advertise}}})
 	if err != nil {
 		return
 	}
 	call, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	reply, err := fabric.CallOpen(call, addr, config, methodAddresses, req)
+	reply, err := fabric.CallOpen(call, addr, n.opts.Credentials.AnyMemberTLS(), methodAddresses, req)
 	if n.fence.check(err); err != nil {
 		return
 	}
@@ -215,15 +209,4 @@ func (n *Node) exchange(ctx context.Context, addr string) {
 		probes.Go(func() { n.consider(ctx, placement.NodeID(known.Node), known.Addr) })
 	}
 	probes.Wait()
-}
-
-// anyMemberTLS presents this node's certificate and accepts that of any node of the cluster.
-func (n *Node) anyMemberTLS() (*tls.Config, error) {
-	ca, err := n.opts.Credentials.Fingerprint()
-	if err != nil {
-		return nil, err
-	}
-	config := pki.TrustCA(ca)
-	config.GetClientCertificate = n.opts.Credentials.TLS().GetClientCertificate
-	return config, nil
 }

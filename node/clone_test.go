@@ -50,10 +50,15 @@ type processes struct {
 }
 
 func startProcesses(t *testing.T, names ...string) *processes {
+	return startProcessesWith(t, func(*config.Config) {}, names...)
+}
+
+func startProcessesWith(t *testing.T, change func(*config.Config), names ...string) *processes {
 	c := &processes{t: t, dir: t.TempDir(), nodes: make([]*Node, len(names)), stops: make([]func(), len(names))}
 	for i, name := range names {
 		cfg := configOf(t, c.dir, name, name[:1])
 		cfg.Expect, cfg.MetaGroups = len(names), 1
+		change(cfg)
 		if c.cfgs = append(c.cfgs, cfg); i == 0 {
 			require.NoError(t, Found(cfg))
 		} else {

@@ -106,7 +106,7 @@ func (ps *diskPaths) remember() {
 // row returns the node's row as it should be. The caller holds the turn.
 func (n *Node) row() *pb.NodeRow {
 	row := nodeRow(n.cfg, n.id.Incarnation)
-	row.Paths = n.paths.rows()
+	row.Paths, row.CaGeneration = n.paths.rows(), n.caGeneration.Load()
 	return row
 }
 

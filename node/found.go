@@ -27,6 +27,7 @@ func Found(cfg *config.Config) error {
 	}
 	id := &Identity{Cluster: make([]byte, 16), Node: 1, Name: cfg.Name, Zone: cfg.Zone, Fresh: true, NewDir: true, Founder: true}
 	id.ClusterVersion, id.ClusterRelease = uint32(maxVersion(cfg.MaxVersion)), version.Release
+	id.AdminTLS = !cfg.FormerBootstrap()
 	if _, err := rand.Read(id.Cluster); err != nil {
 		return err
 	}
@@ -44,14 +45,14 @@ func Found(cfg *config.Config) error {
 		return err
 	}
 	id.CACert, id.CAKey = string(ca.CertPEM), string(ca.KeyPEM)
-	if err := id.certify(ca); err != nil {
+	if err := id.certify(ca, time.Now()); err != nil {
 		return err
 	}
 	return id.Save(cfg.Dir)
 }
 
 // certify gives the identity a new key and its certificate.
-func (id *Identity) certify(ca *pki.CA) error {
+func (id *Identity) certify(ca *pki.CA, now time.Time) error {
 	nodeKey, keyPEM, err := pki.NewKey()
 	if err != nil {
 		return err
@@ -60,7 +61,7 @@ func (id *Identity) certify(ca *pki.CA) error {
 	if err != nil {
 		return err
 	}
-	cert, err := ca.SignNode(id.Node, public, time.Now())
+	cert, err := ca.SignNode(id.Node, public, now)
 	if err != nil {
 		return err
 	}

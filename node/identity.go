@@ -71,6 +71,10 @@ type Identity struct {
 	// AddedDisks are those of `cairn disk add`.
 	AddedDisks []config.Disk `json:"added_disks,omitempty"`
 
+	// CAGeneration is that of the cluster when CACert and Cert were saved. During a rotation CACert
+	// also has the former CA, and after one Cert also has the links.
+	CAGeneration uint32 `json:"ca_generation,omitempty"`
+
 	// ClusterKey seals secrets; CACert, Cert and Key are PEM.
 	ClusterKey hexBytes `json:"cluster_key"`
 	CACert     string   `json:"ca_cert,omitempty"`
@@ -199,3 +203,6 @@ func newIncarnation() (inc raftgroup.Incarnation, err error) {
 	_, err = rand.Read(inc[:])
 	return inc, err
 }
+
+// RequiresAdminTLS returns the cluster's default; see [Identity.AdminTLS].
+func (n *Node) RequiresAdminTLS() bool { return n.id.AdminTLS }

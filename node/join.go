@@ -25,15 +25,6 @@ const MethodJoin fabric.Method = 0x0205
 // caLabel names the CA's key among the sealed secrets.
 const caLabel = "cluster CA key"
 
-// Token returns an invitation for one or more nodes to join through this node.
-func (n *Node) Token(life time.Duration) (string, error) {
-	t, err := pki.NewToken(n.clusterKey(), []byte(n.id.CACert), []string{n.cfg.Advertise}, clustertime.Now().Add(life))
-	if err != nil {
-		return "", err
-	}
-	return t.String(), nil
-}
-
 func (n *Node) clusterKey() pki.ClusterKey { return pki.ClusterKey(n.id.ClusterKey) }
 
 // Join makes the identity of a node that was invited by a token: it asks a
@@ -70,7 +61,7 @@ func (n *Node) Invite(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	reply, err := n.admit(ctx, req)
+	reply, err := n.admit(ctx, req, nil)
 	if err != nil {
 		return err
 	}
@@ -109,6 +100,7 @@ func (id *Identity) accept(cfg *config.Config, raw []byte) error {
 	id.Cluster, id.Node = r.Registered.GetClusterId(), placement.NodeID(r.Registered.GetNode())
 	id.CACert, id.Cert, id.ClusterKey = string(r.CaCert), string(r.NodeCert), r.ClusterKey
 	id.ClusterVersion, id.ClusterRelease, id.AdminTLS = r.ClusterVersion, r.ClusterRelease, r.AdminTls
+	id.CAGeneration = r.CaGeneration
 	id.Seeds = map[placement.NodeID]string{}
 	for _, m := range r.Members {
 		id.Seeds[placement.NodeID(m.Id)] = m.Addr
@@ -139,7 +131,7 @@ func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, req *fabric.Message
 	if err != nil {
 		return nil, &store.Error{Op: "join", Kind: store.KindDenied, Err: err}
 	}
-	reply, err := n.admit(ctx, &r)
+	reply, err := n.admit(ctx, &r, &t)
 	if err != nil {
 		return nil, err
 	}
@@ -147,8 +139,8 @@ func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, req *fabric.Message
 	return &fabric.Message{Head: head}, err
 }
 
-// admit registers a node and signs its certificate.
-func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) (*pb.JoinReply, error) {
+// admit registers a node and signs its certificate. token is nil for a node of this process.
+func (n *Node) admit(ctx context.Context, r *pb.JoinRequest, token *pki.Token) (*pb.JoinReply, error) {
 	select {
 	case <-n.registered: // before that there may be no cluster to join
 	case <-ctx.Done():
@@ -157,18 +149,27 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) (*pb.JoinReply, err
 	if err := n.checkJoin(ctx, r); err != nil {
 		return nil, err
 	}
+	if token != nil {
+		if err := n.spendToken(ctx, *token, r.Node.Name); err != nil {
+			if store.Is(err, store.KindDenied) {
+				n.reject(ctx, Rejection{Action: "JoinNode", Node: r.Node.Name, Addr: r.Node.Addr, Err: err})
+			}
+			return nil, err
+		}
+	}
 	r.Node.Paths = n.root.View().NodeNamed(r.Node.Name).GetPaths() // a node that joins again remembers its disks
-	reply := &pb.JoinReply{Registered: &pb.RegisterReply{}, CaCert: []byte(n.id.CACert), ClusterKey: n.id.ClusterKey}
+	reply := &pb.JoinReply{Registered: &pb.RegisterReply{}, ClusterKey: n.id.ClusterKey}
 	err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{
 		Register: &pb.RegisterNode{Node: r.Node},
 	}}, reply.Registered)
 	if err != nil {
 		return nil, err
 	}
-	if reply.NodeCert, err = n.sign(placement.NodeID(reply.Registered.Node), r.PublicKey); err != nil {
+	cluster := n.root.View().Cluster() // now that it is registered, no rotation can end without the node
+	reply.CaCert, reply.CaGeneration = trustedBy(cluster), cluster.CaGeneration
+	if reply.NodeCert, err = n.sign(cluster, placement.NodeID(reply.Registered.Node), r.PublicKey); err != nil {
 		return nil, err
 	}
-	cluster := n.root.View().Cluster()
 	reply.ClusterVersion, reply.ClusterRelease, reply.AdminTls = cluster.FeatureLevel, cluster.Release, n.id.AdminTLS
 	for _, m := range n.root.View().Nodes() {
 		if m.Id != reply.Registered.Node {

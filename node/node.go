@@ -76,11 +76,13 @@ type Node struct {
 	worker   *worker.Worker
 	ready    chan struct{}
 
-	withAdded  atomic.Pointer[[]config.Disk] // see Disks
-	amending   sync.Mutex                    // held while the identity on disk changes
-	fallbacks  atomic.Pointer[[]uint32]      // fallback groups that the disks have shards of
-	started    time.Time
-	registered chan struct{} // closed when the root knows this incarnation
+	caGeneration   atomic.Uint32 // that the identity has
+	servicesReport atomic.Pointer[func(*pb.ReportReply)]
+	withAdded      atomic.Pointer[[]config.Disk] // see Disks
+	amending       sync.Mutex                    // held while the identity on disk changes
+	fallbacks      atomic.Pointer[[]uint32]      // fallback groups that the disks have shards of
+	started        time.Time
+	registered     chan struct{} // closed when the root knows this incarnation
 	// quorumLost is closed by noteQuorumLost, when the node is sure of its identity and the root
 	// group cannot register it.
 	quorumLost     chan struct{}
@@ -139,6 +141,7 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 		ready: make(chan struct{}), registered: make(chan struct{}), quorumLost: make(chan struct{}),
 		waitingLog: rate.Sometimes{Interval: 10 * time.Second},
 	}
+	n.caGeneration.Store(id.CAGeneration)
 	n.noteQuorumLost = sync.OnceFunc(func() { close(n.quorumLost) })
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -182,6 +185,7 @@ func (n *Node) open(ctx context.Context) error {
 		n.running.Go(func() { n.keepMirrored(ctx) })
 	}
 	if n.opts.Credentials != nil {
+		n.publishCA()
 		n.running.Go(func() { n.renewCertificates(ctx) })
 		n.fabric.Handle(methodAddresses, n.serveAddresses)
 		n.running.Go(func() { n.searchPeers(ctx) })

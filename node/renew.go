@@ -32,6 +32,9 @@ const (
 func (n *Node) renewCertificates(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := renewInterval
+		if err := n.followCA(ctx); err != nil && ctx.Err() == nil {
+			n.log.Warn("cannot follow the rotation of the CA yet", "err", err)
+		}
 		if !n.opts.Clock().Before(n.opts.Credentials.RenewAt()) {
 			if err := n.renew(ctx); err != nil && ctx.Err() == nil {
 				n.log.Error("the node's certificate was not renewed", "expires", n.opts.Credentials.NotAfter(), "err", err)
@@ -113,7 +116,7 @@ func (n *Node) Credentials() (*pki.Credentials, error) {
 	if err != nil {
 		return nil, err
 	}
-	cert, err := n.sign(n.id.Node, public)
+	cert, err := n.sign(n.root.View().Cluster(), n.id.Node, public)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +133,7 @@ func (n *Node) serveRenewal(_ context.Context, from fabric.Peer, req *fabric.Mes
 	if n.root.View().Node(from.Node) == nil {
 		return nil, store.Errorf(store.KindDenied, "renew certificate", "node %d is not in the map", from.Node)
 	}
-	cert, err := n.sign(from.Node, r.PublicKey)
+	cert, err := n.sign(n.root.View().Cluster(), from.Node, r.PublicKey)
 	if err != nil {
 		return nil, err
 	}
@@ -139,12 +142,8 @@ func (n *Node) serveRenewal(_ context.Context, from fabric.Peer, req *fabric.Mes
 }
 
 // sign makes a node's certificate with the CA's key, which any member can unseal.
-func (n *Node) sign(id placement.NodeID, public []byte) ([]byte, error) {
-	keyPEM, err := unseal(n.clusterKey(), caLabel, n.root.View().Cluster().CaKeySealed)
-	if err != nil {
-		return nil, err
-	}
-	ca, err := pki.LoadCA([]byte(n.id.CACert), keyPEM)
+func (n *Node) sign(cluster *pb.ClusterRow, id placement.NodeID, public []byte) ([]byte, error) {
+	ca, err := n.signer(cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -152,5 +151,5 @@ func (n *Node) sign(id placement.NodeID, public []byte) ([]byte, error) {
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "sign certificate", "%w", err)
 	}
-	return cert, nil
+	return append(cert, cluster.CaLinks...), nil
 }

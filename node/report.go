@@ -16,7 +16,7 @@ func (n *Node) serveReport() {
 	health.Serve(n.fabric, health.Source{
 		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
 		Host: n.host, Groups: n.Groups, Disks: n.data.Disks, Journal: n.holders.Stats, View: n.root.View(),
-		Owed: n.owed, Mirror: n.mirrorState,
+		Owed: n.owed, Mirror: n.mirrorState, Complete: n.completeReport,
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {
 			if !n.isReady() {
 				return nil

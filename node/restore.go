@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -155,8 +156,9 @@ func (r *restorer) identity() (*Identity, error) {
 		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true, NewDir: true,
 		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], CACert: string(ca.CertPEM),
 		ClusterVersion: r.view.Cluster().FeatureLevel, ClusterRelease: r.view.Cluster().Release,
+		CAGeneration: r.view.Cluster().CaGeneration, AdminTLS: r.view.Cluster().AdminTls,
 	}
-	return id, id.certify(ca)
+	return id, id.certify(ca, time.Now())
 }
 
 // rows puts those of a group as they are in the new era.

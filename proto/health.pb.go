@@ -62,26 +62,28 @@ func (*ReportRequest) Descriptor() ([]byte, []int) {
 // ReportReply is one node's account of itself. Nothing in it is an opinion about
 // another node.
 type ReportReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
-	Build         string                 `protobuf:"bytes,2,opt,name=build,proto3" json:"build,omitempty"`
-	ClockMs       int64                  `protobuf:"varint,3,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"` // its wall clock when it answered
-	StartedMs     int64                  `protobuf:"varint,4,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	Replicas      []*ReplicaReport       `protobuf:"bytes,5,rep,name=replicas,proto3" json:"replicas,omitempty"`
-	Disks         []*DiskReport          `protobuf:"bytes,6,rep,name=disks,proto3" json:"disks,omitempty"`
-	Host          *HostReport            `protobuf:"bytes,7,opt,name=host,proto3" json:"host,omitempty"`
-	Process       *ProcessReport         `protobuf:"bytes,8,opt,name=process,proto3" json:"process,omitempty"`
-	MetaFull      bool                   `protobuf:"varint,9,opt,name=meta_full,json=metaFull,proto3" json:"meta_full,omitempty"` // the metadata disk is at its reserve
-	Fills         []*FillReport          `protobuf:"bytes,10,rep,name=fills,proto3" json:"fills,omitempty"`
-	UsedPgs       []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
-	Pace          *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
-	MetaScrubs    []*MetaScrubReport     `protobuf:"bytes,30,rep,name=meta_scrubs,json=metaScrubs,proto3" json:"meta_scrubs,omitempty"`
-	Orphans       *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                                  // in placement groups; absent until the node is ready
-	ClusterMs     int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`            // its cluster time when it answered
-	MetaMirrored  bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`   // a data disk has a mirror of its metadata
-	MirrorProblem string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"` // why none has
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Node              uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Build             string                 `protobuf:"bytes,2,opt,name=build,proto3" json:"build,omitempty"`
+	ClockMs           int64                  `protobuf:"varint,3,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"` // its wall clock when it answered
+	StartedMs         int64                  `protobuf:"varint,4,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	Replicas          []*ReplicaReport       `protobuf:"bytes,5,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Disks             []*DiskReport          `protobuf:"bytes,6,rep,name=disks,proto3" json:"disks,omitempty"`
+	Host              *HostReport            `protobuf:"bytes,7,opt,name=host,proto3" json:"host,omitempty"`
+	Process           *ProcessReport         `protobuf:"bytes,8,opt,name=process,proto3" json:"process,omitempty"`
+	MetaFull          bool                   `protobuf:"varint,9,opt,name=meta_full,json=metaFull,proto3" json:"meta_full,omitempty"` // the metadata disk is at its reserve
+	Fills             []*FillReport          `protobuf:"bytes,10,rep,name=fills,proto3" json:"fills,omitempty"`
+	UsedPgs           []uint32               `protobuf:"varint,11,rep,packed,name=used_pgs,json=usedPgs,proto3" json:"used_pgs,omitempty"` // placement groups that its disks hold shards of
+	Pace              *PaceReport            `protobuf:"bytes,12,opt,name=pace,proto3" json:"pace,omitempty"`                              // absent until the node is ready
+	MetaScrubs        []*MetaScrubReport     `protobuf:"bytes,30,rep,name=meta_scrubs,json=metaScrubs,proto3" json:"meta_scrubs,omitempty"`
+	Orphans           *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                                                                                                                         // in placement groups; absent until the node is ready
+	ClusterMs         int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`                                                                                                   // its cluster time when it answered
+	MetaMirrored      bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`                                                                                          // a data disk has a mirror of its metadata
+	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
+	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
+	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ReportReply) Reset() {
@@ -229,6 +231,20 @@ func (x *ReportReply) GetMetaMirrored() bool {
 func (x *ReportReply) GetMirrorProblem() string {
 	if x != nil {
 		return x.MirrorProblem
+	}
+	return ""
+}
+
+func (x *ReportReply) GetCertificateExpiry() map[string]int64 {
+	if x != nil {
+		return x.CertificateExpiry
+	}
+	return nil
+}
+
+func (x *ReportReply) GetPlainAdminFrom() string {
+	if x != nil {
+		return x.PlainAdminFrom
 	}
 	return ""
 }
@@ -978,7 +994,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xfb\x04\n" +
+	"\rReportRequest\"\xc5\x06\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1000,7 +1016,12 @@ const file_health_proto_rawDesc = "" +
 	"\n" +
 	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\x12#\n" +
 	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
-	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\"\x92\x02\n" +
+	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12X\n" +
+	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
+	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x1aD\n" +
+	"\x16CertificateExpiryEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x92\x02\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -1107,7 +1128,7 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
 	(*ReportReply)(nil),     // 1: cairn.ReportReply
@@ -1118,12 +1139,13 @@ var file_health_proto_goTypes = []any{
 	(*DiskReport)(nil),      // 6: cairn.DiskReport
 	(*HostReport)(nil),      // 7: cairn.HostReport
 	(*ProcessReport)(nil),   // 8: cairn.ProcessReport
-	nil,                     // 9: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 10: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 11: cairn.OwedReport.DebtsByDiskEntry
-	(*MetaScrubReport)(nil), // 12: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 13: cairn.JobReport
-	(*ScrubReport)(nil),     // 14: cairn.ScrubReport
+	nil,                     // 9: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 10: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 11: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 12: cairn.OwedReport.DebtsByDiskEntry
+	(*MetaScrubReport)(nil), // 13: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 14: cairn.JobReport
+	(*ScrubReport)(nil),     // 15: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
 	2,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
@@ -1132,21 +1154,22 @@ var file_health_proto_depIdxs = []int32{
 	8,  // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
 	4,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
 	5,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	12, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	13, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	3,  // 8: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	9,  // 9: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	10, // 10: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	13, // 11: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	13, // 12: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	11, // 13: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	14, // 14: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	13, // 15: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	13, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	14, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	9,  // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	3,  // 9: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	10, // 10: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	11, // 11: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	14, // 12: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	14, // 13: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	12, // 14: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	15, // 15: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	14, // 16: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1162,7 +1185,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -39,7 +39,11 @@ type ClusterRow struct {
 	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`      // since a restore, until it is accepted
 	UsedFallbacks  []uint32               `protobuf:"varint,10,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that have held data
 	Backup         *BackupRecord          `protobuf:"bytes,11,opt,name=backup,proto3" json:"backup,omitempty"`
-	Release        string                 `protobuf:"bytes,12,opt,name=release,proto3" json:"release,omitempty"` // that made feature_level active
+	Release        string                 `protobuf:"bytes,12,opt,name=release,proto3" json:"release,omitempty"`                                 // that made feature_level active
+	AdminTls       bool                   `protobuf:"varint,16,opt,name=admin_tls,json=adminTls,proto3" json:"admin_tls,omitempty"`              // see Identity.AdminTLS
+	CaGeneration   uint32                 `protobuf:"varint,13,opt,name=ca_generation,json=caGeneration,proto3" json:"ca_generation,omitempty"`  // counts the steps of rotations
+	FormerCaCert   []byte                 `protobuf:"bytes,14,opt,name=former_ca_cert,json=formerCaCert,proto3" json:"former_ca_cert,omitempty"` // PEM; still trusted, during a rotation
+	CaLinks        []byte                 `protobuf:"bytes,15,opt,name=ca_links,json=caLinks,proto3" json:"ca_links,omitempty"`                  // PEM; see pki.CA.Rotate
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -156,6 +160,34 @@ func (x *ClusterRow) GetRelease() string {
 		return x.Release
 	}
 	return ""
+}
+
+func (x *ClusterRow) GetAdminTls() bool {
+	if x != nil {
+		return x.AdminTls
+	}
+	return false
+}
+
+func (x *ClusterRow) GetCaGeneration() uint32 {
+	if x != nil {
+		return x.CaGeneration
+	}
+	return 0
+}
+
+func (x *ClusterRow) GetFormerCaCert() []byte {
+	if x != nil {
+		return x.FormerCaCert
+	}
+	return nil
+}
+
+func (x *ClusterRow) GetCaLinks() []byte {
+	if x != nil {
+		return x.CaLinks
+	}
+	return nil
 }
 
 // BackupRecord is about the last metadata backups.
@@ -327,6 +359,7 @@ type NodeRow struct {
 	Removed       bool                   `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"`                         // for good; all nodes reject its calls
 	MinVersion    uint32                 `protobuf:"varint,12,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"` // the cluster versions that its binary knows
 	MaxVersion    uint32                 `protobuf:"varint,13,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`
+	CaGeneration  uint32                 `protobuf:"varint,14,opt,name=ca_generation,json=caGeneration,proto3" json:"ca_generation,omitempty"` // that it has saved
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -448,6 +481,13 @@ func (x *NodeRow) GetMinVersion() uint32 {
 func (x *NodeRow) GetMaxVersion() uint32 {
 	if x != nil {
 		return x.MaxVersion
+	}
+	return 0
+}
+
+func (x *NodeRow) GetCaGeneration() uint32 {
+	if x != nil {
+		return x.CaGeneration
 	}
 	return 0
 }
@@ -1094,6 +1134,8 @@ type RootCommand struct {
 	//	*RootCommand_UsedFallbacks
 	//	*RootCommand_RecordBackup
 	//	*RootCommand_Finalize
+	//	*RootCommand_RotateCa
+	//	*RootCommand_RetireCa
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1298,6 +1340,24 @@ func (x *RootCommand) GetFinalize() *Finalize {
 	return nil
 }
 
+func (x *RootCommand) GetRotateCa() *RotateCA {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_RotateCa); ok {
+			return x.RotateCa
+		}
+	}
+	return nil
+}
+
+func (x *RootCommand) GetRetireCa() *RetireCA {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_RetireCa); ok {
+			return x.RetireCa
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1374,6 +1434,14 @@ type RootCommand_Finalize struct {
 	Finalize *Finalize `protobuf:"bytes,18,opt,name=finalize,proto3,oneof"`
 }
 
+type RootCommand_RotateCa struct {
+	RotateCa *RotateCA `protobuf:"bytes,19,opt,name=rotate_ca,json=rotateCa,proto3,oneof"`
+}
+
+type RootCommand_RetireCa struct {
+	RetireCa *RetireCA `protobuf:"bytes,20,opt,name=retire_ca,json=retireCa,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1409,6 +1477,10 @@ func (*RootCommand_UsedFallbacks) isRootCommand_Cmd() {}
 func (*RootCommand_RecordBackup) isRootCommand_Cmd() {}
 
 func (*RootCommand_Finalize) isRootCommand_Cmd() {}
+
+func (*RootCommand_RotateCa) isRootCommand_Cmd() {}
+
+func (*RootCommand_RetireCa) isRootCommand_Cmd() {}
 
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1575,6 +1647,120 @@ func (x *Finalize) GetRelease() string {
 	return ""
 }
 
+// RotateCA replaces the CA, if its generation is still this one. Since cluster version 3.
+type RotateCA struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint32                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	Cert          []byte                 `protobuf:"bytes,2,opt,name=cert,proto3" json:"cert,omitempty"`
+	KeySealed     []byte                 `protobuf:"bytes,3,opt,name=key_sealed,json=keySealed,proto3" json:"key_sealed,omitempty"`
+	Links         []byte                 `protobuf:"bytes,4,opt,name=links,proto3" json:"links,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RotateCA) Reset() {
+	*x = RotateCA{}
+	mi := &file_root_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RotateCA) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RotateCA) ProtoMessage() {}
+
+func (x *RotateCA) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RotateCA.ProtoReflect.Descriptor instead.
+func (*RotateCA) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RotateCA) GetGeneration() uint32 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *RotateCA) GetCert() []byte {
+	if x != nil {
+		return x.Cert
+	}
+	return nil
+}
+
+func (x *RotateCA) GetKeySealed() []byte {
+	if x != nil {
+		return x.KeySealed
+	}
+	return nil
+}
+
+func (x *RotateCA) GetLinks() []byte {
+	if x != nil {
+		return x.Links
+	}
+	return nil
+}
+
+// RetireCA ends the trust in the former CA, if all nodes have this generation.
+type RetireCA struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint32                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetireCA) Reset() {
+	*x = RetireCA{}
+	mi := &file_root_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetireCA) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetireCA) ProtoMessage() {}
+
+func (x *RetireCA) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetireCA.ProtoReflect.Descriptor instead.
+func (*RetireCA) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *RetireCA) GetGeneration() uint32 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
 type AcceptRestore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1583,7 +1769,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1781,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1794,7 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 type RemoveNodes struct {
@@ -1620,7 +1806,7 @@ type RemoveNodes struct {
 
 func (x *RemoveNodes) Reset() {
 	*x = RemoveNodes{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1818,7 @@ func (x *RemoveNodes) String() string {
 func (*RemoveNodes) ProtoMessage() {}
 
 func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1831,7 @@ func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
 func (*RemoveNodes) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveNodes) GetNodes() []uint32 {
@@ -1664,7 +1850,7 @@ type UsedFallbacks struct {
 
 func (x *UsedFallbacks) Reset() {
 	*x = UsedFallbacks{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1862,7 @@ func (x *UsedFallbacks) String() string {
 func (*UsedFallbacks) ProtoMessage() {}
 
 func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1875,7 @@ func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedFallbacks.ProtoReflect.Descriptor instead.
 func (*UsedFallbacks) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UsedFallbacks) GetPgs() []uint32 {
@@ -1709,7 +1895,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1907,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1920,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *NextWriter) GetSpare() uint32 {
@@ -1753,7 +1939,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1765,7 +1951,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1964,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1800,7 +1986,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +1998,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +2011,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -1859,7 +2045,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +2057,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +2070,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -1911,7 +2097,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1923,7 +2109,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +2122,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -1963,7 +2149,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2161,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2174,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -2009,7 +2195,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2207,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2220,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -2067,7 +2253,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2265,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2278,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -2115,7 +2301,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2313,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2326,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -2183,7 +2369,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2381,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2394,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -2241,7 +2427,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2253,7 +2439,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2266,7 +2452,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -2287,7 +2473,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2485,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2498,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -2346,7 +2532,7 @@ type CommitNames struct {
 
 func (x *CommitNames) Reset() {
 	*x = CommitNames{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2544,7 @@ func (x *CommitNames) String() string {
 func (*CommitNames) ProtoMessage() {}
 
 func (x *CommitNames) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2557,7 @@ func (x *CommitNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
 func (*CommitNames) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CommitNames) GetChanges() []*NameChange {
@@ -2391,7 +2577,7 @@ type NameChange struct {
 
 func (x *NameChange) Reset() {
 	*x = NameChange{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2403,7 +2589,7 @@ func (x *NameChange) String() string {
 func (*NameChange) ProtoMessage() {}
 
 func (x *NameChange) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2416,7 +2602,7 @@ func (x *NameChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
 func (*NameChange) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NameChange) GetOp() uint32 {
@@ -2446,7 +2632,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2458,7 +2644,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2471,7 +2657,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -2512,7 +2698,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2710,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2723,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -2565,7 +2751,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2577,7 +2763,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2590,7 +2776,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2619,7 +2805,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2817,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2830,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2686,7 +2872,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2698,7 +2884,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2711,7 +2897,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2750,7 +2936,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2762,7 +2948,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2775,7 +2961,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -2831,7 +3017,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +3029,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +3042,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -2898,7 +3084,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2910,7 +3096,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2923,7 +3109,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -2993,7 +3179,7 @@ type LedGroup struct {
 
 func (x *LedGroup) Reset() {
 	*x = LedGroup{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3005,7 +3191,7 @@ func (x *LedGroup) String() string {
 func (*LedGroup) ProtoMessage() {}
 
 func (x *LedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3018,7 +3204,7 @@ func (x *LedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedGroup.ProtoReflect.Descriptor instead.
 func (*LedGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LedGroup) GetGroup() uint32 {
@@ -3064,7 +3250,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3076,7 +3262,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3089,7 +3275,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{42}
+	return file_root_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -3201,7 +3387,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3399,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3412,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{43}
+	return file_root_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -3265,7 +3451,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3277,7 +3463,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3476,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{44}
+	return file_root_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -3353,7 +3539,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3551,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3564,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{45}
+	return file_root_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -3415,7 +3601,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3427,7 +3613,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3440,7 +3626,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{46}
+	return file_root_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -3481,7 +3667,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3493,7 +3679,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3506,7 +3692,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{47}
+	return file_root_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -3525,7 +3711,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3723,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3736,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{48}
+	return file_root_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -3570,13 +3756,14 @@ type JoinReply struct {
 	ClusterVersion uint32                 `protobuf:"varint,6,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`
 	ClusterRelease string                 `protobuf:"bytes,7,opt,name=cluster_release,json=clusterRelease,proto3" json:"cluster_release,omitempty"`
 	AdminTls       bool                   `protobuf:"varint,8,opt,name=admin_tls,json=adminTls,proto3" json:"admin_tls,omitempty"` // see Identity.AdminTLS
+	CaGeneration   uint32                 `protobuf:"varint,9,opt,name=ca_generation,json=caGeneration,proto3" json:"ca_generation,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[49]
+	mi := &file_root_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3775,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[49]
+	mi := &file_root_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3788,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{49}
+	return file_root_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -3660,12 +3847,19 @@ func (x *JoinReply) GetAdminTls() bool {
 	return false
 }
 
+func (x *JoinReply) GetCaGeneration() uint32 {
+	if x != nil {
+		return x.CaGeneration
+	}
+	return 0
+}
+
 var File_root_proto protoreflect.FileDescriptor
 
 const file_root_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"root.proto\x12\x05cairn\"\x92\x03\n" +
+	"root.proto\x12\x05cairn\"\x95\x04\n" +
 	"\n" +
 	"ClusterRow\x12\x1d\n" +
 	"\n" +
@@ -3682,7 +3876,11 @@ const file_root_proto_rawDesc = "" +
 	"\x0eused_fallbacks\x18\n" +
 	" \x03(\rR\rusedFallbacks\x12+\n" +
 	"\x06backup\x18\v \x01(\v2\x13.cairn.BackupRecordR\x06backup\x12\x18\n" +
-	"\arelease\x18\f \x01(\tR\arelease\"\x83\x01\n" +
+	"\arelease\x18\f \x01(\tR\arelease\x12\x1b\n" +
+	"\tadmin_tls\x18\x10 \x01(\bR\badminTls\x12#\n" +
+	"\rca_generation\x18\r \x01(\rR\fcaGeneration\x12$\n" +
+	"\x0eformer_ca_cert\x18\x0e \x01(\fR\fformerCaCert\x12\x19\n" +
+	"\bca_links\x18\x0f \x01(\fR\acaLinks\"\x83\x01\n" +
 	"\fBackupRecord\x12\x19\n" +
 	"\btaken_ms\x18\x01 \x01(\x03R\atakenMs\x12!\n" +
 	"\fscheduled_ms\x18\x02 \x01(\x03R\vscheduledMs\x12\x1f\n" +
@@ -3695,7 +3893,7 @@ const file_root_proto_rawDesc = "" +
 	"\x06writer\x18\x03 \x01(\rR\x06writer\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x05 \x01(\x04R\x05range\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\x04R\x04name\"\xde\x02\n" +
+	"\x04name\x18\x06 \x01(\x04R\x04name\"\x83\x03\n" +
 	"\aNodeRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3713,7 +3911,8 @@ const file_root_proto_rawDesc = "" +
 	"\vmin_version\x18\f \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
 	"\vmax_version\x18\r \x01(\rR\n" +
-	"maxVersion\"h\n" +
+	"maxVersion\x12#\n" +
+	"\rca_generation\x18\x0e \x01(\rR\fcaGeneration\"h\n" +
 	"\bDiskPath\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1a\n" +
 	"\bexpected\x18\x02 \x01(\bR\bexpected\x12\x12\n" +
@@ -3772,7 +3971,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
 	"\x0fSuccessorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xad\a\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x8d\b\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -3797,7 +3996,9 @@ const file_root_proto_rawDesc = "" +
 	"\fremove_nodes\x18\x0f \x01(\v2\x12.cairn.RemoveNodesH\x00R\vremoveNodes\x12=\n" +
 	"\x0eused_fallbacks\x18\x10 \x01(\v2\x14.cairn.UsedFallbacksH\x00R\rusedFallbacks\x12:\n" +
 	"\rrecord_backup\x18\x11 \x01(\v2\x13.cairn.BackupRecordH\x00R\frecordBackup\x12-\n" +
-	"\bfinalize\x18\x12 \x01(\v2\x0f.cairn.FinalizeH\x00R\bfinalizeB\x05\n" +
+	"\bfinalize\x18\x12 \x01(\v2\x0f.cairn.FinalizeH\x00R\bfinalize\x12.\n" +
+	"\trotate_ca\x18\x13 \x01(\v2\x0f.cairn.RotateCAH\x00R\brotateCa\x12.\n" +
+	"\tretire_ca\x18\x14 \x01(\v2\x0f.cairn.RetireCAH\x00R\bretireCaB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -3809,7 +4010,19 @@ const file_root_proto_rawDesc = "" +
 	"cluster_id\x18\x03 \x01(\fR\tclusterId\">\n" +
 	"\bFinalize\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
-	"\arelease\x18\x02 \x01(\tR\arelease\"\x0f\n" +
+	"\arelease\x18\x02 \x01(\tR\arelease\"s\n" +
+	"\bRotateCA\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\rR\n" +
+	"generation\x12\x12\n" +
+	"\x04cert\x18\x02 \x01(\fR\x04cert\x12\x1d\n" +
+	"\n" +
+	"key_sealed\x18\x03 \x01(\fR\tkeySealed\x12\x14\n" +
+	"\x05links\x18\x04 \x01(\fR\x05links\"*\n" +
+	"\bRetireCA\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\rR\n" +
+	"generation\"\x0f\n" +
 	"\rAcceptRestore\"#\n" +
 	"\vRemoveNodes\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\rR\x05nodes\"!\n" +
@@ -3950,7 +4163,7 @@ const file_root_proto_rawDesc = "" +
 	"public_key\x18\x01 \x01(\fR\tpublicKey\")\n" +
 	"\n" +
 	"RenewReply\x12\x1b\n" +
-	"\tnode_cert\x18\x01 \x01(\fR\bnodeCert\"\xb1\x02\n" +
+	"\tnode_cert\x18\x01 \x01(\fR\bnodeCert\"\xd6\x02\n" +
 	"\tJoinReply\x124\n" +
 	"\n" +
 	"registered\x18\x01 \x01(\v2\x14.cairn.RegisterReplyR\n" +
@@ -3962,7 +4175,8 @@ const file_root_proto_rawDesc = "" +
 	"\amembers\x18\x05 \x03(\v2\x0e.cairn.NodeRowR\amembers\x12'\n" +
 	"\x0fcluster_version\x18\x06 \x01(\rR\x0eclusterVersion\x12'\n" +
 	"\x0fcluster_release\x18\a \x01(\tR\x0eclusterRelease\x12\x1b\n" +
-	"\tadmin_tls\x18\b \x01(\bR\badminTlsB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\tadmin_tls\x18\b \x01(\bR\badminTls\x12#\n" +
+	"\rca_generation\x18\t \x01(\rR\fcaGenerationB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_root_proto_rawDescOnce sync.Once
@@ -3976,7 +4190,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*BackupRecord)(nil),     // 1: cairn.BackupRecord
@@ -3994,97 +4208,101 @@ var file_root_proto_goTypes = []any{
 	(*RegisterNode)(nil),     // 13: cairn.RegisterNode
 	(*RegisterReply)(nil),    // 14: cairn.RegisterReply
 	(*Finalize)(nil),         // 15: cairn.Finalize
-	(*AcceptRestore)(nil),    // 16: cairn.AcceptRestore
-	(*RemoveNodes)(nil),      // 17: cairn.RemoveNodes
-	(*UsedFallbacks)(nil),    // 18: cairn.UsedFallbacks
-	(*NextWriter)(nil),       // 19: cairn.NextWriter
-	(*WriterReply)(nil),      // 20: cairn.WriterReply
-	(*Form)(nil),             // 21: cairn.Form
-	(*PolicyRow)(nil),        // 22: cairn.PolicyRow
-	(*PGRow)(nil),            // 23: cairn.PGRow
-	(*SetPGs)(nil),           // 24: cairn.SetPGs
-	(*SetDisk)(nil),          // 25: cairn.SetDisk
-	(*SetGroup)(nil),         // 26: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 27: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 28: cairn.StepPlan
-	(*CreateName)(nil),       // 29: cairn.CreateName
-	(*DeleteName)(nil),       // 30: cairn.DeleteName
-	(*CommitNames)(nil),      // 31: cairn.CommitNames
-	(*NameChange)(nil),       // 32: cairn.NameChange
-	(*ProposeRequest)(nil),   // 33: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 34: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 35: cairn.WatchRequest
-	(*WatchReply)(nil),       // 36: cairn.WatchReply
-	(*Row)(nil),              // 37: cairn.Row
-	(*ReadNamesRequest)(nil), // 38: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 39: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 40: cairn.HeartbeatRequest
-	(*LedGroup)(nil),         // 41: cairn.LedGroup
-	(*DiskBeat)(nil),         // 42: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 43: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 44: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 45: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 46: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 47: cairn.RenewRequest
-	(*RenewReply)(nil),       // 48: cairn.RenewReply
-	(*JoinReply)(nil),        // 49: cairn.JoinReply
-	nil,                      // 50: cairn.Reencoding.SuccessorsEntry
+	(*RotateCA)(nil),         // 16: cairn.RotateCA
+	(*RetireCA)(nil),         // 17: cairn.RetireCA
+	(*AcceptRestore)(nil),    // 18: cairn.AcceptRestore
+	(*RemoveNodes)(nil),      // 19: cairn.RemoveNodes
+	(*UsedFallbacks)(nil),    // 20: cairn.UsedFallbacks
+	(*NextWriter)(nil),       // 21: cairn.NextWriter
+	(*WriterReply)(nil),      // 22: cairn.WriterReply
+	(*Form)(nil),             // 23: cairn.Form
+	(*PolicyRow)(nil),        // 24: cairn.PolicyRow
+	(*PGRow)(nil),            // 25: cairn.PGRow
+	(*SetPGs)(nil),           // 26: cairn.SetPGs
+	(*SetDisk)(nil),          // 27: cairn.SetDisk
+	(*SetGroup)(nil),         // 28: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 29: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 30: cairn.StepPlan
+	(*CreateName)(nil),       // 31: cairn.CreateName
+	(*DeleteName)(nil),       // 32: cairn.DeleteName
+	(*CommitNames)(nil),      // 33: cairn.CommitNames
+	(*NameChange)(nil),       // 34: cairn.NameChange
+	(*ProposeRequest)(nil),   // 35: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 36: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 37: cairn.WatchRequest
+	(*WatchReply)(nil),       // 38: cairn.WatchReply
+	(*Row)(nil),              // 39: cairn.Row
+	(*ReadNamesRequest)(nil), // 40: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 41: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 42: cairn.HeartbeatRequest
+	(*LedGroup)(nil),         // 43: cairn.LedGroup
+	(*DiskBeat)(nil),         // 44: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 45: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 46: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 47: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 48: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 49: cairn.RenewRequest
+	(*RenewReply)(nil),       // 50: cairn.RenewReply
+	(*JoinReply)(nil),        // 51: cairn.JoinReply
+	nil,                      // 52: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
 	1,  // 0: cairn.ClusterRow.backup:type_name -> cairn.BackupRecord
 	4,  // 1: cairn.NodeRow.paths:type_name -> cairn.DiskPath
 	7,  // 2: cairn.GroupRow.members:type_name -> cairn.GroupMember
 	11, // 3: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	50, // 4: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	52, // 4: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
 	0,  // 5: cairn.RootCommand.init:type_name -> cairn.ClusterRow
 	13, // 6: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	19, // 7: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	21, // 8: cairn.RootCommand.form:type_name -> cairn.Form
-	24, // 9: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	25, // 10: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	29, // 11: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	21, // 7: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	23, // 8: cairn.RootCommand.form:type_name -> cairn.Form
+	26, // 9: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	27, // 10: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	31, // 11: cairn.RootCommand.create_name:type_name -> cairn.CreateName
 	9,  // 12: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	30, // 13: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	26, // 14: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	27, // 15: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	28, // 16: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	16, // 17: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	31, // 18: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
-	17, // 19: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
-	18, // 20: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
+	32, // 13: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	28, // 14: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	29, // 15: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	30, // 16: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	18, // 17: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	33, // 18: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	19, // 19: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
+	20, // 20: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
 	1,  // 21: cairn.RootCommand.record_backup:type_name -> cairn.BackupRecord
 	15, // 22: cairn.RootCommand.finalize:type_name -> cairn.Finalize
-	3,  // 23: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	5,  // 24: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	22, // 25: cairn.Form.policies:type_name -> cairn.PolicyRow
-	23, // 26: cairn.Form.pgs:type_name -> cairn.PGRow
-	6,  // 27: cairn.Form.groups:type_name -> cairn.GroupRow
-	23, // 28: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	6,  // 29: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	10, // 30: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	6,  // 31: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	22, // 32: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	23, // 33: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	23, // 34: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	9,  // 35: cairn.CreateName.name:type_name -> cairn.NameRow
-	32, // 36: cairn.CommitNames.changes:type_name -> cairn.NameChange
-	9,  // 37: cairn.NameChange.name:type_name -> cairn.NameRow
-	37, // 38: cairn.WatchReply.rows:type_name -> cairn.Row
-	9,  // 39: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	42, // 40: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	41, // 41: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
-	43, // 42: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	45, // 43: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	42, // 44: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	3,  // 45: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	5,  // 46: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	14, // 47: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	3,  // 48: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	49, // [49:49] is the sub-list for method output_type
-	49, // [49:49] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	16, // 23: cairn.RootCommand.rotate_ca:type_name -> cairn.RotateCA
+	17, // 24: cairn.RootCommand.retire_ca:type_name -> cairn.RetireCA
+	3,  // 25: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	5,  // 26: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	24, // 27: cairn.Form.policies:type_name -> cairn.PolicyRow
+	25, // 28: cairn.Form.pgs:type_name -> cairn.PGRow
+	6,  // 29: cairn.Form.groups:type_name -> cairn.GroupRow
+	25, // 30: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	6,  // 31: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	10, // 32: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	6,  // 33: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	24, // 34: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	25, // 35: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	25, // 36: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	9,  // 37: cairn.CreateName.name:type_name -> cairn.NameRow
+	34, // 38: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	9,  // 39: cairn.NameChange.name:type_name -> cairn.NameRow
+	39, // 40: cairn.WatchReply.rows:type_name -> cairn.Row
+	9,  // 41: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	44, // 42: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	43, // 43: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
+	45, // 44: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	47, // 45: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	44, // 46: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	3,  // 47: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	5,  // 48: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	14, // 49: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	3,  // 50: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -4111,6 +4329,8 @@ func file_root_proto_init() {
 		(*RootCommand_UsedFallbacks)(nil),
 		(*RootCommand_RecordBackup)(nil),
 		(*RootCommand_Finalize)(nil),
+		(*RootCommand_RotateCa)(nil),
+		(*RootCommand_RetireCa)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4118,7 +4338,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

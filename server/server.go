@@ -39,7 +39,7 @@ type Server struct {
 	bucketKeys *sse.Keys
 	targets    *targets.Registry
 	metrics    *prometheus.Registry
-	certs      []*gateway.Certificate
+	certs      map[string]*gateway.Certificate // of the operator, by listener
 	checks     checks
 
 	// In start order; nil if disabled or not started.
@@ -65,6 +65,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{cfg: cfg, node: nodes[0], guard: guard, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
+	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)
 	s.kms = kms.New(cfg.Names, key, cfg.RootKeys...)
@@ -108,6 +109,7 @@ func (s *Server) start(ctx context.Context) error {
 			return err
 		}
 	}
+	s.node.AddToReport(s.report)
 	return s.emit(Ready)
 }
 
@@ -167,7 +169,7 @@ func (s *Server) CreateBuckets(ctx context.Context) error {
 	return nil
 }
 
-// ReloadCertificates reads the S3 and NBD certificates from their files again, and returns
+// ReloadCertificates reads the operator's certificates from their files again, and returns
 // how many are configured. A certificate that fails to load stays as it was, and does not
 // hold up the other.
 func (s *Server) ReloadCertificates() (int, error) {

@@ -25,7 +25,12 @@ func (s *Server) startAdmin() (err error) {
 	if set.Admin == "" {
 		return nil
 	}
+	tlsConfig, err := s.adminTLS()
+	if err != nil {
+		return err
+	}
 	s.admin, err = admin.Start(admin.Config{
+		TLS: tlsConfig, AllowHTTP: s.allowsAdminHTTP(), Region: set.Region,
 		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Targets: s.targets, Probe: gateway.Probe,
 		Gatherer: s.metrics, Logger: s.cfg.Logger,
@@ -71,7 +76,7 @@ func (s *Server) startVolumes() error {
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}
 	if set.NBDTLS != (config.ClientTLS{}) {
-		cert, err := s.loadCertificate(set.NBDTLS.Cert, set.NBDTLS.Key)
+		cert, err := s.loadCertificate("nbd", set.NBDTLS.Cert, set.NBDTLS.Key)
 		if err != nil {
 			return err
 		}
@@ -128,7 +133,7 @@ func (s *Server) startS3() error {
 	if set.S3 == "" {
 		return nil
 	}
-	cert, err := s.loadCertificate(set.S3TLS.Cert, set.S3TLS.Key)
+	cert, err := s.loadCertificate("s3", set.S3TLS.Cert, set.S3TLS.Key)
 	if err != nil {
 		return err
 	}
@@ -165,7 +170,7 @@ func (s *Server) startS3() error {
 
 // loadCertificate loads a certificate and registers it for [Server.ReloadCertificates]. It
 // returns nil if no file is named.
-func (s *Server) loadCertificate(certFile, keyFile string) (*gateway.Certificate, error) {
+func (s *Server) loadCertificate(listener, certFile, keyFile string) (*gateway.Certificate, error) {
 	if certFile == "" {
 		return nil, nil
 	}
@@ -173,7 +178,7 @@ func (s *Server) loadCertificate(certFile, keyFile string) (*gateway.Certificate
 	if err != nil {
 		return nil, err
 	}
-	s.certs = append(s.certs, cert)
+	s.certs[listener] = cert
 	return cert, nil
 }
 

@@ -36,6 +36,9 @@ const (
 	NameAudit  NameKind = 32 // what all trails share: their index, and the key that signs digests
 	NameLedger NameKind = 40 // what orders the changes of an account's IAM, by its number
 	NameKeyUse NameKind = 41 // when an access key was used last
+
+	NameJoinToken    NameKind = 42 // one that is revoked or used up
+	NameMetricsToken NameKind = 43 // its generation
 )
 
 // NameState is where a name is in its life.

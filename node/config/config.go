@@ -44,6 +44,13 @@ type Config struct {
 	// S3TLS makes S3 speak https.
 	S3TLS TLS `koanf:"s3_tls"`
 
+	// AdminTLS replaces the certificate that the cluster's CA gives the admin API.
+	AdminTLS TLS `koanf:"admin_tls"`
+
+	// AdminHTTP is [Allow], [Deny], or empty for the cluster's default: whether other hosts may send
+	// the node's token to the admin API without TLS.
+	AdminHTTP string `koanf:"admin_http"`
+
 	// NBDTLS encrypts NBD and tells users apart. Without it, whoever reaches NBD may
 	// use every volume; so an address without a host then means this machine only.
 	NBDTLS ClientTLS `koanf:"nbd_tls"`
@@ -119,6 +126,7 @@ type Config struct {
 	// It is no setting: only tests of upgrades use it.
 	MaxVersion version.Cluster `koanf:"-"`
 
+	formerBootstrap             bool     // see FormerBootstrap
 	anyRegion, anyName, anyZone bool     // Complete found no Region, Name or Zone
 	given                       []string // see Given
 }
@@ -215,3 +223,13 @@ func (c *Config) Adopt(name, zone string) {
 		c.Zone = zone
 	}
 }
+
+// The values of AdminHTTP.
+const (
+	Allow = "allow"
+	Deny  = "deny"
+)
+
+// FormerBootstrap reports whether Found was set by its name in the first release. Programs written
+// for that release expect an admin API without TLS.
+func (c *Config) FormerBootstrap() bool { return c.formerBootstrap }

@@ -54,7 +54,7 @@ var descriptions = map[string]description{
 	"files": {summary: "address for filesystem mounts; empty disables it"},
 	"admin": {
 		summary: "address of the admin API; empty disables it",
-		details: "It is plain HTTP, and requires the token in `DIR/admin-token`.",
+		details: "Other hosts reach it with TLS.",
 	},
 	"peers": {
 		summary: "host:port addresses of other nodes, for finding the cluster after addresses have changed",
@@ -65,6 +65,17 @@ var descriptions = map[string]description{
 		details: "SIGHUP reloads it.",
 	},
 	"s3_tls.key": {summary: "PEM private key file of the S3 certificate"},
+	"admin_tls.cert": {
+		summary: "PEM certificate file for the admin API",
+		details: "SIGHUP reloads it.",
+		unset:   "a certificate from the cluster's CA",
+	},
+	"admin_tls.key": {summary: "PEM private key file of the admin API's certificate"},
+	"admin_http": {
+		summary: "whether other hosts may send the node's token to the admin API without TLS: `allow` or `deny`",
+		details: "With `allow`, the node logs a warning.",
+		unset:   "`deny`, but `allow` in a cluster that was created with `--found`",
+	},
 	"nbd_tls.auto": {
 		summary: "require TLS and client certificates for NBD, with a server certificate issued by the cluster",
 		details: "Use either this or `nbd_tls.cert` and `nbd_tls.key`.",

@@ -29,7 +29,7 @@ type Source struct {
 
 // foreignEnv are variables that begin like settings and belong to commands. Each may have the
 // suffix _FILE.
-var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", RootKeyEnv, RootAccessKeyEnv, RootSecretKeyEnv, JoinTokenEnv}
+var foreignEnv = []string{"CAIRN_ADMIN_TOKEN", "CAIRN_ADMIN_CA", "CAIRN_ADMIN_FINGERPRINT", RootKeyEnv, RootAccessKeyEnv, RootSecretKeyEnv, JoinTokenEnv}
 
 // serviceLink matches the variables that Kubernetes and Docker set for a service named cairn or
 // cairn-something.
@@ -57,11 +57,11 @@ func Check(src Source) (*Config, Problems) {
 			from.override(key.Path, "--"+key.Flag)
 		}
 	}
-	k := koanf.New(".")
+	k, cfg := koanf.New("."), Default()
 	for _, l := range []map[string]any{values, nested(env), nested(src.Flags)} {
+		cfg.formerBootstrap = cfg.formerBootstrap || l[formerPaths["bootstrap"]] != nil
 		problems.addDecodeErrors(k.Load(newLayer(l), nil))
 	}
-	cfg := Default()
 	cfg.given = k.Keys()
 	for path, value := range src.Defaults {
 		if !k.Exists(path) {

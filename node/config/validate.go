@@ -111,6 +111,12 @@ func (c *Config) checkKeys(ps *Problems) {
 	if (c.S3TLS.Cert == "") != (c.S3TLS.Key == "") {
 		ps.addf("s3_tls", "s3_tls needs both cert and key")
 	}
+	if (c.AdminTLS.Cert == "") != (c.AdminTLS.Key == "") {
+		ps.addf("admin_tls", "admin_tls needs both cert and key")
+	}
+	if c.AdminHTTP != "" && c.AdminHTTP != Allow && c.AdminHTTP != Deny {
+		ps.addf("admin_http", "admin_http %q must be allow or deny", c.AdminHTTP)
+	}
 	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Auto == (t.Cert != "") || t.Auto == (t.Key != "")) {
 		ps.addf("nbd_tls", "nbd_tls needs either auto, or both cert and key")
 	}

@@ -31,6 +31,8 @@ var checks = []check{
 	{"boot-id", okBootID, findBootID},
 	{"versions", okVersions, findVersions},
 	{"upgrade", okUpgrade, findUpgrade},
+	{"certificates", okCertificates, findCertificates},
+	{"admin-tls", okAdminTLS, findAdminTLS},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},
 }

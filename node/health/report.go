@@ -48,6 +48,7 @@ type Source struct {
 
 	MetaScrubs func() []*pb.MetaScrubReport
 	Mirror     func() (mirrored bool, problem string)
+	Complete   func(*pb.ReportReply) // adds what other parts of the process know
 }
 
 // Serve registers the call that reports s.
@@ -89,6 +90,7 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 			Bytes: uint64(p.Bytes), Waits: p.Waits, StartedMs: p.Started.UnixMilli(),
 		})
 	}
+	s.Complete(r)
 	r.UsedPgs = s.usedPGs(ctx)
 	r.ClockMs, r.ClusterMs = s.Clock.System().UnixMilli(), s.Clock.Now().UnixMilli() // last, so that they are as new as the answer
 	return r

@@ -30,6 +30,11 @@ type Token struct {
 	CA      []byte   `json:"c"` // sha256 of the CA certificate's DER
 	Expires int64    `json:"e"` // Unix seconds
 	MAC     []byte   `json:"m"`
+
+	// Only tokens from [Token.Unique] have these.
+	Nonce  string `json:"n,omitempty"`
+	Issued int64  `json:"i,omitempty"` // Unix milliseconds
+	Once   bool   `json:"o,omitempty"` // it admits one node
 }
 
 const tokenPrefix = "cairn-join-"
@@ -49,8 +54,22 @@ func NewToken(key ClusterKey, caPEM []byte, addrs []string, expires time.Time) (
 func (t Token) mac(key ClusterKey) []byte {
 	h := hmac.New(sha256.New, key[:])
 	fmt.Fprintf(h, "cairn join v1\n%x\n%d", t.CA, t.Expires)
+	if t.Nonce != "" || t.Issued != 0 || t.Once {
+		fmt.Fprintf(h, "\n%q\n%d\n%t", t.Nonce, t.Issued, t.Once)
+	}
 	return h.Sum(nil)
 }
+
+// Unique returns a token that differs from all others, so that it can be revoked or used up by
+// itself. Only nodes that know cluster version 3 accept it.
+func (t Token) Unique(key ClusterKey, now time.Time, once bool) Token {
+	t.Nonce, t.Issued, t.Once = rand.Text()[:12], now.UnixMilli(), once
+	t.MAC = t.mac(key)
+	return t
+}
+
+// ID names a token that [Token.Verify] has accepted, without giving it away.
+func (t Token) ID() string { return fmt.Sprintf("%x", sha256.Sum256(t.MAC))[:32] }
 
 // Verify checks a token that a joining node presented.
 func (t Token) Verify(key ClusterKey, now time.Time) error {

@@ -44,7 +44,7 @@ func verifyServer(s tls.ConnectionState, fingerprint []byte) error {
 		}
 		pool := x509.NewCertPool()
 		pool.AddCert(ca)
-		_, err = s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: pool})
+		err = verifyChain(s.PeerCertificates, x509.VerifyOptions{Roots: pool})
 		break
 	}
 	if err != nil {

@@ -78,6 +78,10 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.recordBackup(c.RecordBackup)
 	case *pb.RootCommand_Finalize:
 		return nil, ch.finalize(c.Finalize)
+	case *pb.RootCommand_RotateCa:
+		return nil, ch.rotateCA(c.RotateCa)
+	case *pb.RootCommand_RetireCa:
+		return nil, ch.retireCA(c.RetireCa)
 	case *pb.RootCommand_ApplyPlan:
 		return nil, ch.applyPlan(c.ApplyPlan)
 	case *pb.RootCommand_StepPlan:

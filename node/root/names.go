@@ -117,3 +117,17 @@ func (c *Client) CommitNames(ctx context.Context, changes ...store.NameChange) e
 	}
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_CommitNames{CommitNames: commit}}, nil)
 }
+
+// PutName creates an entry or replaces its attributes, and so raises its generation.
+func (c *Client) PutName(ctx context.Context, kind store.NameKind, name string, attrs []byte) error {
+	for {
+		n, err := c.CreateName(ctx, store.Name{Kind: kind, Name: name, Attrs: attrs})
+		if store.Is(err, store.KindExists) {
+			n.Attrs = attrs
+			_, err = c.UpdateName(ctx, n)
+		}
+		if !store.Is(err, store.KindConflict) {
+			return err
+		}
+	}
+}

@@ -25,6 +25,7 @@ func (r *Restoration) Row(key, value []byte) ([]byte, error) {
 	case colCluster:
 		return editRow(value, &pb.ClusterRow{}, func(c *pb.ClusterRow) error {
 			c.Era, c.CollectionHeld, c.CaCert, c.CaKeySealed = uint32(r.Era), true, r.CACert, r.CAKeySealed
+			c.FormerCaCert, c.CaLinks = nil, nil
 			return nil
 		})
 	case colCounters:

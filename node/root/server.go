@@ -137,7 +137,9 @@ func grows(cmd []byte) bool {
 		return true // the state machine refuses it
 	}
 	// Tables are few, and are created on first use, which may be a sign-in.
-	return c.GetCreateName() != nil && c.GetCreateName().GetName().GetKind() != uint32(store.NameTable) || slices.ContainsFunc(c.GetCommitNames().GetChanges(), func(c *pb.NameChange) bool {
+	// Credentials can be revoked on a full disk too.
+	small := []store.NameKind{store.NameTable, store.NameJoinToken, store.NameMetricsToken}
+	return c.GetCreateName() != nil && !slices.Contains(small, store.NameKind(c.GetCreateName().GetName().GetKind())) || slices.ContainsFunc(c.GetCommitNames().GetChanges(), func(c *pb.NameChange) bool {
 		return c.GetOp() == uint32(store.NamePut) && c.GetName().GetId() == 0
 	})
 }

@@ -21,8 +21,9 @@ func (s *Server) ServeAudit(a *cloudtrail.Service) { s.audit.Store(a) }
 // recording is the answer to a call that may be recorded.
 type recording struct {
 	http.ResponseWriter
-	call audit.Call
-	body any // as readBody has decoded it
+	call     audit.Call
+	admitted bool
+	body     any // as readBody has decoded it
 }
 
 // Unwrap is for http.ResponseController.
@@ -37,22 +38,19 @@ var administrator = &audit.Caller{Type: "Administrator", UserName: "admin"}
 // method and route. Answers are not recorded: some are secrets. A client has not got the end of its
 // answer before the record is durable.
 func (s *Server) audited(routes *http.ServeMux) http.Handler {
-	guarded := s.guard(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.(*recording).call.Caller = administrator
-		routes.ServeHTTP(w, r)
-	}))
+	guarded := s.guard(routes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &recording{ResponseWriter: w}
 		r = r.WithContext(context.WithValue(r.Context(), recordingKey{}, rec))
 		guarded.ServeHTTP(rec, r)
 		a, c := s.audit.Load(), &rec.call
 		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead
-		if a == nil || c.Caller != nil && (c.ReadOnly || strings.HasSuffix(r.Pattern, "/{chunk}") || r.Pattern == "POST /v1/s3") { // S3 records its own
+		if a == nil || rec.admitted && (c.ReadOnly || strings.HasSuffix(r.Pattern, "/{chunk}") || r.Pattern == "POST /v1/s3") { // S3 records its own
 			return
 		}
 		_, route := routes.Handler(r)
 		c.Service, c.Name = audit.Admin, strings.Replace(route, "{action}", cmp.Or(r.PathValue("action"), "{action}"), 1)
-		if c.Over(r); c.Caller != nil {
+		if c.Over(r); rec.admitted {
 			c.Input = map[string]any{"path": r.URL.Path, "query": r.URL.Query(), "body": rec.body}
 		}
 		a.Record(r.Context(), c)

@@ -116,7 +116,8 @@ func (s *Server) act(action string, names []string) (any, error) {
 
 // inviteBody is the request of /v1/token.
 type inviteBody struct {
-	Seconds int64 `json:"valid_s"`
+	Seconds   int64 `json:"valid_s"`
+	SingleUse bool  `json:"single_use,omitempty"`
 }
 
 // maxInvite bounds how long an invitation lives.
@@ -138,6 +139,10 @@ func (s *Server) invite(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	token, err := n.Token(life)
+	create := n.Token
+	if body.SingleUse {
+		create = n.SingleUseToken
+	}
+	token, err := create(life)
 	return client.JoinToken{Token: token, Expires: clustertime.Now().Add(life).UTC()}, err
 }

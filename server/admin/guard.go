@@ -2,7 +2,6 @@ package admin
 
 import (
 	"crypto/rand"
-	"crypto/subtle"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -11,23 +10,27 @@ import (
 	"os"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // guard lets in who may call.
-func (s *Server) guard(next http.Handler) http.Handler {
+func (s *Server) guard(routes *http.ServeMux) http.Handler {
 	origin := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := s.mayCall(origin, r); err != nil {
+		rec := w.(*recording)
+		_, pattern := routes.Handler(r)
+		if err := s.mayCall(origin, r, pattern, &rec.call); err != nil {
 			writeError(w, err)
 			return
 		}
-		next.ServeHTTP(w, r)
+		rec.admitted = true
+		routes.ServeHTTP(w, r)
 	})
 }
 
-func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request) error {
+func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request, pattern string, call *audit.Call) error {
 	if r.URL.Path == "/healthz" || r.URL.Path == "/readyz" {
 		return nil
 	}
@@ -40,13 +43,10 @@ func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request) er
 		if !localName(r.Host) {
 			return denied(fmt.Errorf("host %q", r.Host), "use http://127.0.0.1 or http://localhost")
 		}
+		call.Caller = administrator
 		return nil
 	}
-	given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if !ok || subtle.ConstantTimeCompare([]byte(given), []byte(s.token)) != 1 {
-		return denied(errors.New("no valid token"), "send `Authorization: Bearer TOKEN` with the token from the file admin-token in the node's directory")
-	}
-	return nil
+	return s.authenticate(r, pattern, call)
 }
 
 func denied(cause error, hint string) error {

@@ -44,7 +44,7 @@ var (
 func (m *statusMetrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descUp, descCondition, descHealthy, descQuorum, descZones, descNodes, descSpace, descJournal, descSlots, descDebts, descDeletes, descUsage,
-		descScrubBytes, descScrubbed, descFindings, descBadShards, descBadJournal, descCompared, descBadReplicas,
+		descScrubBytes, descScrubbed, descFindings, descBadShards, descBadJournal, descCompared, descBadReplicas, descCertificate,
 	} {
 		ch <- d
 	}
@@ -72,6 +72,7 @@ func (m *statusMetrics) Collect(ch chan<- prometheus.Metric) {
 	}
 	emitConditions(st.Conditions, gauge)
 	emitData(st, gauge)
+	emitCertificates(f, gauge)
 	emitScrubs(f.Scrubs(), gauge, ch)
 	emitMetadataScrubs(f.MetadataScrubs(), gauge)
 	size, live := f.JournalBytes()

@@ -73,6 +73,8 @@ func (s *Server) forward(r *http.Request) (*http.Response, error) {
 	}
 	out := r.Clone(r.Context())
 	out.Method, out.URL = query.Get("method"), target
-	out.Header.Del("Authorization")
+	for _, name := range []string{"Authorization", "X-Amz-Date", "X-Amz-Security-Token"} {
+		out.Header.Del(name)
+	}
 	return g.Transport(root).RoundTrip(out)
 }

@@ -35,6 +35,7 @@ var referenceSections = []struct {
 	{"Health and diagnostics", []string{"status.go", "scrub.go", "diagnostics.go"}},
 	{"Topology", []string{"topology.go", "recovery.go"}},
 	{"Upgrades", []string{"upgrade.go"}},
+	{"Tokens and the CA", []string{"credentials.go"}},
 	{"Metadata backup", []string{"backup.go"}},
 	{"Accounts and audit", []string{"accounts.go", "analyzer.go", "audit.go"}},
 	{"KMS keys", []string{"kms.go"}},

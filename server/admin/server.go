@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,11 +15,14 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 
 	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/account/api/iamapi"
+	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/client"
@@ -41,6 +45,11 @@ type Cell interface {
 type Config struct {
 	Addr string
 	Dir  string // for admin.json and admin-token
+	// TLS serves the connections that begin with a handshake; nil: there are none. AllowHTTP lets
+	// other hosts send the node's token without one.
+	TLS       *tls.Config
+	AllowHTTP bool
+	Region    string
 	// Nodes returns the nodes of the process that are ready, the one to ask
 	// first.
 	Nodes func() []*node.Node
@@ -69,6 +78,10 @@ type Server struct {
 	block    atomic.Pointer[volumes] // nil until there are some
 	files    atomic.Pointer[gateway.Files]
 	losses   lossScanner
+
+	signatures *sigv4.Authenticator
+	lastPlain  atomic.Pointer[plainUse]
+	plainLog   rate.Sometimes
 
 	audit     atomic.Pointer[cloudtrail.Service]
 	s3        atomic.Pointer[gateway.Server]
@@ -99,6 +112,8 @@ func Start(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("listen for the admin API: %w (is another cairn running? choose an address with --admin)", err)
 	}
 	s := &Server{cfg: cfg, listener: l, served: make(chan error, 1)}
+	s.signatures, s.plainLog.Interval = sigv4.NewAuthenticator(cfg.IAM, cfg.Region, audit.Admin), time.Hour
+	s.signatures.Global = true
 	s.open = cfg.Cell != nil && isLoopback(l.Addr())
 	s.token, err = ensureToken(filepath.Join(cfg.Dir, "admin-token"))
 	if err == nil {
@@ -112,11 +127,18 @@ func Start(cfg Config) (*Server, error) {
 		Handler:     s.audited(s.routes()), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
+	if cfg.AllowHTTP && !isLoopback(l.Addr()) {
+		cfg.Logger.Warn("the admin API accepts its token over plain HTTP from other hosts", "admin", cfg.Addr,
+			"next", "change its clients to https, then set admin_http: deny")
+	}
+	if cfg.TLS != nil {
+		l = newDualListener(l, cfg.TLS)
+	}
 	go func() { s.served <- s.server.Serve(l) }()
 	return s, nil
 }
 
-// URL returns where the server listens.
+// URL returns where programs on this host reach the server.
 func (s *Server) URL() string { return "http://" + s.listener.Addr().String() }
 
 // Close ends the server.

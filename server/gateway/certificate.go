@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"sync/atomic"
+	"time"
 )
 
 // Certificate is a certificate in files that may be replaced while it is in
@@ -23,7 +24,7 @@ func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
 func (c *Certificate) Reload() error {
 	pair, err := tls.LoadX509KeyPair(c.certFile, c.keyFile)
 	if err != nil {
-		return fmt.Errorf("certificate %s: %w (see s3_tls and nbd_tls in the configuration)", c.certFile, err)
+		return fmt.Errorf("certificate %s: %w (see s3_tls, nbd_tls and admin_tls in the configuration)", c.certFile, err)
 	}
 	c.current.Store(&pair)
 	return nil
@@ -37,3 +38,6 @@ func (c *Certificate) TLS() *tls.Config {
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.current.Load(), nil },
 	}
 }
+
+// NotAfter returns when the certificate expires.
+func (c *Certificate) NotAfter() time.Time { return c.current.Load().Leaf.NotAfter }

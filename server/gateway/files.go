@@ -57,7 +57,7 @@ type Files struct {
 	names   store.Names
 	server  *remote.Server // nil: mounts are not served
 	addr    string
-	print   string
+	creds   *pki.Credentials
 	region  string
 	targets targetFinder
 	end     context.CancelFunc
@@ -66,12 +66,9 @@ type Files struct {
 
 // StartFiles begins to serve mounts.
 func StartFiles(cfg FilesConfig) (*Files, error) {
-	print, err := cfg.Credentials.Fingerprint()
-	if err != nil {
-		return nil, err
-	}
-	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, print: hex.EncodeToString(print), region: cfg.Region, targets: targetFinder{peers: cfg.Peers}}
+	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, creds: cfg.Credentials, region: cfg.Region, targets: targetFinder{peers: cfg.Peers}}
 	f.Day, f.Accounts = cmp.Or(cfg.Day, catalog.Day), cfg.IAM
+	var err error
 	f.API, err = efs.New(efs.Config{
 		Files: f.Catalog, IAM: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region, Hosts: cfg.Hosts, Logger: cfg.Requests, Registerer: cfg.Registerer,
 	})
@@ -113,7 +110,10 @@ func dialable(addr, host string) string {
 func (f *Files) Addr() string { return f.addr }
 
 // Fingerprint returns that of the cluster's CA, in hex, by which mounts know its nodes.
-func (f *Files) Fingerprint() string { return f.print }
+func (f *Files) Fingerprint() string {
+	print, _ := f.creds.Fingerprint() // the credentials have parsed it
+	return hex.EncodeToString(print)
+}
 
 // Region returns what mounts sign for.
 func (f *Files) Region() string { return f.region }

@@ -95,8 +95,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	s.listener, s.served = l, make(chan error, 1)
-	tc := cfg.TLS.Clone()
-	tc.NextProtos, tc.ClientAuth = []string{"http/1.1"}, tls.NoClientCert
+	tc := &tls.Config{GetCertificate: cfg.TLS.GetCertificate, MinVersion: cfg.TLS.MinVersion, NextProtos: []string{"http/1.1"}}
 	go func() { s.served <- s.http.Serve(tls.NewListener(sockio.Listener{Listener: l}, tc)) }()
 	return s, nil
 }

@@ -76,12 +76,15 @@ func All() []Policy {
 	return []Policy{
 		{"/", "AdministratorAccess", "Allows everything.", allow("*")},
 		{"/", "PowerUserAccess", "Allows everything but the management of users, groups and roles.",
-			append([]statement{{Effect: "Allow", NotAction: []string{"iam:*"}, Resource: "*"}}, allow("iam:ListRoles")...)},
+			append([]statement{{Effect: "Allow", NotAction: []string{"iam:*", "cairn:Administer"}, Resource: "*"}}, allow("iam:ListRoles")...)},
 		{"/", "ReadOnlyAccess", "Allows reading all settings, objects and audit records.",
-			allow(readS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, readCloudWatch, "sts:GetAccessKeyInfo")},
+			allow(readS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, readCloudWatch, "sts:GetAccessKeyInfo cairn:Read*")},
 		{"/", "SecurityAudit", "Allows reading all settings and audit records, and no data.",
 			allow(viewS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, "cloudwatch:Describe* cloudwatch:List*")},
 		{"/", "AWSDenyAll", "Denies everything.", []statement{{Effect: "Deny", Action: []string{"*"}, Resource: "*"}}},
+
+		{"/", "CairnAdministratorAccess", "In the root account, allows the whole admin API, and so, in the end, everything.", allow("cairn:*")},
+		{"/", "CairnReadOnlyAccess", "In the root account, allows reading status, settings and metrics through the admin API.", allow("cairn:Read*")},
 
 		{"/", "AmazonS3FullAccess", "Allows everything with buckets and objects.", allow("s3:*")},
 		{"/", "AmazonS3ReadOnlyAccess", "Allows reading buckets and objects.", allow(readS3)},

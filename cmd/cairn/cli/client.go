@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cairn-storage/cairn/client"
@@ -24,16 +28,39 @@ type cluster struct {
 // for a cluster.
 const defaultDir = "./cairn-data"
 
-// client finds the cluster through --admin, CAIRN_ADMIN or defaultDir.
+// packageDir is the node's directory in the packages' configuration.
+const packageDir = "/var/lib/cairn"
+
+// locate returns the address, context or directory of the cluster, and where that came from.
+func (g *global) locate(cs *contexts) (at, how string) {
+	_, noDev := os.Stat(filepath.Join(defaultDir, client.ServerInfoFile))
+	_, noNode := os.Stat(filepath.Join(packageDir, "node.json"))
+	switch env := os.Getenv("CAIRN_ADMIN"); {
+	case g.admin != "":
+		return g.admin, "--admin"
+	case env != "":
+		return env, "CAIRN_ADMIN"
+	case noDev == nil:
+	case cs.Current != "":
+		return cs.Current, "the context " + cs.Current
+	case noNode == nil || errors.Is(noNode, os.ErrPermission):
+		return packageDir, packageDir
+	}
+	return defaultDir, defaultDir
+}
+
+// client finds the cluster; see [global.locate].
 func (g *global) client() (*cluster, error) {
-	at, how := g.admin, "--admin"
-	if at == "" {
-		at, how = os.Getenv("CAIRN_ADMIN"), "CAIRN_ADMIN"
+	cs, err := loadContexts()
+	if err != nil {
+		return nil, err
 	}
-	if at == "" {
-		at, how = defaultDir, defaultDir
-	}
+	at, how := g.locate(cs)
 	g.adminSource = how
+	token := os.Getenv("CAIRN_ADMIN_TOKEN")
+	if saved := cs.find(at); saved != nil {
+		return saved.open(token)
+	}
 	if st, err := os.Stat(at); err == nil && st.IsDir() || how == defaultDir {
 		return clusterIn(at)
 	}
@@ -44,12 +71,15 @@ func (g *global) client() (*cluster, error) {
 	if err != nil || u.Host == "" {
 		return nil, usagef("%s: %q is neither an address nor a directory", how, at)
 	}
-	address := "http://" + u.Host
+	direct := savedContext{URL: "http://" + u.Host}
 	if u.Scheme == "https" {
-		address = "https://" + u.Host
+		direct.URL = "https://" + u.Host
+		direct.keyFromEnv()
+		if err := direct.trustFrom(os.Getenv("CAIRN_ADMIN_FINGERPRINT"), os.Getenv("CAIRN_ADMIN_CA")); err != nil {
+			return nil, err
+		}
 	}
-	api, err := newClient(address, os.Getenv("CAIRN_ADMIN_TOKEN"))
-	return &cluster{Client: api}, err
+	return direct.open(token)
 }
 
 // clusterIn returns a client of the server that runs in dir.
@@ -61,17 +91,39 @@ func clusterIn(dir string) (*cluster, error) {
 			Hint: "start one with `cairn dev`, or select another with --admin or CAIRN_ADMIN",
 		}
 	}
+	if errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("find the cluster: %w (use sudo, or `cairn login`)", err)
+	}
 	if err != nil {
 		return nil, err
 	}
-	api, err := newClient(info.URL, info.Token)
+	api, err := newClient(client.Config{Address: info.URL, Token: info.Token}, nil)
 	return &cluster{Client: api, dir: dir, s3: info.S3}, err
 }
 
-func newClient(address, token string) (*client.Client, error) {
+func newClient(cfg client.Config, trust *tls.Config) (*client.Client, error) {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.MaxIdleConns, t.MaxIdleConnsPerHost = 256, 256 // a migration may have this many requests in flight
-	return client.New(client.Config{Address: address, Token: token, HTTPClient: &http.Client{Transport: t}})
+	t.TLSClientConfig = trust
+	if !strings.HasPrefix(cfg.Address, "https:") && isThisHost(cfg.Address) {
+		t.Proxy = nil
+	}
+	cfg.HTTPClient = &http.Client{Transport: t}
+	return client.New(cfg)
+}
+
+// isThisHost reports whether a URL has an address of this host, so that a proxy must not see its token.
+func isThisHost(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(u.Hostname())
+	own, _ := net.InterfaceAddrs()
+	return ip.IsUnspecified() || slices.ContainsFunc(own, func(a net.Addr) bool {
+		prefix, ok := a.(*net.IPNet)
+		return ok && prefix.IP.Equal(ip)
+	})
 }
 
 // isUnreachable reports whether err means that the admin API sent no response.

@@ -74,7 +74,7 @@ func unreadableFiles(cfg *config.Config) (problems config.Problems) {
 			problems = append(problems, config.Problem{Setting: setting, Message: setting + ": " + err.Error()})
 		}
 	}
-	for _, pair := range [][3]string{{"s3_tls", cfg.S3TLS.Cert, cfg.S3TLS.Key}, {"nbd_tls", cfg.NBDTLS.Cert, cfg.NBDTLS.Key}} {
+	for _, pair := range [][3]string{{"s3_tls", cfg.S3TLS.Cert, cfg.S3TLS.Key}, {"nbd_tls", cfg.NBDTLS.Cert, cfg.NBDTLS.Key}, {"admin_tls", cfg.AdminTLS.Cert, cfg.AdminTLS.Key}} {
 		if pair[1] != "" && pair[2] != "" {
 			_, err := tls.LoadX509KeyPair(pair[1], pair[2])
 			report(pair[0], err)

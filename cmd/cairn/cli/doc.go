@@ -12,6 +12,6 @@
 //   - Colours only on a terminal and never with NO_COLOR set.
 //
 // Commands other than dev, server, join and simulate speak to a running cluster
-// through its admin API. They find it by --admin, by CAIRN_ADMIN, or in
-// ./cairn-data, in this order.
+// through its admin API. They find it by --admin, by CAIRN_ADMIN, in ./cairn-data,
+// by the context of `cairn login`, or in /var/lib/cairn, in this order.
 package cli

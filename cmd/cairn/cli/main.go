@@ -72,7 +72,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.PersistentFlags().BoolVar(&g.json, "json", false, "print the result as JSON")
-	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, or a running node's directory (default $CAIRN_ADMIN, then ./cairn-data)")
+	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, a saved context, or a running node's directory (default $CAIRN_ADMIN, ./cairn-data, the current context, /var/lib/cairn)")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usagef("%w (see `%s --help`)", err, c.CommandPath())
 	})
@@ -81,6 +81,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
 		newNodeCommand(g), newDiskCommand(g), newZoneCommand(g), newVolumeCommand(g), newFSCommand(g), newMountCommand(g), newUmountCommand(g),
 		newBucketCommand(g), newMigrateCommand(g),
+		newLoginCommand(g), newLogoutCommand(g), newContextCommand(g), newCACommand(g), newMetricsCommand(g),
 		newKeyCommand(g), newTargetCommand(g), newAuditCommand(g), newAccountCommand(g), newIAMCommand(g), newBenchCommand(g), newChaosCommand(g),
 		newUpgradeCommand(g), newBackupCommand(g), newRestoreCommand(g), newRecoverCommand(g),
 		newVersionCommand(g),

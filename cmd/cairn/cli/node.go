@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -104,34 +103,5 @@ func runAct(ctx context.Context, g *global, call nodeCall, name string) error {
 	}
 	past := map[string]string{"kill": "killed", "start": "started", "remove": "removed"}[done.Action]
 	_, err = fmt.Fprintf(g.out, "%s %s\n", past, strings.Join(done.Nodes, ", "))
-	return err
-}
-
-func newNodeTokenCommand(g *global) *cobra.Command {
-	var life time.Duration
-	c := &cobra.Command{
-		Use:     "token",
-		Short:   "Create a join token for new nodes",
-		Example: "  cairn join \"$(cairn node token --valid 1h)\" --config node.yaml",
-		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return runNodeToken(c.Context(), g, life) },
-	}
-	c.Flags().DurationVar(&life, "valid", 24*time.Hour, "lifetime of the token")
-	return c
-}
-
-func runNodeToken(ctx context.Context, g *global, life time.Duration) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
-	t, err := api.CreateJoinToken(ctx, life)
-	if err != nil {
-		return err
-	}
-	if g.json {
-		return writeJSON(g.out, t)
-	}
-	_, err = fmt.Fprintln(g.out, t.Token)
 	return err
 }

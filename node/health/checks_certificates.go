@@ -1,0 +1,78 @@
+package health
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cairn-storage/cairn/node/root"
+)
+
+// expiryWarning is less than the 30 days at which ACME clients renew.
+const expiryWarning = 14 * 24 * time.Hour
+
+// Certificate is one that a node uses.
+type Certificate struct {
+	Node    string
+	Name    string // ca, node, s3, nbd or admin
+	Expires time.Time
+}
+
+// Certificates returns those of the nodes that answered.
+func (f *Facts) Certificates() (all []Certificate) {
+	for _, n := range f.Nodes {
+		expiry := f.ReportOf(n.Id).GetCertificateExpiry()
+		for _, name := range sortedKeys(expiry) {
+			all = append(all, Certificate{n.Name, name, time.Unix(expiry[name], 0).UTC()})
+		}
+	}
+	return all
+}
+
+func okCertificates(*view) string { return "no certificate expires within 14 days" }
+
+func findCertificates(v *view) (out []Condition) {
+	seenCA := false
+	for _, cert := range v.Certificates() {
+		if cert.Expires.Sub(v.Now) > expiryWarning || cert.Name == "ca" && seenCA {
+			continue
+		}
+		c := Condition{Name: "certificate-expiring", Severity: Warning, Later: true, Affected: []string{cert.Node}}
+		whose, verb := fmt.Sprintf("the %s certificate of %s", cert.Name, cert.Node), "expires"
+		switch cert.Name {
+		case "ca":
+			seenCA, whose, c.Next = true, "the certificate of the cluster's CA", "run `cairn ca rotate`"
+		case "node":
+			c.Next = "the node should have renewed it; its log says why it did not"
+		default:
+			c.Next = fmt.Sprintf("replace the files of %s_tls on that node, and run `systemctl reload cairn`", cert.Name)
+		}
+		if cert.Expires.Before(v.Now) {
+			c.Name, c.Severity, c.Later, verb = "certificate-expired", Critical, false, "expired"
+		}
+		c.What = fmt.Sprintf("%s %s at %s", whose, verb, cert.Expires.Format(time.RFC3339))
+		out = append(out, c)
+	}
+	if waiting := root.AwaitingCA(v.Facts.Cluster, v.Nodes); len(v.Facts.Cluster.GetFormerCaCert()) > 0 && len(waiting) > 0 {
+		out = append(out, Condition{
+			Name: "ca-rotating", Severity: Info, Affected: waiting,
+			What: "the former CA is still trusted, because its rotation waits for " + list(waiting),
+			Next: "start the nodes that are down, or remove them with `cairn node remove`",
+		})
+	}
+	return out
+}
+
+func okAdminTLS(*view) string { return "no other host has used the admin API without TLS" }
+
+func findAdminTLS(v *view) (out []Condition) {
+	for _, n := range v.Nodes {
+		if from := v.ReportOf(n.Id).GetPlainAdminFrom(); from != "" {
+			out = append(out, Condition{
+				Name: "admin-plain-http", Severity: Info, Affected: []string{n.Name},
+				What: fmt.Sprintf("%s sent the admin token of %s over plain HTTP within the last day", from, n.Name),
+				Next: "change that client to https, set admin_http: deny, and replace the token",
+			})
+		}
+	}
+	return out
+}

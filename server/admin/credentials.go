@@ -1,0 +1,133 @@
+package admin
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	metricsTokenPrefix = "cairn-metrics-"
+	// metricsTokenName is the registry's entry whose generation counts the token's rotations.
+	metricsTokenName = "generation"
+)
+
+// metricsTokenOf derives the token from the node's own copy of the cluster map, so that scrapes go
+// on without a quorum.
+func metricsTokenOf(n *node.Node) string {
+	entry, _ := n.Root().View().Name(store.NameMetricsToken, metricsTokenName)
+	key := n.ClusterKey()
+	mac := hmac.New(sha256.New, key[:])
+	fmt.Fprintf(mac, "cairn metrics token\n%d", entry.Gen)
+	return metricsTokenPrefix + hex.EncodeToString(mac.Sum(nil))
+}
+
+func (s *Server) isMetricsToken(token string) bool {
+	n, err := s.first()
+	return err == nil && len(n.Root().View().Cluster().ClusterId) > 0 && equal(token, metricsTokenOf(n))
+}
+
+func (s *Server) metricsToken(r *http.Request) (any, error) {
+	var body struct {
+		Rotate bool `json:"rotate"`
+	}
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	n, err := s.first()
+	if err == nil {
+		err = n.Root().Sync(r.Context())
+	}
+	if err == nil && body.Rotate {
+		if err = n.Root().Require(r.Context(), "rotate the metrics token", version.V3); err == nil {
+			err = n.Root().PutName(r.Context(), store.NameMetricsToken, metricsTokenName, nil)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return client.MetricsToken{Token: metricsTokenOf(n)}, nil
+}
+
+// revokeTokens takes the token from a header, because bodies are recorded in the audit history.
+func (s *Server) revokeTokens(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	if r.URL.Query().Get("all") == "true" {
+		return OK{true}, n.RevokeAllTokens(r.Context())
+	}
+	return OK{true}, n.RevokeToken(r.Context(), r.Header.Get(client.JoinTokenHeader))
+}
+
+func (s *Server) showCA(*http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	view := n.Root().View()
+	cluster, certs := view.Cluster(), n.CA()
+	if len(cluster.CaCert) > 0 {
+		certs = append(cluster.CaCert[:len(cluster.CaCert):len(cluster.CaCert)], cluster.FormerCaCert...)
+	}
+	ca := client.CA{PEM: string(certs), Waiting: root.AwaitingCA(cluster, view.Nodes())}
+	ca.Rotating = len(cluster.FormerCaCert) > 0 || len(ca.Waiting) > 0
+	fingerprint, err := pki.Fingerprint(certs)
+	if err != nil {
+		return nil, err
+	}
+	ca.Fingerprint = hex.EncodeToString(fingerprint)
+	ca.Expires, err = pki.Expiry(certs)
+	return ca, err
+}
+
+func (s *Server) rotateCA(r *http.Request) (any, error) {
+	const op = "rotate the CA"
+	if s.cfg.Cell != nil {
+		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Hint: "the CA of `cairn dev` cannot be rotated"}
+	}
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	if r.URL.Query().Get("force") != "true" {
+		mounts, err := s.mountVersions(r.Context())
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range mounts {
+			if !strings.Contains(m.Build, ".") { // the first release had no semantic version
+				return nil, &store.Error{
+					Op: op, Kind: store.KindConflict, Err: fmt.Errorf("the mount of %s on %q is too old to follow a rotation", m.Filesystem, m.Host),
+					Hint: "upgrade the mounts in `cairn upgrade status` with `cairn mount --reconnect`, or cut them off with --force",
+				}
+			}
+		}
+	}
+	if err := n.RotateCA(r.Context()); err != nil {
+		return nil, err
+	}
+	return s.showCA(r)
+}
+
+var descCertificate = prometheus.NewDesc("cairn_certificate_expiry_timestamp_seconds", "When a certificate of a node expires.", []string{"node", "certificate"}, nil)
+
+func emitCertificates(f *health.Facts, gauge emit) {
+	for _, c := range f.Certificates() {
+		gauge(descCertificate, float64(c.Expires.Unix()), c.Node, c.Name)
+	}
+}
