@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -187,6 +188,9 @@ func (c *Client) interrupted(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return newError(KindTimeout, "the admin API at "+c.base+" did not respond in time", err,
 			"the request may still take effect; check the cluster's status")
+	}
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return newError(KindUnavailable, "the certificate of "+c.base+" is not trusted", err, "trust the cluster's CA, as `cairn login` does")
 	}
 	return newError(KindUnavailable, "the admin API at "+c.base+" is unavailable", err,
 		"check that the node is running and that the address is correct")

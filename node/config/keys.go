@@ -105,7 +105,7 @@ func paths() []string {
 // that one does.
 func unknown(name string, known []string) string {
 	best := slices.MinFunc(known, func(a, b string) int { return distance(name, a) - distance(name, b) })
-	if distance(name, best) <= 1+len(name)/3 {
+	if distance(name, best) <= 1+len(strings.TrimPrefix(name, "CAIRN_"))/3 {
 		return fmt.Sprintf("%q is not a setting; did you mean %q?", name, best)
 	}
 	return fmt.Sprintf("%q is not a setting", name)
