@@ -29,8 +29,11 @@ func (r *run) injectAll(ctx context.Context) error {
 		injected := false
 		for _, i := range r.round(rng) {
 			n, row := r.Nemeses[i], &r.report.Faults[i]
+			if n.Needs == nemesis.Previous && row.Injected > 0 {
+				continue
+			}
 			f := &nemesis.Fault{
-				Cluster: r.cluster, Victim: victims[rng.IntN(len(victims))], Clients: &r.clients, Has: r.host.has,
+				Cluster: r.cluster, Victim: victims[rng.IntN(len(victims))], Clients: &r.clients, Has: r.host.has, MaxStall: r.MaxStall,
 				Hold: (r.Hold/2 + time.Duration(rng.Int64N(int64(r.Hold)))).Round(time.Millisecond),
 				Rand: rand.New(rand.NewPCG(rng.Uint64(), 0)), // what it draws does not move later faults
 				Say:  func(format string, args ...any) { r.say(n.Name+": "+format, args...) },
@@ -61,6 +64,9 @@ func (r *run) round(rng *rand.Rand) []int {
 	for i, n := range r.Nemeses {
 		if r.Duration > 0 {
 			order = append(order, slices.Repeat([]int{i}, n.Extra)...)
+		}
+		if n.Needs == nemesis.Previous { // the others are to test the new version
+			order = slices.Insert(slices.DeleteFunc(order, func(j int) bool { return j == i }), 0, i)
 		}
 	}
 	return order
@@ -94,6 +100,9 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	if err == nil && n.Seamless {
 		err = firstIOError(ops, began)
 	}
+	if err == nil && n.Prompt {
+		err = r.checkPrompt(ops, began)
+	}
 	if small == nil {
 		return err
 	}
@@ -103,12 +112,30 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	if err == nil && n.Seamless && t.Failed > smallBefore.Failed {
 		err = fmt.Errorf("a client of %s saw an error: %w", workload.SmallFilesName, t.LastError)
 	}
+	if stall := row.Stalls[workload.SmallFilesName]; err == nil && n.Prompt && stall > r.MaxStall.Seconds() {
+		err = fmt.Errorf("the clients of %s stalled for %.1f s, which is over the limit of %v", workload.SmallFilesName, stall, r.MaxStall)
+	}
 	if err != nil {
 		return err
 	}
 	ctx, cancel = context.WithTimeout(ctx, r.Patience)
 	defer cancel()
 	return small.Check(ctx)
+}
+
+// checkPrompt finds an operation that began after a time and took too long.
+func (r *run) checkPrompt(ops []history.Op, since time.Duration) error {
+	var slowest history.Op
+	for _, op := range ops {
+		if op.Call >= since && op.Return-op.Call > slowest.Return-slowest.Call {
+			slowest = op
+		}
+	}
+	took := (slowest.Return - slowest.Call).Round(time.Millisecond)
+	if r.say("the slowest operation, of %s at %.1f s, took %v", slowest.Workload, slowest.Call.Seconds(), took); took > r.MaxStall {
+		return fmt.Errorf("a client of %s stalled for %v, which is over the limit of %v: %v", slowest.Workload, took, r.MaxStall, slowest)
+	}
+	return nil
 }
 
 // firstIOError finds an NBD or FUSE operation that began after a time and failed. S3 clients

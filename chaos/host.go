@@ -27,7 +27,7 @@ func probe(ctx context.Context, o Options) (l lacks, err error) {
 			nemesis.Disks: why, nemesis.Network: why, nemesis.Throttle: why, nemesis.Mounts: why, nemesis.MountNetwork: why,
 		}, why}, nil
 	}
-	if err := sandbox.Furnish(o.Dir, o.Binary); err != nil {
+	if err := sandbox.Furnish(o.Dir, o.Binary, o.PreviousBinary); err != nil {
 		return l, err
 	}
 	scratch := filepath.Join(o.Dir, "probe")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,8 +21,12 @@ import (
 type Options struct {
 	// Binary is the cairn that nodes and mounts run, and Dir an empty directory for everything; both are absolute paths.
 	Binary, Dir string
-	Seed        uint64
-	Nemeses     []nemesis.Nemesis
+	// PreviousBinary is what the nemesis upgrade starts from; empty: Binary, acting as its predecessor.
+	PreviousBinary string
+	// MaxStall is the longest that an upgrade may hold up a client.
+	MaxStall time.Duration
+	Seed     uint64
+	Nemeses  []nemesis.Nemesis
 	// Duration is how long new faults begin; 0: each nemesis comes once.
 	Duration time.Duration
 	// Hold is the mean length of a fault, and Patience how much longer it may take until
@@ -50,6 +55,14 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	var previous *testproc.Previous
+	if slices.ContainsFunc(o.Nemeses, func(n nemesis.Nemesis) bool { return n.Needs == nemesis.Previous }) {
+		if o.PreviousBinary != "" {
+			previous = &testproc.Previous{Binary: o.PreviousBinary}
+		} else if previous, err = testproc.PreviousOf(ctx, o.Binary); err != nil {
+			host.needs[nemesis.Previous] = err.Error()
+		}
+	}
 	r := &run{Options: o, host: host, log: history.NewLog(), report: Report{Seed: o.Seed, Dir: o.Dir}}
 	r.Nemeses, r.report.LeftOut = host.sift(o.Nemeses)
 	for _, l := range r.report.LeftOut {
@@ -61,7 +74,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r.say("seed %d: starting six nodes in %s", o.Seed, o.Dir)
 	r.cluster, err = testproc.Start(ctx, testproc.Options{
 		Binary: o.Binary, Dir: o.Dir, Power: host.needs[nemesis.Disks] == "", Network: host.needs[nemesis.Network] == "",
-		Clock:    true,
+		Clock: true, Previous: previous,
 		Settings: []string{"down_out: " + nemesis.DownOut.String()},
 	})
 	if err != nil {

@@ -27,6 +27,7 @@ const (
 	Throttle                     // Disks, and see CanThrottle
 	Mounts                       // FUSE
 	MountNetwork                 // Mounts and Network
+	Previous                     // testproc.Options.Previous; such a nemesis comes first, and only once
 )
 
 // Nemesis is a kind of fault.
@@ -36,6 +37,8 @@ type Nemesis struct {
 	Inject func(*Fault, context.Context) error
 	// Seamless is set if no NBD or FUSE client may see an error.
 	Seamless bool
+	// Prompt is set if no client may stall for longer than Fault.MaxStall.
+	Prompt bool
 	// Extra is how many more times it comes in each round of a run that has a duration.
 	Extra int
 }
@@ -66,6 +69,7 @@ var all = []Nemesis{
 	{Name: "stale-node", Inject: (*Fault).staleNode},
 	{Name: "clock-step", Inject: (*Fault).clockStep},
 	{Name: "sigterm", Inject: (*Fault).sigterm, Seamless: true},
+	{Name: "upgrade", Needs: Previous, Inject: (*Fault).upgrade, Seamless: true, Prompt: true},
 	{Name: "two-faults", Inject: (*Fault).twoFaults, Extra: 3},
 }
 
@@ -93,8 +97,9 @@ type Fault struct {
 	// Victim is the node that it happens to, or to whose zone.
 	Victim *testproc.Node
 	// Hold is how long the cause lasts.
-	Hold time.Duration
-	Rand *rand.Rand
+	Hold     time.Duration
+	MaxStall time.Duration
+	Rand     *rand.Rand
 	// Say tells what is being done.
 	Say func(format string, args ...any)
 	// Clients are those of the run.

@@ -17,6 +17,8 @@ import (
 type Options struct {
 	// Binary is what [Build] made, Dir an empty directory for everything.
 	Binary, Dir string
+	// Previous, if set, is what the first nodes run until [Cluster.Install].
+	Previous *Previous
 	// Zones and Nodes (per zone): 3 zones of 2 nodes if zero.
 	Zones, Nodes int
 	// HTTPS are the names of the nodes whose gateway speaks https.
@@ -83,7 +85,7 @@ func (c *Cluster) prepare() error {
 	for z := range c.opts.Zones {
 		for i := range c.opts.Nodes {
 			zone := string(rune('a' + z))
-			n := &Node{Name: fmt.Sprintf("%s%d", zone, i+1), Zone: zone, bin: c.opts.Binary}
+			n := &Node{Name: fmt.Sprintf("%s%d", zone, i+1), Zone: zone, bin: c.opts.Binary, previous: c.opts.Previous}
 			if err := c.configure(n, ports[portsPerNode*len(c.nodes):]); err != nil {
 				return err
 			}

@@ -2,7 +2,6 @@ package testproc
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 )
@@ -45,16 +44,7 @@ func (d *Duplicate) Join(ctx context.Context) error {
 // WaitRejected waits until the process exits with an error, and returns the last line of its log.
 // It is an error if the process serves clients instead.
 func (d *Duplicate) WaitRejected(ctx context.Context) (reason string, err error) {
-	n := d.node
-	switch err := n.WaitReady(ctx); {
-	case err == nil:
-		return "", errors.New("it was accepted, and serves clients at " + n.S3)
-	case n.Running():
-		return "", errors.New("it neither serves nor exits: see " + n.Log)
-	case n.proc.err == nil:
-		return "", errors.New("it exited with status 0: see " + n.Log)
-	}
-	return lastLines(n.Log, 1), nil
+	return d.node.WaitRejected(ctx)
 }
 
 // Remove kills the process and removes its directory. The log stays.

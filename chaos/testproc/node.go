@@ -19,6 +19,7 @@ type Node struct {
 
 	link
 	bin, config string
+	previous    *Previous // unless nil, it runs in place of bin
 	listen      string
 	flags       []string
 	proc        *process
@@ -49,6 +50,9 @@ func (n *Node) run(args ...string) error {
 func (n *Node) commandLine(command ...string) (bin string, args []string) {
 	bin, args = n.bin, append(command, "--config", n.config, "--json")
 	args = append(args, n.flags...)
+	if n.previous != nil {
+		bin, args = n.previous.Binary, append(args, n.previous.Flags...)
+	}
 	if n.machine != nil {
 		bin, args = n.machine.start(bin, args)
 	}

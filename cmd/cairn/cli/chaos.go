@@ -42,8 +42,13 @@ cluster did not heal, or orphaned shards were not collected.`,
 			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
 				return usagef("--nemeses must not be empty, --duration must not be negative, and --hold and --heal-timeout must be above 0")
 			}
-			if o.Binary, err = chaosBinary(o.Binary); err != nil {
+			if o.Binary, err = chaosBinary("--binary", o.Binary); err != nil {
 				return err
+			}
+			if o.PreviousBinary != "" {
+				if o.PreviousBinary, err = chaosBinary("--previous-binary", o.PreviousBinary); err != nil {
+					return err
+				}
 			}
 			if o.Dir, err = emptyChaosDir(args[0]); err != nil {
 				return err
@@ -59,11 +64,13 @@ cluster did not heal, or orphaned shards were not collected.`,
 	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "time allowed for the cluster to heal after a fault")
 	keepOldFlag(f, "heal-timeout", "patience")
 	f.StringVar(&o.Binary, "binary", "", "cairn executable for the nodes and mounts (default this one)")
+	f.StringVar(&o.PreviousBinary, "previous-binary", "", "cairn executable that the upgrade starts from (default --binary, limited to its previous cluster version)")
+	f.DurationVar(&o.MaxStall, "max-stall", 2*time.Second, "longest time that an upgrade may hold up a client")
 	return c
 }
 
 // chaosBinary returns the absolute path of the build to test.
-func chaosBinary(path string) (string, error) {
+func chaosBinary(flag, path string) (string, error) {
 	if path == "" {
 		return os.Executable()
 	}
@@ -72,7 +79,7 @@ func chaosBinary(path string) (string, error) {
 		_, err = exec.LookPath(path)
 	}
 	if err != nil {
-		return "", usagef("--binary must name a cairn executable: %v", err)
+		return "", usagef("%s must name a cairn executable: %v", flag, err)
 	}
 	return path, nil
 }
