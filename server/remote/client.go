@@ -80,7 +80,7 @@ const (
 	maxInFlight = 4 * store.MaxBlob
 )
 
-// Open signs in. It tries until a node answers or ctx ends, 5 minutes at most.
+// Open signs in. It tries until a node answers or ctx ends, 5 minutes if that has no deadline.
 // Errors: [store.KindDenied] if the policies do not allow the mount, the key is no
 // good, or the server is of another cluster. Close the client.
 func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
@@ -106,8 +106,11 @@ func newClient(cfg ClientConfig, t *http.Transport) *Client {
 }
 
 func (c *Client) open(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, openTime)
-	defer cancel()
+	if _, bounded := ctx.Deadline(); !bounded {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, openTime)
+		defer cancel()
+	}
 	var row pb.NameRow
 	err := c.call(ctx, &request{path: pathName, head: &pb.RemoteName{}, reply: &row})
 	if err == nil {

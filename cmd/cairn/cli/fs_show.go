@@ -14,7 +14,11 @@ import (
 
 func newFSShowCommand(g *global) *cobra.Command {
 	return &cobra.Command{
-		Use: "show NAME", Short: "Show a filesystem's details", Example: "  cairn fs show home", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Short: "Show a filesystem's details",
+		Long: `Show a filesystem's usage and settings, and a line for /etc/fstab that mounts it on
+any host. The line uses the default profile in root's ~/.aws/credentials; add
+profile=NAME to its options to use another one.`,
+		Example: "  cairn fs show home\n  cairn fs show home --json | jq -r .fstab >>/etc/fstab", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			api, err := g.client()
 			if err != nil {
@@ -25,7 +29,10 @@ func newFSShowCommand(g *global) *cobra.Command {
 				return err
 			}
 			if g.json {
-				return writeJSON(g.out, f)
+				return writeJSON(g.out, struct {
+					*client.Filesystem
+					Fstab string `json:"fstab,omitempty"`
+				}{f, fstabLine(f)})
 			}
 			printTable(g.out, func(w *tabwriter.Writer) {
 				for _, row := range fsRows(f) {
@@ -62,7 +69,33 @@ func fsRows(f *client.Filesystem) [][2]string {
 	if f.Mounts > 0 {
 		mounts += "; see `cairn fs sessions " + f.Name + "`"
 	}
-	return append(rows, [2]string{"mounts", mounts})
+	rows = append(rows, [2]string{"mounts", mounts})
+	if line := fstabLine(f); line != "" {
+		rows = append(rows, [2]string{"fstab", line})
+	}
+	return rows
+}
+
+// fstabServers limits the addresses in an fstab line. The mount discovers the other nodes.
+const fstabServers = 6
+
+// fstabLine returns a line for /etc/fstab, or "" if no node serves files. The boot does not wait
+// for the mount, so the mount can wait for a cluster that starts later. If the host runs a node,
+// systemd unmounts before it stops the node.
+func fstabLine(f *client.Filesystem) string {
+	if len(f.Addresses) == 0 {
+		return ""
+	}
+	options := []string{"_netdev", "nofail"}
+	for _, a := range f.Addresses[:min(len(f.Addresses), fstabServers)] {
+		options = append(options, "server="+a)
+	}
+	options = append(options, "fingerprint="+f.Fingerprint)
+	if f.Region != "" && f.Region != devRegion {
+		options = append(options, "region="+f.Region)
+	}
+	options = append(options, "wait=1h", "x-systemd.mount-timeout=61min", "x-systemd.after=cairn.service")
+	return fmt.Sprintf("%s /mnt/%[1]s fuse.cairn %s 0 0", f.Name, strings.Join(options, ","))
 }
 
 func throughputText(t *client.FilesystemThroughput) string {

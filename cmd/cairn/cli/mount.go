@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"time"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
@@ -23,6 +25,7 @@ type mountFlags struct {
 	reconnect   bool
 	quiet       bool
 	remount     bool
+	wait        time.Duration
 	options     []string
 	kernel      []string // options that are the kernel's
 }
@@ -60,9 +63,9 @@ The new process takes over the open files, locks and requests in flight. If noth
 is mounted there, the command mounts normally.
 
 mount(8) and /etc/fstab work if /sbin/mount.fuse.cairn is a link to this program.
-Every flag can be used as a mount option:
+Every flag can be used as a mount option, and "cairn fs show" prints a complete line:
 
-  projects /srv/projects fuse.cairn _netdev,server=10.0.0.1:9002,fingerprint=…,profile=files 0 0`,
+  projects /srv/projects fuse.cairn _netdev,nofail,server=10.0.0.1:9002,fingerprint=…,profile=files 0 0`,
 		Example: "  cairn mount projects /srv/projects\n  cairn mount projects:/web /srv/web --read-only --profile alice\n  cairn mount projects /srv/app --accesspoint fsap-0123456789abcdef0\n  cairn mount s3://photos/2026 /srv/photos\n  cairn mount projects /srv/projects --reconnect", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.takeOptions(c); err != nil {
@@ -70,6 +73,9 @@ Every flag can be used as a mount option:
 			}
 			if f.strict && f.writeBehind {
 				return usagef("--strict and --write-behind are mutually exclusive")
+			}
+			if f.wait <= 0 {
+				return usagef("--wait must be positive")
 			}
 			if f.remount {
 				return fusefs.Remount(args[1], fusefs.Options{ReadOnly: f.readOnly, Flags: f.kernel})
@@ -93,6 +99,7 @@ Every flag can be used as a mount option:
 	c.Flags().BoolVar(&f.nonempty, "nonempty", false, "allow mounting over a non-empty directory")
 	c.Flags().BoolVar(&f.reconnect, "reconnect", false, "take over an existing mount without interrupting applications")
 	c.Flags().BoolVar(&f.foreground, "foreground", false, "run in the foreground and log to standard error; Ctrl-C unmounts")
+	c.Flags().DurationVar(&f.wait, "wait", signInTime, "how long to wait for the nodes of a filesystem to respond")
 	c.Flags().StringSliceVarP(&f.options, "options", "o", nil, "mount(8) options and any of these flags, such as ro,noexec,profile=alice (default none)")
 	return c
 }

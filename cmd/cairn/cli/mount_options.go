@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ var (
 	otherOptions = []string{
 		"rw", "defaults", "auto", "noauto", "user", "nouser", "users", "owner", "group", "_netdev", "nofail", "comment",
 		"async", "atime", "noatime", "diratime", "nodiratime", "relatime", "norelatime", "strictatime", "lazytime", "nolazytime",
+		"nostrictatime", "dirsync", "iversion", "noiversion", "nomand", "silent", "loud", "default_permissions",
 	}
 )
 
@@ -35,6 +37,12 @@ func (f *mountFlags) takeOptions(c *cobra.Command) error {
 		case slices.Contains(kernelOptions, o):
 			f.kernel = append(f.kernel, o)
 		case f.remount: // mount(8) repeats what /proc/mounts has, also what is not to be changed
+		case o == "allow_other":
+			if os.Geteuid() != 0 { // root always mounts for all users
+				f.kernel = append(f.kernel, o)
+			}
+		case o == "sync":
+			f.strict = true
 		case slices.Contains(otherOptions, name), strings.HasPrefix(strings.ToLower(name), "x-"):
 		case flag == nil || name == "options" || !hasValue && flag.NoOptDefVal == "":
 			return usagef("%q is not a valid mount option (see `%s --help`)", o, c.CommandPath())

@@ -57,7 +57,7 @@ func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) (
 	if err != nil {
 		return err
 	}
-	signIn, cancel := context.WithTimeout(ctx, signInTime)
+	signIn, cancel := context.WithTimeout(ctx, f.wait)
 	defer cancel()
 	var m *mounted
 	if f.reconnect {
