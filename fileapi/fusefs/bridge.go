@@ -10,7 +10,7 @@ import (
 )
 
 // bridge answers the kernel's requests. What it does not answer is ENOSYS, which the
-// kernel asks once and takes for: a directory needs no fsync, there is no O_TMPFILE,
+// kernel asks once and takes for: a directory needs no fsync,
 // and access(2) is decided by the kernel.
 type bridge struct {
 	fuse.RawFileSystem

@@ -47,7 +47,7 @@
 // # Limits
 //
 // The kernel does not pass syncfs(2) on; [Mounted.Drain] stands in for it before an unmount.
-// FUSE has no FICLONE; copy_file_range shares data all the same. O_TMPFILE is refused.
+// FUSE has no FICLONE; copy_file_range shares data all the same.
 // The groups of callers, and whether a signal is killing them, are read from /proc: a
 // mount in a container needs the process ids of its host.
 //

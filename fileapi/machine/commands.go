@@ -53,6 +53,9 @@ const (
 	opCompact   opcode = 36
 	opWriteAttr opcode = 37
 
+	opMakeUnnamed opcode = 40
+	opLinkUnnamed opcode = 41
+
 	opOpenSession  opcode = 48
 	opRenew        opcode = 49
 	opCloseSession opcode = 50
@@ -155,6 +158,9 @@ var commands = wire.Table[opcode, command]{
 		opSetAttr:  {Name: "set attributes", Make: func() command { return &SetAttr{} }},
 		opSetXattr: {Name: "set extended attribute", Make: func() command { return &SetXattr{} }},
 		opCreate:   {Name: "make and lease inode", Make: func() command { return &Create{} }},
+
+		opMakeUnnamed: {Name: "make unnamed file", Make: func() command { return &MakeUnnamed{} }},
+		opLinkUnnamed: {Name: "link unnamed file", Make: func() command { return &LinkUnnamed{} }},
 
 		opBatch: {Name: "catch up", Make: func() command { return &Batch{} }},
 

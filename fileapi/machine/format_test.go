@@ -158,6 +158,8 @@ var samples = map[opcode]wirer{
 		{3, 0, &SetAttr{Caller: testWho, Ino: Root, Set: SetMode, Mode: 0o644}}, {4, 0, &Remove{testWho, Root, "name", true, true}}, {5, 0, &Rename{testWho, Root, "name", Root + 1, "new", true, true, true}},
 	}},
 
+	opMakeUnnamed: &MakeUnnamed{testWho, Root, 0o644, 0o022}, opLinkUnnamed: &LinkUnnamed{Link{testWho, Root + 1, Root, "name"}},
+
 	queryLookup: &askLookup{testWho, Root, "name"}, queryAttr: &askAttr{testWho, Root, MayRead},
 	queryEntries: &askEntries{Root, 1, 2, true, 3}, queryXattrs: &askXattrs{testWho, Root, "user.a"},
 	queryMap: &askMap{Root + 1, 2, 3}, querySeek: &askSeek{Root + 1, 2, true}, queryRagged: &askRagged{Place{Root + 1, 2}, true},

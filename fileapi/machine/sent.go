@@ -156,6 +156,10 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return of(0, x.Dir), true, nil
 	case *Link:
 		return of(0, x.Ino, x.Dir), true, nil
+	case *MakeUnnamed:
+		return of(0, x.Dir), true, nil
+	case *LinkUnnamed:
+		return of(0, x.Ino, x.Dir), true, nil
 	case *Remove:
 		return of(0, x.Dir), true, nil
 	case *Rename:

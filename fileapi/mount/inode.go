@@ -52,6 +52,8 @@ type inode struct {
 		creation *promise // nil: the file was not created in the commit queue
 		creating bool     // it was, and has been neither closed nor synced since
 		last     *promise // the last that a Flush has to wait for; nil: none
+
+		temporary bool // it was created without a name
 	}
 }
 

@@ -154,11 +154,15 @@ func (fs *FS) makeNow(ctx context.Context, x *machine.Make) (*machine.Made, erro
 
 // Link gives an inode a further name.
 func (fs *FS) Link(ctx context.Context, x *machine.Link) (*machine.Attr, error) {
+	link, err := fs.linker(ctx, x.Ino)
+	if err != nil {
+		return nil, err
+	}
 	since := fs.commits.Load()
 	c := fs.leases.change(x.Ino, 0, place{x.Dir, x.Name})
 	a, err := do(ctx, fs, false, func(ctx context.Context, s machine.SessionID) (*machine.Attr, error) {
 		x.Session = s
-		return fs.rows.Link(ctx, x)
+		return link(ctx, x)
 	})
 	if err != nil {
 		c.end(nil)

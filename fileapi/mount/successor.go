@@ -39,6 +39,7 @@ type OpenFile struct {
 	Failed    []byte // an error that Flush or Sync is to tell, as [store.AppendError] has it
 	Uncreated []byte // see inode.uncreated, likewise
 	Announced bool   // see inode
+	Temporary bool   // likewise
 	// Data, Size and Time are what the kernel knows of the file: see inode.
 	Data, Size uint64
 	Time       int64
@@ -128,7 +129,7 @@ func Continue(cfg Config, st *State) (*FS, []File) {
 func (fs *FS) Leave() { fs.end() }
 
 func (h *handle) pass() OpenFile {
-	f := OpenFile{Ino: h.n.no, Who: h.who, Flags: h.flags, Lost: h.era != h.n.era(), Announced: h.n.announced}
+	f := OpenFile{Ino: h.n.no, Who: h.who, Flags: h.flags, Lost: h.era != h.n.era(), Announced: h.n.announced, Temporary: h.n.temporary()}
 	f.Data, f.Size, f.Time = h.n.mu.data, h.n.mu.size, h.n.mu.time
 	if errs, err := h.n.failed(); errs != h.errs {
 		f.Failed = encodeError(err)
@@ -156,7 +157,7 @@ func (fs *FS) reopen(f *OpenFile) *handle {
 	n := fs.inodes.all[f.Ino]
 	if n == nil {
 		n = fs.inodes.addLocked(f.Ino)
-		n.announced = f.Announced
+		n.announced, n.mu.temporary = f.Announced, f.Temporary
 		n.mu.data, n.mu.size, n.mu.time = f.Data, f.Size, f.Time
 	}
 	n.opens++
