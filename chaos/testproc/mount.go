@@ -14,7 +14,9 @@ type Mount struct {
 	Dir, Log string
 
 	link
-	proc *process
+	proc *process // the supervisor
+	// worker is the process that served the mount first. An older release has no other than proc.
+	worker *worker
 }
 
 // Mount mounts a filesystem with root's access key. A node that runs tells where the others
@@ -41,7 +43,11 @@ func (c *Cluster) MountAs(ctx context.Context, env []string, filesystem, dir str
 	}
 	bin, args := m.enter(c.opts.Binary, append([]string{"mount", "--foreground", "--json", filesystem, dir}, flags...))
 	if m.proc, err = run(bin, m.Log, args, env); err == nil {
-		if _, err = m.proc.wait(ctx, "mounted", m.Log); err != nil {
+		var e event
+		if e, err = m.proc.wait(ctx, "mounted", m.Log); err == nil {
+			m.worker, err = findWorker(e.PID)
+		}
+		if err != nil {
 			m.Kill()
 		}
 	}
@@ -67,25 +73,30 @@ func (m *Mount) Unmount() {
 	_ = exec.Command("umount", "--lazy", m.Dir).Run() // it may be gone
 }
 
-// Kill is kill -9; it returns when the process is gone. The directory stays as it is then.
+// Kill is kill -9 of the supervisor, which takes the worker along, as if the host had crashed. It
+// returns when they are gone. The directory stays as it is then.
 func (m *Mount) Kill() {
 	if m.proc.signal(syscall.SIGKILL) == nil {
 		<-m.proc.exited
 	}
-}
-
-// Running tells whether the process is there.
-func (m *Mount) Running() bool { return !m.proc.ended() }
-
-// Quit is Kill that leaves the stacks of all goroutines in the log.
-func (m *Mount) Quit() {
-	if m.proc.signal(syscall.SIGQUIT) == nil {
-		<-m.proc.exited
+	if m.worker != nil {
+		m.worker.ends(unmountTime)
 	}
 }
 
+// Running tells whether the mount is served, and by its first process: a restart hides no crash.
+func (m *Mount) Running() bool { return !m.proc.ended() && !m.worker.ends(0) }
+
+// Quit is Kill that leaves the stacks of all goroutines in the log.
+func (m *Mount) Quit() {
+	if m.worker.signal(syscall.SIGQUIT) == nil {
+		m.worker.ends(unmountTime)
+	}
+	m.Kill()
+}
+
 // Pause stops the process, as if its machine were suspended.
-func (m *Mount) Pause() error { return m.proc.pause() }
+func (m *Mount) Pause() error { return m.worker.pause() }
 
 // Resume ends a pause.
-func (m *Mount) Resume() error { return m.proc.signal(syscall.SIGCONT) }
+func (m *Mount) Resume() error { return m.worker.signal(syscall.SIGCONT) }

@@ -21,6 +21,7 @@ type event struct {
 	Event string `json:"event"` // serving, invitation, ready; mounted
 	Token string `json:"token"`
 	S3    string `json:"s3"`
+	PID   int    `json:"pid"`
 }
 
 // process is one run of a node's process.

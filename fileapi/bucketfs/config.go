@@ -14,6 +14,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/handover"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -31,6 +32,8 @@ type Config struct {
 	// is $TMPDIR, then /var/tmp.
 	Spool  string
 	Logger *slog.Logger // nil: the default
+	// Ledger gets what [FS.Recover] needs after a crash; nil: nothing is recorded.
+	Ledger *handover.Ledger
 }
 
 // FS is a bucket as a filesystem. Its methods are safe for concurrent use.

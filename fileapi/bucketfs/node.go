@@ -45,6 +45,8 @@ type node struct {
 	missing map[string]time.Time // names that are not in a directory, and since when
 	listing *listing
 	coming  *coming
+
+	recorded int // bytes of text in the ledger
 }
 
 // keyLocked returns the key of a node, that of a directory with "/" at the end. Without a way
@@ -125,8 +127,10 @@ func (fs *FS) attachLocked(n *node) {
 	delete(d.missing, n.name)
 	if was != nil {
 		was.parent = nil
+		fs.unrecordLocked(was)
 		fs.dropLocked(was)
 	}
+	fs.recordLocked(n)
 }
 
 // detachLocked takes the name from a node. Who has it open goes on.
@@ -137,6 +141,7 @@ func (fs *FS) detachLocked(n *node) {
 	}
 	delete(d.children, n.name)
 	n.parent = nil
+	fs.unrecordLocked(n)
 	fs.dropLocked(n)
 	fs.dropLocked(d)
 }
@@ -157,6 +162,7 @@ func (fs *FS) dropLocked(n *node) {
 			delete(up.children, n.name)
 			n.parent = nil
 		}
+		fs.unrecordLocked(n)
 		delete(fs.nodes, n.no)
 		delete(fs.listed, n)
 		n = up

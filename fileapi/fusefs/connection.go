@@ -23,6 +23,7 @@ const maxReaders = 8
 type connection struct {
 	protocol *fuse.ProtocolServer
 	log      *slog.Logger
+	open     *handles
 	init     []byte // what the kernel asked first, with what both sides have agreed on
 
 	device *os.File        // answers and notices are written there
@@ -43,7 +44,7 @@ type connection struct {
 // newConnection returns a connection that is paused. It takes over the device, also if it fails.
 func newConnection(b *bridge, device *os.File, o *fuse.MountOptions) (*connection, error) {
 	c := &connection{
-		protocol: fuse.NewProtocolServer(b, o), log: b.log, device: device,
+		protocol: fuse.NewProtocolServer(b, o), log: b.log, open: &b.open, device: device,
 		cut: make(chan struct{}), asked: make(map[uint64]*message), paused: true,
 	}
 	var err error
@@ -188,9 +189,14 @@ func (c *connection) read() (*message, error) {
 // serve has a request done and answers it.
 func (c *connection) serve(m *message) {
 	defer m.free()
-	n, status := c.protocol.HandleRequest([][]byte{m.in}, [][]byte{m.out})
-	if !status.Ok() {
-		n = m.fail(status)
+	if m.header().Opcode == opRelease { // until it is answered it may be resent, so its place stays taken
+		defer c.open.remove((*fuse.ReleaseIn)(unsafe.Pointer(m.header())).Fh)
+	}
+	var n int
+	if m.resent() {
+		n = c.repeat(m)
+	} else {
+		n = c.execute(m)
 	}
 	if c.done(m) || n == 0 {
 		return
@@ -199,6 +205,15 @@ func (c *connection) serve(m *message) {
 	if err := c.write(m.out[:n]); err != nil && !errors.Is(err, unix.ENOENT) {
 		c.log.Error("the kernel rejected a reply", "request", m.header().Opcode, "err", err)
 	}
+}
+
+// execute has a request done, and returns the length of its answer.
+func (c *connection) execute(m *message) int {
+	n, status := c.protocol.HandleRequest([][]byte{m.in}, [][]byte{m.out})
+	if !status.Ok() {
+		return m.fail(status)
+	}
+	return n
 }
 
 // done notes that a request was done, and reports whether it is to be done again instead of

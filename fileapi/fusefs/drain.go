@@ -93,6 +93,9 @@ func (m *Mounted) report(ctx context.Context, name string, timeout time.Duration
 	value, done := make([]byte, machine.MaxXattr), make(chan error, 1)
 	go func() {
 		n, err := unix.Getxattr(m.Dir, name, value)
+		if errors.Is(err, syscall.ECONNABORTED) { // the process crashed, and another may answer
+			n, err = unix.Getxattr(m.Dir, name, value)
+		}
 		value = value[:max(n, 0)]
 		done <- err
 	}()

@@ -3,15 +3,22 @@ package fusefs
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/handover"
 )
 
 // handle is an open file, with those who took locks through it.
 type handle struct {
 	mount.File
-	ino machine.Ino
+	ino      machine.Ino
+	writable bool
+	place    uint64
+	ledger   *handover.Ledger
+	closing  atomic.Bool
+	ended    sync.Once // see bridge.end
 
 	mu     sync.Mutex
 	owners []owner
@@ -29,6 +36,7 @@ func (h *handle) locks(o owner) {
 	defer h.mu.Unlock()
 	if !slices.Contains(h.owners, o) {
 		h.owners = append(h.owners, o)
+		h.ledger.Set(h.ownerKey(o), handover.Value{})
 	}
 }
 
@@ -37,7 +45,10 @@ func (h *handle) locks(o owner) {
 func (h *handle) flushed(id uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.owners = slices.DeleteFunc(h.owners, func(o owner) bool { return o == owner{id, machine.LockPOSIX} })
+	if i := slices.Index(h.owners, owner{id, machine.LockPOSIX}); i >= 0 {
+		h.ledger.Delete(h.ownerKey(h.owners[i]))
+		h.owners = slices.Delete(h.owners, i, i+1)
+	}
 }
 
 // handles are the open files; the kernel names them by their place.
@@ -45,6 +56,8 @@ type handles struct {
 	mu   sync.RWMutex
 	list []*handle
 	free []uint64 // places that are empty
+
+	ledger *handover.Ledger
 }
 
 func (t *handles) add(h *handle) uint64 {
@@ -53,11 +66,19 @@ func (t *handles) add(h *handle) uint64 {
 	if n := len(t.free); n > 0 {
 		at := t.free[n-1]
 		t.free = t.free[:n-1]
-		t.list[at] = h
-		return at
+		return t.putLocked(at, h)
 	}
-	t.list = append(t.list, h)
-	return uint64(len(t.list) - 1)
+	t.list = append(t.list, nil)
+	return t.putLocked(uint64(len(t.list)-1), h)
+}
+
+func (t *handles) putLocked(at uint64, h *handle) uint64 {
+	t.list[at], h.place, h.ledger = h, at, t.ledger
+	for _, o := range h.owners {
+		t.ledger.Set(h.ownerKey(o), handover.Value{})
+	}
+	h.record()
+	return at
 }
 
 func (t *handles) get(fh uint64) *handle {
@@ -66,13 +87,20 @@ func (t *handles) get(fh uint64) *handle {
 	return t.list[fh]
 }
 
-func (t *handles) take(fh uint64) *handle {
+// remove frees the place of a file that has ended.
+func (t *handles) remove(fh uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if fh >= uint64(len(t.list)) || t.list[fh] == nil {
+		return
+	}
 	h := t.list[fh]
+	for _, o := range h.owners {
+		t.ledger.Delete(h.ownerKey(o))
+	}
+	t.ledger.Delete(h.key())
 	t.list[fh] = nil
 	t.free = append(t.free, fh)
-	return h
 }
 
 // place puts a file where the kernel knows it by.
@@ -84,7 +112,7 @@ func (t *handles) place(at uint64, h *handle) {
 		t.list = append(t.list, nil)
 	}
 	t.free = slices.DeleteFunc(t.free, func(f uint64) bool { return f == at })
-	t.list[at] = h
+	t.putLocked(at, h)
 }
 
 // takeAll returns all that are open. Nothing is asked of them any more.

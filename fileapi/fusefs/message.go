@@ -12,9 +12,16 @@ import (
 const (
 	opForget      = 2
 	opReadlink    = 5
+	opUnlink      = 10
+	opRmdir       = 11
+	opRename      = 12
 	opRead        = 15
+	opWrite       = 16
+	opRelease     = 18
+	opSetxattr    = 21
 	opGetxattr    = 22
 	opListxattr   = 23
+	opRemovexattr = 24
 	opInit        = 26
 	opReaddir     = 28
 	opSetlkw      = 33
@@ -22,6 +29,7 @@ const (
 	opIoctl       = 39
 	opBatchForget = 42
 	opReaddirplus = 44
+	opRename2     = 45
 )
 
 const (

@@ -49,9 +49,14 @@ func Find(dir string) (*Mounted, error) {
 		return nil, &store.Error{Op: "find mount", Kind: store.KindNotFound, Resource: dir, Hint: "no Cairn filesystem is mounted there; `findmnt -t " + filesystemType + "` lists them"}
 	}
 	m := &Mounted{Dir: dir, Source: source}
-	m.PID, m.process, err = processOf(dir)
+	if m.PID, m.process, err = processOf(dir); err == nil && m.Dead() { // it may have been restarted just now
+		m.PID, m.process, err = processOf(dir)
+	}
 	return m, err
 }
+
+// Resolve returns the directory that a mount at a path has.
+func Resolve(dir string) (string, error) { return resolve(dir) }
 
 // resolve returns where a path leads. It does not look at what is there, which may be a
 // mount that does not answer.

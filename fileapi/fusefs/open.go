@@ -15,7 +15,7 @@ import (
 // the kernel would put the bytes where it believes the end is; one with O_DIRECT does so
 // that writes go on side by side.
 func (b *bridge) opened(f mount.File, n machine.Ino, flags uint32, out *fuse.OpenOut) {
-	out.Fh = b.open.add(&handle{File: f, ino: n})
+	out.Fh = b.open.add(&handle{File: f, ino: n, writable: flags&syscall.O_ACCMODE != syscall.O_RDONLY})
 	if flags&(syscall.O_APPEND|syscall.O_DIRECT) != 0 {
 		out.OpenFlags = fuse.FOPEN_DIRECT_IO | fuse.FOPEN_PARALLEL_DIRECT_WRITES
 	} else if f.Kept() {
@@ -64,11 +64,15 @@ func (b *bridge) Flush(cancel <-chan struct{}, in *fuse.FlushIn) fuse.Status {
 }
 
 // Release ends an open file.
-func (b *bridge) Release(_ <-chan struct{}, in *fuse.ReleaseIn) { b.end(b.open.take(in.Fh)) }
+func (b *bridge) Release(_ <-chan struct{}, in *fuse.ReleaseIn) { b.end(b.open.get(in.Fh)) }
 
 // end closes a file and gives back the locks that belong to it. Nobody waits for that, so
-// an error goes to the log.
-func (b *bridge) end(h *handle) {
+// an error goes to the log. After a crash it may be called twice.
+func (b *bridge) end(h *handle) { h.ended.Do(func() { b.close(h) }) }
+
+func (b *bridge) close(h *handle) {
+	h.closing.Store(true)
+	h.record()
 	var err error
 	for _, o := range h.owners {
 		err = errors.Join(err, b.locks.SetLock(context.Background(), unlockAll(h.ino, o)))

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"sync"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/handover"
 )
 
 // Options say how a filesystem is mounted.
@@ -34,6 +36,8 @@ type Options struct {
 	// Logger hears of requests that fail for no fault of the caller. The default is
 	// slog.Default.
 	Logger *slog.Logger
+	// Ledger gets what [Recover] needs after a crash; nil: nothing is recorded.
+	Ledger *handover.Ledger
 }
 
 func (o *Options) source() string { return cmp.Or(o.Source, subtype) }
@@ -48,6 +52,9 @@ type Server struct {
 	kernel *connection
 	left   chan struct{} // closed when another process goes on
 	served chan struct{} // closed when there is nothing left to do
+
+	released  []*handle // files that a crashed process was closing
+	releasing sync.WaitGroup
 }
 
 // capabilities are those that go-fuse does not ask for by itself. The writeback cache is
@@ -102,6 +109,7 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 		RawFileSystem: fuse.NewDefaultRawFileSystem(), fs: fs, root: cmp.Or(o.Root, o.Grant.Root, machine.Root), grant: o.Grant,
 		log: cmp.Or(o.Logger, slog.Default()),
 	}
+	b.open.ledger = o.Ledger
 	b.locks, _ = fs.(Locks)
 	kernel, err := newConnection(b, device, b.protocol(o))
 	if err != nil {

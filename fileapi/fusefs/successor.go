@@ -25,6 +25,8 @@ type OpenFile struct {
 	Place  uint64 // the kernel knows it by that
 	Ino    machine.Ino
 	Owners []owner // of locks that were taken through it
+
+	writable, released bool // see Recover
 }
 
 // Pause stops answering when all is answered that was asked. From then on the kernel keeps what
@@ -34,10 +36,11 @@ func (s *Server) Pause(ctx context.Context) (*State, []mount.File, error) {
 	if err := s.kernel.pause(ctx); err != nil {
 		return nil, nil, &store.Error{Op: "pause mount", Kind: store.KindTimeout, Resource: s.dir, Err: err, Hint: "a request is taking too long; see `cairn status`"}
 	}
+	s.releasing.Wait()
 	st, files := &State{Init: s.kernel.init, Waiting: s.kernel.back}, []mount.File(nil)
 	for at, h := range s.bridge.open.list {
-		if h != nil {
-			st.Files = append(st.Files, OpenFile{uint64(at), h.ino, h.owners})
+		if h != nil && !h.closing.Load() {
+			st.Files = append(st.Files, OpenFile{Place: uint64(at), Ino: h.ino, Owners: h.owners})
 			files = append(files, h.File)
 		}
 	}
@@ -45,7 +48,10 @@ func (s *Server) Pause(ctx context.Context) (*State, []mount.File, error) {
 }
 
 // Resume answers again, or for the first time.
-func (s *Server) Resume() { s.kernel.resume() }
+func (s *Server) Resume() {
+	s.finishReleases()
+	s.kernel.resume()
+}
 
 // Leave ends a server that has paused, and whose mount another process goes on with.
 func (s *Server) Leave() {
@@ -59,6 +65,7 @@ func (s *Server) Device() *os.File { return s.kernel.device }
 
 // Adopt returns a mount of which another process was the server, on the directory that [Find] says.
 // It is paused, and to be resumed by one process only. The options must be those of the mount.
+// A file that is nil fails with EIO.
 func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, device *os.File) (*Server, error) {
 	s, err := newServer(dir, fs, &o, device)
 	if err != nil {
@@ -69,7 +76,15 @@ func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, 
 		return nil, cannot(dir, err, "this release cannot take over the mount: unmount it, and mount it again")
 	}
 	for i, f := range st.Files {
-		s.bridge.open.place(f.Place, &handle{File: files[i], ino: f.Ino, owners: f.Owners})
+		h := &handle{File: files[i], ino: f.Ino, owners: f.Owners, writable: f.writable}
+		h.closing.Store(f.released)
+		if h.File == nil {
+			h.File = lostFile{f.writable}
+		}
+		s.bridge.open.place(f.Place, h)
+		if f.released {
+			s.released = append(s.released, h)
+		}
 	}
 	return s, nil
 }

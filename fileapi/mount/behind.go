@@ -350,6 +350,7 @@ func (b *behind) end(batch []*promise, versions []uint64, err error) {
 	}
 	b.queue = b.queue[len(batch):]
 	b.ended += uint64(len(batch))
+	b.recordLocked()
 	close(b.moved)
 	b.moved = make(chan struct{})
 }

@@ -115,6 +115,7 @@ func (n *inode) finish(batch []*piece, w *machine.Written, err error) {
 	n.mu.commit = n.fs.commits.Add(1)
 	n.mu.pieces = append([]*piece(nil), n.mu.pieces[len(batch):]...)
 	n.mu.done += uint64(len(batch))
+	n.recordLocked()
 	n.mu.told = max(0, n.mu.told-len(batch))
 	n.mu.began = time.Now()
 	for _, p := range batch {

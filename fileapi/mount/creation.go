@@ -24,6 +24,7 @@ func (t *inodes) created(n *inode, dir machine.Ino, p *promise) {
 func (n *inode) queuedLocked(p *promise) {
 	if n.mu.last == nil || n.mu.last.seq < p.seq {
 		n.mu.last = p
+		n.recordLocked()
 	}
 }
 
@@ -48,6 +49,7 @@ func (n *inode) failIfRejected(_ uint64, err error) {
 	defer n.mu.Unlock()
 	n.mu.err = err
 	n.mu.errs++
+	n.recordLocked()
 }
 
 // uncreated returns an error if the creation of the file has failed. That is for good: the inode

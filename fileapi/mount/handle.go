@@ -19,9 +19,11 @@ type handle struct {
 	ahead ahead
 	lease *known // when it was opened; nil: there was none
 	kept  bool
+	id    uint64 // of its record
 
 	mu        sync.Mutex
 	errs      int            // how many errors of the inode were told by Sync, or came before the open
+	recorded  int            // errs as the ledger has it
 	told      map[uint64]int // and how many by Flush, for each lock owner
 	heard     bool           // Flush or Sync has returned an error
 	writeErrs int            // and how many by any call, so that Write need not
@@ -42,6 +44,7 @@ func (fs *FS) Open(ctx context.Context, who *machine.Caller, n machine.Ino, flag
 	}
 	if err := h.permitted(ctx); err != nil {
 		fs.inodes.close(h.n)
+		fs.cfg.Ledger.Delete(h.key())
 		return nil, err
 	}
 	fs.uses.note(n)
@@ -90,6 +93,7 @@ func (fs *FS) handle(ctx context.Context, who *machine.Caller, no machine.Ino, f
 	h := &handle{fs: fs, n: n, who: *who, flags: flags, era: n.era()}
 	h.errs, _ = n.failed()
 	h.lease, h.kept = fs.leases.opened(no)
+	h.record()
 	return h, nil
 }
 
@@ -208,6 +212,9 @@ func (h *handle) Sync(ctx context.Context) error {
 func (h *handle) failed(owner *uint64) (failure error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.recorded != h.errs { // only now: a crash may take the reply that reported the error
+		h.record()
+	}
 	errs, err := h.n.failed()
 	defer func() {
 		if failure != nil {
@@ -247,5 +254,6 @@ func (h *handle) Close() error {
 	}
 	h.fs.leases.closed(h.n.no, h.lease)
 	h.fs.inodes.close(h.n)
+	h.fs.cfg.Ledger.Delete(h.key())
 	return err
 }

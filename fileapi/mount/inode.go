@@ -136,6 +136,9 @@ func (n *inode) write(ctx context.Context, who *machine.Caller, era int, p []byt
 		n.mu.who = *who
 	}
 	n.mu.mtime = n.fs.session.groupTime()
+	if len(n.mu.pieces) == 0 {
+		defer n.recordLocked()
+	}
 	for len(p) > 0 {
 		k := n.addLocked(p, off, atEnd)
 		p, off = p[k:], off+uint64(k)
@@ -203,6 +206,7 @@ func (n *inode) lose() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.mu.era++
+	n.recordLocked()
 }
 
 // era tells files that were opened before locks were lost from those opened later.
@@ -224,6 +228,7 @@ func (n *inode) report(errs int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.mu.reported = max(n.mu.reported, errs)
+	n.recordLocked()
 }
 
 // lostLocks is the error of a file on which the mount had locks when its session ended:

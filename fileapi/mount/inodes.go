@@ -85,7 +85,7 @@ func (t *inodes) close(n *inode) {
 	}
 	if n.announced {
 		n.announced = false
-		t.closed[n.no] = struct{}{}
+		t.closedLocked(n.no)
 	}
 }
 
@@ -100,7 +100,7 @@ func (t *inodes) unnamed(r *machine.Removed) {
 	if n := t.all[r.Ino]; n != nil && n.opens > 0 {
 		n.announced = true
 	} else {
-		t.closed[r.Ino] = struct{}{}
+		t.closedLocked(r.Ino)
 	}
 }
 
@@ -129,6 +129,9 @@ func (t *inodes) census() (open, closed []machine.Ino) {
 func (t *inodes) said() {
 	t.Lock()
 	defer t.Unlock()
+	for _, no := range t.leaving {
+		t.fs.cfg.Ledger.Delete(inodeKey(recordClosed, no))
+	}
 	t.leaving = nil
 	close(t.left)
 	t.left = make(chan struct{})
@@ -139,6 +142,9 @@ func (t *inodes) said() {
 func (t *inodes) forget(locked func(machine.Ino) bool) {
 	t.Lock()
 	defer t.Unlock()
+	for no := range t.closed {
+		t.fs.cfg.Ledger.Delete(inodeKey(recordClosed, no))
+	}
 	clear(t.closed)
 	for no, n := range t.all {
 		n.announced = false
@@ -192,6 +198,8 @@ func (t *inodes) retire() {
 		}
 		if n.retired {
 			t.dropped = cmp.Or(t.dropped, n.unreported())
+			t.recordDroppedLocked()
+			t.fs.cfg.Ledger.Delete(inodeKey(recordInode, no))
 			delete(t.all, no)
 		}
 		n.retired = true

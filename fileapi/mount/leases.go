@@ -55,6 +55,7 @@ type leases struct {
 	forgot   uint64                 // so many promises may be missing in what is known
 	removed  uint64                 // and so many in the attributes of what has no name any more
 	stale    bool                   // some of known are: see discard
+	unlisted bool                   // the session may have leases that are not in known: see Recover
 }
 
 // page are inodes that were listed together: who looks at one will look at the others.
@@ -76,6 +77,7 @@ func (l *leases) forget() {
 	defer l.Unlock()
 	l.known, l.wanted, l.learned = make(map[machine.Ino]*known), make(map[machine.Ino]struct{}), 0
 	l.asked, l.pages = make(map[machine.Ino]int), make(map[machine.Ino]*page)
+	l.unlisted = false
 	l.era, l.touched = l.era+1, make(map[machine.Ino]struct{})
 	l.borrow, l.forgot = make(map[machine.Ino]uint32), l.fs.behind.count()
 }

@@ -28,6 +28,8 @@ type listener struct {
 	needed chan struct{} // there is something to be heard of
 	turn   chan struct{} // whoever gives leases back or asks for some holds it
 	swept  time.Time
+	// holdUntil is when the kernel stops trusting the attributes that a crashed process gave it.
+	holdUntil time.Time
 }
 
 func (l *listener) init(fs *FS) {
@@ -145,6 +147,9 @@ func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
 
 // yield gives leases back.
 func (l *listener) yield(ctx context.Context, s machine.SessionID, d dropped) error {
+	if len(d.all) > 0 {
+		time.Sleep(time.Until(l.holdUntil))
+	}
 	l.fs.changes.attributes(d.shown)
 	if err := l.fs.behind.settle(ctx); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/handover"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -39,6 +40,7 @@ func (l *locks) add(n machine.Ino, o lockOwner) uint64 {
 	if l.held[n] == nil {
 		l.held[n] = make(map[lockOwner]uint64)
 	}
+	l.fs.cfg.Ledger.Set(o.key(n), handover.Value{})
 	l.noted++
 	l.held[n][o] = l.noted
 	return l.noted
@@ -51,6 +53,7 @@ func (l *locks) remove(n machine.Ino, o lockOwner, since uint64) {
 	if l.held[n][o] > since {
 		return
 	}
+	l.fs.cfg.Ledger.Delete(o.key(n))
 	if delete(l.held[n], o); len(l.held[n]) == 0 {
 		delete(l.held, n)
 	}
@@ -88,6 +91,9 @@ func (fs *FS) SetLock(ctx context.Context, x *machine.SetLock) error {
 	}
 	if x.Unlock {
 		return fs.unlock(ctx, x)
+	}
+	if x.Wait {
+		defer fs.recordWait(x)()
 	}
 	for {
 		s, r, err := fs.setLock(ctx, x)

@@ -31,6 +31,8 @@ type FS struct {
 	uses     uses
 	// commits counts the commands that have put buffered data into files.
 	commits atomic.Uint64
+	// serial numbers the records of open files and of waits for locks.
+	serial atomic.Uint64
 
 	// ctx ends when the mount does: what was sent is not broken off before.
 	ctx   context.Context

@@ -49,6 +49,7 @@ func (s *session) begin(ctx context.Context) error {
 	// What the old session had is lost before anybody sees the new one.
 	s.fs.leases.forget()
 	s.fs.inodes.forget(s.fs.locks.forget())
+	s.fs.locks.forgetRecords()
 	s.note(old, o.Session, began, o.Now)
 	return nil
 }
@@ -62,6 +63,7 @@ func (s *session) note(was, number machine.SessionID, began time.Time, now store
 		return
 	}
 	s.number, s.said = number, now
+	s.recordLocked()
 	s.until, s.skew = began.Add(s.fs.cfg.Lease), now.Std().Sub(time.Now())
 	close(s.renewed)
 	s.renewed = make(chan struct{})

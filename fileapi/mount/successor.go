@@ -14,13 +14,14 @@ import (
 // State is what another process needs to go on with a mount, in its session. The files that are
 // open keep their locks, and what has no name any more stays.
 type State struct {
-	Session machine.SessionID
-	Lease   time.Duration
-	Said    store.Time    // see session
-	Skew    time.Duration // see session
-	Doubted bool          // see leases.doubt
-	Lost    []byte        // see writeBehind.lost, as [store.AppendError] has it
-	Dropped []byte        // see inodes.unreported, likewise
+	Session  machine.SessionID
+	Lease    time.Duration
+	Said     store.Time    // see session
+	Skew     time.Duration // see session
+	Doubted  bool          // see leases.doubt
+	Unlisted bool          // see leases
+	Lost     []byte        // see writeBehind.lost, as [store.AppendError] has it
+	Dropped  []byte        // see inodes.unreported, likewise
 
 	Files  []OpenFile
 	Locks  []HeldLock
@@ -110,7 +111,7 @@ func Continue(cfg Config, st *State) (*FS, []File) {
 		fs.locks.add(l.Ino, lockOwner{l.Owner, l.Flock})
 	}
 	for _, n := range st.Closed {
-		fs.inodes.closed[n] = struct{}{}
+		fs.inodes.closedLocked(n)
 	}
 	for _, n := range st.Pages {
 		fs.changes.queue[Change{Ino: n, Pages: true}] = struct{}{}
@@ -118,9 +119,20 @@ func Continue(cfg Config, st *State) (*FS, []File) {
 	fs.behind.early.lost, fs.inodes.dropped = decodeError(st.Lost), decodeError(st.Dropped)
 	fs.leases.confined = fs.leases.confined || len(st.Lost) > 0
 	fs.leases.inherit(st)
+	s.recordLocked()
+	fs.behind.recordLocked()
+	fs.inodes.recordDroppedLocked()
 	files := make([]File, len(st.Files))
 	for i := range st.Files {
 		files[i] = fs.reopen(&st.Files[i])
+	}
+	for i, f := range files {
+		h := f.(*handle)
+		if len(st.Files[i].Failed) == 0 {
+			h.errs = h.n.mu.errs
+		}
+		h.n.recordLocked()
+		h.record()
 	}
 	return fs, files
 }
@@ -166,7 +178,7 @@ func (fs *FS) reopen(f *OpenFile) *handle {
 		h.era = lostEra
 	}
 	if len(f.Failed) > 0 {
-		n.mu.err, h.errs = decodeError(f.Failed), -1 // not told yet
+		n.mu.err, n.mu.errs = decodeError(f.Failed), 1 // not told yet
 	}
 	return h
 }
@@ -184,7 +196,7 @@ func (t *inodes) pass(st *State) { st.Closed = slices.Collect(maps.Keys(t.closed
 func (l *leases) pass(st *State) {
 	l.Lock()
 	defer l.Unlock()
-	st.Doubted = l.doubted == st.Session
+	st.Doubted, st.Unlisted = l.doubted == st.Session, l.unlisted
 	for n, k := range l.known {
 		if k.home == nil {
 			st.Leases = append(st.Leases, n)
@@ -200,7 +212,7 @@ func (l *leases) pass(st *State) {
 // and no more: it takes no attributes that are under way when it is told to, and who has just got
 // a lock would read what was there before.
 func (l *leases) inherit(st *State) {
-	if st.Doubted {
+	if l.unlisted = st.Unlisted; st.Doubted {
 		l.doubted = st.Session
 	}
 	for _, n := range st.Leases {

@@ -29,6 +29,7 @@ func (fs *FS) CreateUnnamed(ctx context.Context, x *machine.MakeUnnamed, flags u
 	h.n.mu.Lock()
 	defer h.n.mu.Unlock()
 	h.n.mu.temporary = true
+	h.n.recordLocked()
 	return a, h, nil
 }
 

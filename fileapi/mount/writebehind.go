@@ -56,6 +56,7 @@ func (b *behind) acknowledge(p *promise) bool {
 		b.wake() // the head of the queue is due sooner
 	}
 	b.early.acknowledged = max(b.early.acknowledged, p.seq)
+	b.recordLocked()
 	return true
 }
 
@@ -112,6 +113,7 @@ func (b *behind) loseLocked(cause error) {
 		"operations", count, "first", first, "err", cause)
 	b.early.lost = notKept(fmt.Sprintf("%d acknowledged operations are lost", count), cause,
 		"nothing that followed them was applied; unmount, mount again and repeat the work")
+	b.recordLocked()
 }
 
 // lost returns why acknowledged operations are lost, every time; nil if none is.

@@ -40,7 +40,7 @@ func (l *leases) restLocked(home machine.Ino) {
 func (l *leases) any() bool {
 	l.Lock()
 	defer l.Unlock()
-	return len(l.known)+len(l.wanted) > 0
+	return len(l.known)+len(l.wanted) > 0 || l.unlisted
 }
 
 // hear notes that all recalls until then have been followed.

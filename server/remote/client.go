@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	mrand "math/rand/v2"
 	"net"
 	"net/http"
@@ -147,6 +148,18 @@ func transport(ca []byte) *http.Transport {
 		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime / 2,
 		WriteBufferSize: ioBuffer, ReadBufferSize: ioBuffer,
 	}
+}
+
+// VerifiesUnder reports whether the node in use also belongs to the CA of another fingerprint, as it
+// does after the cluster's CA has been rotated.
+func (c *Client) VerifiesUnder(ctx context.Context, ca []byte) bool {
+	all := c.nodes()
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTime}, Config: transport(ca).TLSClientConfig}
+	conn, err := dialer.DialContext(ctx, "tcp", all[c.at.Load()%uint64(len(all))])
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
 }
 
 // Close ends the client. No call may run.

@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,4 +34,20 @@ func TestMountedBucket(t *testing.T) {
 	back := t.TempDir()
 	aws.s3(t, "sync", "s3://photos/2026", back)
 	requireSame(t, down, back)
+
+	// A crash of the mount's process keeps open directories, and fails open files.
+	cwd, err := os.OpenRoot(filepath.Join(dir, "moved"))
+	require.NoError(t, err)
+	defer cwd.Close()
+	for range 2 {
+		unsaved, err := cwd.Create("unsaved")
+		require.NoError(t, err)
+		_, err = unsaved.WriteString("lost")
+		require.NoError(t, err)
+		crashMount(t, dir, syscall.SIGKILL)
+		require.ErrorIs(t, unsaved.Close(), syscall.EIO)
+		require.NoError(t, cwd.WriteFile("unsaved", []byte("again"), 0o644))
+		require.NoError(t, cwd.Remove("unsaved"))
+	}
+	requireSame(t, down, dir)
 }

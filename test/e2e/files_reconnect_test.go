@@ -107,7 +107,7 @@ func testMountReconnects(t *testing.T, c *testproc.Cluster, here, _ string) {
 
 	require.NoError(t, syscall.Kill(second, syscall.SIGKILL))
 	require.Eventually(t, func() bool { return ended(second) }, time.Minute, 10*time.Millisecond)
-	reconnect()
+	reconnect() // from the process that the supervisor has started
 	require.FileExists(t, name)
 	require.True(t, strings.HasPrefix(cairn.run(t, "umount", dir), "unmounted"))
 }

@@ -38,6 +38,8 @@ func TestFiles(t *testing.T) {
 		{"Replica", testFilesReplica},
 		{"Commands", testMountCommands},
 		{"Reconnect", testMountReconnects},
+		{"Crashes", testMountSurvivesCrashes},
+		{"Tmpfile", testTmpfile},
 		{"Upgrades", testUpgrades},
 		{"AWS", testFilesAWS},
 		{"Tiers", testFilesTiers},

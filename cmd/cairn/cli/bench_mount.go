@@ -31,10 +31,11 @@ func (g *global) startMount(args ...string) (pid int, end func() error, err erro
 	if err := p.Start(); err != nil {
 		return 0, nil, err
 	}
-	if err := json.NewDecoder(out).Decode(new(mountResult)); err != nil {
+	var m mountResult
+	if err := json.NewDecoder(out).Decode(&m); err != nil {
 		return 0, nil, fmt.Errorf("cairn %s: %w", args[0], errors.Join(err, p.Wait()))
 	}
-	return p.Process.Pid, func() error { return errors.Join(p.Process.Signal(syscall.SIGTERM), p.Wait()) }, nil
+	return m.PID, func() error { return errors.Join(p.Process.Signal(syscall.SIGTERM), p.Wait()) }, nil
 }
 
 func newBenchLoopbackCommand(g *global) *cobra.Command {

@@ -36,7 +36,8 @@ func newMountCommand(g *global) *cobra.Command {
 		Use: "mount {FILESYSTEM[:/PATH] | s3://BUCKET[/PREFIX]} DIR", Short: "Mount a shared filesystem or a bucket",
 		Long: `Mount a shared filesystem or a bucket, or a directory in either, on an empty
 directory. The command returns when the mount is ready. A background process serves
-it until you run "cairn umount".
+it until you run "cairn umount". If that process crashes, its supervisor starts
+another, and applications keep their open files and locks.
 
 Node addresses come from the admin API, or from --server and --fingerprint, which
 "cairn fs show" prints. With these flags and an access key, a host needs no admin
@@ -81,7 +82,7 @@ Every flag can be used as a mount option, and "cairn fs show" prints a complete 
 				return fusefs.Remount(args[1], fusefs.Options{ReadOnly: f.readOnly, Flags: f.kernel})
 			}
 			if f.foreground {
-				return g.mount(c.Context(), &f, args[0], args[1])
+				return g.mountForeground(c.Context(), &f, args[0], args[1])
 			}
 			return g.mountBehind(c.Context(), args[1], f.quiet)
 		},

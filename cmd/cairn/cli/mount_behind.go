@@ -36,7 +36,7 @@ func (g *global) mountBehind(ctx context.Context, dir string, quiet bool) error 
 	// What the caller has open may be in the filesystem, which would be in use as long as it is mounted.
 	_ = unix.CloseRange(3, math.MaxUint32, unix.CLOSE_RANGE_CLOEXEC)
 	p := exec.Command(self, append([]string{"--json=true", "--foreground=true"}, g.args...)...)
-	p.Args[0] = "cairn"
+	p.Args[0], p.Env = "cairn", append(os.Environ(), roleVariable+"="+roleBackground)
 	p.Stderr, p.SysProcAttr = log, &syscall.SysProcAttr{Setsid: true}
 	out, err := p.StdoutPipe()
 	if err != nil {

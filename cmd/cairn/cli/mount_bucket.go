@@ -3,10 +3,10 @@ package cli
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
@@ -15,52 +15,142 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/bucketfs"
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/internal/outbound"
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/server/remote"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // bucketScheme begins the source of a mount that is a bucket.
 const bucketScheme = "s3://"
 
+// bucketCheckpoint is what the supervisor of a bucket's mount keeps, beside the ledger.
+type bucketCheckpoint struct {
+	Dir      string
+	Endpoint string
+	Login    mountLogin
+	UID, GID uint32
+	Mode     uint16
+	Last     machine.Ino // see bucketfs.FS.Recover
+	Init     []byte      // see fusefs.State
+}
+
 // mountBucket mounts a bucket, or a directory in it, and answers until it is unmounted or ctx
 // ends. What has no owner in the bucket belongs to whom the directory belongs.
-func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir string, log *slog.Logger) error {
+func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir string, sup *supervision) error {
 	if f.fingerprint != "" || f.accessPoint != "" || f.reconnect || f.strict || f.writeBehind || f.cacheDir != "" || f.cacheSize != "" || len(f.servers) > 1 {
 		return usagef("--fingerprint, --accesspoint, --reconnect, --strict, --write-behind, a cache and multiple --server flags apply only to filesystems, but %s is a bucket", source)
 	}
-	client, err := g.bucketClient(ctx, f)
+	m := &bucketMount{sup: sup, options: fusefs.Options{
+		Source: source, ReadOnly: f.readOnly, Flags: f.kernel, NotEmpty: f.nonempty, Logger: sup.log, Ledger: sup.ledger,
+	}}
+	var err error
+	if sup.Inherited != nil {
+		err = m.recover(ctx, f)
+	} else {
+		err = m.start(ctx, g, f, dir)
+	}
+	if m.fs != nil {
+		defer m.fs.Close()
+	}
+	if err != nil {
+		return err
+	}
+	_ = os.Chdir("/") // so that whatever we were started on can be unmounted
+	if sup.Inherited == nil {
+		err = g.sayMounted(&mountResult{Event: "mounted", Filesystem: source, Dir: m.Dir, PID: os.Getpid()})
+	}
+	if err != nil {
+		err = errors.Join(err, m.server.Unmount())
+	} else {
+		err = untilUnmounted(ctx, m.server, sup.log)
+	}
+	sup.Release() // not deferred: a panic must leave the checkpoint in place
+	return err
+}
+
+// bucketMount is a bucket on a directory of this machine.
+type bucketMount struct {
+	bucketCheckpoint
+	sup     *supervision
+	options fusefs.Options
+	fs      *bucketfs.FS
+	server  *fusefs.Server
+}
+
+// open asks for the bucket.
+func (m *bucketMount) open(ctx context.Context, client *s3.Client) (err error) {
+	cfg := bucketfs.Config{Client: client, Logger: m.sup.log, Ledger: m.sup.ledger, UID: m.UID, GID: m.GID, Mode: m.Mode}
+	cfg.Bucket, cfg.Prefix, _ = strings.Cut(strings.TrimPrefix(m.options.Source, bucketScheme), "/")
+	ctx, cancel := context.WithTimeout(ctx, signInTime)
+	defer cancel()
+	m.fs, err = bucketfs.Open(ctx, cfg)
+	return err
+}
+
+// start mounts the bucket where nothing is mounted.
+func (m *bucketMount) start(ctx context.Context, g *global, f *mountFlags, dir string) error {
+	client, err := g.bucketClient(ctx, f, &m.bucketCheckpoint)
 	if err != nil {
 		return err
 	}
 	if err := fusefs.Vacate(dir); err != nil {
 		return err
 	}
-	cfg := bucketfs.Config{Client: client, Logger: log, UID: uint32(os.Geteuid()), GID: uint32(os.Getegid()), Mode: 0o755}
-	cfg.Bucket, cfg.Prefix, _ = strings.Cut(strings.TrimPrefix(source, bucketScheme), "/")
+	m.UID, m.GID, m.Mode, m.Last = uint32(os.Geteuid()), uint32(os.Getegid()), 0o755, machine.Root
 	if i, err := os.Stat(dir); err == nil { // else the mount says what is wrong with it
 		s := i.Sys().(*syscall.Stat_t)
-		cfg.UID, cfg.GID, cfg.Mode = s.Uid, s.Gid, uint16(s.Mode&machine.ModePerm)
+		m.UID, m.GID, m.Mode = s.Uid, s.Gid, uint16(s.Mode&machine.ModePerm)
 	}
-	signIn, cancel := context.WithTimeout(ctx, signInTime)
-	defer cancel()
-	fs, err := bucketfs.Open(signIn, cfg)
+	if err := m.open(ctx, client); err != nil {
+		return err
+	}
+	if m.server, err = fusefs.Mount(dir, m.fs, m.options); err != nil {
+		return err
+	}
+	m.Dir, m.Init = m.server.Dir(), m.server.Init()
+	m.sup.keep(&m.bucketCheckpoint, m.server)
+	return nil
+}
+
+// recover takes the place of a worker that crashed. Open files do not survive that.
+func (m *bucketMount) recover(ctx context.Context, f *mountFlags) error {
+	records, err := m.sup.inherit(&m.bucketCheckpoint)
 	if err != nil {
 		return err
 	}
-	defer fs.Close()
-	s, err := fusefs.Mount(dir, fs, fusefs.Options{Source: source, ReadOnly: f.readOnly, Flags: f.kernel, NotEmpty: f.nonempty, Logger: log})
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(f.profile))
+	if err != nil {
+		m.sup.log.Warn("the AWS configuration can no longer be loaded", "err", err)
+	}
+	client := newBucketClient(cfg, m.Endpoint, m.Login.Region, m.Login.source(ctx, f))
+	err = m.sup.whileMounted(ctx, func(ctx context.Context) error {
+		for backoff := retry.Exponential(100*time.Millisecond, 5*time.Second); ; {
+			err := m.open(ctx, client)
+			if err == nil || store.Is(err, store.KindDenied) || store.Is(err, store.KindNotFound) || backoff.Wait(ctx) != nil {
+				return err
+			}
+		}
+	})
 	if err != nil {
 		return err
 	}
-	_ = os.Chdir("/") // so that whatever we were started on can be unmounted
-	if err := g.sayMounted(&mountResult{Event: "mounted", Filesystem: source, Dir: s.Dir(), PID: os.Getpid()}); err != nil {
-		return errors.Join(err, s.Unmount())
+	m.Last += machine.Ino(m.sup.skipped())
+	m.fs.Recover(records, m.Last)
+	kernel, ids := fusefs.Recover(m.Init, records)
+	if m.server, err = fusefs.Adopt(m.Dir, m.fs, m.options, kernel, make([]mount.File, len(ids)), m.sup.Inherited.File); err != nil {
+		return err
 	}
-	return untilUnmounted(ctx, s, log)
+	m.sup.keep(&m.bucketCheckpoint, m.server)
+	m.server.Resume()
+	m.sup.log.Info("the mount has recovered", "lost_open_files", len(ids))
+	return nil
 }
 
 // bucketClient finds S3 and the access key: --server and the settings of AWS's tools go before
-// the cluster's own address.
-func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, error) {
+// the cluster's own address. It notes both in k.
+func (g *global) bucketClient(ctx context.Context, f *mountFlags, k *bucketCheckpoint) (*s3.Client, error) {
 	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(f.profile))
 	if err != nil {
 		return nil, usagef("load the AWS configuration: %w", err)
@@ -86,11 +176,17 @@ func (g *global) bucketClient(ctx context.Context, f *mountFlags) (*s3.Client, e
 	if err != nil {
 		return nil, err
 	}
+	k.Endpoint = endpoint
+	k.Login, err = loginOf(ctx, key, region, dir)
+	return newBucketClient(cfg, endpoint, region, key), err
+}
+
+func newBucketClient(cfg aws.Config, endpoint, region string, key remote.KeySource) *s3.Client {
 	return s3.NewFromConfig(cfg, func(o *s3.Options) {
 		o.BaseEndpoint, o.Region = &endpoint, region
 		o.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 			k, err := key.Retrieve(ctx)
 			return aws.Credentials{AccessKeyID: k.ID, SecretAccessKey: k.Secret, SessionToken: k.Token}, err
 		})
-	}, outbound.Configure), nil
+	}, outbound.Configure)
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/hex"
+	"os"
 	"path/filepath"
 
 	"github.com/cairn-storage/cairn/fileapi/diskcache"
@@ -55,6 +56,10 @@ func (c mountCaching) over(was mountCaching) mountCaching {
 func (m *mounted) engine() (cfg mount.Config, err error) {
 	c := m.terms.Caching
 	cfg = mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: node.Version, Logger: m.log, Strict: c.Strict, WriteBehind: c.WriteBehind}
+	cfg.Ledger = m.sup.ledger
+	if cfg.Host, err = os.Hostname(); err != nil {
+		return cfg, err
+	}
 	if c.Dir != "" {
 		m.cache, err = diskcache.Open(m.cluster, filepath.Join(c.Dir, hex.EncodeToString(m.terms.Cluster)), c.Bytes, m.log)
 		cfg.Store = m.cache

@@ -8,24 +8,26 @@ import (
 )
 
 // mountConfig finds the cluster and the access key.
-func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (cfg remote.ClientConfig, err error) {
+func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (cfg remote.ClientConfig, login mountLogin, err error) {
 	dir := "" // of the cluster
 	cfg = remote.ClientConfig{Nodes: f.servers, Filesystem: name, AccessPoint: f.accessPoint}
 	fingerprint := f.fingerprint
 	if len(f.servers) == 0 {
 		api, err := g.client()
 		if err != nil {
-			return cfg, err
+			return cfg, login, err
 		}
 		x, err := g.getFilesystem(ctx, name)
 		if err != nil {
-			return cfg, err
+			return cfg, login, err
 		}
 		cfg.Nodes, cfg.Filesystem, f.region, fingerprint, dir = x.Addresses, x.Name, x.Region, x.Fingerprint, api.dir
 	}
 	if cfg.CA, err = hex.DecodeString(fingerprint); err != nil || len(cfg.CA) == 0 {
-		return cfg, usagef("%q is not a fingerprint: `cairn fs show %s` prints it", fingerprint, name)
+		return cfg, login, usagef("%q is not a fingerprint: `cairn fs show %s` prints it", fingerprint, name)
 	}
-	cfg.Key, cfg.Region, err = f.accessKey(ctx, dir)
-	return cfg, err
+	if cfg.Key, cfg.Region, err = f.accessKey(ctx, dir); err == nil {
+		login, err = loginOf(ctx, cfg.Key, cfg.Region, dir)
+	}
+	return cfg, login, err
 }

@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -21,49 +21,51 @@ func notReconnected(dir string, err error, hint string) error {
 
 const mountAgain = "the existing mount is unchanged; to change it, run `cairn umount` and mount it again"
 
-// reconnect takes the place of the process that answers for a directory. It returns nil if there
-// is none.
-func reconnect(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, path, dir string, log *slog.Logger) (*mounted, error) {
+// reconnect takes the place of the process that answers for a directory. If there is none,
+// m.server stays nil.
+func (m *mounted) reconnect(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, path, dir string) error {
 	found, err := fusefs.Find(dir)
 	if store.Is(err, store.KindNotFound) {
-		return nil, nil
+		return nil
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer found.Close()
 	if found.Dead() {
-		return nil, nil
+		return nil
 	}
 	c, err := handover.Dial(doorOf(found.PID), found.PID)
 	if err != nil {
-		return nil, notReconnected(found.Dir, err, "only the user who mounted it can reconnect, and its process must support reconnecting; "+mountAgain)
+		return notReconnected(found.Dir, err, "only the user who mounted it can reconnect, and its process must support reconnecting; "+mountAgain)
 	}
 	defer c.Close()
 	var offer mountOffer
 	if err := c.Receive(&offer); err != nil {
-		return nil, notReconnected(found.Dir, err, "try again")
+		return notReconnected(found.Dir, err, "try again")
 	}
 	if offer.Version != mountVersion {
-		return nil, notReconnected(found.Dir, fmt.Errorf("the running process uses handover version %d, but this one uses %d", offer.Version, mountVersion), mountAgain)
+		return notReconnected(found.Dir, fmt.Errorf("the running process uses handover version %d, but this one uses %d", offer.Version, mountVersion), mountAgain)
 	}
 	cfg.Secret = offer.Secret
-	m := &mounted{log: log}
 	if m.cluster, err = remote.Open(ctx, cfg); err != nil {
-		return nil, err
+		return err
 	}
 	if m.terms, err = termsOf(ctx, m.cluster, cfg.CA, f, path); err == nil {
 		err = m.succeed(ctx, c, &offer, found.Dir)
 	}
 	if err != nil {
 		m.disconnect()
-		return nil, err
+		return err
 	}
-	return m, nil
+	return nil
 }
 
 // succeed takes the place of the process at the other end. After an error that one goes on.
 func (m *mounted) succeed(ctx context.Context, c *handover.Conn, offer *mountOffer, dir string) error {
+	if was := offer.Terms.Cluster; !bytes.Equal(was, m.terms.Cluster) && m.cluster.VerifiesUnder(ctx, was) {
+		offer.Terms.Cluster = m.terms.Cluster // the same cluster, whose CA has been rotated
+	}
 	if why := m.terms.differ(&offer.Terms); why != "" {
 		return notReconnected(dir, errors.New(why), mountAgain)
 	}
@@ -85,7 +87,7 @@ func (m *mounted) succeed(ctx context.Context, c *handover.Conn, offer *mountOff
 		return notReconnected(dir, err, "try again")
 	}
 	fs, files := mount.Continue(engine, st.Engine)
-	s, err := fusefs.Adopt(dir, fs, m.terms.options(m.log), st.Kernel, files, device)
+	s, err := fusefs.Adopt(dir, fs, m.options(), st.Kernel, files, device)
 	if err != nil {
 		fs.Leave()
 		return err
@@ -97,7 +99,6 @@ func (m *mounted) succeed(ctx context.Context, c *handover.Conn, offer *mountOff
 	}
 	m.cluster.Continue(st.Beyond)
 	m.fs, m.server = fs, s
-	s.Resume()
-	fs.Resume()
+	m.resume()
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/handover"
 	"github.com/cairn-storage/cairn/server/remote"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -43,76 +44,93 @@ type mounted struct {
 	fs      *mount.FS
 	server  *fusefs.Server
 	log     *slog.Logger
+	sup     *supervision
+	nodes   []string // that it was given
+	login   mountLogin
 	given   bool // another process goes on with it
 }
 
-// mount mounts a filesystem or a bucket and answers until it is unmounted or ctx ends.
-func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) (err error) {
-	log := slog.New(slog.NewTextHandler(g.err, nil))
+// mount mounts a filesystem or a bucket, or recovers its mount, and answers until it is unmounted or
+// ctx ends.
+func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string, sup *supervision) error {
 	if strings.HasPrefix(source, bucketScheme) {
-		return g.mountBucket(ctx, f, source, dir, log)
+		return g.mountBucket(ctx, f, source, dir, sup)
 	}
-	name, path, _ := strings.Cut(source, ":")
-	cfg, err := g.mountConfig(ctx, f, name)
+	m, anew := &mounted{log: sup.log, sup: sup}, false
+	door, err := handover.Listen(doorOf(os.Getpid())) // before the kernel can name this process to a successor
 	if err != nil {
-		return err
+		m.log.Warn("this process cannot be replaced: `cairn mount --reconnect` will fail", "err", err)
 	}
-	signIn, cancel := context.WithTimeout(ctx, f.wait)
-	defer cancel()
-	var m *mounted
-	if f.reconnect {
-		m, err = reconnect(signIn, f, cfg, path, dir, log)
-	}
-	anew := m == nil
-	if anew && err == nil {
-		m, err = mountAnew(signIn, f, cfg, source, path, dir, log)
+	if sup.Inherited != nil {
+		name, _, _ := strings.Cut(source, ":")
+		err = m.recover(ctx, f, name)
+	} else {
+		anew, err = g.startServing(ctx, m, f, source, dir)
 	}
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, m.close()) }()
 	m.fs.ReportStalled(m.server.Stalled)
 	_ = os.Chdir("/") // so that whatever we were started on can be unmounted
-	defer m.awaitSuccessor()()
-	err = g.sayMounted(&mountResult{Event: "mounted", Filesystem: source, Dir: m.server.Dir(), PID: os.Getpid()})
-	if err != nil && anew {
-		return errors.Join(err, m.server.Unmount())
+	closeDoor := m.awaitSuccessor(door)
+	if sup.Inherited == nil {
+		err = g.sayMounted(&mountResult{Event: "mounted", Filesystem: source, Dir: m.server.Dir(), PID: os.Getpid()})
 	}
-	return untilUnmounted(ctx, m.server, log)
+	if err != nil && anew {
+		err = errors.Join(err, m.server.Unmount())
+	} else {
+		err = untilUnmounted(ctx, m.server, m.log)
+	}
+	closeDoor()
+	sup.Release() // not deferred: a panic must leave the checkpoint in place
+	return errors.Join(err, m.close())
+}
+
+// startServing mounts a filesystem, and reports whether it did; or it takes over a running mount.
+func (g *global) startServing(ctx context.Context, m *mounted, f *mountFlags, source, dir string) (anew bool, err error) {
+	name, path, _ := strings.Cut(source, ":")
+	cfg, login, err := g.mountConfig(ctx, f, name)
+	if err != nil {
+		return false, err
+	}
+	m.nodes, m.login = cfg.Nodes, login
+	ctx, cancel := context.WithTimeout(ctx, f.wait)
+	defer cancel()
+	if f.reconnect {
+		if err := m.reconnect(ctx, f, cfg, path, dir); err != nil || m.server != nil {
+			return false, err
+		}
+	}
+	return true, m.mountAnew(ctx, f, cfg, source, path, dir)
 }
 
 // mountAnew mounts a filesystem where nothing is mounted.
-func mountAnew(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, source, path, dir string, log *slog.Logger) (*mounted, error) {
-	m := &mounted{log: log}
-	var err error
+func (m *mounted) mountAnew(ctx context.Context, f *mountFlags, cfg remote.ClientConfig, source, path, dir string) (err error) {
 	if m.cluster, err = remote.Open(ctx, cfg); err != nil {
-		return nil, err
+		return err
 	}
 	if m.terms, err = termsOf(ctx, m.cluster, cfg.CA, f, path); err == nil {
 		err = m.open(ctx)
 	}
 	if err != nil {
 		m.disconnect()
-		return nil, err
+		return err
 	}
-	o := m.terms.options(log)
+	o := m.options()
 	o.Source, o.NotEmpty = source, f.nonempty
 	if m.server, err = fusefs.Mount(dir, m.fs, o); err != nil {
-		return nil, errors.Join(err, m.close())
+		return errors.Join(err, m.close())
 	}
-	return m, nil
+	m.keep()
+	return nil
 }
 
 // open begins a session with the filesystem.
 func (m *mounted) open(ctx context.Context) error {
 	cfg, err := m.engine()
-	if err != nil {
-		return err
+	if err == nil {
+		m.fs, err = mount.Open(ctx, cfg)
 	}
-	if cfg.Host, err = os.Hostname(); err != nil {
-		return err
-	}
-	m.fs, err = mount.Open(ctx, cfg)
 	return err
 }
 

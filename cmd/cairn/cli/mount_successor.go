@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -76,8 +74,9 @@ func termsOf(ctx context.Context, cluster *remote.Client, ca []byte, f *mountFla
 	return t, err
 }
 
-func (t *mountTerms) options(log *slog.Logger) fusefs.Options {
-	return fusefs.Options{Root: t.Root, Grant: t.Grant, ReadOnly: t.ReadOnly, Flags: t.Flags, Logger: log}
+func (m *mounted) options() fusefs.Options {
+	t := &m.terms
+	return fusefs.Options{Root: t.Root, Grant: t.Grant, ReadOnly: t.ReadOnly, Flags: t.Flags, Logger: m.log, Ledger: m.sup.ledger}
 }
 
 // differ says in what these are not the terms of a mount; empty: they are. Options that are not
@@ -102,10 +101,8 @@ func (t *mountTerms) differ(from *mountTerms) string {
 func doorOf(pid int) string { return fmt.Sprintf("cairn-mount-%d", pid) }
 
 // awaitSuccessor lets other processes take the place of this one. The result ends that.
-func (m *mounted) awaitSuccessor() (end func()) {
-	l, err := handover.Listen(doorOf(os.Getpid()))
-	if err != nil {
-		m.log.Warn("this process cannot be replaced: `cairn mount --reconnect` will fail", "err", err)
+func (m *mounted) awaitSuccessor(l *handover.Listener) (end func()) {
+	if l == nil {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -150,7 +147,7 @@ func (m *mounted) pass(ctx context.Context, c *handover.Conn) error {
 	engine, err := m.fs.Pause(ctx, files)
 	if err != nil {
 		err = errors.Join(err, c.Refuse(err))
-	} else if m.given = c.Give(&mountState{m.cluster.Beyond(), engine, kernel}, m.server.Device()); m.given {
+	} else if m.given = m.give(c, &mountState{m.cluster.Beyond(), engine, kernel}); m.given {
 		m.log.Info("a new process has taken over the mount")
 		m.server.Leave()
 		return nil
@@ -158,4 +155,14 @@ func (m *mounted) pass(ctx context.Context, c *handover.Conn) error {
 	m.server.Resume()
 	m.fs.Resume()
 	return cmp.Or(err, errors.New("the new process did not confirm the handover"))
+}
+
+// give offers the mount to a successor, which has a supervisor of its own. Ours must not restart this
+// process once the successor may be serving.
+func (m *mounted) give(c *handover.Conn, st *mountState) (given bool) {
+	m.sup.Release()
+	if given = c.Give(st, m.server.Device()); !given {
+		m.keep()
+	}
+	return given
 }

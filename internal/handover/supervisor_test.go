@@ -1,0 +1,65 @@
+package handover
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestWorkerProcess is the worker of TestSupervisor. It counts its runs in a ledger, and crashes
+// until there were enough.
+func TestWorkerProcess(t *testing.T) {
+	var crashes uint64
+	if _, err := fmt.Sscan(os.Getenv("WORKER_CRASHES"), &crashes); err != nil {
+		t.Skip("it is run by TestSupervisor")
+	}
+	w, _, err := Supervised(context.Background())
+	require.NoError(t, err)
+	key, records := Key{Kind: 1}, Records{}
+	if w.Inherited != nil {
+		records, err = ReadLedger(w.Inherited.Ledger)
+		require.NoError(t, err)
+		require.Len(t, records, 1)
+	}
+	ledger, err := NewLedger()
+	require.NoError(t, err)
+	require.NoError(t, w.Keep("state", os.Stdin, ledger))
+	ledger.Set(Key{Kind: 2}, Value{})
+	ledger.Set(key, Value{records[key][0] + 1})
+	ledger.Delete(Key{Kind: 2})
+	fmt.Print(records[key][0])
+	if records[key][0] == crashes {
+		w.Release()
+	}
+	os.Exit(7)
+}
+
+func TestSupervisor(t *testing.T) {
+	run := func(crashes int) (string, int, error) {
+		var out strings.Builder
+		s := Supervisor{
+			Log: slog.New(slog.DiscardHandler), Started: func() {}, Repair: func(f *os.File) (*os.File, error) { return f, nil },
+			Command: func() *exec.Cmd {
+				c := exec.Command(os.Args[0], "-test.run=^TestWorkerProcess$")
+				c.Env, c.Stdout = append(os.Environ(), fmt.Sprint("WORKER_CRASHES=", crashes)), &out
+				return c
+			},
+		}
+		code, err := s.Run(t.Context())
+		return out.String(), code, err
+	}
+	out, code, err := run(3)
+	require.NoError(t, err)
+	require.Equal(t, "0123", out)
+	require.Equal(t, 7, code)
+
+	out, _, err = run(100)
+	require.ErrorContains(t, err, "10 times in a row")
+	require.Equal(t, "0123456789", out)
+}
