@@ -34,6 +34,8 @@
 //	in that of a directory      some files have both names, or else all the new one, and some both
 //	after a removal             a directory without a marker may be gone with its last file
 //
+// After a crash, [FS.Recover] gives directories their numbers back. Files get new ones.
+//
 // # Memory
 //
 // A node is kept while the kernel has its number, which it tells by Forget, while it is open, or

@@ -53,8 +53,11 @@
 //
 // # When the process dies
 //
-// All that has been flushed is safe, unless the filesystem writes behind. The directory then answers ENOTCONN until [Mount] is
-// called for it again, which takes away what is left, or until it is unmounted.
+// All that has been flushed is safe, unless the filesystem writes behind. If a supervisor has the
+// device, programs wait: it calls [Requeue], and another process goes on with [Recover] and [Adopt].
+// A resent request that must not run twice fails with EIO. If nobody has the device, the directory
+// answers ENOTCONN until [Mount] is called for it again, which takes away what is left, or until it
+// is unmounted.
 //
 // # When another process goes on
 //
@@ -69,7 +72,7 @@
 //	what goes wrong                        what programs see
 //	a request is not answered in time      nothing: the old process goes on
 //	the new process cannot go on, or dies  nothing, as package handover decides who does
-//	the one that goes on dies              ENOTCONN, as above
+//	the one that goes on dies              as above
 //	the old one lives on, and hangs        nothing: it has the device open, and does not read it
 //
 // A notice may wait for a request that nobody answers just then, so none is sent in the meantime.

@@ -2,7 +2,6 @@ package mount
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"testing"
@@ -66,14 +65,6 @@ func (e *env) crash(fs *FS, meanwhile func(), files ...File) (*FS, []File) {
 
 func nothing() {}
 
-// delegated has the root directory delegated to a mount.
-func (e *env) delegated(fs *FS) {
-	for i := range 20 {
-		e.done(e.create(fs, fmt.Sprint("warm", i), 0))
-		time.Sleep(50 * time.Millisecond)
-	}
-}
-
 func TestCrashFailsOnlyFilesThatLostData(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		a := e.supervised()
@@ -103,15 +94,15 @@ func TestCrashFailsOnlyFilesThatLostData(t *testing.T) {
 func TestCrashLosesUncommittedCreation(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		a := e.supervised()
-		e.delegated(a)
-		f := e.create(a, "new", 0)
+		dir := e.busyDir(a)
+		_, f := e.createIn(a, dir, "new")
 		a, files := e.crash(a, nothing, f)
 		for range 2 {
 			requireFails(t, files[0].Sync(ctx), store.KindPrecondition, ReasonLost)
 		}
 		require.NoError(t, files[0].Close())
 		require.NoError(t, a.Sync(ctx))
-		e.done(e.create(a, "new", 0))
+		require.NoError(t, put(a, dir, "new", []byte("data")))
 	})
 }
 
@@ -119,12 +110,16 @@ func TestCrashUnderWriteBehind(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		e.behind = true
 		a := e.supervised()
-		e.delegated(a)
+		require.True(t, e.writesBehind(a, e.busyDir(a), "committed"))
+		time.Sleep(time.Second)
 		a, _ = e.crash(a, nothing)
 		require.NoError(t, a.Lost(), "all was committed")
 
-		e.delegated(a)
-		e.done(e.create(a, "acknowledged", 0))
+		dir := e.mkdirIn(a, machine.Root, "other")
+		for i := 0; !e.writesBehind(a, dir, string(rune('a'+i))); i++ {
+			require.Less(t, i, 20, "the directory was never delegated")
+			time.Sleep(300 * time.Millisecond)
+		}
 		for range 2 {
 			a, _ = e.crash(a, nothing)
 			requireFails(t, a.Lost(), store.KindPrecondition, ReasonLost)
@@ -148,13 +143,13 @@ func TestCrashKeepsTheSession(t *testing.T) {
 		waiting, giveUp := context.WithCancel(ctx)
 		go func(a *FS) { _ = a.SetLock(waiting, flock(busy.n.no, 2, true)) }(a) // its caller dies with the mount
 		time.Sleep(time.Minute)
-		e.delegated(a)
+		dir := e.busyDir(a)
 		_, err := a.Remove(ctx, &machine.Remove{Dir: machine.Root, Name: "removed"})
 		require.NoError(t, err)
 
 		a, files := e.crash(a, giveUp, f)
 		began := time.Now()
-		e.done(e.create(b, "theirs", 0))
+		require.NoError(t, put(b, dir, "theirs", nil))
 		require.Less(t, time.Since(began), 2*maxFresh)
 		require.NoError(t, b.SetLock(ctx, unlocked(theirs)))
 		require.NoError(t, b.SetLock(ctx, flock(busy.n.no, 3, false)))
