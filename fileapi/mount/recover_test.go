@@ -135,7 +135,7 @@ func TestCrashUnderWriteBehind(t *testing.T) {
 func TestCrashKeepsTheSession(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		a, b := e.supervised(), e.mount()
-		f, busy, removed := e.create(a, "f", 0), e.create(b, "busy", 0), e.create(a, "removed", 0)
+		f, busy, removed := e.create(a, "f", 0), e.create(b, "wanted", 0), e.create(a, "removed", 0)
 		e.done(removed)
 		l, theirs := flock(f.n.no, 1, true), flock(busy.n.no, 1, true)
 		require.NoError(t, a.SetLock(ctx, l))
