@@ -30,7 +30,7 @@ func (c *Client) Load(ctx context.Context) (*Load, error) {
 }
 
 // NodeDiagnostics returns the settings, metrics, stacks and recent log of any node, without
-// secrets. It needs no quorum.
+// secrets. It is for administrators, and needs no quorum.
 func (c *Client) NodeDiagnostics(ctx context.Context, node string) (*NodeDiagnostics, error) {
 	return fetch[NodeDiagnostics](ctx, c, newRequest("GET /v1/nodes/{name}/diagnostics", node))
 }
@@ -98,6 +98,8 @@ type NodeLoad struct {
 	Name  string `json:"name"`
 	Zone  string `json:"zone"`
 	Error string `json:"error,omitempty"` // why the fields below are empty
+	// Unsupported says that the node responded without counters: it is of an earlier release, or starting.
+	Unsupported bool `json:"unsupported,omitempty"`
 
 	Started    time.Time `json:"started,omitzero"` // changes when the counters restart from 0
 	Uptime     Seconds   `json:"uptime_s"`         // by a monotonic clock

@@ -35,8 +35,8 @@ var (
 	questions = []string{
 		"POST /v1/plan", "POST /v1/plan/reencode", "POST /v1/plan/outage", "POST /v1/iam/explain", "POST /v1/buckets/{bucket}/lifecycle/preview",
 	}
-	// revealing are the GET routes that can return users' data, and the prefixes of such routes.
-	revealing = []string{"GET /v1/snapshots/{id}/chunks/", "GET /debug/"}
+	// revealing are the GET routes that can return users' data, logs or settings, and the prefixes of such routes.
+	revealing = []string{"GET /v1/snapshots/{id}/chunks/", "GET /v1/nodes/{name}/diagnostics", "GET /debug/"}
 )
 
 // actionOf returns the action that a route needs. An unknown route has the pattern "/".

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -41,6 +42,8 @@ const (
 	// devName stands for all nodes of a dev cluster.
 	devName = "dev"
 )
+
+var errUnsupported = errors.New("it runs an earlier release, or is still starting")
 
 // Config describes the local process.
 type Config struct {
@@ -112,12 +115,19 @@ func ask[T any](ctx context.Context, in *Inspector, to member, m fabric.Method, 
 		return own(ctx)
 	}
 	reply, err := in.cfg.Node.Fabric().Call(ctx, to.id, m, &fabric.Message{})
-	if err != nil {
+	if notServed(err) {
+		return v, &store.Error{Op: "inspect node", Kind: store.KindUnavailable, Resource: to.name, Err: errUnsupported}
+	} else if err != nil {
 		return v, err
 	}
 	defer reply.Release()
 	err = json.Unmarshal(slices.Concat(reply.Body...), &v)
 	return v, err
+}
+
+// notServed reports whether a node lacks a method. Earlier releases say so only in the text.
+func notServed(err error) bool {
+	return store.Is(err, store.KindUnavailable) && strings.Contains(err.Error(), "is not served there")
 }
 
 // Load asks all nodes at once. One that does not respond in time has only its error.
@@ -131,7 +141,7 @@ func (in *Inspector) Load(ctx context.Context) *client.Load {
 		wg.Go(func() {
 			load, err := ask(ctx, in, m, methodLoad, in.ownLoad)
 			if err != nil {
-				load = client.NodeLoad{Error: err.Error()}
+				load = client.NodeLoad{Error: err.Error(), Unsupported: errors.Is(err, errUnsupported)}
 			}
 			load.Name, load.Zone = m.name, m.zone
 			nodes[i] = load
