@@ -19,10 +19,12 @@ var (
 	urls        = regexp.MustCompile(`([a-zA-Z][a-zA-Z0-9+.-]*://)(` + word + `+)`)
 	hostAndPort = regexp.MustCompile(`^(?:\[[0-9a-fA-F:.]+\]|[\w.-]+)(?::\d+)?[,.:;)]*$`)
 	accessKeyID = regexp.MustCompile(`\bA[KS]IA[A-Z0-9]{16}\b`)
+	tokens      = regexp.MustCompile(`\b(cairn-(?:join|metrics)-)[\w-]{32,}`)
+	privateKeys = regexp.MustCompile(`-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[\w+/=\s]|\\[nr])*(?:-----END [A-Z ]*-----)?`)
 	parameters  = regexp.MustCompile(`(?i)(\bBearer |(?:signature|credential|token|password|secret|AccessKeyId)=)` + word + `+`)
 )
 
-// Text removes access key IDs, bearer tokens and parameters that hold credentials. It cuts each
+// Text removes access key IDs, tokens, private keys and parameters that hold credentials. It cuts each
 // URL down to its scheme and host, because the path of a webhook is often its secret.
 func Text(s string) string {
 	s = urls.ReplaceAllStringFunc(s, func(u string) string {
@@ -30,6 +32,8 @@ func Text(s string) string {
 		return scheme + "://" + hostOf(rest)
 	})
 	s = parameters.ReplaceAllString(s, "${1}"+Mark)
+	s = tokens.ReplaceAllString(s, "${1}"+Mark)
+	s = privateKeys.ReplaceAllString(s, Mark)
 	return accessKeyID.ReplaceAllString(s, Mark)
 }
 

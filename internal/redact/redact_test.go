@@ -44,3 +44,16 @@ func TestValue(t *testing.T) {
 		assert.Equal(t, want, Value(value))
 	}
 }
+
+func TestTokensAndPrivateKeys(t *testing.T) {
+	const secret = "AbCdEfGh0123456789_-AbCdEfGh0123456789"
+	for text, want := range map[string]string{
+		"bad cairn-join-" + secret + ", again":                                 "bad cairn-join-[redacted], again",
+		`"cairn-metrics-` + secret + `"`:                                       `"cairn-metrics-[redacted]"`,
+		"bucket=cairn-metrics-archive":                                         "bucket=cairn-metrics-archive",
+		`"-----BEGIN PRIVATE KEY-----\nMIGH+/==\n-----END PRIVATE KEY-----\n"`: `"[redacted]\n"`,
+		"key -----BEGIN EC PRIVATE KEY-----\nMIGH":                             "key [redacted]",
+	} {
+		assert.Equal(t, want, Text(text))
+	}
+}
