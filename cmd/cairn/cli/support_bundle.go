@@ -50,7 +50,8 @@ func newSupportBundleCommand(g *global) *cobra.Command {
 		Short: "Collect what a bug report needs, without secrets",
 		Long: `Write one tar.gz file with the cluster's versions, status, checks, plan and metrics, and
 with each node's settings, metrics, stacks and recent log. It works without a quorum and
-while nodes are down, and lists what it could not get. Nothing is uploaded.
+while nodes are down, and lists what it could not get. Only administrators get the nodes'
+own files. Nothing is uploaded.
 
 The bundle has no keys, tokens, passwords, object names or stored data. It does have the
 names and addresses of nodes, buckets, volumes and filesystems, and clients' addresses.
@@ -134,7 +135,7 @@ func writeBundle(ctx context.Context, api *cluster, w io.Writer) (*bundleManifes
 	collectFile(ctx, b, "usage.json", api.ResourceUsage)
 	collectFile(ctx, b, "metrics.txt", api.Metrics)
 	if err != nil {
-		b.miss("nodes", err.Error())
+		b.miss("nodes", earlierRelease)
 	} else {
 		b.add("load.json", load)
 		for _, n := range load.Nodes {

@@ -14,6 +14,7 @@ var topServiceNames = []string{"s3", "volumes", "files"}
 type topFrame struct {
 	At      time.Time      `json:"at"`
 	Error   string         `json:"error,omitempty"` // why the status, or everything, is missing
+	Note    string         `json:"note,omitempty"`  // why there is a status but no load
 	Verdict client.Verdict `json:"verdict,omitempty"`
 	Summary string         `json:"summary,omitempty"`
 
@@ -33,9 +34,10 @@ type topServices map[string]*topRates
 type topNode struct {
 	Name string `json:"name"`
 	Zone string `json:"zone"`
-	// State is up, restarted (since its last sample), new (no rates yet) or silent.
+	// State is up, restarted (since its last sample), new (no rates yet), silent, or unsupported
+	// (an earlier release, or starting).
 	State string `json:"state"`
-	Error string `json:"error,omitempty"` // why it is silent
+	Error string `json:"error,omitempty"` // why it has no figures
 	topUsage
 }
 
@@ -83,6 +85,8 @@ func (m topMeter) frame(load *client.Load) *topFrame {
 		n := topNode{Name: now.Name, Zone: now.Zone, State: "up", Error: now.Error, topUsage: newTopUsage()}
 		before, seen := m[now.Name]
 		switch {
+		case now.Unsupported:
+			n.State, now, before = "unsupported", client.NodeLoad{}, client.NodeLoad{}
 		case now.Error != "":
 			n.State, now, before = "silent", client.NodeLoad{}, client.NodeLoad{}
 		case !seen:

@@ -22,6 +22,9 @@ func renderTop(f *topFrame, p paint) string {
 	if f.Repair != nil {
 		renderTopRepair(&b, f.Repair, p)
 	}
+	if f.Note != "" {
+		fmt.Fprintf(&b, "\n%s\n", f.Note)
+	}
 	if len(f.Nodes) == 0 {
 		return b.String()
 	}
@@ -50,6 +53,8 @@ func renderTop(f *topFrame, p paint) string {
 		switch n.State {
 		case "silent":
 			fmt.Fprintf(&b, "%s%s\n", head(n.Name, "-", "-"), p.red("does not respond"))
+		case "unsupported":
+			fmt.Fprintf(&b, "%s%s\n", head(n.Name, "-", "-"), "earlier release, or starting")
 		case "up":
 			rows(n.Name, n.topUsage, false, "idle")
 		default:
