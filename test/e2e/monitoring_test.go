@@ -39,7 +39,13 @@ func TestMonitoring(t *testing.T) {
 	secrets := map[string][]byte{"the root key": random(1, 32), "a password in a setting": []byte(rand.Text())}
 	keyFile := filepath.Join(t.TempDir(), "root.key")
 	require.NoError(t, os.WriteFile(keyFile, fmt.Appendf(nil, "%x\n", secrets["the root key"]), 0o600))
-	c := startCluster(t, testproc.Options{Zones: 3, Nodes: 1, Settings: []string{
+	secrets["the root key in the environment"] = random(4, 32)
+	// The nodes start through a script, because they do not inherit Cairn's variables.
+	script := filepath.Join(t.TempDir(), "cairn")
+	require.NoError(t, os.WriteFile(script, fmt.Appendf(nil,
+		"#!/bin/sh\nexport CAIRN_ROOT_KEY=%x CAIRN_ROOT_ACCESS_KEY=%s CAIRN_ROOT_SECRET_KEY=%s\nexec '%s' \"$@\"\n",
+		secrets["the root key in the environment"], rand.Text(), rand.Text(), cairnBinary), 0o700))
+	c := startCluster(t, testproc.Options{Zones: 3, Nodes: 1, Previous: &testproc.Previous{Binary: script}, Settings: []string{
 		"log_level: debug", "encryption: {key_file: " + keyFile + "}", "egress_allow: [127.0.0.1]",
 		fmt.Sprintf("backup: {target: 's3://backups', endpoint: 'http://ann:%s@%s'}", secrets["a password in a setting"], broken.Listener.Addr()),
 	}})
@@ -54,6 +60,7 @@ func TestMonitoring(t *testing.T) {
 		testTopShowsLoad(t, c)
 	})
 	t.Run("TopOutlivesNodes", func(t *testing.T) { testTopOutlivesNodes(t, c) })
+	t.Run("ReadOnlyUser", func(t *testing.T) { testReadOnlyUser(t, c) })
 	t.Run("SupportBundle", func(t *testing.T) { testSupportBundle(t, c, secrets, broken.URL) })
 }
 
@@ -169,7 +176,8 @@ func testPrometheus(t *testing.T, c *testproc.Cluster) {
 				assert.Empty(t, values(t, expr, "other"), "%s: %s", title, expr)
 			}
 		}
-		for title, want := range map[string]string{"Nodes up": "3", "Nodes down": "0", "Groups without quorum": "0", "Zones that can fail": "1", "Mounts": "1"} {
+		// Three nodes store three copies.
+		for title, want := range map[string]string{"Nodes up": "3", "Nodes down": "0", "Groups without quorum": "0", "Zones that data survives": "2", "Mounts": "1"} {
 			assert.Equal(t, []string{want}, values(t, queries[title][0], "main"), title)
 		}
 		var clusters []string
@@ -271,4 +279,39 @@ func testTopOutlivesNodes(t *testing.T, c *testproc.Cluster) {
 	f := await("that b1 has restarted", node(1, "restarted"))
 	require.Zero(t, f.Services["s3"].Requests, "b1's counters fell, and no client is running")
 	require.NoError(t, c.WaitReady(t.Context()))
+}
+
+// loginAs saves a context for a new user with a managed policy. The command line that it returns has
+// no other credentials.
+func loginAs(t *testing.T, c *testproc.Cluster, node, policy string) (*tool, aws.Credentials) {
+	root := rootCaller(t, c)
+	key := root.newUser(policy)
+	root.query("iam", "AttachUserPolicy", "UserName", policy, "PolicyArn", "arn:aws:iam::aws:policy/"+policy).ok()
+	o := operator{tool: newTool(t, c, cairnBinary), cluster: c}
+	user := o.as(t, key)
+	user.run(t, "login", o.url(t, node), "--ca", filepath.Join(c.Node(node).Dir, "ca.pem"))
+	return user.with("AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY="), key
+}
+
+// topStates returns the state of each node in one frame.
+func topStates(t *testing.T, cli *tool) (states []string) {
+	var f topFrame
+	require.NoError(t, json.Unmarshal([]byte(cli.run(t, "top", "--json", "--count", "1", "--interval", "100ms")), &f))
+	for _, n := range f.Nodes {
+		states = append(states, n.State)
+	}
+	return states
+}
+
+// A read-only user sees the load and the status, but no log, setting or stack.
+func testReadOnlyUser(t *testing.T, c *testproc.Cluster) {
+	reader, _ := loginAs(t, c, "a1", "CairnReadOnlyAccess")
+	require.Len(t, topStates(t, reader), 3)
+	files, missing := takeBundle(t, reader)
+	require.ElementsMatch(t, []string{"nodes/a1", "nodes/b1", "nodes/c1"}, missing)
+	require.Contains(t, files["manifest.json"], "cairn:Administer")
+	require.Contains(t, files, "status.json")
+	for name := range files {
+		require.NotContains(t, name, "nodes/")
+	}
 }

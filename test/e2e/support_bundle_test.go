@@ -29,15 +29,14 @@ import (
 )
 
 // takeBundle returns the files of a support bundle, and the items that it lacks.
-func takeBundle(t *testing.T, n *testproc.Node) (files map[string]string, missing []string) {
+func takeBundle(t *testing.T, cli *tool) (files map[string]string, missing []string) {
 	path := filepath.Join(t.TempDir(), "bundle.tar.gz")
 	var result struct {
 		Files   []string
 		Missing []struct{ Item, Error string }
 	}
-	cairnJSON(t, n, &result, "support-bundle", path)
-	_, err := n.Cairn(t.Context(), "support-bundle", path)
-	require.ErrorContains(t, err, "exit status 5", "a file is never overwritten")
+	require.NoError(t, json.Unmarshal([]byte(cli.run(t, "support-bundle", path, "--json")), &result))
+	requireExit(t, cli, 5, "choose another name", "support-bundle", path)
 	info, err := os.Stat(path)
 	require.NoError(t, err)
 	require.EqualValues(t, 0o600, info.Mode())
@@ -82,10 +81,20 @@ func testSupportBundle(t *testing.T, c *testproc.Cluster, secrets map[string][]b
 		require.NoError(t, err)
 		secrets["the admin token of "+n.Name], secrets["the cluster key"] = []byte(info.Token), id.ClusterKey
 		secrets["the private key of "+n.Name] = []byte(strings.Split(id.Key, "\n")[2])
+		if n == a1 {
+			require.NotEmpty(t, id.CAKey)
+			secrets["the CA's key"] = []byte(strings.Split(id.CAKey, "\n")[2])
+		}
 	}
 	var invitation struct{ Token string }
 	cairnJSON(t, a1, &invitation, "node", "token")
 	secrets["a join token"] = []byte(invitation.Token[len(invitation.Token)-20:])
+	admin, key := loginAs(t, c, "a1", "CairnAdministratorAccess")
+	secrets["the context's access key ID"], secrets["the context's secret key"] = []byte(key.AccessKeyID), []byte(key.SecretAccessKey)
+	metricsToken := strings.TrimSpace(admin.run(t, "metrics", "token"))
+	secrets["the metrics token"] = []byte(strings.TrimPrefix(metricsToken, "cairn-metrics-"))
+	requireExit(t, admin.with("CAIRN_ADMIN_TOKEN="+metricsToken), 6, "opens only /metrics", "support-bundle", "-")
+	requireExit(t, admin.with("CAIRN_ADMIN_TOKEN="+metricsToken), 6, "opens only /metrics", "top")
 
 	gateway := newSDK(t, c, "a1", func(o *s3.Options) { o.RetryMaxAttempts = 1 })
 	forger := newSDK(t, c, "a1", func(o *s3.Options) {
@@ -114,7 +123,7 @@ func testSupportBundle(t *testing.T, c *testproc.Cluster, secrets map[string][]b
 		return strings.Contains(textOf(t, filepath.Join(filepath.Dir(a1.Log), "*.log")), "cannot deliver events")
 	}, 2*time.Minute, 200*time.Millisecond)
 
-	whole, missing := takeBundle(t, c.Node("b1"))
+	whole, missing := takeBundle(t, newTool(t, c, cairnBinary).with("CAIRN_ADMIN="+c.Node("b1").Dir))
 	require.Empty(t, missing)
 	logs := ""
 	for _, n := range c.Nodes() {
@@ -130,11 +139,12 @@ func testSupportBundle(t *testing.T, c *testproc.Cluster, secrets map[string][]b
 	assert.Contains(t, logs, "cannot deliver events")
 
 	c.Node("b1").Kill()
+	assert.Equal(t, "silent", topStates(t, admin)[1])
 	require.NoError(t, c.Node("c1").Pause())
 	require.Equal(t, http.StatusServiceUnavailable, root.s3(http.MethodPut, "/secrets/"+name, "").status)
 	root.as(aws.Credentials{}).s3(http.MethodGet, strings.TrimPrefix(link.URL, root.url), "")
 	require.Contains(t, textOf(t, a1.Log), name, "the node's own log is complete")
-	partial, missing := takeBundle(t, a1)
+	partial, missing := takeBundle(t, admin)
 	assert.Subset(t, missing, []string{"nodes/b1", "nodes/c1"})
 	assert.Contains(t, partial["status.json"], `"verdict": "unavailable"`)
 	assert.Contains(t, partial["doctor.json"], "no-quorum")
