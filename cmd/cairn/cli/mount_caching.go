@@ -56,7 +56,9 @@ func (c mountCaching) over(was mountCaching) mountCaching {
 func (m *mounted) engine() (cfg mount.Config, err error) {
 	c := m.terms.Caching
 	cfg = mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: node.Version, Logger: m.log, Strict: c.Strict, WriteBehind: c.WriteBehind}
-	cfg.Ledger = m.sup.ledger
+	if m.sup != nil { // exports and imports have no supervisor
+		cfg.Ledger = m.sup.ledger
+	}
 	if cfg.Host, err = os.Hostname(); err != nil {
 		return cfg, err
 	}
