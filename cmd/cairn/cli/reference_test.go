@@ -45,7 +45,7 @@ func TestCLIReference(t *testing.T) {
 // isGroup reports whether c only holds subcommands. A command that has
 // subcommands and also does something itself has flags of its own.
 func isGroup(c *cobra.Command) bool {
-	return c.HasSubCommands() && !c.LocalNonPersistentFlags().HasAvailableFlags()
+	return !c.HasParent() || c.HasSubCommands() && !c.LocalNonPersistentFlags().HasAvailableFlags() // the root has --version
 }
 
 func commandName(c *cobra.Command) string { return strings.TrimPrefix(c.CommandPath(), "cairn ") }
