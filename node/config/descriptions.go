@@ -73,8 +73,8 @@ var descriptions = map[string]description{
 	"admin_tls.key": {summary: "PEM private key file of the admin API's certificate"},
 	"admin_http": {
 		summary: "whether other hosts may send the node's token to the admin API without TLS: `allow` or `deny`",
-		details: "With `allow`, the node logs a warning.",
-		unset:   "`deny`, but `allow` in a cluster that was created with `--found`",
+		details: "With `allow`, the node logs a warning. See [Upgrading](../operate/upgrade.md#from-the-first-release).",
+		unset:   "`deny`, but `allow` in a cluster of the first release",
 	},
 	"nbd_tls.auto": {
 		summary: "require TLS and client certificates for NBD, with a server certificate issued by the cluster",
