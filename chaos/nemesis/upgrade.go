@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/chaos/workload"
 	"github.com/cairn-storage/cairn/client"
@@ -110,7 +112,25 @@ func (f *Fault) useNewFormats(ctx context.Context, finalized bool) error {
 	if finalized && err != nil || !finalized && !client.IsKind(err, client.KindPrecondition) {
 		return fmt.Errorf("revoking join tokens gave %v, and finalized is %t", err, finalized)
 	}
+	for _, m := range f.Clients.Mounts {
+		fd, err := unix.Open(m.Dir, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
+		if err == nil {
+			err = unix.Close(fd)
+		}
+		if finalized && err != nil && passesTmpfile() || !finalized && !errors.Is(err, unix.EOPNOTSUPP) {
+			return fmt.Errorf("O_TMPFILE gave %v, and finalized is %t", err, finalized)
+		}
+	}
 	return nil
+}
+
+// passesTmpfile reports whether the kernel passes O_TMPFILE on to FUSE, as Linux 6.1 and later do.
+func passesTmpfile() bool {
+	var name unix.Utsname
+	var major, minor int
+	_ = unix.Uname(&name) // it cannot fail
+	_, _ = fmt.Sscanf(unix.ByteSliceToString(name.Release[:]), "%d.%d", &major, &minor)
+	return major > 6 || major == 6 && minor >= 1
 }
 
 // startPrevious checks that the way back is closed, and that the attempt does no harm.
