@@ -70,6 +70,7 @@ type device struct {
 	place  *place
 	life   *life
 	client *Client
+	epoch  *uint64 // see [request]
 	once   sync.Once
 }
 
@@ -80,6 +81,7 @@ func (d *device) do(ctx context.Context, q *request) error {
 	if d.life.over.Load() {
 		return errReleased
 	}
+	q.epoch = d.epoch
 	if d.client != nil {
 		q.host, q.attachment = d.client.id, d.client.attachment
 	}

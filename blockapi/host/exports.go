@@ -78,7 +78,11 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	}
 	f := &found{volume: id, host: host, info: nbd.Info{Name: name, MultiConn: true, FastZero: true}}
 	if snap, ok := strings.CutPrefix(x.Snapshot, "@"); ok {
-		return f, e.snapshot(ctx, f, snap)
+		if err := e.snapshot(ctx, f, snap); err != nil {
+			return nil, err
+		}
+		e.route(peer, f, id.String()+"@"+catalog.SnapshotID{Family: id.Family, Number: f.snapshot.ID}.String(), f.snapshot.Started)
+		return f, nil
 	}
 	row, err := e.host.rows.Volume(ctx, id.Family, id.Branch)
 	if err != nil {
@@ -91,6 +95,7 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	}
 	f.info.Size, f.info.Description = int64(v.Size)<<30, fmt.Sprintf("%d GiB %v", v.Size, v.Type)
 	f.encryption = &v.Encryption
+	e.route(peer, f, id.String(), v.Created)
 	f.info.Rotational = v.Type >= machine.TypeST1
 	return f, nil
 }
@@ -179,7 +184,7 @@ func (e exports) Attach(ctx context.Context, peer nbd.Peer, name string) (nbd.Ex
 	if f.snapshot != nil {
 		d, err = e.host.OpenSnapshot(ctx, catalog.SnapshotID{Family: f.volume.Family, Number: f.snapshot.ID})
 	} else {
-		d, err = e.host.openFor(ctx, f.volume, &Client{
+		d, err = e.host.openPinned(ctx, f.volume, peer.Failover, f.info.Route, &Client{
 			Host: f.host, Address: peer.Remote, Principal: peer.Principal, Since: time.Now(),
 			id: hostID(f.host), attachment: f.attachment, cut: peer.Disconnect,
 		})

@@ -65,6 +65,7 @@ type Host struct {
 	untidy   chan struct{} // wakes tidy; has room for one
 
 	activities activities
+	addresses  addresses
 
 	stop struct { // may be locked inside place.mu, and mu may not
 		sync.Mutex

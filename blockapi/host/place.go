@@ -22,6 +22,8 @@ type place struct {
 	size    atomic.Int64         // the greatest that was heard of
 	silence silence              // of the owner
 
+	retired atomic.Uint64 // the newest epoch that a client has asked to end; see retire
+
 	unowned   unowned
 	unflushed unflushed
 
@@ -91,6 +93,8 @@ func (p *place) do(ctx context.Context, q *request) error {
 			err = p.readUnowned(ctx, q)
 		case err != nil:
 			return err
+		case q.epoch != nil && q.op.changes() && s.epoch() != *q.epoch:
+			return errEpochOver
 		default:
 			err = p.send(ctx, s, q)
 		}

@@ -42,6 +42,7 @@ type request struct {
 	off, n     int64
 	fua        bool
 	how        nbd.ZeroMode
+	epoch      *uint64 // the only one in which a change may be made, see [Host.openPinned]; nil: any
 
 	// p is filled by a read, or written; then it is nil once somebody else is to
 	// free it.

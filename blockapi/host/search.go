@@ -69,6 +69,8 @@ func (p *place) look(t *task) (*site, error) {
 	case err == nil && st.Busy:
 		p.silence.end()
 		return nil, store.Errorf(store.KindUnavailable, "find owner", "%s is opening or closing it", v.Owner)
+	case v.Epoch <= p.retired.Load(): // whether its owner responds or not
+		return p.takeOver(ctx, t, v, false)
 	case err == nil && st.Epoch == v.Epoch:
 		p.silence.end()
 		return p.serveFrom(v.Owner, st), nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -20,8 +21,10 @@ import (
 // [ErrConnection], and its outcome is unknown.
 type Client struct {
 	conn net.Conn
+	raw  net.Conn // the socket, also below TLS
 	in   *bufio.Reader
-	size int64
+	info Info          // from the latest INFO or GO
+	lost chan struct{} // closed when broken is set
 
 	send sync.Mutex // held while a request is written
 
@@ -51,7 +54,7 @@ func ConnectTLS(ctx context.Context, network, address, export string, secure *tl
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{conn: conn, in: bufio.NewReaderSize(conn, 64<<10), waiting: map[uint64]*answer{}}
+	c := clientOn(conn)
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	if err := c.handshake(export, secure); err != nil {
 		return nil, errors.Join(fmt.Errorf("connect to export %q: %w", export, err), conn.Close())
@@ -63,8 +66,20 @@ func ConnectTLS(ctx context.Context, network, address, export string, secure *tl
 	return c, nil
 }
 
+func clientOn(conn net.Conn) *Client {
+	return &Client{conn: conn, raw: conn, in: bufio.NewReaderSize(conn, 64<<10), lost: make(chan struct{}), waiting: map[uint64]*answer{}}
+}
+
 // handshake agrees on the fixed newstyle and asks for the export.
 func (c *Client) handshake(export string, secure *tls.Config) error {
+	if err := c.greet(secure); err != nil {
+		return err
+	}
+	return c.askAbout(optGo, export)
+}
+
+// greet agrees on the fixed newstyle and starts TLS, unless secure is nil.
+func (c *Client) greet(secure *tls.Config) error {
 	var greeting [18]byte
 	if _, err := io.ReadFull(c.in, greeting[:]); err != nil {
 		return err
@@ -82,8 +97,14 @@ func (c *Client) handshake(export string, secure *tls.Config) error {
 		c.conn = tls.Client(c.conn, secure)
 		c.in.Reset(c.conn) // drops what came in clear behind the reply
 	}
+	return nil
+}
+
+// askAbout sends INFO or GO.
+func (c *Client) askAbout(opt option, export string) error {
+	c.info = Info{}
 	name := append(binary.BigEndian.AppendUint32(nil, uint32(len(export))), export...)
-	return c.ask(optGo, binary.BigEndian.AppendUint16(name, 0))
+	return c.ask(opt, binary.BigEndian.AppendUint16(name, 0))
 }
 
 // ask sends an option and reads all replies to it.
@@ -110,7 +131,7 @@ func (c *Client) optionReply() (done bool, err error) {
 		return false, err
 	}
 	code, n := replyCode(binary.BigEndian.Uint32(head[12:])), binary.BigEndian.Uint32(head[16:])
-	if binary.BigEndian.Uint64(head[:]) != magicOptionReply || n > 2*maxString {
+	if binary.BigEndian.Uint64(head[:]) != magicOptionReply || n > maxOption {
 		return false, violation("reply to an option")
 	}
 	payload := make([]byte, n)
@@ -121,15 +142,18 @@ func (c *Client) optionReply() (done bool, err error) {
 	case code == repAck:
 		return true, nil
 	case code >= 1<<31:
-		return false, fmt.Errorf("refused (%#x): %s", uint32(code), payload)
+		return false, &rejection{code, string(payload)}
 	case code == repInfo && len(payload) == 12 && infoType(binary.BigEndian.Uint16(payload)) == infoExport:
-		c.size = int64(binary.BigEndian.Uint64(payload[2:]))
+		c.info.Size = int64(binary.BigEndian.Uint64(payload[2:]))
+		c.info.ReadOnly = binary.BigEndian.Uint16(payload[10:])&flagReadOnly != 0
+	case code == repInfo && len(payload) > 2 && infoType(binary.BigEndian.Uint16(payload)) == infoRoute:
+		return false, json.Unmarshal(payload[2:], &c.info.Route)
 	}
 	return false, nil
 }
 
 // Size returns the export's size in bytes when the client connected.
-func (c *Client) Size() int64 { return c.size }
+func (c *Client) Size() int64 { return c.info.Size }
 
 // Read fills p with the bytes at off.
 func (c *Client) Read(p []byte, off int64) error {
@@ -173,7 +197,7 @@ func (c *Client) do(cmd command, flags uint16, off int64, n int, payload, read [
 	_, err = (&net.Buffers{head[:], payload}).WriteTo(c.conn)
 	c.send.Unlock()
 	if err != nil {
-		c.conn.Close() // receive ends, and with it all that wait
+		c.raw.Close() // receive ends, and with it all that wait
 	}
 	return <-a.done
 }
@@ -195,7 +219,7 @@ func (c *Client) receive() {
 	for err == nil {
 		err = c.reply()
 	}
-	c.conn.Close()
+	c.raw.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.broken = fmt.Errorf("%w: %w", ErrConnection, err)
@@ -203,6 +227,7 @@ func (c *Client) receive() {
 		a.done <- c.broken
 	}
 	c.waiting = nil
+	close(c.lost)
 }
 
 func (c *Client) reply() error {

@@ -7,8 +7,8 @@
 // newstyle handshake, all its options, TLS by STARTTLS, and simple, structured
 // and extended transmission. Not offered: the older handshakes, and RESIZE; an
 // export may grow, and a client sees the new size when it connects again, while
-// requests up to it are served at once. [Client] is the other end, as small as
-// measuring and testing need it.
+// requests up to it are served at once. [Client] is the other end of one
+// connection. [Failover] is an extension for clients that move between servers.
 //
 // # Contract
 //

@@ -83,12 +83,13 @@ func clip(s string) string {
 type optionError struct {
 	code replyCode
 	text string
+	kind store.ErrKind // of the catalogue's error, if it is one
 }
 
 func (e *optionError) Error() string { return e.text }
 
 func badOption(code replyCode, format string, args ...any) *optionError {
-	return &optionError{code, fmt.Sprintf(format, args...)}
+	return &optionError{code: code, text: fmt.Sprintf(format, args...)}
 }
 
 // optionErrorOf turns an error of the catalogue into an answer to an option.
@@ -102,7 +103,7 @@ func optionErrorOf(err error) *optionError {
 	case store.KindTooLarge:
 		code = repErrTooBig
 	}
-	return &optionError{code, describe(err)}
+	return &optionError{code, describe(err), store.KindOf(err)}
 }
 
 // errViolation marks what a client did against the protocol and cannot be

@@ -99,6 +99,8 @@ type Peer struct {
 	// Disconnect cuts the connection: its requests in flight are cancelled and not
 	// answered. It does not wait for the end.
 	Disconnect func()
+	// Failover is set if the client has asked for that extension.
+	Failover *Failover
 }
 
 // Listing is an export as LIST reports it.
@@ -131,6 +133,8 @@ type Info struct {
 	MultiConn bool
 	// FastZero offers [ZeroMode.Fast] to clients.
 	FastZero bool
+	// Route is sent to a peer that has [Peer.Failover].
+	Route *Route
 }
 
 // ZeroMode says how zeros are to be made.

@@ -120,7 +120,7 @@ func (n *negotiation) answer(size uint32) error {
 	if n.opt == optExportName {
 		return refused // has no error reply
 	}
-	return n.reply(refused.code, []byte(clip(refused.text)))
+	return n.reply(n.codeOf(refused), []byte(clip(refused.text)))
 }
 
 // readData reads an option's data, or throws it away if it is too much.
@@ -172,6 +172,8 @@ func (n *negotiation) handle(ctx context.Context, data []byte) error {
 		return n.listMetaContext(ctx, data)
 	case optSetMetaContext:
 		return n.setMetaContext(ctx, data)
+	case optFailover:
+		return n.failover(data)
 	}
 	return badOption(repErrUnsup, "option %d is not supported", n.opt)
 }

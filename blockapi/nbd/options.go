@@ -132,6 +132,9 @@ func (n *negotiation) appendInfos(out []byte, a *attachment, wanted map[infoType
 	if wanted[infoDescription] {
 		info(infoDescription, []byte(a.info.Description))
 	}
+	if n.peer.Failover != nil && a.info.Route != nil {
+		info(infoRoute, a.info.Route.encode())
+	}
 	if wanted[infoBlockSize] || a.info.MinBlock > 1 {
 		payload := binary.BigEndian.AppendUint32(nil, a.info.MinBlock)
 		payload = binary.BigEndian.AppendUint32(payload, a.info.PreferredBlock)

@@ -44,13 +44,17 @@ func NewServer(cfg Config) (*Server, error) {
 	if cfg.TLS.Config != nil {
 		cfg.TLS.Config = serverTLS(cfg.TLS.Config)
 	}
+	return newServer(cfg), nil
+}
+
+func newServer(cfg Config) *Server {
 	s := &Server{cfg: cfg, memory: semaphore.NewWeighted(cfg.Limits.Memory)}
 	s.mu.conns = map[uint64]*connection{}
 	s.mu.listeners = map[net.Listener]struct{}{}
 	s.pulse.start = time.Now()
 	s.pulse.timer = time.AfterFunc(time.Hour, s.beat)
 	s.pulse.timer.Stop()
-	return s, nil
+	return s
 }
 
 // Serve accepts connections from l until the server shuts down, which returns

@@ -46,5 +46,6 @@ func (n *negotiation) startTLS(ctx context.Context, data []byte) error {
 	}
 	n.conn, n.peer.TLS = conn, true
 	n.agreed = agreement{} // what was said in clear may be forged
+	n.peer.Failover = nil
 	return nil
 }

@@ -101,6 +101,9 @@ func (e *Exports) Attach(ctx context.Context, peer nbd.Peer, name string) (nbd.E
 	v := e.visitor(peer)
 	var x nbd.Export
 	err := v.admit(ctx, name)
+	if v.readOnly && peer.Failover != nil {
+		v.peer.Failover = &nbd.Failover{} // a reader has no writes to fence, and must not stall the writers
+	}
 	if err == nil {
 		x, err = e.Host.Attach(v.context(ctx), v.peer, v.export)
 	}
