@@ -17,6 +17,11 @@
 //	crypt           encryption at rest
 //	qos             the IOPS and throughput limits of volume types
 //
+// # Mapped volumes
+//
+//	failover        an NBD client that moves to another node when its own fails
+//	blockdev        a Linux block device, by the kernel's NBD or a loop device over FUSE
+//
 // # Metadata and management
 //
 //	machine         the state machine of volumes, snapshots and clones, and its typed client

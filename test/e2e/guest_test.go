@@ -3,10 +3,12 @@ package e2e
 import (
 	"bufio"
 	"bytes"
+	"debug/elf"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,9 +47,12 @@ func startGuest(t *testing.T, script string, programs, modules []string, args ..
 	initrd := filepath.Join(t.TempDir(), "initrd")
 	require.NoError(t, os.WriteFile(initrd, ram.bytes(), 0o600))
 
+	if !slices.Contains(args, "-nic") {
+		args = append(args, "-nic", "user,model=virtio-net-pci")
+	}
 	cmd := exec.CommandContext(t.Context(), "qemu-system-x86_64", append([]string{
 		"-accel", "tcg", "-m", "512", "-nographic", "-no-reboot", "-kernel", kernel, "-initrd", initrd,
-		"-append", "console=ttyS0 quiet panic=-1", "-nic", "user,model=virtio-net-pci",
+		"-append", "console=ttyS0 quiet panic=-1",
 	}, args...)...)
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
@@ -78,6 +83,13 @@ func (g *guest) wait(what string) {
 		case <-end:
 			require.Fail(g.t, "the guest is too slow", "no %q:\n%s", what, strings.Join(g.seen, "\n"))
 		}
+	}
+}
+
+// skip passes over what the guest has said so far.
+func (g *guest) skip() {
+	for len(g.lines) > 0 {
+		g.seen = append(g.seen, <-g.lines)
 	}
 }
 
@@ -133,6 +145,12 @@ func (a *archive) addProgram(t *testing.T, name string) {
 	path, err := exec.LookPath(name)
 	require.NoError(t, err, "install %s", name)
 	a.add(t, "/usr/sbin/"+name, path)
+	binary, err := elf.Open(path)
+	require.NoError(t, err)
+	defer binary.Close()
+	if binary.Section(".interp") == nil { // statically linked
+		return
+	}
 	for _, word := range strings.Fields(program(t, "ldd", path)) {
 		if strings.HasPrefix(word, "/") {
 			a.add(t, word, word)

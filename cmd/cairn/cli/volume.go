@@ -11,9 +11,10 @@ import (
 
 func newVolumeCommand(g *global) *cobra.Command {
 	c := group("volume", "Manage block volumes and their snapshots")
-	c.Example = "  cairn volume create db --size 10GiB && cairn volume attach db"
+	c.Example = "  cairn volume create db --size 10GiB && cairn volume map db"
 	c.AddCommand(
-		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
+		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g),
+		newVolumeMapCommand(g), newVolumeUnmapCommand(g), newVolumeMappedCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
 		newVolumeResizeCommand(g), newVolumeModifyCommand(g), newVolumeCloneCommand(g),
 		newVolumeSnapshotCommand(g), newVolumeSnapshotsCommand(g), newScheduleCommand(g),
 		newVolumeReserveCommand(g), newVolumeDisconnectCommand(g), newVolumeDeleteCommand(g), newVolumeRestoreCommand(g), newRetentionCommand(g),

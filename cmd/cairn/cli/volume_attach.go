@@ -12,7 +12,8 @@ func newVolumeAttachCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "attach VOLUME[@SNAPSHOT][:HOST]", Short: "Print the commands that connect a client to a volume",
 		Long: `Print the commands that connect to a volume over NBD: as a local block device, as a
-disk of a virtual machine, or as a file. Nothing is executed.
+disk of a virtual machine, or as a file. Nothing is executed. For a block
+device that fails over between nodes, use "cairn volume map" instead.
 
 @SNAPSHOT selects a snapshot, which is read-only. :HOST sets the client's host name
 for "cairn volume reserve" and for EC2 attachments. If the node uses nbd_tls, the
@@ -89,6 +90,7 @@ func (l *clientLines) print(g *global) error {
 Each command uses one address. If that node fails, the virtual machine waits up to a minute
 for it, and the local block device fails: nbd-client reconnects only in version 3.27 and
 later. The device keeps working with -C 2 and a TCP load balancer in front of several nodes.
+"cairn volume map" creates a block device that fails over by itself.
 `)
 	if len(l.Hosts) > 1 {
 		b.WriteString("\nThe virtual machine fails over to the next node if you use a host name that resolves to\nseveral nodes, for example with these lines in /etc/hosts:\n\n")
@@ -115,5 +117,7 @@ For a local block device or a file, unmount it first and then reconnect:
 
   %s && %s
   %s && %s
+
+A device of "cairn volume map" grows by itself.
 `, volume, gib, l.DiskOff, strings.TrimPrefix(l.Disk, "modprobe nbd && "), l.FileOff, strings.TrimPrefix(l.File, "mkdir -p mnt && "))
 }

@@ -39,6 +39,7 @@ import (
 type certificateOptions struct {
 	server, profile string
 	life            time.Duration
+	credentials     aws.CredentialsProvider // nil: as for the AWS CLI
 }
 
 func newVolumeCertificateCommand(g *global) *cobra.Command {
@@ -87,10 +88,7 @@ func runCertificate(ctx context.Context, g *global, o certificateOptions, dir st
 	if err != nil {
 		return err
 	}
-	if err := o.call(ctx, &x, url.Values{
-		"Action": {"CreateClientCertificate"}, "PublicKey": {base64.StdEncoding.EncodeToString(public)},
-		"DurationSeconds": {strconv.Itoa(int(o.life.Seconds()))},
-	}); err != nil {
+	if err := o.issue(ctx, &x, public); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -105,6 +103,14 @@ func runCertificate(ctx context.Context, g *global, o certificateOptions, dir st
 		return writeJSON(g.out, x)
 	}
 	return x.print(g)
+}
+
+// issue has the cluster sign a public key.
+func (o *certificateOptions) issue(ctx context.Context, x *issuedCertificate, public []byte) error {
+	return o.call(ctx, x, url.Values{
+		"Action": {"CreateClientCertificate"}, "PublicKey": {base64.StdEncoding.EncodeToString(public)},
+		"DurationSeconds": {strconv.Itoa(int(o.life.Seconds()))},
+	})
 }
 
 // clientKey returns the key in a file, or a new one if there is no such file: its public half
@@ -166,6 +172,9 @@ func (o *certificateOptions) call(ctx context.Context, answer any, form url.Valu
 			o.server = "http://" + o.server
 		}
 		options = append(options, config.WithBaseEndpoint(o.server))
+	}
+	if o.credentials != nil {
+		options = append(options, config.WithCredentialsProvider(o.credentials))
 	}
 	cfg, err := awsconfig.Load(ctx, options...)
 	if err != nil {

@@ -28,8 +28,9 @@ func (g *global) modifyVolume(c *cobra.Command, name string, update client.Volum
 func newVolumeResizeCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "resize VOLUME SIZE", Short: "Grow a volume while it is in use",
-		Long: `Grow a volume while it is in use. Clients see the new size when they reconnect, and
-the command prints the steps for that. A virtual machine can keep running.
+		Long: `Grow a volume while it is in use. A device of "cairn volume map" grows within seconds.
+Other clients see the new size when they reconnect, and the command prints the steps
+for that. A virtual machine can keep running.
 Afterwards, grow the filesystem on the volume with resize2fs or xfs_growfs.`,
 		Example: "  cairn volume resize db 20GiB", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -49,7 +49,7 @@ func volumeRows(v *client.Volume) [][2]string {
 		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
 		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %d snapshots", v.SizeGiB, size(uint64(v.DataBytes)), size(uint64(v.StoredBytes)), v.Snapshots)},
 		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.ThroughputMiB)},
-		{"source", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
+		{"key", v.Key}, {"source", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
 	}
 	if v.Impaired {
 		rows = append(rows, [2]string{"impaired", "its last writes may be lost; check it, then run `aws ec2 enable-volume-io --volume-id " + v.ID + "`"})

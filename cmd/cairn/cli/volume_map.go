@@ -1,0 +1,221 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"text/tabwriter"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/blockapi/blockdev"
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// mapOptions are the argument and the flags of `cairn volume map`.
+type mapOptions struct {
+	name, host string // VOLUME[@SNAPSHOT] and HOST
+
+	server, profile, certificates, driver string
+	nodes                                 []string
+	readOnly, foreground, wait            bool
+}
+
+func newVolumeMapCommand(g *global) *cobra.Command {
+	var o mapOptions
+	c := &cobra.Command{
+		Use: "map VOLUME[@SNAPSHOT][:HOST]", Short: "Make a volume a block device of this host",
+		Long: `Make a volume a block device of this host, at /dev/disk/by-id/cairn-VOLUME. This
+requires root. A background process serves the device, fails over between nodes and
+follows a resize. Every write is durable when it completes.
+
+The device uses the kernel's NBD driver, or else a loop device over FUSE. @SNAPSHOT
+selects a snapshot, which is read-only. :HOST sets this host's name for "cairn volume
+reserve" and for EC2 attachments. Mapping a volume again changes nothing.
+
+The nodes are found through the admin API. Without access to it, give an AWS access
+key and the S3 endpoint as for "cairn volume certificate"; the nodes then need the
+setting nbd_tls. Without nbd_tls, a node serves NBD only on loopback unless its
+setting nbd names a host; use --node for such a node.
+
+To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
+		Example: "  cairn volume map db && mkfs.ext4 /dev/disk/by-id/cairn-db\n  cairn volume map db@before-upgrade --server https://cairn.example:9000",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if o.name, o.host, err = parseMapName(args[0]); err != nil {
+				return err
+			}
+			if d := blockdev.Driver(o.driver); d != blockdev.Auto && d != blockdev.NBD && d != blockdev.Loop {
+				return usagef("--driver must be auto, nbd or loop, not %q", o.driver)
+			}
+			if err := needRoot("map " + o.name); err != nil {
+				return err
+			}
+			switch role := os.Getenv(mapRoleVariable); {
+			case role == roleWorker || role == roleSuccessor:
+				return g.serveMapping(c.Context(), &o, role == roleSuccessor)
+			case role == roleSupervisor || o.foreground:
+				return g.superviseMapping(c.Context(), &o, role == roleSupervisor)
+			}
+			return g.mapInBackground(c.Context(), &o)
+		},
+	}
+	f := c.Flags()
+	f.BoolVar(&o.readOnly, "read-only", false, "make the device read-only")
+	f.StringVar(&o.server, "server", "", "endpoint of the S3 and EC2 APIs, instead of the admin API (default $AWS_ENDPOINT_URL, then the profile's)")
+	f.StringVar(&o.profile, "profile", "", "AWS profile (default as for the AWS CLI)")
+	f.StringSliceVar(&o.nodes, "node", nil, "NBD address of a node as HOST[:PORT], instead of the admin API; repeatable (default from the cluster)")
+	f.StringVar(&o.certificates, "certificates", "", "directory with client-cert.pem, client-key.pem and ca-cert.pem (default a certificate from the cluster)")
+	f.StringVar(&o.driver, "driver", string(blockdev.Auto), "kernel driver: auto, nbd or loop")
+	f.BoolVar(&o.wait, "wait", false, "wait for a cluster that cannot be reached, instead of failing")
+	f.BoolVar(&o.foreground, "foreground", false, "stay in the foreground; SIGTERM unmaps the volume once it is not in use")
+	return c
+}
+
+// parseMapName splits VOLUME[@SNAPSHOT][:HOST]. The first part becomes a file name.
+func parseMapName(arg string) (name, host string, err error) {
+	name, host, _ = strings.Cut(arg, ":")
+	volume, snapshot, has := strings.Cut(name, "@")
+	odd := func(r rune) bool {
+		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
+	}
+	if volume == "" || has && snapshot == "" || len(name) > 240 || strings.ContainsFunc(volume+snapshot, odd) {
+		return "", "", usagef("%q is not VOLUME or VOLUME@SNAPSHOT: use names of letters, digits and \"._-\", or IDs", name)
+	}
+	return name, host, nil
+}
+
+func needRoot(op string) error {
+	if os.Geteuid() != 0 {
+		return &store.Error{Op: op, Kind: store.KindDenied, Hint: "only root manages block devices; use sudo"}
+	}
+	return nil
+}
+
+func (g *global) printMapping(m *mapping) error {
+	if g.json {
+		return writeJSON(g.out, m)
+	}
+	mode := ""
+	if m.ReadOnly {
+		mode = ", read-only"
+	}
+	_, err := fmt.Fprintf(g.out, "%s is mapped at %s (%s, %d GiB%s)\n", m.Name, m.Path, m.Device, m.SizeBytes>>30, mode)
+	if len(m.Nodes) == 1 {
+		fmt.Fprintf(g.err, "cairn: only the address %s serves the volume, so I/O waits while that node is down; without nbd_tls, nodes on other hosts listen only on loopback\n", m.Nodes[0])
+	}
+	return err
+}
+
+func newVolumeMappedCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use: "mapped", Short: "List the volumes that are mapped on this host",
+		Long: `List the volumes that are mapped on this host. The state is connected, reconnecting,
+or stopped if the device's process has died. "cairn volume map" starts it again.`,
+		Example: "  cairn volume mapped", Args: cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			all := []*mapping{}
+			for _, d := range blockdev.List() {
+				all = append(all, mappingOf(d))
+			}
+			if g.json {
+				return writeJSON(g.out, all)
+			}
+			printTable(g.out, func(w *tabwriter.Writer) {
+				fmt.Fprintln(w, "NAME\tDEVICE\tSIZE\tMODE\tSTATE\tNODE\tPATH")
+				for _, m := range all {
+					mode := map[bool]string{false: "rw", true: "ro"}[m.ReadOnly]
+					fmt.Fprintf(w, "%s\t%s\t%d GiB\t%s\t%s\t%s\t%s\n", m.Name, m.Device, m.SizeBytes>>30, mode, m.State, orDash(m.Node), m.Path)
+				}
+			})
+			return nil
+		},
+	}
+}
+
+func newVolumeUnmapCommand(g *global) *cobra.Command {
+	var force bool
+	c := &cobra.Command{
+		Use: "unmap VOLUME[@SNAPSHOT]|DEVICE", Short: "Remove the block device of a mapped volume",
+		Long: `Remove the block device of a mapped volume. The command fails while the device is
+mounted or open. It does not need the cluster.`,
+		Example: "  umount /srv/db && cairn volume unmap db", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			name, _, _ := strings.Cut(args[0], ":")
+			for _, d := range blockdev.List() {
+				if name == d.Path || name == blockdev.Link(d.Name) {
+					name = d.Name
+				}
+			}
+			if _, _, err := parseMapName(name); err != nil {
+				return notMapped(name)
+			}
+			if err := needRoot("unmap " + name); err != nil {
+				return err
+			}
+			if err := unmapVolume(c.Context(), name, force); err != nil {
+				return err
+			}
+			return g.result(okResult, "unmapped "+name)
+		},
+	}
+	c.Flags().BoolVar(&force, "force", false, "unmap a device that is in use; its I/O fails and unwritten data is lost")
+	return c
+}
+
+func notMapped(name string) error {
+	return &store.Error{Op: "unmap", Resource: name, Kind: store.KindNotFound, Hint: "`cairn volume mapped` lists the volumes that are mapped on this host"}
+}
+
+// unmapVolume removes a device and waits until its processes have ended.
+func unmapVolume(ctx context.Context, name string, force bool) error {
+	d, exists := blockdev.Find(name)
+	pid, running := mappingOwner(name)
+	if !exists && !running {
+		return errors.Join(notMapped(name), forgetMapping(name))
+	}
+	signal := syscall.SIGKILL // fails the requests of a loop device
+	if !force {
+		signal = syscall.SIGTERM
+	}
+	if exists && !force {
+		if err := awaitUnused(ctx, d); err != nil {
+			return err
+		}
+	}
+	if pid > 0 { // 0: it is in another PID namespace, and ends with its device
+		_ = syscall.Kill(pid, signal) // it may just have ended
+	}
+	if exists && (force || pid == 0) {
+		if err := d.Remove(); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for ; running; _, running = mappingOwner(name) {
+		if retry.Sleep(ctx, 20*time.Millisecond) != nil {
+			return &store.Error{Op: "unmap", Resource: name, Kind: store.KindTimeout, Hint: "the device is still busy, and is unmapped once it is not; --force unmaps it now"}
+		}
+	}
+	return forgetMapping(name)
+}
+
+// awaitUnused gives udev, which opens a device after each change, a moment to close it.
+func awaitUnused(ctx context.Context, d blockdev.Device) error {
+	for end := time.Now().Add(2 * time.Second); ; {
+		user := d.User()
+		if user == "" {
+			return nil
+		}
+		if time.Now().After(end) || retry.Sleep(ctx, 100*time.Millisecond) != nil {
+			return &store.Error{Op: "unmap", Resource: d.Name, Kind: store.KindConflict, Err: fmt.Errorf("%s is in use: %s", d.Path, user), Hint: "unmount or close it first"}
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/cairn-storage/cairn/blockapi/blockdev"
+	"github.com/cairn-storage/cairn/blockapi/failover"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// serveMapping is the worker: it connects to the volume, creates or resumes its device, prints
+// the mapping, and serves the device until that is removed. Only its supervisor ends it earlier.
+func (g *global) serveMapping(ctx context.Context, o *mapOptions, successor bool) error {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	log := slog.New(slog.NewTextHandler(g.err, nil)).With("volume", o.name)
+	d, resume, err := orphanedDevice(ctx, o.name)
+	if err != nil {
+		return err
+	}
+	var previous mapState
+	if resume {
+		previous, o.readOnly = readMapState(o.name), d.ReadOnly()
+	}
+	v, err := g.awaitVolume(ctx, o, previous.Nodes, o.wait || successor, log)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if st := v.Status(); resume && (st.Identity != previous.Identity || st.ReadOnly != d.ReadOnly()) {
+		return &store.Error{
+			Op: "map", Resource: o.name, Kind: store.KindConflict, Hint: "unmap it first",
+			Err: fmt.Errorf("%s belongs to another volume of this name, or access to the volume has changed", d.Path),
+		}
+	}
+	var recorded mapState
+	record := func() error {
+		st := v.Status()
+		s := mapState{Identity: st.Identity, Host: o.host, Node: st.Server, Nodes: st.Servers, Worker: os.Getpid()}
+		if s.Worker == recorded.Worker && s.Node == recorded.Node && slices.Equal(s.Nodes, recorded.Nodes) {
+			return nil
+		}
+		recorded = s
+		return s.write(o.name)
+	}
+	if err := record(); err != nil {
+		return err
+	}
+	var server *blockdev.Server
+	if resume {
+		server, err = blockdev.Resume(d, v)
+	} else {
+		server, err = blockdev.Create(o.name, blockdev.Driver(o.driver), v, v.Status().ReadOnly)
+	}
+	if err != nil {
+		return err
+	}
+	log.Info("mapped", "device", server.Path, "resumed", resume)
+	if err := writeJSON(g.out, mappingOf(server.Device)); err != nil {
+		return err
+	}
+	for {
+		if err := errors.Join(record(), server.Resize()); err != nil {
+			log.Warn("cannot update the device or its state; retrying", "err", err)
+		}
+		select {
+		case err := <-server.Done:
+			log.Info("the device is gone", "device", server.Path)
+			return err
+		case <-v.Changed():
+		case <-time.After(5 * time.Second):
+		}
+	}
+}
+
+// orphanedDevice returns the device that a dead worker has left, if it can be resumed. A loop
+// device cannot, so it is removed.
+func orphanedDevice(ctx context.Context, name string) (d blockdev.Device, resume bool, err error) {
+	d, exists := blockdev.Find(name)
+	if !exists || d.Driver == blockdev.NBD {
+		return d, exists, nil
+	}
+	if awaitUnused(ctx, d) != nil {
+		return d, false, &store.Error{
+			Op: "map", Resource: name, Kind: store.KindConflict, Err: fmt.Errorf("the loop device %s has failed with its process, and %s", d.Path, d.User()),
+			Hint: "unmount or close it, and map the volume again",
+		}
+	}
+	return d, false, d.Remove()
+}
+
+// awaitVolume opens a volume. With wait it retries until the cluster has rejected it for good.
+func (g *global) awaitVolume(ctx context.Context, o *mapOptions, known []string, wait bool, log *slog.Logger) (*failover.Volume, error) {
+	reachable, logged := time.Now(), ""
+	for pause := retry.Jittered(100*time.Millisecond, 2*time.Second, 0.5); ; _ = pause.Wait(ctx) {
+		v, err := g.openVolume(ctx, o, known, log)
+		switch code := exitCode(err); {
+		case err == nil, !wait, code == exitUsage, errors.Is(err, nbd.ErrNoFailover):
+			return v, err
+		case code == exitUnavailable:
+			reachable = time.Now()
+		case time.Since(reachable) > failover.RejectedFor:
+			return nil, err
+		}
+		if err.Error() != logged {
+			logged = err.Error()
+			log.Warn("waiting for the cluster", "err", err)
+		}
+	}
+}
