@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -57,6 +58,9 @@ type restorer struct {
 func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era store.Era, o Options) (*Restored, error) {
 	view, err := viewOf(ctx, from)
 	if err != nil {
+		return nil, err
+	}
+	if err := root.CheckVersion(view.Cluster(), nodeRow(cfg, [16]byte{})); err != nil {
 		return nil, err
 	}
 	r := &restorer{cfg: cfg, from: from, machines: o.Machines, fs: cmp.Or(o.MetaFS, vfs.Default), view: view}
@@ -151,8 +155,10 @@ func (r *restorer) identity() (*Identity, error) {
 		Cluster: r.view.Cluster().ClusterId, Node: nodeID(row), Name: row.Name, Zone: row.Zone,
 		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true, NewDir: true,
 		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], CACert: string(ca.CertPEM),
+		ClusterVersion: r.view.Cluster().FeatureLevel, ClusterRelease: r.view.Cluster().Release,
+		CAGeneration: r.view.Cluster().CaGeneration, AdminTLS: r.view.Cluster().AdminTls,
 	}
-	return id, id.certify(ca)
+	return id, id.certify(ca, time.Now())
 }
 
 // rows puts those of a group as they are in the new era.

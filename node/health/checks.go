@@ -30,6 +30,9 @@ var checks = []check{
 	{"group-time", okGroupTime, findGroupTime},
 	{"boot-id", okBootID, findBootID},
 	{"versions", okVersions, findVersions},
+	{"upgrade", okUpgrade, findUpgrade},
+	{"certificates", okCertificates, findCertificates},
+	{"admin-tls", okAdminTLS, findAdminTLS},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},
 }

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	mrand "math/rand/v2"
 	"net"
 	"net/http"
@@ -80,7 +81,7 @@ const (
 	maxInFlight = 4 * store.MaxBlob
 )
 
-// Open signs in. It tries until a node answers or ctx ends, 5 minutes at most.
+// Open signs in. It tries until a node answers or ctx ends, 5 minutes if that has no deadline.
 // Errors: [store.KindDenied] if the policies do not allow the mount, the key is no
 // good, or the server is of another cluster. Close the client.
 func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
@@ -106,8 +107,11 @@ func newClient(cfg ClientConfig, t *http.Transport) *Client {
 }
 
 func (c *Client) open(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, openTime)
-	defer cancel()
+	if _, bounded := ctx.Deadline(); !bounded {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, openTime)
+		defer cancel()
+	}
 	var row pb.NameRow
 	err := c.call(ctx, &request{path: pathName, head: &pb.RemoteName{}, reply: &row})
 	if err == nil {
@@ -144,6 +148,18 @@ func transport(ca []byte) *http.Transport {
 		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime / 2,
 		WriteBufferSize: ioBuffer, ReadBufferSize: ioBuffer,
 	}
+}
+
+// VerifiesUnder reports whether the node in use also belongs to the CA of another fingerprint, as it
+// does after the cluster's CA has been rotated.
+func (c *Client) VerifiesUnder(ctx context.Context, ca []byte) bool {
+	all := c.nodes()
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTime}, Config: transport(ca).TLSClientConfig}
+	conn, err := dialer.DialContext(ctx, "tcp", all[c.at.Load()%uint64(len(all))])
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
 }
 
 // Close ends the client. No call may run.
