@@ -58,10 +58,10 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 				return err
 			}
 			switch role := os.Getenv(mapRoleVariable); {
-			case role == roleWorker || role == roleSuccessor:
-				return g.serveMapping(c.Context(), &o, role == roleSuccessor)
-			case role == roleSupervisor || o.foreground:
-				return g.superviseMapping(c.Context(), &o, role == roleSupervisor)
+			case role == mapWorker || role == mapSuccessor:
+				return g.serveMapping(c.Context(), &o, role == mapSuccessor)
+			case role == mapSupervisor || o.foreground:
+				return g.superviseMapping(c.Context(), &o, role == mapSupervisor)
 			}
 			return g.mapInBackground(c.Context(), &o)
 		},

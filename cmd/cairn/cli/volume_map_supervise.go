@@ -28,9 +28,9 @@ import (
 // waits for the device.
 const (
 	mapRoleVariable = "_CAIRN_MAP_ROLE"
-	roleSupervisor  = "supervisor" // in the background
-	roleWorker      = "worker"
-	roleSuccessor   = "successor" // a worker that replaces one, and so waits for the cluster
+	mapSupervisor   = "supervisor" // in the background
+	mapWorker       = "worker"
+	mapSuccessor    = "successor" // a worker that replaces one, and so waits for the cluster
 )
 
 // mapProcess is a child that prints a mapping when its device is ready.
@@ -80,7 +80,7 @@ func (g *global) mapInBackground(ctx context.Context, o *mapOptions) error {
 		return err
 	}
 	_ = unix.CloseRange(3, math.MaxUint32, unix.CLOSE_RANGE_CLOEXEC) // the caller's files must not stay open
-	p, err := g.startMapProcess(roleSupervisor, log, &syscall.SysProcAttr{Setsid: true})
+	p, err := g.startMapProcess(mapSupervisor, log, &syscall.SysProcAttr{Setsid: true})
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (g *global) superviseMapping(ctx context.Context, o *mapOptions, background
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0) // both need CAP_SYS_RESOURCE
 	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0)
 
-	for role := roleWorker; ; role = roleSuccessor {
+	for role := mapWorker; ; role = mapSuccessor {
 		if err := disconnectMapState(o.name); err != nil {
 			return err
 		}
@@ -144,14 +144,14 @@ func (g *global) superviseMapping(ctx context.Context, o *mapOptions, background
 		for running := true; running; {
 			select {
 			case m := <-p.ready:
-				if ready = true; role == roleWorker {
+				if ready = true; role == mapWorker {
 					m.PID = os.Getpid()
 					announce(m)
 				}
 			case <-p.ended:
 				running = false
 			case <-ctx.Done():
-				if !ready && role == roleWorker { // leave a device that was there as it was
+				if !ready && role == mapWorker { // leave a device that was there as it was
 					_ = p.Process.Kill()
 					<-p.ended
 					return ctx.Err()
@@ -160,7 +160,7 @@ func (g *global) superviseMapping(ctx context.Context, o *mapOptions, background
 			}
 		}
 		switch _, exists := blockdev.Find(o.name); {
-		case !ready && (role == roleWorker || p.ProcessState.Exited()):
+		case !ready && (role == mapWorker || p.ProcessState.Exited()):
 			return p.failure()
 		case !exists || p.ProcessState.Success():
 			return nil
