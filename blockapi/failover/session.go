@@ -61,9 +61,9 @@ func (v *Volume) run(life context.Context, s *server) {
 // judge makes requests fail if the cluster has rejected the volume for long enough. It returns
 // since when it has, or zero.
 func (v *Volume) judge(ctx context.Context, err error, since time.Time) time.Time {
-	expired := v.cfg.Renew != nil && store.Is(v.cfg.Renew(ctx), store.KindUnavailable)
+	v.renew(ctx)
 	switch {
-	case !Rejected(err) || expired && store.Is(err, store.KindDenied):
+	case !Rejected(err) || store.Is(err, store.KindDenied) && v.expired.Load():
 		return time.Time{}
 	case v.Size() == 0: // Open is still waiting
 		v.fail(err)
@@ -73,6 +73,17 @@ func (v *Volume) judge(ctx context.Context, err error, since time.Time) time.Tim
 		v.fail(err)
 	}
 	return since
+}
+
+// renew asks for new credentials in the background: the node that issues them may be the one that
+// hangs, and the search must go on.
+func (v *Volume) renew(ctx context.Context) {
+	if v.cfg.Renew != nil && v.renewing.CompareAndSwap(false, true) {
+		go func() {
+			defer v.renewing.Store(false)
+			v.expired.Store(store.Is(v.cfg.Renew(ctx), store.KindUnavailable))
+		}()
+	}
 }
 
 // session uses a server until it fails. It returns the next one if it has found one already,

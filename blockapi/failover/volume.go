@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/nbd"
@@ -53,6 +54,9 @@ type Volume struct {
 	stop    context.CancelFunc
 	stopped chan struct{}
 	changed chan struct{} // has room for one
+
+	renewing atomic.Bool // Config.Renew is running
+	expired  atomic.Bool // its last call could not reach the cluster
 
 	// Only the goroutine that connects writes these.
 	export string // by ID after the first response
