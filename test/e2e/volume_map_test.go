@@ -15,9 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/client"
 )
 
 // mapping is what `cairn volume map --json` prints.
@@ -347,4 +349,56 @@ func TestVolumeMapFaults(t *testing.T) {
 	program(t, "umount", dir)
 	program(t, "e2fsck", "-f", "-n", m.Path)
 	require.Less(t, rolling, 2*time.Second)
+}
+
+// A host with only a saved login maps a volume. The mapping outlives the cluster's CA, the node
+// that the login names, and the access key.
+func TestVolumeMapLogin(t *testing.T) {
+	t.Parallel()
+	h := newMapHost(t, testproc.Options{Zones: 3, Nodes: 1})
+	name, root := h.newVolume(), rootCaller(t, h.c)
+	var ca client.CA
+	cairnJSON(t, h.c.Node("a1"), &ca, "ca", "show")
+	h.env = h.env[:3]
+	cli := &tool{path: cairnBinary, env: h.env}
+	keyOf := func(key aws.Credentials) []string {
+		return []string{"AWS_ACCESS_KEY_ID=" + key.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + key.SecretAccessKey}
+	}
+	url := func(node string) string { return operator{cluster: h.c}.url(t, node) }
+	allow := func(policy string) {
+		root.query("iam", "AttachUserPolicy", "UserName", "db", "PolicyArn", "arn:aws:iam::aws:policy/"+policy).ok()
+	}
+	first := root.newUser("db")
+	allow("CairnReadOnlyAccess")
+	cli.with(keyOf(first)...).run(t, "login", url("a1"), "--name", "prod", "--fingerprint", ca.Fingerprint)
+	h.unmapAtEnd(name)
+	h.fails(6, "CairnVolumeClientReadWriteAccess", "map", name)
+	allow("CairnVolumeClientReadWriteAccess")
+	cairnJSON(t, h.c.Node("a1"), &client.CA{}, "ca", "rotate")
+	m := h.mapVolume(name, "--driver", "loop")
+	write := func() {
+		program(t, "dd", "if=/dev/urandom", "of="+m.Path, "bs=4k", "count=1", "oflag=direct")
+	}
+	write()
+
+	second := root.query("iam", "CreateAccessKey", "UserName", "db")
+	key := keyOf(aws.Credentials{AccessKeyID: second.field("AccessKeyId"), SecretAccessKey: second.field("SecretAccessKey")})
+	cli.with(key...).run(t, "login", url("a1"), "--name", "prod", "--fingerprint", ca.Fingerprint)
+	root.query("iam", "DeleteAccessKey", "UserName", "db", "AccessKeyId", first.AccessKeyID).ok()
+	time.Sleep(2 * time.Second) // until every node rejects the certificate
+	h.c.Node("a1").Kill()
+	write()
+
+	require.NoError(t, syscall.Kill(m.Worker, syscall.SIGKILL))
+	h.await(name, "no new worker", func(now mapping) bool {
+		_, err := os.Stat(m.Path)
+		return now.State == "connected" && now.Worker != m.Worker && err == nil
+	})
+	write()
+	h.run(nil, "unmap", name)
+
+	// The environment file of the systemd unit needs no home directory.
+	h.env = append(key, h.env[0], h.env[2], "CAIRN_ADMIN="+url("b1"), "CAIRN_ADMIN_FINGERPRINT="+ca.Fingerprint)
+	m = h.mapVolume(name)
+	write()
 }

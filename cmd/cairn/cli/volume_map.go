@@ -39,10 +39,11 @@ The device uses the kernel's NBD driver, or else a loop device over FUSE. @SNAPS
 selects a snapshot, which is read-only. :HOST sets this host's name for "cairn volume
 reserve" and for EC2 attachments. Mapping a volume again changes nothing.
 
-The nodes are found through the admin API. Without access to it, give an AWS access
-key and the S3 endpoint as for "cairn volume certificate"; the nodes then need the
-setting nbd_tls. Without nbd_tls, a node serves NBD only on loopback unless its
-setting nbd names a host; use --node for such a node.
+The nodes are found through the admin API, on another host after "cairn login". Without
+access to it, give an AWS access key and the S3 endpoint as for "cairn volume
+certificate". Other hosts need the setting nbd_tls on the nodes, and a key with a policy
+such as CairnVolumeClientReadWriteAccess. Without nbd_tls, a node serves NBD only on
+loopback unless its setting nbd names a host; use --node for such a node.
 
 To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 		Example: "  cairn volume map db && mkfs.ext4 /dev/disk/by-id/cairn-db\n  cairn volume map db@before-upgrade --server https://cairn.example:9000",

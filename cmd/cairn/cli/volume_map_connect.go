@@ -2,8 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,27 +11,26 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/cairn-storage/cairn/blockapi/failover"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
-	"github.com/cairn-storage/cairn/blockapi/nbdauth"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/awsconfig"
-	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const remoteNBDHint = "to map a volume on another host, set `nbd_tls: {auto: true}` on all nodes and restart them; " +
 	"in a trusted network you can instead name a host in the setting nbd, and use --node"
 
-// openVolume finds the nodes, gets a certificate if they require one, and connects.
-func (g *global) openVolume(ctx context.Context, o *mapOptions, known []string, log *slog.Logger) (*failover.Volume, error) {
+// mapCallTime bounds a call to one node, so that another gets its turn.
+const mapCallTime = 10 * time.Second
+
+// openVolume finds the nodes, gets a certificate if they require one, and connects. The state of
+// an earlier worker stands in for an admin API that is down. openVolume notes the endpoints in it.
+func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState, log *slog.Logger) (*failover.Volume, error) {
 	cfg := failover.Config{Export: o.name, Host: o.host, ReadOnly: o.readOnly, Logger: log}
 	for _, node := range o.nodes {
 		if _, _, err := net.SplitHostPort(node); err != nil {
@@ -41,7 +38,7 @@ func (g *global) openVolume(ctx context.Context, o *mapOptions, known []string, 
 		}
 		cfg.Servers = append(cfg.Servers, node)
 	}
-	cert := &mapCertificate{dir: o.certificates, request: certificateOptions{server: o.server, profile: o.profile, life: nbdauth.MaxLife}}
+	cert := &mapCertificate{dir: o.certificates, profile: o.profile, endpoints: []string{o.server}}
 	secure := o.server != "" || o.profile != "" || o.certificates != ""
 	var listed *client.Volume
 	if o.server == "" && o.profile == "" && len(o.nodes) == 0 {
@@ -53,14 +50,22 @@ func (g *global) openVolume(ctx context.Context, o *mapOptions, known []string, 
 				return nil, noNBD()
 			}
 			listed, cfg.Servers, secure = v, []string{u.Host}, u.Scheme == "nbds"
-			cert.clusterDir, cert.request.server = api.dir, api.s3
+			if secure && o.certificates == "" {
+				if state.Endpoints, err = certificateEndpoints(ctx, api); err != nil {
+					return nil, err
+				}
+			}
+			cert.admin, cert.endpoints = g, state.Endpoints
+		case len(state.Nodes) > 0 && len(state.Endpoints) > 0:
+			cert.admin, cert.endpoints, secure = g, state.Endpoints, true
 		case exitCode(err) != exitNotFound && hasEndpoint(ctx):
 			secure = true
-		case len(known) > 0 && exitCode(err) == exitUnavailable: // resuming, and the other nodes may be up
+		case len(state.Nodes) > 0 && exitCode(err) == exitUnavailable: // the other nodes may be up
 		default:
 			return nil, fmt.Errorf("%w; without the admin API, use --server or set AWS_ENDPOINT_URL", err)
 		}
 	}
+	known := state.Nodes
 	for {
 		if secure {
 			if err := cert.renew(ctx); err != nil {
@@ -103,7 +108,7 @@ func (g *global) findVolume(ctx context.Context, name string) (*cluster, *client
 		}
 		return nil, nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, signInTime)
+	ctx, cancel := context.WithTimeout(ctx, mapCallTime)
 	defer cancel()
 	name, _, _ = strings.Cut(name, "@")
 	v, err := api.GetVolume(ctx, name)
@@ -116,106 +121,53 @@ func hasEndpoint(ctx context.Context) bool {
 	return err == nil && cfg.BaseEndpoint != nil
 }
 
-// mapCertificate keeps the client certificate of a mapped volume valid. One from the cluster
-// exists only in memory.
-type mapCertificate struct {
-	dir        string // of the user's own certificate; empty: the cluster issues one
-	request    certificateOptions
-	clusterDir string // may have the root account's credentials
-
-	config atomic.Pointer[tls.Config]
-
-	mu      sync.Mutex // held during a renewal
-	address string     // of NBD at the node that issued the certificate
-	tried   time.Time
-	failed  error
-}
-
-// renew gets a new certificate, but not more often than every few seconds.
-func (c *mapCertificate) renew(ctx context.Context) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if time.Since(c.tried) > 5*time.Second {
-		c.failed = c.load(ctx)
-		c.tried = time.Now()
+// certificateEndpoints returns where a cluster issues client certificates: the S3 endpoint that the
+// user has named, that of the admin API's host, and then those of all nodes.
+func certificateEndpoints(ctx context.Context, api *cluster) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, mapCallTime)
+	defer cancel()
+	zones, err := api.ListZones(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return c.failed
-}
-
-// keepFresh renews the certificate at half of its life, and at least hourly to follow the CA.
-func (c *mapCertificate) keepFresh(ctx context.Context, log *slog.Logger) {
-	for wait := c.due(); retry.Sleep(ctx, wait) == nil; {
-		if err := c.renew(ctx); err != nil {
-			log.Warn("cannot renew the client certificate; retrying", "err", err)
-			wait = min(c.due(), time.Minute)
-		} else {
-			wait = c.due()
+	admin, err := url.Parse(api.URL())
+	if err != nil {
+		return nil, err
+	}
+	near, far := []string{os.Getenv("AWS_ENDPOINT_URL"), api.s3}, []string{}
+	for _, z := range zones {
+		for _, n := range z.Nodes {
+			host, port, err := net.SplitHostPort(n.S3)
+			if err != nil {
+				continue // it does not serve S3
+			}
+			if host == "" || net.ParseIP(host).IsUnspecified() {
+				near = append(near, net.JoinHostPort(admin.Hostname(), port))
+				host, _, _ = net.SplitHostPort(n.Addr)
+			}
+			if address := net.JoinHostPort(host, port); !failover.Loopback(address) || isThisHost(api.URL()) {
+				far = append(far, address)
+			}
 		}
 	}
-}
-
-func (c *mapCertificate) due() time.Duration {
-	return min(max(time.Until(c.config.Load().Certificates[0].Leaf.NotAfter)/2, 10*time.Second), time.Hour)
-}
-
-func (c *mapCertificate) load(ctx context.Context) error {
-	get := c.issue
-	if c.dir != "" {
-		get = c.read
-	}
-	cert, key, authorities, err := get(ctx)
-	if err != nil {
-		return err
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		return usagef("load the client certificate: %w", err)
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(authorities) {
-		return usagef("ca-cert.pem contains no PEM certificate")
-	}
-	c.config.Store(&tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots, MinVersion: tls.VersionTLS12})
-	return nil
-}
-
-func (c *mapCertificate) read(context.Context) (cert, key, authorities []byte, err error) {
-	var files [3][]byte
-	for i, name := range []string{"client-cert.pem", "client-key.pem", "ca-cert.pem"} {
-		if files[i], err = os.ReadFile(filepath.Join(c.dir, name)); err != nil {
-			return nil, nil, nil, usagef("--certificates: %w", err)
+	var all []string
+	for _, e := range append(near, far...) {
+		if e != "" && !slices.Contains(all, e) {
+			all = append(all, e)
 		}
 	}
-	return files[0], files[1], files[2], nil
+	if len(all) == 0 {
+		return nil, usagef("no node serves S3 to this host, and client certificates come from there; use --server or --certificates")
+	}
+	return all, nil
 }
 
-func (c *mapCertificate) issue(ctx context.Context) (cert, key, authorities []byte, err error) {
-	if s := c.request.server; s != "" && os.Getenv("AWS_ENDPOINT_URL") == "" { // for a profile that assumes a role
-		if !strings.Contains(s, "://") {
-			s = "http://" + s
-		}
-		_ = os.Setenv("AWS_ENDPOINT_URL", s)
-	}
-	source, _, err := (&mountFlags{profile: c.request.profile}).accessKey(ctx, c.clusterDir)
+// savedLogin returns the context of `cairn login` that commands use, or nil.
+func (g *global) savedLogin() (*savedContext, error) {
+	cs, err := loadContexts()
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, err
 	}
-	k, err := source.Retrieve(ctx)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	c.request.credentials = credentials.NewStaticCredentialsProvider(k.ID, k.Secret, k.Token)
-	public, private, err := clientKey("")
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	var x issuedCertificate
-	if err := c.request.issue(ctx, &x, public); err != nil {
-		if strings.Contains(err.Error(), "nbd_tls") {
-			err = usagef("%w (%s)", err, remoteNBDHint)
-		}
-		return nil, nil, nil, err
-	}
-	c.address = x.NBD
-	return []byte(x.Certificate), []byte(private), []byte(x.Authorities), nil
+	at, _ := g.locate(cs)
+	return cs.find(at), nil
 }

@@ -27,29 +27,35 @@ func (g *global) serveMapping(ctx context.Context, o *mapOptions, successor bool
 		return err
 	}
 	var previous mapState
-	if resume {
-		previous, o.readOnly = readMapState(o.name), d.ReadOnly()
+	if resume || successor {
+		previous = readMapState(o.name)
 	}
-	v, err := g.awaitVolume(ctx, o, previous.Nodes, o.wait || successor, log)
+	if resume {
+		o.readOnly = d.ReadOnly()
+	}
+	v, err := g.awaitVolume(ctx, o, &previous, o.wait || successor, log)
 	if err != nil {
 		return err
 	}
 	defer v.Close()
-	if st := v.Status(); resume && (st.Identity != previous.Identity || st.ReadOnly != d.ReadOnly()) {
+	if st := v.Status(); (resume || successor) && st.Identity != previous.Identity || resume && st.ReadOnly != d.ReadOnly() {
 		return &store.Error{
 			Op: "map", Resource: o.name, Kind: store.KindConflict, Hint: "unmap it first",
-			Err: fmt.Errorf("%s belongs to another volume of this name, or access to the volume has changed", d.Path),
+			Err: fmt.Errorf("%s belongs to another volume of this name, or access to the volume has changed", blockdev.Link(o.name)),
 		}
 	}
 	var recorded mapState
 	record := func() error {
 		st := v.Status()
-		s := mapState{Identity: st.Identity, Host: o.host, Node: st.Server, Nodes: st.Servers, Worker: os.Getpid()}
+		s := mapState{Identity: st.Identity, Host: o.host, Node: st.Server, Nodes: st.Servers, Endpoints: previous.Endpoints, Worker: os.Getpid()}
 		if s.Worker == recorded.Worker && s.Node == recorded.Node && slices.Equal(s.Nodes, recorded.Nodes) {
 			return nil
 		}
-		recorded = s
-		return s.write(o.name)
+		err := s.write(o.name)
+		if err == nil {
+			recorded = s
+		}
+		return err
 	}
 	if err := record(); err != nil {
 		return err
@@ -98,10 +104,10 @@ func orphanedDevice(ctx context.Context, name string) (d blockdev.Device, resume
 }
 
 // awaitVolume opens a volume. With wait it retries until the cluster has rejected it for good.
-func (g *global) awaitVolume(ctx context.Context, o *mapOptions, known []string, wait bool, log *slog.Logger) (*failover.Volume, error) {
+func (g *global) awaitVolume(ctx context.Context, o *mapOptions, state *mapState, wait bool, log *slog.Logger) (*failover.Volume, error) {
 	reachable, logged := time.Now(), ""
 	for pause := retry.Jittered(100*time.Millisecond, 2*time.Second, 0.5); ; _ = pause.Wait(ctx) {
-		v, err := g.openVolume(ctx, o, known, log)
+		v, err := g.openVolume(ctx, o, state, log)
 		switch code := exitCode(err); {
 		case err == nil, !wait, code == exitUsage, errors.Is(err, nbd.ErrNoFailover):
 			return v, err

@@ -42,7 +42,9 @@ type mapState struct {
 	Host     string   `json:"host,omitempty"`
 	Node     string   `json:"node,omitempty"` // the NBD address in use
 	Nodes    []string `json:"nodes"`
-	Worker   int      `json:"worker_pid,omitempty"`
+	// Endpoints issue client certificates. They are known only from the admin API.
+	Endpoints []string `json:"endpoints,omitempty"`
+	Worker    int      `json:"worker_pid,omitempty"`
 }
 
 func mappingOf(d blockdev.Device) *mapping {

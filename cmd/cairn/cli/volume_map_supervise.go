@@ -126,6 +126,9 @@ func (g *global) superviseMapping(ctx context.Context, o *mapOptions, background
 	}
 	defer func() { err = errors.Join(err, unlockMapping(o.name, lock)) }()
 
+	if saved, _ := g.savedLogin(); saved != nil { // a worker reports the error
+		_ = os.Setenv("CAIRN_ADMIN", saved.Name) // `cairn context use` must not move the mapping
+	}
 	// Workers inherit these from this thread, and die with it. Reclaiming memory may need the
 	// device, so the kernel must neither kill them for memory nor make them wait for it.
 	runtime.LockOSThread()
