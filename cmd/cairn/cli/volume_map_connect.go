@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/config"
+
+	"github.com/cairn-storage/cairn/blockapi/failover"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/awsconfig"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const remoteNBDHint = "to map a volume on another host, set `nbd_tls: {auto: true}` on all nodes and restart them; " +
+	"in a trusted network you can instead name a host in the setting nbd, and use --node"
+
+// mapCallTime bounds a call to one node, so that another gets its turn.
+const mapCallTime = 10 * time.Second
+
+// openVolume finds the nodes, gets a certificate if they require one, and connects. The state of
+// an earlier worker stands in for an admin API that is down. openVolume notes the endpoints in it.
+func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState, log *slog.Logger) (*failover.Volume, error) {
+	cfg := failover.Config{Export: o.name, Host: o.host, ReadOnly: o.readOnly, Logger: log}
+	for _, node := range o.nodes {
+		if _, _, err := net.SplitHostPort(node); err != nil {
+			node = net.JoinHostPort(strings.Trim(node, "[]"), "10809")
+		}
+		cfg.Servers = append(cfg.Servers, node)
+	}
+	cert := &mapCertificate{dir: o.certificates, profile: o.profile, endpoints: []string{o.server}}
+	secure := o.server != "" || o.profile != "" || o.certificates != ""
+	var listed *client.Volume
+	if o.server == "" && o.profile == "" && len(o.nodes) == 0 {
+		api, v, err := g.findVolume(ctx, o.name)
+		switch {
+		case err == nil:
+			u, err := url.Parse(v.NBD)
+			if err != nil || v.NBD == "" {
+				return nil, noNBD()
+			}
+			listed, cfg.Servers, secure = v, []string{u.Host}, u.Scheme == "nbds"
+			if secure && o.certificates == "" {
+				if state.Endpoints, err = certificateEndpoints(ctx, api); err != nil {
+					return nil, err
+				}
+			}
+			cert.admin, cert.endpoints = g, state.Endpoints
+		case len(state.Nodes) > 0 && len(state.Endpoints) > 0:
+			cert.admin, cert.endpoints, secure = g, state.Endpoints, true
+		case exitCode(err) != exitNotFound && hasEndpoint(ctx):
+			secure = true
+		case len(state.Nodes) > 0 && exitCode(err) == exitUnavailable: // the other nodes may be up
+		default:
+			return nil, fmt.Errorf("%w; without the admin API, use --server or set AWS_ENDPOINT_URL", err)
+		}
+	}
+	known := state.Nodes
+	for {
+		if secure {
+			if err := cert.renew(ctx); err != nil {
+				return nil, err
+			}
+			cfg.TLS, cfg.Renew = cert.config.Load, cert.renew
+			if len(cfg.Servers) == 0 && cert.address != "" {
+				cfg.Servers = []string{cert.address}
+			}
+		}
+		if cfg.Servers = append(cfg.Servers, known...); len(cfg.Servers) == 0 {
+			return nil, usagef("--certificates needs --node or access to the admin API")
+		}
+		v, err := failover.Open(ctx, cfg)
+		switch {
+		case !secure && errors.Is(err, nbd.ErrTLSRequired):
+			secure, known = true, nil
+			continue
+		case err != nil && !secure && !failover.Rejected(err) && slices.ContainsFunc(cfg.Servers, failover.Loopback):
+			return nil, fmt.Errorf("map %s: %w (without TLS, a node serves NBD only on its own host; %s)", o.name, err, remoteNBDHint)
+		case err != nil:
+			return nil, fmt.Errorf("map %s: %w", o.name, err)
+		case listed != nil && !strings.Contains(o.name, "@") && v.Status().Created.Sub(listed.Created).Abs() > time.Second:
+			v.Close()
+			return nil, usagef("map %s: %s belongs to another cluster than the admin API (%s)", o.name, cfg.Servers[0], remoteNBDHint)
+		}
+		if secure {
+			go cert.keepFresh(ctx, log)
+		}
+		return v, nil
+	}
+}
+
+// findVolume asks the admin API for the volume in VOLUME[@SNAPSHOT].
+func (g *global) findVolume(ctx context.Context, name string) (*cluster, *client.Volume, error) {
+	api, err := g.client()
+	if err != nil {
+		if at := os.Getenv("CAIRN_ADMIN"); g.admin == "" && filepath.IsAbs(at) && exitCode(err) == exitUsage {
+			err = store.Errorf(store.KindUnavailable, "find the cluster", "no server is running in %s", at)
+		}
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, mapCallTime)
+	defer cancel()
+	name, _, _ = strings.Cut(name, "@")
+	v, err := api.GetVolume(ctx, name)
+	return api, v, err
+}
+
+// hasEndpoint reports whether the AWS settings name an endpoint.
+func hasEndpoint(ctx context.Context) bool {
+	cfg, err := awsconfig.Load(ctx, config.WithDefaultRegion(devRegion))
+	return err == nil && cfg.BaseEndpoint != nil
+}
+
+// certificateEndpoints returns where a cluster issues client certificates: the S3 endpoint that the
+// user has named, that of the admin API's host, and then those of all nodes.
+func certificateEndpoints(ctx context.Context, api *cluster) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, mapCallTime)
+	defer cancel()
+	zones, err := api.ListZones(ctx)
+	if err != nil {
+		return nil, err
+	}
+	admin, err := url.Parse(api.URL())
+	if err != nil {
+		return nil, err
+	}
+	near, far := []string{os.Getenv("AWS_ENDPOINT_URL"), api.s3}, []string{}
+	for _, z := range zones {
+		for _, n := range z.Nodes {
+			host, port, err := net.SplitHostPort(n.S3)
+			if err != nil {
+				continue // it does not serve S3
+			}
+			if host == "" || net.ParseIP(host).IsUnspecified() {
+				near = append(near, net.JoinHostPort(admin.Hostname(), port))
+				host, _, _ = net.SplitHostPort(n.Addr)
+			}
+			if address := net.JoinHostPort(host, port); !failover.Loopback(address) || isThisHost(api.URL()) {
+				far = append(far, address)
+			}
+		}
+	}
+	var all []string
+	for _, e := range append(near, far...) {
+		if e != "" && !slices.Contains(all, e) {
+			all = append(all, e)
+		}
+	}
+	if len(all) == 0 {
+		return nil, usagef("no node serves S3 to this host, and client certificates come from there; use --server or --certificates")
+	}
+	return all, nil
+}
+
+// savedLogin returns the context of `cairn login` that commands use, or nil.
+func (g *global) savedLogin() (*savedContext, error) {
+	cs, err := loadContexts()
+	if err != nil {
+		return nil, err
+	}
+	at, _ := g.locate(cs)
+	return cs.find(at), nil
+}
