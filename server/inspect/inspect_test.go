@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -59,4 +60,16 @@ func TestStacksOfAStuckProcess(t *testing.T) {
 	require.Len(t, d.Problems, 1)
 	require.Contains(t, d.Goroutines, "inspect.holdKey(...)")
 	require.NotContains(t, d.Goroutines, "0xa1, 0xb2")
+}
+
+func TestNodeWithoutTheMethod(t *testing.T) {
+	network := fabric.NewNetwork()
+	asking, earlier := network.Join(1), network.Join(2)
+	defer asking.Close()
+	_, err := asking.Call(t.Context(), 2, methodLoad, &fabric.Message{})
+	assert.True(t, notServed(err), "%v", err)
+	earlier.Close()
+	_, err = asking.Call(t.Context(), 2, methodLoad, &fabric.Message{})
+	require.Error(t, err)
+	assert.False(t, notServed(err), "a node that is down: %v", err)
 }

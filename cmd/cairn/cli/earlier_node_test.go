@@ -26,7 +26,8 @@ func TestTopAndBundleAskAnEarlierRelease(t *testing.T) {
 	}))
 	defer server.Close()
 	var out bytes.Buffer
-	g := &global{admin: server.URL, out: &out}
+	g := &global{admin: server.URL}
+	g.out = &out
 	require.NoError(t, runTop(t.Context(), g, topOptions{interval: minTopInterval, count: 1}))
 	assert.Contains(t, out.String(), "healthy")
 	assert.Contains(t, out.String(), "runs an earlier release")
