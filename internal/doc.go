@@ -11,7 +11,7 @@
 //	diskfs       the file operations of storage engines; memfs simulates crashes in memory
 //	durable      atomic, synced writes of small files
 //	bootid       the kernel's boot id, which tells a reboot from a process restart
-//	handover     passes a file descriptor and state to a successor process
+//	handover     passes a file descriptor and state to a successor process, also after a crash
 //
 // # Formats and cryptography
 //
@@ -32,7 +32,12 @@
 //	s3client     a minimal S3 client for background workers
 //	uri          splits S3 request targets without normalizing them
 //	awsconfig    reads the configuration files of the AWS tools
+//
+// # Diagnostics
+//
 //	obs          OpenTelemetry tracing
+//	logring      keeps the latest log lines in memory
+//	redact       removes secrets from text and settings
 //
 // # Time, space and coordination
 //

@@ -17,6 +17,7 @@
 // # Folder map
 //
 //	admin       the admin API over HTTP: status, operations, Prometheus metrics
+//	inspect     the load and diagnostics of every node, for `cairn top` and support bundles
 //	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
 //	remote      the mount protocol: the store interfaces over the network, both ends
 //	filebucket  a filesystem directory served as an S3 bucket
