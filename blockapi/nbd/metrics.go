@@ -11,6 +11,7 @@ import (
 type Metrics struct {
 	read, write, flush, other prometheus.Observer
 	failed, received, sent    prometheus.Counter
+	all                       []prometheus.Collector
 }
 
 // NewMetrics registers the metrics with r, which may be nil.
@@ -23,12 +24,24 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 	counter := func(name, help string) prometheus.Counter {
 		return f.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
-	return &Metrics{
+	m := &Metrics{
 		read: seconds.WithLabelValues("read"), write: seconds.WithLabelValues("write"),
 		flush: seconds.WithLabelValues("flush"), other: seconds.WithLabelValues("other"),
 		failed:   counter("cairn_nbd_failed_requests_total", "NBD requests that were answered with EIO or ENOSPC."),
 		received: counter("cairn_nbd_received_bytes_total", "Bytes that NBD clients have written."),
 		sent:     counter("cairn_nbd_sent_bytes_total", "Bytes that NBD clients have read."),
+	}
+	m.all = []prometheus.Collector{seconds, m.failed, m.received, m.sent}
+	return m
+}
+
+// Unregister removes the metrics from the registry that [NewMetrics] was given.
+func (m *Metrics) Unregister(r prometheus.Registerer) {
+	if r == nil {
+		return
+	}
+	for _, c := range m.all {
+		r.Unregister(c)
 	}
 }
 

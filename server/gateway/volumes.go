@@ -98,7 +98,9 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	if err := v.serveAPIs(cfg, exports.Authority); err != nil || v.listener == nil {
 		return err
 	}
-	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger, Metrics: nbd.NewMetrics(cfg.Registerer)}); err != nil {
+	metrics := nbd.NewMetrics(cfg.Registerer)
+	v.closers = append(v.closers, func() { metrics.Unregister(cfg.Registerer) })
+	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger, Metrics: metrics}); err != nil {
 		return err
 	}
 	v.running.Go(func() {
