@@ -117,7 +117,7 @@ func TestDiskIsMissingAtTheFirstStartAfterAnUpgrade(t *testing.T) {
 	n, path := c.Node("a1"), c.DiskPath("a1")
 	old := n.Root().View().Node(1)
 	require.NoError(t, n.Root().Propose(t.Context(), &pb.RootCommand{Cmd: &pb.RootCommand_Register{Register: &pb.RegisterNode{
-		Node: &pb.NodeRow{Name: old.Name, Zone: old.Zone, Addr: old.Addr, Incarnation: old.Incarnation, Voter: true},
+		Node: &pb.NodeRow{Name: old.Name, Zone: old.Zone, Addr: old.Addr, Incarnation: old.Incarnation, Voter: true, MaxVersion: old.MaxVersion},
 	}}}, nil))
 	restart(c, "a1", func() { require.NoError(t, os.Rename(path, path+".away")) })
 	awaitCondition(t, c, "disk-missing", "disk 1 of a1", path)
