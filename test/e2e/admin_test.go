@@ -126,9 +126,9 @@ func (o operator) testPolicies(t *testing.T) {
 // testRotation shows that clients which know only the former CA go on, also over new connections.
 func (o operator) testRotation(t *testing.T, saved *tool) {
 	needFUSE(t)
-	m, err := o.cluster.Mount(t.Context(), "home", t.TempDir())
-	require.NoError(t, err)
-	defer m.Unmount()
+	dir := t.TempDir()
+	saved.run(t, "mount", "home", dir) // with the context's key
+	defer saved.run(t, "umount", dir)
 	var next client.CA
 	require.NoError(t, json.Unmarshal([]byte(saved.run(t, "ca", "rotate", "--json")), &next))
 	require.NotEqual(t, o.fingerprint, next.Fingerprint)
@@ -139,7 +139,9 @@ func (o operator) testRotation(t *testing.T, saved *tool) {
 		require.NoError(t, n.Stop())
 		require.NoError(t, n.Start())
 		require.NoError(t, n.WaitReady(t.Context()))
-		require.NoError(t, os.WriteFile(filepath.Join(m.Dir, n.Name), nil, 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, n.Name), nil, 0o600))
 	}
+	saved.run(t, "mount", "home", dir, "--reconnect") // with the new fingerprint
+	require.FileExists(t, filepath.Join(dir, "a1"))
 	saved.run(t, "status", "--admin", "other")
 }

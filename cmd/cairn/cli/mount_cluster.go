@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/server/remote"
 )
 
@@ -26,8 +28,24 @@ func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (c
 	if cfg.CA, err = hex.DecodeString(fingerprint); err != nil || len(cfg.CA) == 0 {
 		return cfg, login, usagef("%q is not a fingerprint: `cairn fs show %s` prints it", fingerprint, name)
 	}
-	if cfg.Key, cfg.Region, err = f.accessKey(ctx, dir); err == nil {
+	cfg.Key, cfg.Region, err = f.accessKey(ctx, dir)
+	if exitCode(err) == exitUsage && len(f.servers) == 0 && f.profile == "" {
+		cfg.Key, cfg.Region, err = g.loginKey(ctx, f.region, err)
+	}
+	if err == nil {
 		login, err = loginOf(ctx, cfg.Key, cfg.Region, dir)
 	}
 	return cfg, login, err
+}
+
+// loginKey returns the credentials that `cairn login` saved, or else the error none.
+func (g *global) loginKey(ctx context.Context, region string, none error) (remote.KeySource, string, error) {
+	saved, err := g.savedLogin()
+	switch {
+	case err != nil || saved == nil:
+		return nil, "", none
+	case saved.Profile != "":
+		return (&mountFlags{profile: saved.Profile, region: region}).accessKey(ctx, "")
+	}
+	return sigv4.AccessKey{ID: saved.AccessKey, Secret: saved.Secret, Token: saved.SessionToken}, cmp.Or(region, devRegion), nil
 }
