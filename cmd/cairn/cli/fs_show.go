@@ -95,7 +95,7 @@ func fstabLine(f *client.Filesystem) string {
 		options = append(options, "region="+f.Region)
 	}
 	options = append(options, "wait=1h", "x-systemd.mount-timeout=61min", "x-systemd.after=cairn.service")
-	return fmt.Sprintf("%s /mnt/%[1]s fuse.cairn %s 0 0", f.Name, strings.Join(options, ","))
+	return fmt.Sprintf("%s:/ /mnt/%[1]s fuse.cairn %s 0 0", f.Name, strings.Join(options, ","))
 }
 
 func throughputText(t *client.FilesystemThroughput) string {

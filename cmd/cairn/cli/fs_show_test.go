@@ -30,7 +30,7 @@ func TestFstabLine(t *testing.T) {
 	servers := []string{"10.0.0.1:9002", "[fd00::2]:9002"}
 	fields := strings.Fields(fstabLine(&client.Filesystem{Name: "home", Addresses: servers, Fingerprint: "00ff", Region: "eu-1"}))
 	require.Len(t, fields, 6)
-	require.Equal(t, []string{"home", "/mnt/home", "fuse.cairn"}, fields[:3])
+	require.Equal(t, []string{"home:/", "/mnt/home", "fuse.cairn"}, fields[:3])
 
 	c := newMountCommand(&global{})
 	f := mountFlags{options: strings.Split(fields[3]+",allow_other,default_permissions", ",")}
@@ -38,5 +38,13 @@ func TestFstabLine(t *testing.T) {
 	require.Subset(t, f.options, []string{"_netdev", "nofail"})
 	for name, want := range map[string]string{"server": "[10.0.0.1:9002,[fd00::2]:9002]", "fingerprint": "00ff", "region": "eu-1", "wait": "1h0m0s"} {
 		require.Equal(t, want, c.Flags().Lookup(name).Value.String())
+	}
+}
+
+// mount(8) makes a source absolute if the working directory has a file of that name.
+func TestMountHelperUndoesCanonicalSource(t *testing.T) {
+	t.Chdir("/")
+	for passed, typed := range map[string]string{"/home": "home", "home:/": "home:/", "/usr/lib": "/usr/lib", "s3://photos": "s3://photos"} {
+		require.Equal(t, []string{typed, "/srv"}, Args([]string{"/sbin/mount.fuse.cairn", passed, "/srv"})[3:])
 	}
 }

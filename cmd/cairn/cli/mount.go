@@ -66,7 +66,7 @@ is mounted there, the command mounts normally.
 mount(8) and /etc/fstab work if /sbin/mount.fuse.cairn is a link to this program.
 Every flag can be used as a mount option, and "cairn fs show" prints a complete line:
 
-  projects /srv/projects fuse.cairn _netdev,nofail,server=10.0.0.1:9002,fingerprint=…,profile=files 0 0`,
+  projects:/ /srv/projects fuse.cairn _netdev,nofail,server=10.0.0.1:9002,fingerprint=…,profile=files 0 0`,
 		Example: "  cairn mount projects /srv/projects\n  cairn mount projects:/web /srv/web --read-only --profile alice\n  cairn mount projects /srv/app --accesspoint fsap-0123456789abcdef0\n  cairn mount s3://photos/2026 /srv/photos\n  cairn mount projects /srv/projects --reconnect", Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.takeOptions(c); err != nil {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 )
@@ -72,8 +73,20 @@ func Args(called []string) []string {
 		case "-t":
 			i++
 		default:
+			if i == 1 {
+				a = typedSource(a)
+			}
 			args = append(args, a)
 		}
 	}
 	return args
+}
+
+// typedSource undoes what mount(8) does to a source that also names a file in the working
+// directory: it passes "home" as "/home".
+func typedSource(source string) string {
+	if dir, err := syscall.Getwd(); err == nil && filepath.Dir(source) == dir {
+		return filepath.Base(source)
+	}
+	return source
 }

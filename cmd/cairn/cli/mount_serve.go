@@ -56,6 +56,9 @@ func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string, s
 	if strings.HasPrefix(source, bucketScheme) {
 		return g.mountBucket(ctx, f, source, dir, sup)
 	}
+	if strings.HasPrefix(source, "/") {
+		return usagef("%s is a path, not a filesystem; the filesystem comes first, and in /etc/fstab it is written NAME:/", source)
+	}
 	m, anew := &mounted{log: sup.log, sup: sup}, false
 	door, err := handover.Listen(doorOf(os.Getpid())) // before the kernel can name this process to a successor
 	if err != nil {
