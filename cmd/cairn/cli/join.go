@@ -91,9 +91,10 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 	if err != nil {
 		return err
 	}
+	warnOfOwner(g, cfg)
 	if g.json {
 		return writeJSON(g.out, joined{Node: id.Name, ID: uint32(id.Node), Zone: id.Zone, Dir: cfg.Dir})
 	}
-	_, err = fmt.Fprintf(g.out, "joined as node %d (%s in zone %s); run it with `cairn server`\n", id.Node, id.Name, id.Zone)
+	_, err = fmt.Fprintf(g.out, "joined as node %d (%s in zone %s); run it with %s\n", id.Node, id.Name, id.Zone, o.startCommand())
 	return err
 }

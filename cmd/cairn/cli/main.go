@@ -83,6 +83,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		newBucketCommand(g), newMigrateCommand(g),
 		newKeyCommand(g), newTargetCommand(g), newAuditCommand(g), newAccountCommand(g), newIAMCommand(g), newBenchCommand(g), newChaosCommand(g),
 		newUpgradeCommand(g), newBackupCommand(g), newRestoreCommand(g), newRecoverCommand(g),
+		newReadyCommand(g), newManCommand(),
 		newVersionCommand(g),
 		newExitCodesTopic(),
 	)

@@ -25,12 +25,15 @@ type serverOptions struct {
 	file  string
 	flags map[string]string // settings by their path in the file
 
+	tokens tokenDir
+
 	testClock      string
 	testMaxVersion uint32 // see config.Config.MaxVersion
 }
 
 func newServerCommand(g *global) *cobra.Command {
 	o := serverOptions{flags: map[string]string{}}
+	var once bool
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "Run one node of a cluster",
@@ -40,22 +43,32 @@ override the configuration file; see docs/reference/config.md.
 Start the first node once with --bootstrap. It creates the cluster, and prints its
 access key and the command that adds the next node. Leave the flag out afterwards:
 it does nothing while the directory holds a node, but if the directory is lost it
-can create a second, empty cluster.
+can create a second, empty cluster. With --once the command exits when the cluster
+exists, so that a service manager can run the node.
+
+Containers that share a directory can use --token-dir instead of "cairn join". Each
+node keeps a join token there, and a node with an empty directory joins with one.
+--bootstrap then acts only while no node has ever written to that directory.
 
 SIGTERM hands the node's Raft leaderships and volumes to other nodes, lets
 running requests finish, and exits. SIGHUP reloads the TLS certificate files, and
 opens the disks that were added to the configuration file.`,
-		Example: "  cairn server --bootstrap --dir /var/lib/cairn --disk /srv/cairn/1 --disk /srv/cairn/2\n  cairn server --config /etc/cairn/node.yaml",
+		Example: "  cairn server --bootstrap --dir /var/lib/cairn --disk /srv/cairn/1 --disk /srv/cairn/2\n  cairn server --config /etc/cairn/node.yaml --bootstrap --once && systemctl start cairn",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, err := o.load(g.err)
 			if err != nil {
 				return err
 			}
+			if once {
+				return runBootstrap(c.Context(), g, cfg, &o)
+			}
 			return runServer(c.Context(), g, cfg, &o)
 		},
 	}
 	o.bind(c)
+	c.Flags().BoolVar(&once, "once", false, "with --bootstrap: create the cluster, print a join token and exit")
+	c.Flags().StringVar((*string)(&o.tokens), "token-dir", "", "directory shared by all nodes, through which they exchange join tokens (default none)")
 	return c
 }
 
@@ -133,6 +146,13 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
 		node.CompleteConfig(cfg)
 	}
+	log, err := serverLog(g, cfg)
+	if err != nil {
+		return err
+	}
+	if err := o.tokens.join(ctx, cfg, log); err != nil {
+		return err
+	}
 	founded, err := foundIfAsked(ctx, cfg)
 	if err != nil {
 		return err
@@ -141,10 +161,11 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 	if err != nil {
 		return err
 	}
-	log, err := serverLog(g, cfg)
+	stop, err := o.tokens.publish(ctx, cfg, log)
 	if err != nil {
 		return errors.Join(err, lock.release())
 	}
+	defer stop()
 	for ; ; founded = false {
 		p := &process{g: g, cfg: cfg, log: log, founded: founded, fatal: make(chan error, 1), hup: hup, options: o}
 		if err := p.run(ctx); !errors.Is(err, node.ErrRestart) {
