@@ -1,15 +1,29 @@
 # CONTRIBUTING.md describes these targets. test/run.sh has the steps of the three that test.
 
-VERSION := $(shell git describe --always --dirty --tags 2>/dev/null || echo unknown)
-LDFLAGS := -s -w -X github.com/cairn-storage/cairn/node.Version=$(VERSION)
+ifneq ($(shell uname -s),Linux)
+$(error Cairn runs only on Linux: build it on a Linux host, virtual machine or container)
+endif
 
-.PHONY: run build check test test-all bench profile generate
+BUILD := CGO_ENABLED=0 go build -trimpath -ldflags '-s -w'
+ARCHS ?= amd64 arm64
+PREFIX ?= /usr/local
+
+.PHONY: run build install dist check test test-all bench profile generate
 
 run: build
 	./bin/cairn dev
 
 build:
-	CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o bin/cairn ./cmd/cairn
+	$(BUILD) -o bin/cairn ./cmd/cairn
+
+# Under sudo, which often hides Go, this installs what `make build` has built.
+install: $(if $(and $(SUDO_USER),$(wildcard bin/cairn)),,build)
+	PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' ./deploy/install.sh
+
+dist: build
+	for arch in $(ARCHS); do GOARCH=$$arch $(BUILD) -o bin/$$arch/cairn ./cmd/cairn || exit; done
+	rm -rf dist
+	go run -C deploy/dist . -source ../.. -native ../../bin/cairn -out ../../dist $(ARCHS:%=../../bin/%/cairn)
 
 check test test-all:
 	./test/run.sh $@

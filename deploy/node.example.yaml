@@ -1,42 +1,45 @@
-# One node of a cluster of three zones with two nodes each. Copy this file to
-# /etc/cairn/node.yaml on every host, and change name, zone, disks and advertise.
-# It shows the common settings; docs/reference/config.md lists all of them.
-
-# The name is unique in the cluster. The zone is the failure domain: a rack, room
-# or site. The other five nodes would be a2 in a, b1 and b2 in b, c1 and c2 in c.
-name: a1
-zone: a
+# The configuration of one node, /etc/cairn/node.yaml. It works as it is on one machine.
+# In a cluster, set at least zone, and expect on the first node: see docs/operate/deploy.md.
+# docs/reference/config.md lists all settings, and `cairn config check` finds mistakes.
 
 # The node's identity, keys and metadata. Put it on an SSD. A node that loses
 # this directory must join the cluster again.
 dir: /var/lib/cairn
 
-# Data disks, each the mount point of its own filesystem. The class is ssd, hdd or
-# archive; archive disks hold only GLACIER and DEEP_ARCHIVE. Without this list the
-# node has one disk, DIR/disk.
-disks:
-  - path: /srv/cairn/disk0
-    class: ssd
-  - path: /srv/cairn/disk1
-    class: hdd
+# The zone is the failure domain: a rack, room or site, or in a small cluster the host.
+# The name is unique in the cluster, and the host name by default. Neither can change later.
+# zone: a
+# name: a1
 
-# Traffic between nodes. Other nodes must be able to dial the advertise address.
-listen: 0.0.0.0:7400
-advertise: 10.0.1.1:7400
+# Read once, when the cluster is created (cairn server --bootstrap).
+# expect: 3       # the cluster forms when this many nodes have joined; 1 by default
+# meta_groups: 3  # number of metadata Raft groups; cannot be changed later
 
-# Client and operator traffic. An empty address disables the listener.
-s3: 0.0.0.0:9000       # S3 and the other AWS APIs
-nbd: :10809            # volumes; loopback only until nbd_tls is set
-files: 0.0.0.0:9002    # filesystem mounts; always TLS
-admin: 127.0.0.1:9001  # plain HTTP; requires the token in DIR/admin-token
+# Data disks, each the mount point of its own filesystem and owned by the user cairn.
+# The class is ssd, hdd or archive; archive disks hold only GLACIER and DEEP_ARCHIVE.
+# Without this list the node has one disk, DIR/disk.
+# disks:
+#   - /srv/cairn/disk0
+#   - path: /srv/cairn/disk1
+#     class: hdd
+
+# The address that other nodes dial. The default is that of the interface with the default route.
+# advertise: 10.0.1.1
+
+# The listeners, with their defaults. An empty address disables any but the first.
+# listen: :7400          # other nodes; always TLS
+# s3: :9000              # S3 and the other AWS APIs
+# files: :9002           # filesystem mounts; always TLS
+# nbd: :10809            # volumes; loopback only until nbd_tls is set
+# admin: 127.0.0.1:9001  # operators and Prometheus; TLS on any other address
 
 # HTTPS for S3. SIGHUP reloads the PEM files.
 # s3_tls:
 #   cert: /etc/cairn/s3.pem
 #   key: /etc/cairn/s3.key
 
-# TLS and client certificates for NBD. Without them, anyone who reaches the port can
-# use every volume. Replace auto with cert and key to use your own certificate.
+# TLS and client certificates for NBD, which volumes on other hosts need.
+# Replace auto with cert and key to use your own certificate.
 # nbd_tls:
 #   auto: true
 
@@ -45,16 +48,12 @@ admin: 127.0.0.1:9001  # plain HTTP; requires the token in DIR/admin-token
 # encryption:
 #   key_file: /etc/cairn/root.key
 
-# The region that clients sign for, and base domains for BUCKET.DOMAIN addresses.
-region: us-east-1
+# The only region that clients may sign for, and base domains for BUCKET.DOMAIN addresses.
+# region: us-east-1
 # domains: [s3.example.com]
 
 # Non-public addresses that event and replication targets may use.
 # egress_allow: [10.20.0.0/16, 192.168.1.7]
 
-# Read once, when the cluster is created (cairn server --bootstrap).
-expect: 6       # the cluster forms when this many nodes have joined
-meta_groups: 3  # number of metadata Raft groups; cannot be changed later
-
 # How long a node may be down before its shards are rebuilt elsewhere.
-down_out: 10m
+# down_out: 10m

@@ -40,5 +40,6 @@ lint() (
 	awk -F: -v dir="${1#./}" 'NR == FNR { added[$0]; next } (dir $1) in added { print dir $0; found = 1 } END { exit found }' \
 		"$tmp/files" "$tmp/findings"
 )
-sed '\|^test/tools/|d' "$tmp/files" | lint ./
+sed '\|^test/tools/|d; \|^deploy/dist/|d' "$tmp/files" | lint ./
 sed -n 's|^test/tools/||p' "$tmp/files" | lint ./test/tools/
+[ -z "${TEST_CAIRN_ALL:-}" ] || sed -n 's|^deploy/dist/||p' "$tmp/files" | lint ./deploy/dist/

@@ -1,3 +1,5 @@
+//go:build linux
+
 // Command cairn is Cairn: its servers, and the tools to run and look at them.
 // All of it is in package cli.
 package main
