@@ -1,84 +1,90 @@
 # A trial cluster of six nodes in three zones on one Docker host:
 #
-#   docker compose -f deploy/compose.yaml up --build
-#   docker compose -f deploy/compose.yaml exec a1 cairn status --admin /var/lib/cairn
-#   docker compose -f deploy/compose.yaml kill b1        # then check the status again
+#   export CAIRN_ROOT_ACCESS_KEY=admin CAIRN_ROOT_SECRET_KEY=$(openssl rand -hex 20)
+#   docker compose -f deploy/compose.yaml up --wait
+#   docker compose -f deploy/compose.yaml exec a1 cairn status
 #
-# S3 is published on host ports 9000 (a1), 9002 (b1) and 9003 (c1). The root account's
-# access key is in /var/lib/cairn/credentials on a1.
+# docs/operate/deploy.md#docker-compose lists the ports and the variables.
 #
-# a1 bootstraps the cluster. The "invite" service writes a join token to a shared volume,
-# and the other nodes join with it. Once that token exists, a1 never bootstraps again. If a1
-# loses its volume, join it to the cluster like this:
-#
-#   docker compose -f deploy/compose.yaml run --rm a1 cairn join --once \
-#     "$(docker compose -f deploy/compose.yaml exec -T b1 cairn node token --admin /var/lib/cairn)"
-#
-# For real hosts, see docs/operate/deploy.md.
+# Every node keeps a join token in the volume "tokens". a1 bootstraps the cluster only while that
+# volume is empty, so any node that loses its own volume joins again.
 
 name: cairn
 
 x-node: &node
-  build: { context: .., dockerfile: deploy/Dockerfile }
-  image: cairn
+  image: ${CAIRN_IMAGE:-cairn}
+  pull_policy: never
+  user: ${CAIRN_USER:-65532:65532}
+  # The admin address is a flag, because the client commands read CAIRN_ADMIN too.
+  command: [cairn, server, "--admin=:9001", --token-dir=/var/lib/cairn-tokens]
+  healthcheck:
+    test: [CMD, cairn, ready, --admin, /var/lib/cairn]
+    interval: 5s
+    timeout: 15s
+    start_period: 2m
   restart: unless-stopped
-  stop_grace_period: 30s
+  stop_grace_period: 60s
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
 
 x-environment: &environment
-  CAIRN_DIR: /var/lib/cairn
-  CAIRN_LISTEN: 0.0.0.0:7400
-  CAIRN_S3: 0.0.0.0:9000
-  CAIRN_ADMIN: 127.0.0.1:9001
-  CAIRN_EXPECT: "6"
+  CAIRN_NBD: 0.0.0.0:10809
+  CAIRN_MEMORY: ${CAIRN_MEMORY:-1GiB}
 
-x-joins: &joins
-  <<: *node
-  depends_on: { invite: { condition: service_completed_successfully } }
-  command: ["sh", "-c", "exec cairn join \"$$(cat /shared/invitation)\""]
-
+# NBD has no authentication here, so CAIRN_BIND does not apply to it.
 services:
   a1:
     <<: *node
-    command: ["sh", "-c", "test -e /shared/invitation || first=--bootstrap; exec cairn server $$first"]
-    environment: { <<: *environment, CAIRN_NAME: a1, CAIRN_ZONE: a, CAIRN_ADVERTISE: "a1:7400" }
-    volumes: ["a1:/var/lib/cairn", "shared:/shared:ro"]
-    ports: ["9000:9000"]
-
-  invite:
-    image: cairn
-    network_mode: service:a1
-    depends_on: { a1: { condition: service_started } }
-    volumes: ["a1:/var/lib/cairn:ro", "shared:/shared"]
-    command:
-      - sh
-      - -c
-      - until cairn node token --admin /var/lib/cairn > /shared/new; do sleep 1; done; mv /shared/new /shared/invitation
+    build: { context: .., dockerfile: deploy/Dockerfile }
+    environment:
+      <<: *environment
+      CAIRN_NAME: a1
+      CAIRN_ZONE: a
+      CAIRN_ADVERTISE: a1
+      CAIRN_BOOTSTRAP: "true"
+      CAIRN_EXPECT: "6"
+      CAIRN_ROOT_ACCESS_KEY: ${CAIRN_ROOT_ACCESS_KEY:-}
+      CAIRN_ROOT_SECRET_KEY: ${CAIRN_ROOT_SECRET_KEY:-}
+    volumes: ["a1:/var/lib/cairn", "tokens:/var/lib/cairn-tokens"]
+    ports:
+      - ${CAIRN_BIND:-0.0.0.0}:9000:9000
+      - ${CAIRN_BIND:-0.0.0.0}:9001:9001
+      - ${CAIRN_BIND:-0.0.0.0}:9010:9002
+      - 127.0.0.1:10809:10809
 
   a2:
-    <<: *joins
-    environment: { <<: *environment, CAIRN_NAME: a2, CAIRN_ZONE: a, CAIRN_ADVERTISE: "a2:7400" }
-    volumes: ["a2:/var/lib/cairn", "shared:/shared:ro"]
+    <<: *node
+    environment: { <<: *environment, CAIRN_NAME: a2, CAIRN_ZONE: a, CAIRN_ADVERTISE: a2 }
+    volumes: ["a2:/var/lib/cairn", "tokens:/var/lib/cairn-tokens"]
 
   b1:
-    <<: *joins
-    environment: { <<: *environment, CAIRN_NAME: b1, CAIRN_ZONE: b, CAIRN_ADVERTISE: "b1:7400" }
-    volumes: ["b1:/var/lib/cairn", "shared:/shared:ro"]
-    ports: ["9002:9000"]
+    <<: *node
+    environment: { <<: *environment, CAIRN_NAME: b1, CAIRN_ZONE: b, CAIRN_ADVERTISE: b1 }
+    volumes: ["b1:/var/lib/cairn", "tokens:/var/lib/cairn-tokens"]
+    ports:
+      - ${CAIRN_BIND:-0.0.0.0}:9002:9000
+      - ${CAIRN_BIND:-0.0.0.0}:9011:9002
+      - 127.0.0.1:10810:10809
 
   b2:
-    <<: *joins
-    environment: { <<: *environment, CAIRN_NAME: b2, CAIRN_ZONE: b, CAIRN_ADVERTISE: "b2:7400" }
-    volumes: ["b2:/var/lib/cairn", "shared:/shared:ro"]
+    <<: *node
+    environment: { <<: *environment, CAIRN_NAME: b2, CAIRN_ZONE: b, CAIRN_ADVERTISE: b2 }
+    volumes: ["b2:/var/lib/cairn", "tokens:/var/lib/cairn-tokens"]
 
   c1:
-    <<: *joins
-    environment: { <<: *environment, CAIRN_NAME: c1, CAIRN_ZONE: c, CAIRN_ADVERTISE: "c1:7400" }
-    volumes: ["c1:/var/lib/cairn", "shared:/shared:ro"]
-    ports: ["9003:9000"]
+    <<: *node
+    environment: { <<: *environment, CAIRN_NAME: c1, CAIRN_ZONE: c, CAIRN_ADVERTISE: c1 }
+    volumes: ["c1:/var/lib/cairn", "tokens:/var/lib/cairn-tokens"]
+    ports:
+      - ${CAIRN_BIND:-0.0.0.0}:9003:9000
+      - ${CAIRN_BIND:-0.0.0.0}:9012:9002
+      - 127.0.0.1:10811:10809
 
   c2:
-    <<: *joins
-    environment: { <<: *environment, CAIRN_NAME: c2, CAIRN_ZONE: c, CAIRN_ADVERTISE: "c2:7400" }
-    volumes: ["c2:/var/lib/cairn", "shared:/shared:ro"]
+    <<: *node
+    environment: { <<: *environment, CAIRN_NAME: c2, CAIRN_ZONE: c, CAIRN_ADVERTISE: c2 }
+    volumes: ["c2:/var/lib/cairn", "tokens:/var/lib/cairn-tokens"]
 
-volumes: { a1: , a2: , b1: , b2: , c1: , c2: , shared: }
+volumes: { a1: , a2: , b1: , b2: , c1: , c2: , tokens: }
