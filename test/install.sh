@@ -30,6 +30,9 @@ install() {
 	if [ -n "${TEST_CAIRN_ALL:-}" ]; then # for the guest of TestVolumeGuest
 		compgen -G '/boot/vmlinuz-*-cloud-amd64' >/dev/null || want+=(linux-image-cloud-amd64)
 		dpkg -s busybox-static >/dev/null 2>&1 || want+=(busybox-static)
+		command -v mmdebstrap >/dev/null || want+=(mmdebstrap) # these three for the tests of the packages
+		command -v rpm >/dev/null || want+=(rpm)
+		command -v groff >/dev/null || want+=(groff-base)
 	fi
 	local servers=() name
 	for name in redis-server nats-server mosquitto nginx ${TEST_CAIRN_ALL:+docker-registry pgbackrest}; do
@@ -64,5 +67,26 @@ install_tools() {
 		@aws-sdk/{client-s3,lib-storage,s3-request-presigner,s3-presigned-post}
 }
 
+# install_root NAME VARIANT PACKAGES makes a Debian root directory.
+install_root() {
+	local dir=$TEST_CAIRN_TOOLS/roots/$1
+	[ ! -d "$dir" ] || return 0
+	rm -rf --one-file-system "$dir.new"
+	mkdir -p "$dir.new"
+	mmdebstrap --quiet --variant="$2" --include="$3" bookworm "$dir.new"
+	mv "$dir.new" "$dir"
+}
+
+# The tests of the packages install them in one root, and run a Docker engine in another.
+install_roots() {
+	[ "$(id -u)" = 0 ] || return 0
+	install_root debian apt systemd-sysv,udev,kmod,e2fsprogs,curl,sudo
+	install_root docker extract docker.io,iptables,busybox-static
+	[ -x "$TEST_CAIRN_TOOLS/compose/bin/docker-compose" ] || micromamba create -y -q -p "$TEST_CAIRN_TOOLS/compose" -c conda-forge docker-compose
+}
+
 install
-[ -z "${TEST_CAIRN_ALL:-}" ] || install_tools
+if [ -n "${TEST_CAIRN_ALL:-}" ]; then
+	install_tools
+	install_roots
+fi

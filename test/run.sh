@@ -46,7 +46,8 @@ format() {
 	files=$(git ls-files -z --cached --others --exclude-standard '*.go' | xargs -0 ls -d 2>/dev/null | xargs gofmt -l)
 	[ -z "$files" ] || { printf 'run gofmt -w on:\n%s\n' "$files"; return 1; }
 }
-vet() { go vet ./... && go vet -C test/tools ./...; }
+# Only `make test-all` compiles the packaging libraries.
+vet() { go vet ./... && go vet -C test/tools ./... && { [ -z "${TEST_CAIRN_ALL:-}" ] || go vet -C deploy/dist .; }; }
 
 static_checks() {
 	step format format
@@ -103,6 +104,8 @@ test)
 test-all)
 	export TEST_CAIRN_ALL=1 TEST_CAIRN_TOOLS=${TEST_CAIRN_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-tools}
 	build
+	export TEST_CAIRN_DIST=$tmp/dist
+	step build-dist go build -C deploy/dist -o "$TEST_CAIRN_DIST"
 	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048 &
 	CGO_ENABLED=1 step build-race compile -race ./...
 	static_checks
