@@ -35,7 +35,7 @@ install() {
 		command -v groff >/dev/null || want+=(groff-base)
 	fi
 	local servers=() name
-	for name in redis-server nats-server mosquitto nginx ${TEST_CAIRN_ALL:+docker-registry pgbackrest}; do
+	for name in redis-server nats-server mosquitto nginx prometheus ${TEST_CAIRN_ALL:+docker-registry pgbackrest}; do
 		PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || servers+=("$name")
 	done
 	[ $((${#want[@]} + ${#servers[@]})) = 0 ] && return
