@@ -29,6 +29,7 @@ install() {
 	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
 	if [ -n "${TEST_CAIRN_ALL:-}" ]; then # for the guest of TestVolumeGuest
 		compgen -G '/boot/vmlinuz-*-cloud-amd64' >/dev/null || want+=(linux-image-cloud-amd64)
+		compgen -G '/boot/initrd.img-*-cloud-amd64' >/dev/null || want+=(initramfs-tools) # for TestPackageUnderSystemd
 		dpkg -s busybox-static >/dev/null 2>&1 || want+=(busybox-static)
 		command -v mmdebstrap >/dev/null || want+=(mmdebstrap) # these three for the tests of the packages
 		command -v rpm >/dev/null || want+=(rpm)

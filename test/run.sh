@@ -60,9 +60,10 @@ static_checks() {
 compile() { nice go list -export -test -deps "$@" >/dev/null; }
 
 # chaos injects each kind of fault once, into nodes and mounts that exit on a data race.
+# The race detector makes them several times slower; TestRollingUpgrade checks the real stall limit.
 chaos() {
 	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn &&
-		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s
+		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m
 }
 
 # build compiles the product once, for all tests that run it, and the end-to-end tests.
