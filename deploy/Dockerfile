@@ -1,24 +1,19 @@
-# Builds the image from a checkout, on a host that has Docker but no Go. `make dist` writes an
-# equivalent image without Docker; keep the two alike (deploy/dist/image.go).
+# Builds an image from a checkout, on a host that has Docker but no Go. Unlike the image of
+# `make dist` (deploy/dist/image.go), it has a shell and runs as root by default: the compose file
+# of the first release builds this file, and needs both.
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN make build
-RUN install -D bin/cairn /image/usr/local/bin/cairn && \
-    install -D -m 0644 /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ca-certificates.crt && \
-    printf 'root:x:0:0::/:\ncairn:x:65532:65532::/var/lib/cairn:\n' >/image/etc/passwd && \
-    printf 'root:x:0:\ncairn:x:65532:\n' >/image/etc/group && \
-    install -d -m 1777 /image/tmp && \
-    mkdir -p /image/var/lib && \
-    install -d -m 0700 -o 65532 -g 65532 /image/var/lib/cairn /image/var/lib/cairn-tokens
+RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /cairn ./cmd/cairn
 
-FROM scratch
-COPY --from=build /image /
-USER 65532:65532
-ENV PATH=/usr/local/bin HOME=/var/lib/cairn CAIRN_DIR=/var/lib/cairn
-WORKDIR /var/lib/cairn
+FROM debian:stable-slim
+COPY --from=build /cairn /usr/local/bin/cairn
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+# A new volume gets the owner of the directory that it covers, so user 65532 can run a node too.
+RUN install -d -m 0700 -o 65532 -g 65532 /var/lib/cairn /var/lib/cairn-tokens
+ENV CAIRN_DIR=/var/lib/cairn
 VOLUME /var/lib/cairn
 EXPOSE 7400 9000 9001 9002 10809
 CMD ["cairn", "server"]

@@ -12,6 +12,7 @@ services:
     image: ${CAIRN_IMAGE:-cairn}
     build: { context: .., dockerfile: deploy/Dockerfile }
     pull_policy: never
+    user: 65532:65532
     # The admin address is a flag, because the client commands read CAIRN_ADMIN too.
     command: [cairn, server, --bootstrap, "--admin=:9001"]
     environment:

@@ -14,7 +14,8 @@ name: cairn
 x-node: &node
   image: ${CAIRN_IMAGE:-cairn}
   pull_policy: never
-  user: ${CAIRN_USER:-65532:65532}
+  # Root owns the volumes that the first release made. A new cluster can set CAIRN_USER=65532.
+  user: ${CAIRN_USER:-0}
   # The admin address is a flag, because the client commands read CAIRN_ADMIN too.
   command: [cairn, server, "--admin=:9001", --token-dir=/var/lib/cairn-tokens]
   healthcheck:
@@ -27,6 +28,7 @@ x-node: &node
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
+  cap_add: [DAC_OVERRIDE] # lets root write to new volumes, which belong to user 65532
   security_opt: ["no-new-privileges:true"]
 
 x-environment: &environment
