@@ -27,9 +27,10 @@ first() {
 	systemctl daemon-reload
 	systemctl start srv-db.mount srv-home.mount
 
-	# An upgrade disturbs none of the three.
+	# Neither an upgrade nor a reload disturbs any of the three.
 	before=$(pid)
 	dpkg -i /dist/*.deb
+	systemctl reload cairn
 	[ "$(pid)" = "$before" ]
 
 	# No sync: the shutdown must unmount both before it stops the node.
