@@ -50,7 +50,7 @@ func newCgroups(t *testing.T) (dirs []string) {
 const composeTools = `
 export DOCKER_HOST=unix://$PWD/engine/docker.sock CAIRN_ROOT_ACCESS_KEY=admin CAIRN_ROOT_SECRET_KEY=secret-of-the-test
 docker() { root/usr/bin/docker "$@"; }
-compose() { "$TOOLS/compose/bin/docker-compose" --progress quiet -f "$CHECKOUT/deploy/$FILE" "$@"; }
+compose() { "$TOOLS/compose/bin/docker-compose" --progress quiet -f "$FILE" "$@"; }
 up() { compose up --wait --wait-timeout 300 --no-build "$@" || { compose logs --tail 20; false; }; }
 s3() {
 	curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
@@ -72,11 +72,11 @@ bash "$CHECKOUT/test/e2e/testdata/deploy/dockerd.sh" >dockerd.log 2>&1 &
 until docker info >/dev/null 2>&1; do kill -0 $! || { cat dockerd.log; false; }; sleep 0.5; done
 docker load -i root/dist/*.oci.tar`)
 
-	// with returns a function that runs scripts with a compose file.
-	with := func(t *testing.T, file string) func(script string) string {
+	// with returns a function that runs scripts with a compose file and its variables.
+	with := func(t *testing.T, file string, env ...string) func(script string) string {
 		run := func(script string) string {
 			t.Helper()
-			out, err := s.try("FILE=" + file + composeTools + script)
+			out, err := s.try("export FILE=$CHECKOUT/deploy/" + file + " " + strings.Join(env, " ") + composeTools + script)
 			require.NoError(t, err, "%s\n%s", script, out)
 			return out
 		}
@@ -113,7 +113,7 @@ cairn fs show home`, service, files))
 	})
 
 	t.Run("six nodes", func(t *testing.T) {
-		run := with(t, "compose.yaml")
+		run := with(t, "compose.yaml", "CAIRN_USER=65532")
 		run("up\n" + fill("a1"))
 		published(t, run, "a1", 9000, 9010, 10809)
 		published(t, run, "b1", 9002, 9011, 10810)
@@ -126,5 +126,32 @@ cairn fs show home`, service, files))
 		run(`for i in $(seq 120); do compose logs a1 >a1.log; ! grep -q 'waiting to join' a1.log || exit 0; sleep 0.5; done; cat a1.log; false`)
 		run("up")
 		require.Equal(t, "hellolater", run("s3 9000/demo/hello; s3 9000/demo/later"))
+	})
+
+	// The first release's file runs the nodes as root, through a shell. BusyBox stands in for Debian.
+	t.Run("first release", func(t *testing.T) {
+		if _, err := s.try(`git -C "$CHECKOUT" show d3c8829:deploy/compose.yaml >released.yaml`); err != nil {
+			t.Skip("commit d3c8829 is not in this checkout")
+		}
+		run := with(t, "compose.yaml")
+		run(`
+install -D "$BINARY" shell/bin/cairn
+cp root/bin/busybox shell/bin/
+for name in sh cat mv sleep; do ln -s busybox shell/bin/$name; done
+image=$(docker images -q cairn:latest)
+tar -C shell -c . | docker import - cairn
+FILE=released.yaml
+compose up --detach --no-build
+until compose cp a1:/var/lib/cairn/credentials . 2>/dev/null; do [ $SECONDS -lt 300 ]; sleep 1; done
+` + guideCurl + `-X PUT http://127.0.0.1:9000/demo
+` + guideCurl + `-X PUT -d hello http://127.0.0.1:9000/demo/hello
+compose down
+docker tag $image cairn`)
+		run("up")
+		require.Equal(t, "hello", run(guideCurl+"http://127.0.0.1:9002/demo/hello"))
+
+		// A new volume belongs to the image's user, and root joins on it.
+		run("compose rm --stop --force c1; docker volume rm cairn_c1; up")
+		require.Equal(t, "hello", run(guideCurl+"http://127.0.0.1:9003/demo/hello"))
 	})
 }
