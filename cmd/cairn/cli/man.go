@@ -102,7 +102,7 @@ func (p *manPage) describe(c *cobra.Command, options, examples string) {
 		switch f.DefValue {
 		case "", "0", "0s", "false", "[]":
 		default:
-			usage += " (default " + f.DefValue + ")"
+			usage += " (default " + strings.ReplaceAll(f.DefValue, ",", ", ") + ")" // a long list must wrap
 		}
 		fmt.Fprintf(p, "%s.TP\n\\fB%s\\fR \\fI%s\\fR\n%s\n", options, roff(name), roff(value), roff(usage))
 		options = ""
