@@ -46,7 +46,8 @@ format() {
 	files=$(git ls-files -z --cached --others --exclude-standard '*.go' | xargs -0 ls -d 2>/dev/null | xargs gofmt -l)
 	[ -z "$files" ] || { printf 'run gofmt -w on:\n%s\n' "$files"; return 1; }
 }
-vet() { go vet ./... && go vet -C test/tools ./...; }
+# Only `make test-all` compiles the packaging libraries.
+vet() { go vet ./... && go vet -C test/tools ./... && { [ -z "${TEST_CAIRN_ALL:-}" ] || go vet -C deploy/dist .; }; }
 
 static_checks() {
 	step format format
@@ -59,9 +60,10 @@ static_checks() {
 compile() { nice go list -export -test -deps "$@" >/dev/null; }
 
 # chaos injects each kind of fault once, into nodes and mounts that exit on a data race.
+# The race detector makes them several times slower; TestRollingUpgrade checks the real stall limit.
 chaos() {
 	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn &&
-		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s
+		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m
 }
 
 # build compiles the product once, for all tests that run it, and the end-to-end tests.
@@ -103,6 +105,8 @@ test)
 test-all)
 	export TEST_CAIRN_ALL=1 TEST_CAIRN_TOOLS=${TEST_CAIRN_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-tools}
 	build
+	export TEST_CAIRN_DIST=$tmp/dist
+	step build-dist go build -C deploy/dist -o "$TEST_CAIRN_DIST"
 	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048 &
 	CGO_ENABLED=1 step build-race compile -race ./...
 	static_checks
