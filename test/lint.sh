@@ -42,4 +42,4 @@ lint() (
 )
 sed '\|^test/tools/|d; \|^deploy/dist/|d' "$tmp/files" | lint ./
 sed -n 's|^test/tools/||p' "$tmp/files" | lint ./test/tools/
-[ -z "${TEST_CAIRN_ALL:-}" ] || sed -n 's|^deploy/dist/||p' "$tmp/files" | lint ./deploy/dist/
+sed -n 's|^deploy/dist/||p' "$tmp/files" | lint ./deploy/dist/

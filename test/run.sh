@@ -46,8 +46,7 @@ format() {
 	files=$(git ls-files -z --cached --others --exclude-standard '*.go' | xargs -0 ls -d 2>/dev/null | xargs gofmt -l)
 	[ -z "$files" ] || { printf 'run gofmt -w on:\n%s\n' "$files"; return 1; }
 }
-# Only `make test-all` compiles the packaging libraries.
-vet() { go vet ./... && go vet -C test/tools ./... && { [ -z "${TEST_CAIRN_ALL:-}" ] || go vet -C deploy/dist .; }; }
+vet() { go vet ./... && go vet -C test/tools ./... && go vet -C deploy/dist .; }
 
 static_checks() {
 	step format format

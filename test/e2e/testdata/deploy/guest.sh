@@ -22,7 +22,7 @@ first() {
 	cairn fs create home
 	mkdir /srv/db /srv/home
 	grep -o '/dev/disk/by-id/cairn-db .*' /usr/lib/systemd/system/cairn-volume@.service >>/etc/fstab
-	cairn fs show home | grep -o 'home .* fuse.cairn .*' | awk '{ $2 = "/srv/home"; print }' >>/etc/fstab
+	cairn fs show home | grep -o 'home:/ .* fuse.cairn .*' | awk '{ $2 = "/srv/home"; print }' >>/etc/fstab
 	install -D -m 0600 /var/lib/cairn/credentials /root/.aws/credentials
 	systemctl daemon-reload
 	systemctl start srv-db.mount srv-home.mount
