@@ -27,6 +27,9 @@ func (p *place) search(t *task) {
 		p.noteClaim(t, s, err)
 		if err != nil && passes(err) && p.host.life.Err() == nil {
 			if !p.deserted(t) {
+				if store.ReasonOf(err) == store.ReasonRefused { // this lasts only for deadTime
+					pause.LimitNext(deadTime / 4)
+				}
 				pause.Wait(p.host.life)
 				continue
 			}

@@ -21,7 +21,7 @@ const (
 	// deadTime is patience with an owner at whose address nobody listens. It is
 	// enough for a network that was only reordered, and a process that is not there
 	// does not come back under its name.
-	deadTime = 500 * time.Millisecond
+	deadTime = 200 * time.Millisecond
 	// stuckAfter is how long an owner may carry nothing out before it says that it is
 	// stuck. Others are stuckPatience times as patient with it then as with a silent one: if
 	// what it cannot reach comes back, it goes on by itself.

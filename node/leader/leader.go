@@ -68,7 +68,7 @@ func (f *Finder) Call(ctx context.Context,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	unknown := false
+	unknown, refused := false, false
 	began := time.Now()
 	var rejected []placement.NodeID // members that failed this call while they served reads
 	backoff := retry.Exponential(firstPause, maxPause)
@@ -101,7 +101,8 @@ func (f *Finder) Call(ctx context.Context,
 		if hinted && attempt == 0 {
 			continue
 		}
-		if time.Since(began) >= doubtAfter || f.inOutage(t.Group) {
+		refused = refused || store.ReasonOf(err) == store.ReasonRefused
+		if refused || time.Since(began) >= doubtAfter || f.inOutage(t.Group) {
 			found = f.poll(ctx, t)
 		}
 		if slices.Contains(found.readers, to) {
@@ -110,6 +111,10 @@ func (f *Finder) Call(ctx context.Context,
 		switch i := slices.IndexFunc(found.readers, func(r placement.NodeID) bool { return !slices.Contains(rejected, r) }); {
 		case found.leader != 0 && found.leader != to:
 			f.learn(t.Group, found.leader)
+			if refused {
+				refused = false
+				continue
+			}
 		case i >= 0:
 			f.learn(t.Group, found.readers[i])
 			continue

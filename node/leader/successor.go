@@ -10,7 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 )
 
-// No election is over before the followers have missed their leader for a
+// A silent leader is not replaced before the followers have missed it for a
 // heartbeat timeout, 1 s; so long a try is left alone. Then the others are asked
 // every askPause, each with patience of askTimeout.
 const (

@@ -200,6 +200,11 @@ func (g *Group) campaign(after time.Duration) {
 	if _, led := g.Leader(); led {
 		return
 	}
+	g.startElection()
+}
+
+// startElection makes this replica a candidate, without a pre-vote.
+func (g *Group) startElection() {
 	answer, err := g.trans.deliver(g.ctx, &raft.TimeoutNowRequest{RPCHeader: header(g.self.serverID())}, nil)
 	if err == nil {
 		_, err = g.trans.await(g.ctx, answer)

@@ -6,5 +6,5 @@ import "github.com/cairn-storage/cairn/node/fabric"
 // all of these through its Options.Fabric, and nothing else does.
 func Replicates(m fabric.Method) bool {
 	return m == methodAppend || m == methodVote || m == methodTimeoutNow || m == methodPage || m == methodBeat || m == methodExport ||
-		m == methodStanding || m == methodTail
+		m == methodStanding || m == methodTail || m == methodVacancy
 }

@@ -25,13 +25,13 @@ const maxUndecided = 1024
 
 // outage is what a replica knows while its group has no leader.
 type outage struct {
-	checking atomic.Bool
+	checking, succeeding atomic.Bool
 	// fellows are the voters that form a read quorum with this replica and are not ahead of it.
 	// It is nil unless the last survey found that, and found no majority.
 	fellows atomic.Pointer[[]raft.ServerID]
 }
 
-// watchOutages checks each group that has no leader.
+// watchOutages checks each group that has no leader, or misses it.
 func (h *Host) watchOutages() {
 	t := time.NewTicker(h.opts.HeartbeatTimeout / 4)
 	defer t.Stop()
@@ -44,6 +44,12 @@ func (h *Host) watchOutages() {
 		for _, g := range h.running() {
 			if _, id := g.raft.LeaderWithID(); id != "" {
 				g.outage.fellows.Store(nil)
+				if g.missesLeader() && !g.outage.succeeding.Swap(true) {
+					g.tasks.run(func() {
+						defer g.outage.succeeding.Store(false)
+						g.succeed()
+					})
+				}
 			} else if !g.outage.checking.Swap(true) {
 				g.tasks.run(func() {
 					defer g.outage.checking.Store(false)

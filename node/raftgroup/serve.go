@@ -94,6 +94,7 @@ func (h *Host) serve() {
 	h.handle(methodPage, toGroup(h, (*transport).servePage))
 	h.handle(methodStanding, toGroup(h, (*transport).serveStanding))
 	h.handle(methodTail, toGroup(h, (*transport).serveTail))
+	h.handle(methodVacancy, toGroup(h, (*transport).serveVacancy))
 	h.opts.Fabric.Handle(methodLeads, h.serveLeads)
 	h.startScrub()
 }

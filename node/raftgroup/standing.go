@@ -82,8 +82,8 @@ func (g *Group) ask(ctx context.Context, id raft.ServerID, m fabric.Method, args
 	return g.h.call(ctx, node, m, &fabric.Message{Head: head})
 }
 
-func (g *Group) askStanding(ctx context.Context, id raft.ServerID) (Standing, error) {
-	reply, err := g.ask(ctx, id, methodStanding)
+func (g *Group) askStanding(ctx context.Context, id raft.ServerID, m fabric.Method) (Standing, error) {
+	reply, err := g.ask(ctx, id, m)
 	if err != nil {
 		return Standing{}, err
 	}
@@ -95,6 +95,11 @@ func (g *Group) askStanding(ctx context.Context, id raft.ServerID) (Standing, er
 
 // survey returns the standings of those replicas that respond within half a heartbeat timeout.
 func (g *Group) survey(ctx context.Context, ids []raft.ServerID) map[raft.ServerID]Standing {
+	return g.surveyBy(ctx, methodStanding, ids)
+}
+
+// surveyBy is [Group.survey] with any method that returns a standing.
+func (g *Group) surveyBy(ctx context.Context, m fabric.Method, ids []raft.ServerID) map[raft.ServerID]Standing {
 	ctx, cancel := context.WithTimeout(ctx, g.h.opts.HeartbeatTimeout/2)
 	defer cancel()
 	type answer struct {
@@ -105,7 +110,7 @@ func (g *Group) survey(ctx context.Context, ids []raft.ServerID) map[raft.Server
 	answers := make(chan answer, len(ids))
 	for _, id := range ids {
 		go func() {
-			s, err := g.askStanding(ctx, id)
+			s, err := g.askStanding(ctx, id, m)
 			answers <- answer{id, s, err}
 		}()
 	}

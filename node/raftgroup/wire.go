@@ -19,6 +19,7 @@ const (
 	methodLeads      fabric.Method = 0x0106 // whether a replica leads; carries no envelope
 	methodStanding   fabric.Method = 0x0107 // where a replica's log ends
 	methodTail       fabric.Method = 0x0108 // entries from the log of a replica that does not lead
+	methodVacancy    fabric.Method = 0x0109 // the standing of a replica that finds the leader gone
 )
 
 // wireFormat is the first byte of every request. A later format only ever adds
