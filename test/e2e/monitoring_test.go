@@ -265,18 +265,27 @@ func testTopShowsLoad(t *testing.T, c *testproc.Cluster) {
 
 func testTopOutlivesNodes(t *testing.T, c *testproc.Cluster) {
 	await := watchTop(t, c.Node("a1"))
-	node := func(i int, state string) func(topFrame) bool {
-		return func(f topFrame) bool { return len(f.Nodes) == 3 && f.Nodes[i].State == state }
+	// A node that has just started lists only itself until it has the cluster's map.
+	node := func(name, state string) func(topFrame) bool {
+		return func(f topFrame) bool {
+			for _, n := range f.Nodes {
+				if n.Name == name {
+					return n.State == state
+				}
+			}
+			return false
+		}
 	}
-	await("b1", node(1, "up"))
+	await("b1", node("b1", "up"))
 	c.Node("b1").Kill()
-	await("that b1 is silent", node(1, "silent"))
+	await("that b1 is silent", node("b1", "silent"))
 	c.Node("a1").Kill()
 	await("that its own node is gone", func(f topFrame) bool { return f.Error != "" && len(f.Nodes) == 0 })
 	require.NoError(t, c.Node("a1").Start())
-	await("that a1 has restarted, without b1", node(0, "restarted"))
+	await("that a1 has restarted, without b1", node("a1", "restarted"))
 	require.NoError(t, c.Node("b1").Start())
-	f := await("that b1 has restarted", node(1, "restarted"))
+	f := await("that b1 has restarted", node("b1", "restarted"))
+	require.Len(t, f.Nodes, 3)
 	require.Zero(t, f.Services["s3"].Requests, "b1's counters fell, and no client is running")
 	require.NoError(t, c.WaitReady(t.Context()))
 }
