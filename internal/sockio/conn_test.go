@@ -100,10 +100,12 @@ func TestDeadlines(t *testing.T) {
 	n, err := a.Read(make([]byte, 1))
 	require.Zero(t, n)
 	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
-	require.NoError(t, a.SetWriteDeadline(time.Now().Add(50*time.Millisecond)))
 	big := make([]byte, 64<<20)
-	n, err = a.Write(big)
-	require.ErrorIs(t, err, os.ErrDeadlineExceeded, "nobody reads")
+	for try := 0; n == 0 && try < 20; try++ { // on a busy host the deadline can pass before the write begins
+		require.NoError(t, a.SetWriteDeadline(time.Now().Add(50*time.Millisecond)))
+		n, err = a.Write(big)
+		require.ErrorIs(t, err, os.ErrDeadlineExceeded, "nobody reads")
+	}
 	require.Positive(t, n)
 	require.Less(t, n, len(big))
 }
