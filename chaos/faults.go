@@ -79,6 +79,7 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	if small != nil {
 		smallBefore = small.Totals()
 		small.TakeStall()
+		small.TakeSlowest()
 	}
 	limited, cancel := context.WithTimeout(ctx, 2*f.Hold+r.Patience)
 	defer cancel()
@@ -112,8 +113,8 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	if err == nil && n.Seamless && t.Failed > smallBefore.Failed {
 		err = fmt.Errorf("a client of %s saw an error: %w", workload.SmallFilesName, t.LastError)
 	}
-	if stall := row.Stalls[workload.SmallFilesName]; err == nil && n.Prompt && stall > r.MaxStall.Seconds() {
-		err = fmt.Errorf("the clients of %s stalled for %.1f s, which is over the limit of %v", workload.SmallFilesName, stall, r.MaxStall)
+	if slowest := small.TakeSlowest(); err == nil && n.Prompt && slowest > r.MaxStall {
+		err = fmt.Errorf("a client of %s stalled for %v, which is over the limit of %v", workload.SmallFilesName, slowest.Round(time.Millisecond), r.MaxStall)
 	}
 	if err != nil {
 		return err

@@ -41,6 +41,7 @@ type SmallFiles struct {
 	totals  Totals
 	lastAck time.Time
 	stall   time.Duration
+	slowest time.Duration // of the calls
 	lost    error // the first difference that was found
 }
 
@@ -108,6 +109,16 @@ func (s *SmallFiles) TakeStall() time.Duration {
 	longest := max(s.stall, time.Since(s.lastAck))
 	s.stall, s.lastAck = 0, time.Now()
 	return longest
+}
+
+// TakeSlowest returns the duration of the slowest call since it was last called. Unlike
+// [SmallFiles.TakeStall], it excludes the writers' own rests.
+func (s *SmallFiles) TakeSlowest() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	slowest := s.slowest
+	s.slowest = 0
+	return slowest
 }
 
 // Interrupt has the writer of a mount call f immediately after a burst of calls that returned
@@ -222,7 +233,14 @@ func (w *writer) burst(rng *rand.Rand) (interruptible string) {
 	return d.path
 }
 
-func (w *writer) call(f func(mount string) error) error { return w.all.count(w.own.use(w.thread, f)) }
+func (w *writer) call(f func(mount string) error) error {
+	began := time.Now()
+	err := w.all.count(w.own.use(w.thread, f))
+	w.all.mu.Lock()
+	defer w.all.mu.Unlock()
+	w.all.slowest = max(w.all.slowest, time.Since(began))
+	return err
+}
 
 func (w *writer) begin() error {
 	d := newDirectory(filepath.Join(w.home, fmt.Sprintf("d%d", int64(w.all.next()))))
