@@ -42,7 +42,7 @@ type SmallFiles struct {
 	lastAck time.Time
 	stall   time.Duration
 	slowest time.Duration // of the calls
-	lost    error // the first difference that was found
+	lost    error         // the first difference that was found
 }
 
 // Totals count the calls of [SmallFiles]. Open, write and close of a file count as one.
