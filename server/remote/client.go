@@ -122,6 +122,7 @@ func (c *Client) open(ctx context.Context) error {
 		c.hangUp()
 		return err
 	}
+	c.presumeStandbys(ctx)
 	life, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	c.running.Go(func() { c.announce(life) })

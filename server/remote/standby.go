@@ -42,27 +42,48 @@ func (c *Client) keepNear(life context.Context) {
 				c.at.CompareAndSwap(at, uint64(slices.Index(c.cfg.Nodes, back[rand.N(len(back))])))
 			}
 		}
-		if time.Since(learned) >= learnEvery && c.learn(life) {
+		if time.Since(learned) >= learnEvery && c.learn(life, !learned.IsZero()) {
 			learned = time.Now()
 		}
 	}
 }
 
-// learn asks for standbys, and reports whether it got an answer. It takes those that it can reach:
+// learn asks for standbys, and reports whether it got any. It takes those that it can reach:
 // behind a firewall or a load balancer the others would make each failover longer.
-func (c *Client) learn(ctx context.Context) bool {
+func (c *Client) learn(ctx context.Context, checked bool) bool {
+	offered, ok := c.askStandbys(ctx)
+	if !ok {
+		return false
+	}
+	if reached := c.serving(ctx, offered); len(reached) > 0 {
+		c.known.Store(new(slices.Concat(c.cfg.Nodes, reached)))
+	} else if !checked && len(offered) > 0 {
+		if len(c.serving(ctx, c.cfg.Nodes)) == 0 { // an outage, which says nothing about the standbys
+			return false
+		}
+		c.known.Store(&c.cfg.Nodes)
+	}
+	return len(offered) > 0
+}
+
+// presumeStandbys takes the standbys on trust until learn has tried them. So a mount survives
+// the loss of its node from the start.
+func (c *Client) presumeStandbys(ctx context.Context) {
+	if offered, ok := c.askStandbys(ctx); ok {
+		c.known.Store(new(slices.Concat(c.cfg.Nodes, offered)))
+	}
+}
+
+// askStandbys returns the node in use and its standbys, without those that the client was given.
+func (c *Client) askStandbys(ctx context.Context) (offered []string, ok bool) {
 	nodes := c.nodes()
 	node := nodes[c.at.Load()%uint64(len(nodes))]
 	var reply pb.RemoteStandbys
 	if !c.probe(ctx, node, &request{path: pathStandbys, reply: &reply}) {
-		return false
+		return nil, false
 	}
-	offered := append([]string{node}, reply.Addresses[:min(len(reply.Addresses), maxStandbys)]...)
-	offered = slices.DeleteFunc(offered, func(a string) bool { return slices.Contains(c.cfg.Nodes, a) })
-	if reached := c.serving(ctx, offered); len(reached) > 0 {
-		c.known.Store(new(slices.Concat(c.cfg.Nodes, reached)))
-	}
-	return true
+	offered = append([]string{node}, reply.Addresses[:min(len(reply.Addresses), maxStandbys)]...)
+	return slices.DeleteFunc(offered, func(a string) bool { return slices.Contains(c.cfg.Nodes, a) }), true
 }
 
 // serving returns those of some nodes that answer and reach a quorum, in their order.

@@ -52,6 +52,32 @@ func TestStandbys(t *testing.T) {
 	})
 }
 
+// The node dies before the client has tried the standbys.
+func TestStandbysAreKnownOnOpen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, st := inMemory(t)
+		c.filesystem("fs", "somebody")
+		var dead sync.Map
+		networks := map[string]*pipes{}
+		for _, node := range []string{"given:1", "far:1"} {
+			cfg := c.config(st)
+			cfg.Standbys = func(context.Context) []string { return []string{"far:1"} }
+			networks[node] = servePipes(t, cfg, func() {
+				if _, is := dead.Load(node); is {
+					panic(http.ErrAbortHandler)
+				}
+			})
+		}
+		cl := c.openPipes(networks, "given:1")
+		dead.Store("given:1", true)
+		require.Equal(t, []string{"given:1", "far:1"}, cl.nodes())
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := cl.Do(ctx, cl.NS(), []byte("k"), add("k"))
+		require.NoError(t, err)
+	})
+}
+
 // servePipes starts a node in memory, which calls a function before each request.
 func servePipes(t *testing.T, cfg Config, before func()) *pipes {
 	cfg.TLS.NextProtos, cfg.TLS.ClientAuth = []string{"http/1.1"}, tls.NoClientCert
