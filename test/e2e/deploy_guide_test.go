@@ -146,7 +146,17 @@ func TestGuideForThreeMachines(t *testing.T) {
 	sites := newGuideSites(t, 3)
 	output := sites.follow(t, "Three machines")
 	require.Contains(t, output, "at 10.0.0.1:7400")
-	require.NotContains(t, output, "warning")
+	setup, _, ready := strings.Cut(output, "\nready\n")
+	require.True(t, ready, output)
+	require.NotContains(t, setup, "warning")
+	// Two nodes are a quorum, so the guide's own status can precede the third node's first heartbeat.
+	status := sites["host1"].run(`for i in $(seq 120); do
+	status=$(cairn status) || true
+	case $status in *warning*) sleep 1 ;; healthy*) break ;; *) sleep 1 ;; esac
+done
+echo "$status"`)
+	require.Regexp(t, "^healthy", status)
+	require.NotContains(t, status, "warning")
 	nodes := sites["host2"].run("cairn ready --wait 2m >/dev/null; cairn node list")
 	for i, zone := range []string{"a", "b", "c"} {
 		require.Regexp(t, fmt.Sprintf(`host%d +%s `, i+1, zone), nodes)
