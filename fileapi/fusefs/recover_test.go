@@ -61,7 +61,8 @@ func TestRequestsInFlightDuringACrash(t *testing.T) {
 	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	s := newSuccession(t, mount.Config{Store: mem, FS: ns})
-	path := func(name string) string { return filepath.Join(s.server.Dir(), name) }
+	dir := s.server.Dir() // calls in flight must not read s.server, which crashIn replaces
+	path := func(name string) string { return filepath.Join(dir, name) }
 	for _, name := range []string{"a", "b"} {
 		require.NoError(t, os.WriteFile(path(name), []byte(name), 0o666))
 	}
