@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
@@ -38,13 +39,16 @@ func (f *Fault) replace(ctx context.Context, old, with string, flags ...string) 
 	if _, err := f.Victim.Cairn(ctx, append([]string{"apply", "--detach", "--replace", old, "--with", with}, flags...)...); err != nil {
 		return err
 	}
-	for {
-		err := f.drained(ctx, old)
-		if err == nil {
+	for last := ""; ; {
+		switch err := f.drained(ctx, old); {
+		case err == nil:
 			return nil
+		case ctx.Err() == nil && err.Error() != last:
+			last = err.Error()
+			f.Say("%s", last)
 		}
-		if retry.Sleep(ctx, time.Second) != nil {
-			return err
+		if err := retry.Sleep(ctx, time.Second); err != nil {
+			return fmt.Errorf("%s: %w", last, err)
 		}
 	}
 }
@@ -60,9 +64,13 @@ func (f *Fault) drained(ctx context.Context, node string) error {
 		return err
 	}
 	for _, d := range plan.Drains {
-		if d.Name == "node "+node && len(d.Blockers) == 0 {
-			return nil
+		if d.Name != "node "+node {
+			continue
 		}
+		if len(d.Blockers) > 0 {
+			return fmt.Errorf("%s is not drained: %s", node, strings.Join(d.Blockers, "; "))
+		}
+		return nil
 	}
-	return fmt.Errorf("%s is not drained: %v", node, plan.Drains)
+	return fmt.Errorf("the plan does not drain %s", node)
 }
