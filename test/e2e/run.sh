@@ -24,10 +24,10 @@ unshare --net true 2>/dev/null || lanes=1
 
 # The longest tests start first, so that none of them runs alone at the end.
 longest='^Test(ChaosCommand|Kill|Files|Clients|VolumeClients|S3Scripts|AWSScripts)$'
-# This test must reach the rates that it checks, so it runs after the others.
-alone=TestVolumeLimits
-names=$("$1" -test.list '^Test' | grep -vx $alone)
+# These tests check rates and latencies, so each runs alone, after the others.
+alone=(TestVolumeLimits TestRollingUpgrade)
+names=$("$1" -test.list '^Test' | grep -vxF "$(printf '%s\n' "${alone[@]}")")
 status=0
 { grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | xargs -P $lanes -I{} bash -c 'one "$@"' bash {} "$@" || status=1
-one $alone "$@" || status=1
+for name in "${alone[@]}"; do one "$name" "$@" || status=1; done
 exit $status
