@@ -8,7 +8,7 @@ BUILD := CGO_ENABLED=0 go build -trimpath -ldflags '-s -w'
 ARCHS ?= amd64 arm64
 PREFIX ?= /usr/local
 
-.PHONY: run build install dist check test test-all bench profile generate
+.PHONY: run build install dist check test test-all bench bench-compare profile generate
 
 run: build
 	./bin/cairn dev
@@ -28,11 +28,24 @@ dist: build
 check test test-all:
 	./test/run.sh $@
 
-bench: build
-	./bench/run.sh
+PEERS ?= $(HOME)/.cache/cairn-bench-peers
+BENCH = PATH='$(PEERS)/bin':$$PATH go run ./bench -rows '$(ROWS)' -rounds $(or $(ROUNDS),5)
 
+bench: build
+	./bench/install.sh '$(PEERS)'
+	$(BENCH)
+
+bench-compare: build
+	@test -n '$(BASE)' || { echo 'usage: make bench-compare BASE=COMMIT' >&2; exit 2; }
+	rm -rf bin/base && mkdir bin/base && git archive -o bin/base.tar '$(BASE)' && tar -C bin/base -xf bin/base.tar
+	$(MAKE) -C bin/base build && mv bin/base/bin/cairn bin/cairn-base && rm -r bin/base bin/base.tar
+	$(BENCH) -base bin/cairn-base
+
+# See https://go.dev/doc/pgo.
 profile: build
-	./bench/profile.sh
+	rm -f bench/out/*.prof
+	$(BENCH) -profile -rounds 1
+	go tool pprof -proto -output cmd/cairn/default.pgo bench/out/*.prof
 
 generate:
 	go run -C test/tools ./protogen ../../proto

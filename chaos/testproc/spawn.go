@@ -34,3 +34,6 @@ func start(cmd *exec.Cmd) error {
 	spawner() <- o
 	return <-o.done
 }
+
+// Spawn starts a command that is not Cairn's in the same way. The caller waits for it.
+func Spawn(cmd *exec.Cmd) error { return start(cmd) }

@@ -9,7 +9,7 @@ import (
 
 // floors assigns a floor to every top-level folder. A folder imports only from lower floors.
 var floors = map[string]int{
-	"test":   7,
+	"test": 7, "bench": 7,
 	"cmd":    6,
 	"server": 5, "chaos": 5,
 	"objectapi": 4, "blockapi": 4, "fileapi": 4,

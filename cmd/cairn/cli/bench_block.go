@@ -42,7 +42,7 @@ func newBenchBlockCommand(g *global) *cobra.Command {
 		Use:   "block",
 		Short: "Benchmark reads and writes of a volume over NBD",
 		Long: `Create a temporary volume, read and write it over one NBD connection, and print the
-median of several rounds next to each target. As in "cairn bench objects", the main
+median of several rounds. As in "cairn bench objects", the main
 measure is the servers' CPU time.
 
 With --uri and --pid, the command benchmarks another NBD server for comparison, and

@@ -12,6 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/internal/loadgen"
 )
 
 // encryptionBudget is how much more CPU SSE-S3 may take than no encryption, in percent.
@@ -59,11 +61,11 @@ func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err err
 	}
 	// One bucket for both: another might be led by another node, which counts for more than SSE-S3.
 	bucket := "bench-" + strings.ToLower(rand.Text())
-	if err := client.createBucket(ctx, bucket); err != nil {
+	if err := client.CreateBucket(ctx, bucket); err != nil {
 		return fmt.Errorf("create bucket %s: %w", bucket, err)
 	}
-	defer func() { err = errors.Join(err, client.emptyBucket(context.WithoutCancel(ctx), bucket)) }()
-	if _, err := client.s3.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &bucket}); err == nil {
+	defer func() { err = errors.Join(err, client.RemoveBucket(context.WithoutCancel(ctx), bucket)) }()
+	if _, err := client.API.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &bucket}); err == nil {
 		return usagef("this cluster encrypts every object; start one with --encryption-default none")
 	}
 	var pair [2]*bench // plain, sealed
@@ -73,7 +75,7 @@ func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err err
 	for round := range o.rounds {
 		for i := range pair { // neither is always the first
 			which := (i + round) % 2
-			if err := client.setEncryption(ctx, bucket, which == 1); err != nil {
+			if err := setEncryption(ctx, client, bucket, which == 1); err != nil {
 				return err
 			}
 			if err := pair[which].round(ctx, round); err != nil {
@@ -85,15 +87,15 @@ func runBenchEncryption(ctx context.Context, g *global, o benchOptions) (err err
 }
 
 // setEncryption has new objects of a bucket stored with SSE-S3, or plain.
-func (c *benchClient) setEncryption(ctx context.Context, bucket string, sealed bool) error {
+func setEncryption(ctx context.Context, c *loadgen.S3, bucket string, sealed bool) error {
 	if !sealed {
-		_, err := c.s3.DeleteBucketEncryption(ctx, &s3.DeleteBucketEncryptionInput{Bucket: &bucket})
+		_, err := c.API.DeleteBucketEncryption(ctx, &s3.DeleteBucketEncryptionInput{Bucket: &bucket})
 		return err
 	}
 	rule := types.ServerSideEncryptionRule{
 		ApplyServerSideEncryptionByDefault: &types.ServerSideEncryptionByDefault{SSEAlgorithm: types.ServerSideEncryptionAes256},
 	}
-	_, err := c.s3.PutBucketEncryption(ctx, &s3.PutBucketEncryptionInput{
+	_, err := c.API.PutBucketEncryption(ctx, &s3.PutBucketEncryptionInput{
 		Bucket: &bucket, ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{rule}},
 	})
 	return err

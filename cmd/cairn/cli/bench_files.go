@@ -28,7 +28,7 @@ func newBenchFilesCommand(g *global) *cobra.Command {
 		Use:   "files",
 		Short: "Benchmark a shared filesystem against a FUSE loopback and the local disk",
 		Long: `Mount a temporary filesystem, then create, stat, rename, write and read files in it.
-Print the median of several rounds next to each target. CPU time includes the
+Print the median of several rounds. CPU time includes the
 servers and the mount process.
 
 Each round also runs on the disk of --dir, both directly and through the go-fuse

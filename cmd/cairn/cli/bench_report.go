@@ -21,7 +21,7 @@ type benchReport struct {
 	Results   []benchResult `json:"results"`
 }
 
-// benchResult is one figure with its budget.
+// benchResult is one figure. No figure has a budget, so Budget is 0 and Within is true.
 type benchResult struct {
 	Name     string  `json:"name"`
 	Unit     string  `json:"unit"`
@@ -37,7 +37,6 @@ type benchResult struct {
 // figure says how a sample becomes a number.
 type figure struct {
 	phase, name, unit string
-	one, many         float64 // budget in one process, in several
 	of                func(sample) float64
 }
 
@@ -51,6 +50,8 @@ func perSecond(s sample) float64    { return s.per() / s.wall.Seconds() }
 func seconds(s sample) float64      { return s.wall.Seconds() }
 func megabytes(s sample) float64    { return float64(s.bytes) / 1e6 / s.wall.Seconds() }
 func callsPerOp(s sample) float64   { return float64(s.after.Calls-s.before.Calls) / s.per() }
+func p50(s sample) float64          { return s.took.Quantile(0.5).Seconds() * 1e3 }
+func p99(s sample) float64          { return s.took.Quantile(0.99).Seconds() * 1e3 }
 func rssAfter(s sample) float64     { return float64(s.after.RSS) / (1 << 20) }
 func cpuShare(s sample) float64     { return 100 * s.cpu() / s.wall.Seconds() }
 func fsyncsPerOp(s sample) float64  { return float64(s.fsyncs()) / s.per() }
@@ -66,58 +67,66 @@ func (s sample) written() uint64 {
 	return sum(&s.after) - sum(&s.before)
 }
 
-// figures are the budgets of the fixed set (3 zones of 2 nodes, fully synced).
+// figures are what the commands report.
 var figures = []figure{
-	{"idle", "idle", "% of a core", 3, 0, cpuShare},
-	{"idle", "idle", "MiB resident", 400, 0, rssAfter},
-	{"put-8mib", "PUT 8 MiB", "cpu-s/GB", 4.5, 6.5, cpuPerGB},
-	{"put-8mib", "PUT 8 MiB", "MB/s", 0, 0, megabytes},
-	{"put-8mib", "PUT 8 MiB", "bytes written a byte", 0, 0, writtenShare},
-	{"put-8mib", "PUT 8 MiB", "fsyncs", 0, 0, fsyncsPerOp},
-	{"put-8mib", "PUT 8 MiB", "calls", 0, 0, callsPerOp},
-	{"get-8mib", "GET 8 MiB", "cpu-s/GB", 1.5, 2.5, cpuPerGB},
-	{"get-8mib", "GET 8 MiB", "MB/s", 0, 0, megabytes},
-	{"put-4kib", "PUT 4 KiB", "µs CPU", 250, 0, cpuMicros},
-	{"put-4kib", "PUT 4 KiB", "fsyncs", 0.2, 0.2, fsyncsPerOp},
-	{"put-4kib", "PUT 4 KiB", "objects/s", 0, 0, perSecond},
-	{"put-4kib", "PUT 4 KiB", "calls", 0, 0, callsPerOp},
-	{"get-4kib", "GET 4 KiB", "µs CPU", 120, 0, cpuMicros},
-	{"get-4kib", "GET 4 KiB", "objects/s", 0, 0, perSecond},
-	{"list-1000", "LIST 1,000", "ms", 8, 8, wallMillis},
-	{"list-1000", "LIST 1,000", "ms CPU", 0, 0, cpuMillis},
-	{"read-4kib", "read 4 KiB", "µs CPU", 60, 0, cpuMicros},
-	{"read-4kib", "read 4 KiB", "reads/s", 0, 0, perSecond},
-	{"write-4kib", "write 4 KiB", "µs CPU", 150, 0, cpuMicros},
-	{"write-4kib", "write 4 KiB", "writes/s", 0, 0, perSecond},
-	{"flush-4kib", "write 4 KiB, flushed", "µs CPU", 0, 0, cpuMicros},
-	{"flush-4kib", "write 4 KiB, flushed", "writes/s", 0, 0, perSecond},
-	{"read-1mib", "read 1 MiB", "ms CPU", 1, 0, cpuMillis},
-	{"read-1mib", "read 1 MiB", "MB/s", 0, 0, megabytes},
-	{"write-1mib", "write 1 MiB", "ms CPU", 2.5, 0, cpuMillis},
-	{"write-1mib", "write 1 MiB", "MB/s", 0, 0, megabytes},
-	{"create-empty", "create empty file", "µs CPU", 300, 0, cpuMicros},
-	{"create-empty", "create empty file", "fsyncs", 0, 0, fsyncsPerOp},
-	{"create-empty", "create empty file", "files/s", 0, 0, perSecond},
-	{"create-1kib", "create 1 KiB file", "µs CPU", 0, 0, cpuMicros},
-	{"create-1kib", "create 1 KiB file", "files/s", 0, 0, perSecond},
-	{"stat-1kib", "stat", "µs CPU", 0, 0, cpuMicros},
-	{"stat-1kib", "stat", "files/s", 0, 0, perSecond},
-	{"rename-1kib", "rename", "µs CPU", 0, 0, cpuMicros},
-	{"rename-1kib", "rename", "files/s", 0, 0, perSecond},
-	{"write-file", "write file", "cpu-s/GB", 5, 0, cpuPerGB},
-	{"write-file", "write file", "MB/s", 0, 0, megabytes},
-	{"read-file", "read file", "cpu-s/GB", 1.5, 0, cpuPerGB},
-	{"read-file", "read file", "MB/s", 0, 0, megabytes},
-	{"tree-make", "make the tree", "s", 0, 0, seconds},
-	{"tree-make", "make the tree", "s CPU", 0, 0, sample.cpu},
-	{"tree-find", "find", "s", 0, 0, seconds},
-	{"tree-find", "find", "s CPU", 0, 0, sample.cpu},
-	{"tree-list", "ls -l of a tenth", "s", 0, 0, seconds},
-	{"tree-list", "ls -l of a tenth", "s CPU", 0, 0, sample.cpu},
-	{"tree-usage", "du", "s", 0, 0, seconds},
-	{"tree-usage", "du", "s CPU", 0, 0, sample.cpu},
-	{"tree-remove", "rm -r", "s", 0, 0, seconds},
-	{"tree-remove", "rm -r", "s CPU", 0, 0, sample.cpu},
+	{"idle", "idle", "% of a core", cpuShare},
+	{"idle", "idle", "MiB resident", rssAfter},
+	{"put-8mib", "PUT 8 MiB", "cpu-s/GB", cpuPerGB},
+	{"put-8mib", "PUT 8 MiB", "MB/s", megabytes},
+	{"put-8mib", "PUT 8 MiB", "ms p50", p50},
+	{"put-8mib", "PUT 8 MiB", "ms p99", p99},
+	{"put-8mib", "PUT 8 MiB", "bytes written a byte", writtenShare},
+	{"put-8mib", "PUT 8 MiB", "fsyncs", fsyncsPerOp},
+	{"put-8mib", "PUT 8 MiB", "calls", callsPerOp},
+	{"get-8mib", "GET 8 MiB", "cpu-s/GB", cpuPerGB},
+	{"get-8mib", "GET 8 MiB", "MB/s", megabytes},
+	{"get-8mib", "GET 8 MiB", "ms p50", p50},
+	{"get-8mib", "GET 8 MiB", "ms p99", p99},
+	{"put-4kib", "PUT 4 KiB", "µs CPU", cpuMicros},
+	{"put-4kib", "PUT 4 KiB", "fsyncs", fsyncsPerOp},
+	{"put-4kib", "PUT 4 KiB", "objects/s", perSecond},
+	{"put-4kib", "PUT 4 KiB", "ms p50", p50},
+	{"put-4kib", "PUT 4 KiB", "ms p99", p99},
+	{"put-4kib", "PUT 4 KiB", "calls", callsPerOp},
+	{"get-4kib", "GET 4 KiB", "µs CPU", cpuMicros},
+	{"get-4kib", "GET 4 KiB", "objects/s", perSecond},
+	{"get-4kib", "GET 4 KiB", "ms p50", p50},
+	{"get-4kib", "GET 4 KiB", "ms p99", p99},
+	{"list-1000", "LIST 1,000", "ms", wallMillis},
+	{"list-1000", "LIST 1,000", "ms CPU", cpuMillis},
+	{"read-4kib", "read 4 KiB", "µs CPU", cpuMicros},
+	{"read-4kib", "read 4 KiB", "reads/s", perSecond},
+	{"write-4kib", "write 4 KiB", "µs CPU", cpuMicros},
+	{"write-4kib", "write 4 KiB", "writes/s", perSecond},
+	{"flush-4kib", "write 4 KiB, flushed", "µs CPU", cpuMicros},
+	{"flush-4kib", "write 4 KiB, flushed", "writes/s", perSecond},
+	{"read-1mib", "read 1 MiB", "ms CPU", cpuMillis},
+	{"read-1mib", "read 1 MiB", "MB/s", megabytes},
+	{"write-1mib", "write 1 MiB", "ms CPU", cpuMillis},
+	{"write-1mib", "write 1 MiB", "MB/s", megabytes},
+	{"create-empty", "create empty file", "µs CPU", cpuMicros},
+	{"create-empty", "create empty file", "fsyncs", fsyncsPerOp},
+	{"create-empty", "create empty file", "files/s", perSecond},
+	{"create-1kib", "create 1 KiB file", "µs CPU", cpuMicros},
+	{"create-1kib", "create 1 KiB file", "files/s", perSecond},
+	{"stat-1kib", "stat", "µs CPU", cpuMicros},
+	{"stat-1kib", "stat", "files/s", perSecond},
+	{"rename-1kib", "rename", "µs CPU", cpuMicros},
+	{"rename-1kib", "rename", "files/s", perSecond},
+	{"write-file", "write file", "cpu-s/GB", cpuPerGB},
+	{"write-file", "write file", "MB/s", megabytes},
+	{"read-file", "read file", "cpu-s/GB", cpuPerGB},
+	{"read-file", "read file", "MB/s", megabytes},
+	{"tree-make", "make the tree", "s", seconds},
+	{"tree-make", "make the tree", "s CPU", sample.cpu},
+	{"tree-find", "find", "s", seconds},
+	{"tree-find", "find", "s CPU", sample.cpu},
+	{"tree-list", "ls -l of a tenth", "s", seconds},
+	{"tree-list", "ls -l of a tenth", "s CPU", sample.cpu},
+	{"tree-usage", "du", "s", seconds},
+	{"tree-usage", "du", "s CPU", sample.cpu},
+	{"tree-remove", "rm -r", "s", seconds},
+	{"tree-remove", "rm -r", "s CPU", sample.cpu},
 }
 
 // results takes the medians.
@@ -128,17 +137,12 @@ func (b *bench) results() benchReport {
 	}
 	for _, f := range figures {
 		all := b.sorted(&f)
-		if len(all) == 0 {
+		if len(all) == 0 || b.foreign && all[len(all)-1] == 0 {
 			continue // left out
 		}
-		budget := f.one
-		if r.Processes > 1 {
-			budget = f.many
-		}
-		m := all[len(all)/2]
 		r.Results = append(r.Results, benchResult{
-			Name: f.name, Unit: f.unit, Budget: budget, Measured: m, Least: all[0], Most: all[len(all)-1],
-			Within: budget == 0 || m <= budget, Beside: b.others(&f),
+			Name: f.name, Unit: f.unit, Measured: all[len(all)/2], Least: all[0], Most: all[len(all)-1],
+			Within: true, Beside: b.others(&f),
 		})
 	}
 	return r
@@ -170,27 +174,19 @@ func (b *bench) report() error {
 	if b.g.json {
 		return writeJSON(b.g.out, r)
 	}
-	p := newPaint(b.g.out)
 	fmt.Fprintf(b.g.out, "cairn %s, %d server processes, %d CPUs, medians of %d rounds", r.Version, r.Processes, r.CPUs, r.Rounds)
 	if r.Keys > 0 {
 		fmt.Fprintf(b.g.out, ", %d keys listed", r.Keys)
 	}
 	fmt.Fprint(b.g.out, "\n\n")
 	printTable(b.g.out, func(w *tabwriter.Writer) {
-		fmt.Fprint(w, "WORKLOAD\tMEASURED\tTARGET\tRANGE\t")
+		fmt.Fprint(w, "WORKLOAD\tMEASURED\tRANGE\t")
 		for _, o := range b.beside {
 			fmt.Fprintf(w, "%s\t", strings.ToUpper(o.name))
 		}
-		fmt.Fprintln(w, "UNIT\t")
+		fmt.Fprintln(w, "UNIT")
 		for _, x := range r.Results {
-			budget, verdict := "", ""
-			if x.Budget > 0 {
-				budget, verdict = short(x.Budget), p.green("within")
-				if !x.Within {
-					verdict = p.red("OVER")
-				}
-			}
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s - %s\t", x.Name, short(x.Measured), budget, short(x.Least), short(x.Most))
+			fmt.Fprintf(w, "%s\t%s\t%s - %s\t", x.Name, short(x.Measured), short(x.Least), short(x.Most))
 			for _, o := range b.beside {
 				beside := ""
 				if m, ok := x.Beside[o.name]; ok {
@@ -198,7 +194,7 @@ func (b *bench) report() error {
 				}
 				fmt.Fprintf(w, "%s\t", beside)
 			}
-			fmt.Fprintf(w, "%s\t%s\n", x.Unit, verdict)
+			fmt.Fprintln(w, x.Unit)
 		}
 	})
 	return nil

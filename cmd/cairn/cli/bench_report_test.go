@@ -9,7 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/client"
 )
 
-// TestBenchBeside: each figure has the median of its rounds, the budget, and the medians of
+// TestBenchBeside: each figure has the median of its rounds, and the medians of
 // those beside us that have it.
 func TestBenchBeside(t *testing.T) {
 	rounds := func(cpu ...float64) *bench {
@@ -30,7 +30,7 @@ func TestBenchBeside(t *testing.T) {
 		}
 	}
 	require.Equal(t, []benchResult{
-		{Name: "create empty file", Unit: "µs CPU", Budget: 300, Measured: 2000, Least: 1000, Most: 9000, Beside: map[string]float64{"loopback": 200}},
+		{Name: "create empty file", Unit: "µs CPU", Measured: 2000, Least: 1000, Most: 9000, Within: true, Beside: map[string]float64{"loopback": 200}},
 		{Name: "create empty file", Unit: "files/s", Measured: 1000, Least: 1000, Most: 1000, Within: true, Beside: map[string]float64{"loopback": 1000, "disk": 1000}},
 	}, got)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/internal/loadgen"
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
@@ -41,7 +42,7 @@ type slowReport struct {
 // slowBench is one run.
 type slowBench struct {
 	api    *cluster
-	s3     *benchClient
+	s3     *loadgen.S3
 	bucket string
 
 	rejected atomic.Int64
@@ -79,11 +80,11 @@ func runBenchSlow(ctx context.Context, g *global, endpoint string, transfers int
 	if b.s3, err = g.benchClient(b.api, endpoint); err != nil {
 		return err
 	}
-	if err := b.s3.createBucket(ctx, b.bucket); err != nil {
+	if err := b.s3.CreateBucket(ctx, b.bucket); err != nil {
 		return fmt.Errorf("create bucket %s: %w", b.bucket, err)
 	}
-	defer func() { err = errors.Join(err, b.s3.emptyBucket(context.WithoutCancel(ctx), b.bucket)) }()
-	if err := b.s3.put(ctx, b.bucket, "large", largeSize); err != nil {
+	defer func() { err = errors.Join(err, b.s3.RemoveBucket(context.WithoutCancel(ctx), b.bucket)) }()
+	if err := b.s3.Put(ctx, b.bucket, "large", largeSize); err != nil {
 		return err
 	}
 	r := &slowReport{Transfers: transfers}
@@ -110,7 +111,7 @@ func (b *slowBench) measure(ctx context.Context, d time.Duration, r *slowReport)
 	var took []time.Duration
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		began := time.Now()
-		if err := errors.Join(b.s3.put(ctx, b.bucket, "fast", fastSize), b.s3.get(ctx, b.bucket, "fast", fastSize)); err != nil {
+		if err := errors.Join(b.s3.Put(ctx, b.bucket, "fast", fastSize), b.s3.Get(ctx, b.bucket, "fast", fastSize)); err != nil {
 			return 0, err
 		}
 		if took = append(took, time.Since(began)); len(took)%20 == 1 {
@@ -133,7 +134,7 @@ func (b *slowBench) startSlow(ctx context.Context, n int) (stop func(), err erro
 		cancel()
 		running.Wait()
 	}
-	presigner, large := s3.NewPresignClient(b.s3.s3), "large"
+	presigner, large := s3.NewPresignClient(b.s3.API), "large"
 	down, err := presigner.PresignGetObject(ctx, &s3.GetObjectInput{Bucket: &b.bucket, Key: &large})
 	for i := 0; i < n && err == nil; i++ {
 		up, err := presigner.PresignPutObject(ctx, &s3.PutObjectInput{Bucket: &b.bucket, Key: new(fmt.Sprint("slow/", i))})
@@ -168,9 +169,9 @@ func (b *slowBench) transfer(ctx context.Context, method, url string) error {
 		return err
 	}
 	if method == http.MethodPut {
-		r.Body, r.ContentLength = io.NopCloser(trickle{ctx, bytes.NewReader(b.s3.data[:largeSize])}), largeSize
+		r.Body, r.ContentLength = io.NopCloser(trickle{ctx, bytes.NewReader(b.s3.Data[:largeSize])}), largeSize
 	}
-	resp, err := b.s3.s3.Options().HTTPClient.Do(r)
+	resp, err := b.s3.API.Options().HTTPClient.Do(r)
 	if failed, ok := errors.AsType[*neturl.Error](err); ok {
 		return failed.Err // without the signed URL
 	} else if err != nil {

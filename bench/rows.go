@@ -1,0 +1,127 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"slices"
+)
+
+// row is one comparison. Its target is the most that Cairn's CPU time may be, divided by the peer's.
+type row struct {
+	id, work string
+	target   float64 // 0: none
+	load     workload
+}
+
+// group is the rows that the same systems run. The first setup is Cairn, and the second the peer.
+type group struct {
+	setups []setup
+	rows   []row
+}
+
+const kib, mib = 1 << 10, 1 << 20
+
+var groups = []group{
+	{[]setup{cairnSix, minioSix}, []row{
+		{"put-8m-six", "PUT 8 MiB, 8 clients", 0.8, putObjects(8*mib, 8, 64)},
+		{"get-8m-six", "GET 8 MiB, 8 clients", 0.9, getObjects(8*mib, 8, 64, 192)},
+	}},
+	{[]setup{cairnOne, minioOne}, []row{
+		{"put-8m-one", "PUT 8 MiB, 8 clients", 0.8, putObjects(8*mib, 8, 64)},
+		{"get-8m-one", "GET 8 MiB, 8 clients", 0.7, getObjects(8*mib, 8, 64, 192)},
+	}},
+	{[]setup{cairnSix, seaweedFS}, []row{
+		{"put-4k", "PUT 4 KiB, 64 clients", 0.45, putObjects(4*kib, 64, 6000)},
+		{"get-4k", "GET 4 KiB, 64 clients", 0.4, getObjects(4*kib, 64, 6000, 12_000)},
+		{"get-64k", "GET 64 KiB, 32 clients", 0.7, getObjects(64*kib, 32, 2000, 8000)},
+	}},
+	{[]setup{cairnSix, cephRBD, qemuNBD}, []row{
+		{"volume-write", "Volume, write 1 MiB, queue 8", 0.8, volumeLoad{size: mib, depth: 8, ops: 512, write: true}.load},
+		{"volume-read", "Volume, read 1 MiB, queue 8", 0.9, volumeLoad{size: mib, depth: 8, ops: 1024}.load},
+		{"volume-randread", "Volume, random read 4 KiB, queue 32", 0.3, volumeLoad{size: 4 * kib, depth: 32, ops: 20_000, random: true}.load},
+		{"volume-randwrite", "Volume, random write 4 KiB, queue 32", 0.15, volumeLoad{size: 4 * kib, depth: 32, ops: 10_000, random: true, write: true}.load},
+		{"volume-flush", "Volume, write 4 KiB and flush, queue 1", 0.4, volumeLoad{size: 4 * kib, depth: 1, ops: 1000, random: true, write: true, flush: true}.load},
+	}},
+	{[]setup{cairnOne, seaweedFS}, []row{
+		{"file-write", "File, write 512 MiB and fsync", 0.6, onMounts(writeFile)},
+		{"file-read", "File, read 512 MiB on another mount", 1.3, onMounts(readFile)},
+		{"file-randread", "File, random direct read 4 KiB", 0.7, onMounts(readRandomly)},
+		{"file-fsync", "File, write 4 KiB and fsync", 0.15, onMounts(writeAndSync)},
+		{"file-untar", "Untar four folders of Go's source", 0.5, onMounts(untarTree)},
+		{"file-grep", "grep -r over them on another mount", 0.8, onMounts(grepTree)},
+	}},
+	{[]setup{cairnDelayed, cairnSix}, []row{
+		{"delay-put-8m", "PUT 8 MiB, 1 client", 0, putObjects(8*mib, 1, 16)},
+		{"delay-get-8m", "GET 8 MiB, 1 client", 0, getObjects(8*mib, 1, 16, 32)},
+		{"delay-put-4k", "PUT 4 KiB, 1 client", 0, putObjects(4*kib, 1, 200)},
+		{"delay-get-4k", "GET 4 KiB, 1 client", 0, getObjects(4*kib, 1, 200, 400)},
+		{"delay-volume-randread", "Volume, random read 4 KiB, queue 1", 0, volumeLoad{size: 4 * kib, depth: 1, ops: 500, random: true}.load},
+		{"delay-volume-flush", "Volume, write 4 KiB and flush, queue 1", 0, volumeLoad{size: 4 * kib, depth: 1, ops: 200, random: true, write: true, flush: true}.load},
+		{"delay-file-fsync", "File, write 4 KiB and fsync", 0, onMounts(writeAndSync)},
+	}},
+}
+
+// slower is the target against another build: a smaller difference is within the noise.
+const slower = 1.1
+
+// selected returns the group as the options want it.
+func (g group) selected(o options) group {
+	g.rows = slices.DeleteFunc(slices.Clone(g.rows), func(r row) bool { return !o.rows.MatchString(r.id) })
+	switch {
+	case (o.profile || o.base != "") && g.setups[0].name == cairnDelayed.name:
+		g.rows = nil // the namespace has room for one such cluster
+	case o.profile:
+		g.setups = g.setups[:1]
+	case o.base != "":
+		g.setups = []setup{g.setups[0], g.setups[0].withBinary(o.base)}
+		for i := range g.rows {
+			g.rows[i].target = slower
+		}
+	}
+	return g
+}
+
+// compareAll runs the selected rows. A group that fails does not stop the others.
+func compareAll(ctx context.Context, o options, r *report) (failures error) {
+	for _, g := range groups {
+		if g = g.selected(o); len(g.rows) == 0 || ctx.Err() != nil {
+			continue
+		}
+		failures = errors.Join(failures, withSystems(ctx, o, g.setups, func(systems []*system) error {
+			for _, row := range g.rows {
+				result, err := compare(ctx, o, g.setups, systems, row)
+				if err != nil {
+					return err
+				}
+				r.Rows = append(r.Rows, result)
+			}
+			return nil
+		}))
+	}
+	return failures
+}
+
+// compare lets the systems take turns at a row. Each round starts with the next system.
+func compare(ctx context.Context, o options, setups []setup, systems []*system, row row) (rowResult, error) {
+	result := rowResult{ID: row.id, Work: row.work, Target: row.target, Systems: make([]systemResult, len(systems))}
+	for round := range o.rounds + 1 {
+		for turn := range systems {
+			i := (round + turn) % len(systems)
+			profile := ""
+			if o.profile && round > 0 {
+				profile = fmt.Sprintf("%s/%s-%d", o.out, row.id, round)
+			}
+			s, err := measure(ctx, systems[i], row.load, profile)
+			if err != nil {
+				return result, fmt.Errorf("%s on %s: %w", row.id, setups[i].name, err)
+			}
+			log.Printf("%s, round %d of %d, %s: %s", row.id, round, o.rounds, setups[i].name, s)
+			if result.Systems[i].Name = setups[i].name; round > 0 {
+				result.Systems[i].Rounds = append(result.Systems[i].Rounds, s)
+			}
+		}
+	}
+	return result, nil
+}
