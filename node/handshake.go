@@ -50,7 +50,7 @@ func (g raftGate) Call(ctx context.Context, to placement.NodeID, m fabric.Method
 		return nil, errExcluded
 	}
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, runSize+len(req.Head)), n.witness.run)
-	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body}
+	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body, Idempotent: req.Idempotent}
 	if n.witness.trustedRun(to) != 0 {
 		if reply, err := g.Fabric.Call(ctx, to, m, req); err == nil || store.ReasonOf(err) != reasonHandshake {
 			return reply, err

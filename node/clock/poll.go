@@ -63,7 +63,7 @@ func (c *Clock) readPeer(ctx context.Context, node placement.NodeID) *reading {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	before := time.Since(c.start)
-	msg, err := c.cfg.Fabric.Call(ctx, node, MethodRead, &fabric.Message{})
+	msg, err := c.cfg.Fabric.Call(ctx, node, MethodRead, &fabric.Message{Idempotent: true})
 	if err != nil {
 		return nil
 	}

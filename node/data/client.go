@@ -60,7 +60,7 @@ func (c *Client) Write(ctx context.Context, to placement.NodeID, d placement.Dis
 	if capacity.UsesReserve(ctx) {
 		method = MethodWriteReserve
 	}
-	msg, err := c.fabric.Call(ctx, to, method, &fabric.Message{Head: head, Body: [][]byte{body}})
+	msg, err := c.fabric.Call(ctx, to, method, &fabric.Message{Head: head, Body: [][]byte{body}, Idempotent: true})
 	msg.Release()
 	return err
 }
@@ -74,7 +74,7 @@ func (c *Client) Read(ctx context.Context, to placement.NodeID, d placement.Disk
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "read shard", "%w", err)
 	}
-	msg, err := c.fabric.Call(ctx, to, MethodRead, &fabric.Message{Head: head})
+	msg, err := c.fabric.Call(ctx, to, MethodRead, &fabric.Message{Head: head, Idempotent: true})
 	if err != nil {
 		return nil, err
 	}

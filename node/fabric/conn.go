@@ -33,8 +33,53 @@ type peerConns struct {
 	tls  *tls.Config
 	next atomic.Uint32
 
+	streams    *streamPool
+	endStreams context.CancelFunc
+
 	mu    sync.Mutex
 	conns [1 + bulkConns]*grpc.ClientConn
+}
+
+func newPeerConns(addr string, cfg *tls.Config) *peerConns {
+	life, end := context.WithCancel(context.Background())
+	return &peerConns{addr: addr, tls: cfg, streams: &streamPool{addr: addr, tls: cfg, life: life}, endStreams: end}
+}
+
+// call uses a stream if the request allows it and one is idle. gRPC takes all other calls, and
+// repeats those whose stream broke.
+func (p *peerConns) call(ctx context.Context, to placement.NodeID, m Method, req *Message) (*Message, error) {
+	var s *pooledStream
+	if req.Idempotent && ctx.Err() == nil && fitsStream(len(req.Head), req.BodyLen()) {
+		s = p.streams.take()
+	}
+	if s == nil {
+		return p.callGRPC(ctx, to, m, req)
+	}
+	h, reply, broken := p.streams.call(ctx, s, m, req)
+	switch {
+	case broken == nil && h.status == statusError:
+		defer reply.Release()
+		return nil, store.DecodeError(reply.Head)
+	case broken == nil:
+		return reply, nil
+	case ctx.Err() != nil:
+		return nil, callEnded(to, ctx.Err())
+	case p.streams.life.Err() != nil:
+		return nil, brokenCall(to, broken)
+	}
+	reply, err := p.callGRPC(ctx, to, m, req)
+	if err != nil {
+		return nil, repeatFailed(ctx, to, broken, err)
+	}
+	return reply, nil
+}
+
+func (p *peerConns) callGRPC(ctx context.Context, to placement.NodeID, m Method, req *Message) (*Message, error) {
+	conn, err := p.conn(m)
+	if err != nil {
+		return nil, unreachable(to, err.Error())
+	}
+	return invoke(ctx, conn, to, m, req)
 }
 
 // conn returns the connection for a method, making it if needed.
@@ -56,6 +101,7 @@ func (p *peerConns) conn(m Method) (*grpc.ClientConn, error) {
 }
 
 func (p *peerConns) close() {
+	p.endStreams()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, c := range p.conns {
@@ -126,6 +172,19 @@ func CallOpen(ctx context.Context, addr string, cfg *tls.Config, m Method, req *
 	}
 	defer conn.Close()
 	return invoke(ctx, conn, 0, m, req)
+}
+
+// repeatFailed is the error of a call that broke off and then failed. Whatever the second try
+// says, the first one may have been executed.
+func repeatFailed(ctx context.Context, to placement.NodeID, first, second error) error {
+	if ctx.Err() != nil {
+		return callEnded(to, ctx.Err())
+	}
+	e := &store.Error{Op: "call", Kind: store.KindTimeout, Resource: fmt.Sprintf("node %d", to), Err: fmt.Errorf("%v; then %v", first, second)}
+	if store.ReasonOf(second) == store.ReasonRefused {
+		e.Reason = store.ReasonRefused
+	}
+	return e
 }
 
 // brokenCall is the error of a call that was sent and got no reply.

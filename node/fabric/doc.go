@@ -7,6 +7,9 @@
 // (bytes that are never copied into a protobuf message). Calls are unary; what
 // is long is cut into pages by its service, so that it can be resumed.
 //
+// Between processes, calls that are [Message.Idempotent] use a plain TLS stream when
+// one is idle (stream.go). gRPC carries the rest, and all calls to a release without streams.
+//
 // Errors: what a handler returns arrives as a [store.Error] of the same kind.
 // A peer that cannot be reached gives [store.KindUnavailable], and the call was
 // certainly not executed; a call that broke off gives [store.KindTimeout] or

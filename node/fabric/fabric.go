@@ -25,6 +25,10 @@ type Message struct {
 	Body    [][]byte
 	OnFree  func() // called once by Release
 	release bool
+
+	// Idempotent marks a request that may be executed twice, and whose handler needs only the
+	// deadline, not the caller's cancellation. It can travel on a stream, which costs less than gRPC.
+	Idempotent bool
 }
 
 // Release gives the body's memory back. Further calls do nothing. It is safe

@@ -23,6 +23,8 @@ type GRPC struct {
 	self   placement.NodeID
 	tls    *tls.Config
 	server *grpc.Server
+	life   context.Context // ends with Close
+	end    context.CancelFunc
 
 	mu       sync.RWMutex
 	handlers map[Method]Handler
@@ -58,8 +60,9 @@ func NewGRPC(self placement.NodeID, cfg *tls.Config) *GRPC {
 		handlers: map[Method]Handler{}, open: map[Method]bool{},
 		peers: map[placement.NodeID]*peerConns{},
 	}
+	f.life, f.end = context.WithCancel(context.Background())
 	f.server = grpc.NewServer(
-		grpc.Creds(newPackedTLS(cfg)),
+		grpc.Creds(newDispatcher(f)),
 		grpc.ForceServerCodecV2(codec{}), experimental.BufferPool(received),
 		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxSendMsgSize(maxMessage),
 		grpc.InitialWindowSize(streamWindow), grpc.InitialConnWindowSize(connWindow),
@@ -102,6 +105,7 @@ func (f *GRPC) HandleOpen(m Method, h Handler) {
 
 // Close stops serving and drops all connections; calls under way fail.
 func (f *GRPC) Close() {
+	f.end()
 	f.server.Stop()
 	f.mu.Lock()
 	peers := f.peers
@@ -121,7 +125,7 @@ func (f *GRPC) SetPeer(id placement.NodeID, addr string) {
 		f.mu.Unlock()
 		return
 	}
-	f.peers[id] = &peerConns{addr: addr, tls: clientTLS(f.tls, id)}
+	f.peers[id] = newPeerConns(addr, clientTLS(f.tls, id))
 	f.mu.Unlock()
 	if old != nil {
 		old.close()
@@ -141,11 +145,7 @@ func (f *GRPC) Call(ctx context.Context, to placement.NodeID, m Method, req *Mes
 	if p == nil {
 		return nil, unreachable(to, "its address is not known yet")
 	}
-	conn, err := p.conn(m)
-	if err != nil {
-		return nil, unreachable(to, err.Error())
-	}
-	return invoke(ctx, conn, to, m, req)
+	return p.call(ctx, to, m, req)
 }
 
 // invoke runs one call on conn.

@@ -10,8 +10,8 @@ const (
 	// frameSize is the most that gRPC sends in one frame, and so the size of the
 	// buffers it receives bulk bodies in.
 	frameSize = 16 << 10
-	// keptFrames bounds the buffers that wait for reuse: 32 MiB.
-	keptFrames = 2048
+	// keptFrames bounds the buffers that wait for reuse: 8 MiB.
+	keptFrames = 512
 )
 
 // recvPool keeps the buffers of received frames from one call to the next.

@@ -49,7 +49,7 @@ func (c *Client) call(ctx context.Context, id uint32, m fabric.Method, req, repl
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "call journal", "%w", err)
 	}
-	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Body: body})
+	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Body: body, Idempotent: m == MethodAppend || m == MethodSync})
 	if err != nil {
 		c.failed(id, to, err)
 		return nil, err

@@ -198,7 +198,7 @@ func (c *Client) call(ctx context.Context, to placement.NodeID, m fabric.Method,
 }
 
 func (c *Client) callRaw(ctx context.Context, to placement.NodeID, m fabric.Method, head []byte) ([]byte, error) {
-	reply, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head})
+	reply, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Idempotent: true}) // a session applies a command once
 	if err != nil {
 		return nil, err
 	}

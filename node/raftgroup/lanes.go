@@ -142,7 +142,7 @@ func (h *Host) callBeats(to Member, beats []beat) ([]beatReply, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, h.opts.HeartbeatTimeout)
 	defer cancel()
 	head := encodeBeats(envelope{target: to.Incarnation, source: h.opts.Incarnation}.encode(), beats)
-	reply, err := h.call(ctx, to.Node, methodBeat, &fabric.Message{Head: head})
+	reply, err := h.call(ctx, to.Node, methodBeat, &fabric.Message{Head: head, Idempotent: true})
 	if err != nil {
 		return nil, err
 	}

@@ -74,7 +74,7 @@ func (t *transport) call(timeout time.Duration, id raft.ServerID, m fabric.Metho
 	defer cancel()
 	e := envelope{group: t.g.id, target: inc, source: t.h.opts.Incarnation}
 	head, body := encode(e.encode())
-	reply, err := t.h.call(ctx, node, m, &fabric.Message{Head: head, Body: body})
+	reply, err := t.h.call(ctx, node, m, &fabric.Message{Head: head, Body: body, Idempotent: m == methodAppend})
 	if err != nil {
 		return nil, err
 	}
