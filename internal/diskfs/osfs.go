@@ -12,13 +12,10 @@ import (
 
 // osFS is a directory of the operating system.
 //
-// Writes go through the page cache, in groups of up to 4 MiB with an fdatasync
-// each. Measured here, 1 MiB buffers, CPU per GB: 2.0 s while the cache takes
-// pages that it never had before (each is a fault on the host), 0.2-0.4 s when it
-// reuses pages, 0.2 s with O_DIRECT. So the writer drops what lies 64 MiB behind
-// it: the pages go round, and what was just written can still be read from
-// memory. O_DIRECT was left out because it halves the throughput, nothing
-// overlapping the device, and needs a copy to align the record.
+// Its files use the page cache, except in [ReadBulk] and [WriteBulk]. A page that the
+// cache never had before costs five times as much as one that it reuses (each is a
+// fault on the host). So the writer drops what lies 64 MiB behind it: the pages go
+// round, and what was just written can still be read from memory.
 type osFS struct {
 	dir string
 	pin *pin

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -116,29 +116,27 @@ func (d *Disk) readRow(row shardRow, off, n int) (data []byte, crc uint32, err e
 	return data, crc, nil
 }
 
-// readBlocks reads blocks first to last and their sums into one pooled buffer.
+// readBlocks reads blocks first to last into a pooled buffer, and their sums.
 // The sums stand right behind the data, so a read up to the last block is one
 // call. The buffer is returned in any case.
-func readBlocks(f io.ReaderAt, row shardRow, first, last int) (buf, sums []byte, err error) {
+func readBlocks(f diskfs.File, row shardRow, first, last int) (buf, sums []byte, err error) {
 	base := int64(row.off) + int64(row.hdr)
 	total := blocks(int(row.dataLen))
 	start, end := first*BlockSize, min((last+1)*BlockSize, int(row.dataLen))
 	if last == total-1 {
-		buf = arena.Get(end - start + 4*total)
-		_, err = f.ReadAt(buf, base+int64(start))
+		buf, err = diskfs.ReadBulk(f, base+int64(start), end-start+4*total)
 		return buf, buf[end-start+4*first:], err
 	}
-	buf = arena.Get(end - start + 4*(last-first+1))
-	sums = buf[end-start:]
-	if _, err = f.ReadAt(buf[:end-start], base+int64(start)); err != nil {
+	if buf, err = diskfs.ReadBulk(f, base+int64(start), end-start); err != nil {
 		return buf, nil, err
 	}
+	sums = make([]byte, 4*(last-first+1))
 	_, err = f.ReadAt(sums, base+int64(row.dataLen)+int64(4*first))
 	return buf, sums, err
 }
 
 // checkRecord reads the whole data of a record and checks it.
-func checkRecord(f io.ReaderAt, row shardRow) error {
+func checkRecord(f diskfs.File, row shardRow) error {
 	buf, sums, err := readBlocks(f, row, 0, blocks(int(row.dataLen))-1)
 	defer arena.Put(buf)
 	if err != nil {

@@ -274,7 +274,7 @@ func (w *writer) append() error {
 		pos = int64(r.at.off) + r.size()
 	}
 	began := time.Now()
-	err := w.seg.file.WriteVec(w.vec, start)
+	err := diskfs.WriteBulk(w.seg.file, w.vec, start)
 	clear(w.vec)
 	if err != nil {
 		return w.takeBack(start, w.writeError(err))
