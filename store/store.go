@@ -106,6 +106,8 @@ type Classifier interface {
 type Bytes struct {
 	parts   [][]byte
 	release func()
+	crc     uint32
+	hasCRC  bool
 }
 
 // NewBytes wraps parts; release, if not nil, is called once by Release.
@@ -115,6 +117,15 @@ func NewBytes(parts [][]byte, release func()) *Bytes {
 
 // Parts returns the bytes in order. They are valid until Release.
 func (b *Bytes) Parts() [][]byte { return b.parts }
+
+// WithCRC records the crc32c that this process has computed of the bytes, and returns b.
+func (b *Bytes) WithCRC(crc uint32) *Bytes {
+	b.crc, b.hasCRC = crc, true
+	return b
+}
+
+// KnownCRC returns what [Bytes.WithCRC] has recorded.
+func (b *Bytes) KnownCRC() (crc uint32, ok bool) { return b.crc, b.hasCRC }
 
 // Len returns the number of bytes.
 func (b *Bytes) Len() int {

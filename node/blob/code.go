@@ -1,7 +1,6 @@
 package blob
 
 import (
-	"hash/crc32"
 	"sync"
 
 	"github.com/klauspost/reedsolomon"
@@ -16,8 +15,6 @@ const shardAlign = 4 << 10
 // slack is the spare capacity that lets any payload be padded in place to k
 // whole shards: rounding adds less than one unit a shard.
 const slack = placement.MaxShards * shardAlign
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // shardLen returns the length of each shard of a payload of n bytes. Copies are
 // not rounded.

@@ -3,10 +3,10 @@ package blob
 import (
 	"context"
 	"fmt"
-	"hash/crc32"
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -120,11 +120,11 @@ func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
 	return out, nil
 }
 
-func (g *getJob) crc(b *store.Bytes) (crc uint32) {
-	for _, p := range b.Parts() {
-		crc = crc32.Update(crc, castagnoli, p)
+func (g *getJob) crc(b *store.Bytes) uint32 {
+	if crc, ok := b.KnownCRC(); ok {
+		return crc
 	}
-	return crc
+	return disk.CRC(b.Parts()...)
 }
 
 // join makes one result of several; if one failed, the others are released.
@@ -151,5 +151,13 @@ func join(got []*store.Bytes, errs []error) (*store.Bytes, error) {
 		release()
 		return nil, err
 	}
-	return store.NewBytes(parts, release), nil
+	out, crc := store.NewBytes(parts, release), uint32(0)
+	for _, b := range got {
+		next, ok := b.KnownCRC()
+		if !ok {
+			return out, nil
+		}
+		crc = disk.JoinCRC(crc, next, b.Len())
+	}
+	return out.WithCRC(crc), nil
 }

@@ -160,10 +160,20 @@ func (g *getJob) decode(have map[int]*store.Bytes, p piece) (*store.Bytes, error
 	if err != nil {
 		return nil, err
 	}
-	buf := arena.Get((g.k + 1) * p.n)
+	split := 0 // ranges that arrived in several parts, and need a copy
+	for _, b := range have {
+		if len(b.Parts()) != 1 {
+			split++
+		}
+	}
+	buf := arena.Get((split + 1) * p.n)
 	shards := make([][]byte, g.n)
 	used := 0
 	for s, b := range have {
+		if len(b.Parts()) == 1 {
+			shards[s] = b.Parts()[0]
+			continue
+		}
 		dst := buf[used*p.n : (used+1)*p.n : (used+1)*p.n]
 		at := 0
 		for _, part := range b.Parts() {

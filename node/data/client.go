@@ -83,11 +83,12 @@ func (c *Client) Read(ctx context.Context, to placement.NodeID, d placement.Disk
 		msg.Release()
 		return nil, err
 	}
-	if msg.BodyLen() != n || disk.CRC(msg.Body...) != reply.Crc {
+	// A disk of this node has just checked the same memory.
+	if msg.BodyLen() != n || to != c.fabric.Self() && disk.CRC(msg.Body...) != reply.Crc {
 		msg.Release()
 		return nil, store.Errorf(store.KindCorrupt, "read shard", "the reply from node %d was corrupted in transit", to)
 	}
-	return store.NewBytes(msg.Body, msg.Release), nil
+	return store.NewBytes(msg.Body, msg.Release).WithCRC(reply.Crc), nil
 }
 
 // Describe returns what a shard's record says of it.

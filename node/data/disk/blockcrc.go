@@ -73,10 +73,9 @@ var crcShift = func() (m [24][32]uint32) {
 }()
 
 func crcApply(m *[32]uint32, v uint32) (out uint32) {
-	for bit := 0; v != 0; bit, v = bit+1, v>>1 {
-		if v&1 != 0 {
-			out ^= m[bit]
-		}
+	for _, column := range m {
+		out ^= column & -(v & 1) // a branch would be mispredicted half of the time
+		v >>= 1
 	}
 	return out
 }
