@@ -3,6 +3,7 @@ package volume
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 )
@@ -25,6 +26,10 @@ type ahead struct {
 	running chan struct{} // closed when it is read; nil: none is
 	closed  bool
 	tasks   sync.WaitGroup
+
+	// long counts the running reads of leastAhead or more. A client with several of them reads
+	// ahead by itself, and its bytes need not pass through the cache page by page.
+	long atomic.Int32
 }
 
 // follow notes a read and begins another piece when half of the last is used up.
@@ -36,6 +41,9 @@ func (a *ahead) follow(ctx context.Context, m *image, off, n int64) {
 	}
 	a.next = off + n
 	window := min(max(2*a.run, leastAhead), mostAhead)
+	if a.long.Load() > 1 {
+		a.run = 0
+	}
 	if a.run < sequential || a.running != nil || a.closed || a.upto > a.next+window/2 {
 		return
 	}

@@ -145,6 +145,21 @@ func TestNothingIsReadAheadTwice(t *testing.T) {
 	require.NoError(t, v.Close(ctx))
 }
 
+// A client with several long reads in flight reads ahead by itself.
+func TestConcurrentLongReadsAreNotReadAhead(t *testing.T) {
+	e := newEnv(t)
+	v := e.open(e.create(1))
+	v.ahead.long.Add(1) // another one is running
+	for at := int64(0); at < 4*leastAhead; at += leastAhead {
+		e.read(v, at, leastAhead)
+	}
+	require.Zero(t, v.ahead.upto)
+	v.ahead.long.Add(-1)
+	e.read(v, 4*leastAhead, leastAhead)
+	require.Positive(t, v.ahead.upto)
+	require.NoError(t, v.Close(ctx))
+}
+
 // Who gives up while a piece is read ahead does not wait for it, nor ask again and again.
 func TestWaitForWhatIsReadAhead(t *testing.T) {
 	a := &ahead{upto: 1 << 20, running: make(chan struct{})}

@@ -50,6 +50,10 @@ func (v *Volume) Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes
 	if err := v.sure(ctx); err != nil {
 		return err
 	}
+	if len(p) >= leastAhead {
+		v.ahead.long.Add(1)
+		defer v.ahead.long.Add(-1)
+	}
 	v.ahead.follow(v.ctx, &v.image, off, int64(len(p)))
 	newest, err := v.read(ctx, p, off, holes, false)
 	if err == nil {

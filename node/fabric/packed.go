@@ -48,7 +48,7 @@ func pack(raw net.Conn, handshake func(*packer) (net.Conn, credentials.AuthInfo,
 	if !ok {
 		return nil, nil, fmt.Errorf("fabric: a connection of %T is not TCP", raw)
 	}
-	p := &packer{Conn: tcp, in: inbound{conn: tcp}}
+	p := &packer{Corker: sockio.Corker{Conn: tcp, Pool: ioBuffers}, in: inbound{conn: tcp}}
 	conn, info, err := handshake(p)
 	if err != nil {
 		return nil, nil, err
@@ -133,68 +133,19 @@ func (c *packedConn) Close() error {
 func (c *packedConn) Write(b []byte) (int, error) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	c.packer.hold()
+	c.packer.Cork()
 	n, err := c.Conn.Write(b)
-	if perr := c.packer.release(); err == nil && perr != nil {
+	if perr := c.packer.Uncork(); err == nil && perr != nil {
 		return 0, perr
 	}
 	return n, err
 }
 
-// packer collects what is written while it is held. Its writers are the one
-// goroutine that holds it and crypto/tls's own answers, such as alerts.
+// packer is the connection below TLS. Its writers are the one goroutine that corks
+// it and crypto/tls's own answers, such as alerts.
 type packer struct {
-	net.Conn
+	sockio.Corker
 	in inbound
-
-	mu   sync.Mutex
-	held bool
-	out  []byte // of ioBuffers; nil: nothing was written since hold
-	err  error  // of a write in between
 }
 
 func (p *packer) Read(b []byte) (int, error) { return p.in.Read(b) }
-
-func (p *packer) hold() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.held = true
-}
-
-// release writes what was collected.
-func (p *packer) release() error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.held = false
-	p.flushLocked()
-	return p.err
-}
-
-func (p *packer) Write(b []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.held {
-		return p.Conn.Write(b)
-	}
-	if p.out == nil {
-		p.out = ioBuffers.Get()[:0]
-	}
-	if len(p.out)+len(b) > cap(p.out) {
-		p.flushLocked()
-		p.out = ioBuffers.Get()[:0]
-	}
-	p.out = append(p.out, b...)
-	return len(b), p.err
-}
-
-// flushLocked keeps the first error: the stream has a hole behind it.
-func (p *packer) flushLocked() {
-	if p.out == nil {
-		return
-	}
-	if p.err == nil {
-		_, p.err = p.Conn.Write(p.out)
-	}
-	ioBuffers.Put(p.out)
-	p.out = nil
-}

@@ -58,13 +58,13 @@ func (s *stream) send(h streamHeader, m *Message) error {
 			record = append(record[:0], p[whole:]...)
 		}
 	}
-	s.conn.packer.hold()
+	s.conn.packer.Cork()
 	add(m.Head)
 	for _, p := range m.Body {
 		add(p)
 	}
 	write(record)
-	if flushErr := s.conn.packer.release(); err == nil {
+	if flushErr := s.conn.packer.Uncork(); err == nil {
 		err = flushErr
 	}
 	return err

@@ -117,10 +117,12 @@ func (c *call) send(status int, parts [][]byte) error {
 	h["Content-Type"], h["Date"] = nil, nil
 	h.Set("Content-Length", strconv.Itoa(n))
 	c.w.WriteHeader(status)
-	for _, p := range parts {
-		if _, err := c.w.Write(p); err != nil {
-			return err
+	return c.corked(n, func() error {
+		for _, p := range parts {
+			if _, err := c.w.Write(p); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }

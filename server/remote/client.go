@@ -143,7 +143,7 @@ func transport(ca []byte) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			return sockio.Wrap(conn), nil
+			return corkable(sockio.Wrap(conn)), nil
 		},
 		TLSClientConfig: trust, TLSHandshakeTimeout: connectTime, DisableCompression: true,
 		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime / 2,

@@ -165,7 +165,7 @@ func (c *Client) exchange(ctx context.Context, node string, header http.Header, 
 	defer b.open.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+node+q.path, nil)
+	req, err := http.NewRequestWithContext(corkRequest(ctx, len(q.tail)), http.MethodPost, "https://"+node+q.path, nil)
 	if err != nil {
 		return store.Errorf(store.KindInvalid, "call", "%w", err)
 	}

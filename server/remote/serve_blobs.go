@@ -94,7 +94,11 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 	if err != nil {
 		return err
 	}
-	err = c.reply(&pb.RemoteBytes{Crc: sum(b.Parts()...)}, b.Parts()...)
+	crc, known := b.KnownCRC()
+	if !known {
+		crc = sum(b.Parts()...)
+	}
+	err = c.reply(&pb.RemoteBytes{Crc: crc}, b.Parts()...)
 	if err == nil {
 		s.metrics.sent.Add(float64(q.N))
 		s.Traffic.Add(v.FS, v.Filesystem, traffic.Read, int(q.N))

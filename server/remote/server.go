@@ -96,7 +96,7 @@ func Start(cfg Config) (*Server, error) {
 	}
 	s.listener, s.served = l, make(chan error, 1)
 	tc := &tls.Config{GetCertificate: cfg.TLS.GetCertificate, MinVersion: cfg.TLS.MinVersion, NextProtos: []string{"http/1.1"}}
-	go func() { s.served <- s.http.Serve(tls.NewListener(sockio.Listener{Listener: l}, tc)) }()
+	go func() { s.served <- s.http.Serve(tls.NewListener(corkListener{sockio.Listener{Listener: l}}, tc)) }()
 	return s, nil
 }
 
@@ -111,7 +111,7 @@ func newServer(cfg Config) *Server {
 	protocols.SetHTTP1(true)
 	s.http = &http.Server{
 		Handler: s.routes(), Protocols: protocols, MaxHeaderBytes: maxHTTPHeader,
-		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime,
+		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, ConnContext: withCorker,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug), // strangers can write into it
 	}
 	return s
