@@ -40,7 +40,7 @@ func (p *peers) to(id raft.ServerID) (*peerLanes, error) {
 	}
 	to := Member{Node: node, Incarnation: inc}
 	l := &peerLanes{
-		hearts:   lane{h: p.h, to: to, window: p.h.opts.HeartbeatTimeout / 8},
+		hearts:   lane{h: p.h, to: to, window: p.h.opts.HeartbeatTimeout / 4},
 		confirms: lane{h: p.h, to: to},
 	}
 	p.lanes[id] = l
@@ -67,7 +67,8 @@ type laneItem struct {
 
 type laneResult struct {
 	beatReply
-	err error
+	from *lane
+	err  error
 }
 
 // submit queues a beat. The result goes to done, which must have room for it.
@@ -85,7 +86,8 @@ func (l *lane) submit(b beat, done chan<- laneResult) {
 func (l *lane) run() {
 	for {
 		if l.window > 0 {
-			retry.Sleep(l.h.ctx, l.window)
+			// All lanes of all nodes send at the same instants, so an idle process wakes less often.
+			retry.Sleep(l.h.ctx, l.window-time.Duration(time.Now().UnixNano())%l.window)
 		}
 		l.mu.Lock()
 		n := min(len(l.queue), maxBeats)
@@ -117,7 +119,7 @@ func (l *lane) send(items []laneItem) {
 		l.mu.Unlock()
 	}
 	for i, it := range items {
-		r := laneResult{err: err}
+		r := laneResult{from: l, err: err}
 		if err == nil {
 			r.beatReply = replies[i]
 			if r.status == beatRefused {

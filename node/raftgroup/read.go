@@ -20,6 +20,8 @@ type reads struct {
 	mu   sync.Mutex
 	next *readRound // gathers; nil if no read waits
 	busy bool       // a round is under way
+
+	confirmed []*lane // the voters that confirmed the last round; owned by the round
 }
 
 // readRound is one snapshot and one confirmation.
@@ -212,50 +214,4 @@ func (g *Group) runRound(r *readRound) error {
 		return g.notLeader()
 	}
 	return g.usable()
-}
-
-// confirm asks the voters until a majority, this replica included, has said that
-// it knows no term above term. A voter says so after the call began, so until
-// then it had not voted for a newer leader; hence no newer leader had been
-// elected, and nothing had been committed that this replica does not have.
-//
-// raft.VerifyLeader is not used: it counts the heartbeats of learners like those
-// of voters, and it waits behind the disk writes of Raft's main loop.
-func (g *Group) confirm(term uint64) error {
-	voters := g.otherVoters()
-	need := (len(voters) + 1) / 2 // beside this replica, which is a voter
-	if need == 0 {
-		return nil
-	}
-	answers := make(chan laneResult, len(voters))
-	for _, id := range voters {
-		lanes, err := g.h.peers.to(id)
-		if err != nil {
-			return err
-		}
-		lanes.confirms.submit(beat{kind: beatConfirm, group: g.id, term: term}, answers)
-	}
-	for left := len(voters); left >= need; left-- {
-		a := <-answers
-		switch {
-		case a.err == nil && a.status == beatStale:
-			return g.notLeader()
-		case a.err == nil:
-			if need--; need == 0 {
-				return nil
-			}
-		}
-	}
-	return g.unavailable("too few voters respond")
-}
-
-// otherVoters lists the voters of the newest configuration but this replica.
-func (g *Group) otherVoters() []raft.ServerID {
-	var out []raft.ServerID
-	for _, s := range g.raft.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter && s.ID != g.self.serverID() {
-			out = append(out, s.ID)
-		}
-	}
-	return out
 }
