@@ -65,7 +65,7 @@ func (n *Node) openClients(writer uint32) {
 	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.blobs = blob.New(blob.Config{
-		Shards: remote, View: view, Live: n.root.Live(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
+		Shards: remote, View: view, Live: n.root.Live(), Self: n.fabric.Self(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
 		Created: n.clock.Settled,
 		Meter:   n.space, Discard: remote.Delete,
 	})

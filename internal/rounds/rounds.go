@@ -6,6 +6,8 @@ package rounds
 import (
 	"context"
 	"sync"
+
+	"github.com/cairn-storage/cairn/internal/stack"
 )
 
 // Rounds shares the calls of one function. Make one with [New].
@@ -60,6 +62,7 @@ func (r *Rounds) join() *round {
 
 // run makes calls while somebody waits for one.
 func (r *Rounds) run() {
+	stack.Grow()
 	for x := r.take(); x != nil; x = r.take() {
 		x.err = r.call()
 		close(x.over)

@@ -55,6 +55,7 @@ type Client struct {
 	shards  Shards
 	view    *root.View
 	live    *root.Live
+	self    placement.NodeID
 	sync    func(context.Context) error
 	writer  uint32
 	clock   func() time.Time
@@ -89,6 +90,8 @@ type Config struct {
 	Shards Shards
 	View   *root.View
 	Live   *root.Live
+	// Self is the node of this process. Of equally good holders, the nearest to it is read.
+	Self placement.NodeID
 	// Sync waits until View has all that the root has committed.
 	Sync func(context.Context) error
 	// Writer is the number the root gave to this process; ids are made of it.
@@ -111,7 +114,7 @@ func New(cfg Config) *Client {
 		cfg.Created = cfg.Clock
 	}
 	return &Client{
-		shards: cfg.Shards, view: cfg.View, live: cfg.Live, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
+		shards: cfg.Shards, view: cfg.View, live: cfg.Live, self: cfg.Self, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
 		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
 		late: semaphore.NewWeighted(maxLate), meter: cfg.Meter, discard: cfg.Discard, created: cfg.Created,
 	}

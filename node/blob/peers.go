@@ -105,13 +105,13 @@ func (p *peers) readTook(n placement.NodeID, d time.Duration) {
 	s.read += (d - s.read) / 8
 }
 
-// hedgeAfter is when a read of the node counts as late.
-func (p *peers) hedgeAfter(n placement.NodeID) time.Duration {
+// hedgeAfter is when a read of the node counts as late, or unknown if none has been timed.
+func (p *peers) hedgeAfter(n placement.NodeID, unknown time.Duration) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.nodes[n]
 	if s == nil || s.read == 0 {
-		return maxHedge
+		return unknown
 	}
 	return min(max(s.read+4*s.spread, minHedge), maxHedge)
 }

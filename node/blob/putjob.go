@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/stack"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -72,6 +73,7 @@ func (j *putJob) run(ctx context.Context, owner store.Owner, payload []byte) (st
 			pinned.hold(b, 1)
 		}
 		j.c.running.Go(func() {
+			stack.Grow()
 			err := j.write(writes, i, owner, shards[i], sums[i], len(payload))
 			for _, b := range held {
 				pinned.drop(b)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/stack"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -21,6 +22,7 @@ func (g *getJob) readPiece(ctx context.Context, p piece) (*store.Bytes, error) {
 	start := func(from int, f func(context.Context, piece) (*store.Bytes, error)) {
 		pending++
 		go func() {
+			stack.Grow()
 			b, err := f(ctx, p)
 			results <- outcome{from, b, err}
 		}()
@@ -117,6 +119,7 @@ func (g *getJob) gather(ctx context.Context, order []int, p piece) (map[int]*sto
 		s := order[asked]
 		asked, pending = asked+1, pending+1
 		go func() {
+			stack.Grow()
 			b, err := g.readShard(ctx, piece{s, p.off, p.n})
 			results <- outcome{s, b, err}
 		}()

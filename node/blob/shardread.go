@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/stack"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -59,7 +60,7 @@ func (g *getJob) patience(shard int) time.Duration {
 	if !ok {
 		return 0
 	}
-	return g.c.peers.hedgeAfter(node.ID)
+	return g.c.peers.hedgeAfter(node.ID, maxHedge)
 }
 
 // outcome is the result of one of several racing reads.
@@ -81,6 +82,7 @@ func (g *getJob) readCopy(ctx context.Context, p piece) (*store.Bytes, error) {
 		s := order[asked]
 		asked, pending = asked+1, pending+1
 		go func() {
+			stack.Grow()
 			defer release()
 			b, err := g.readShard(ctx, piece{s, p.off, p.n})
 			results <- outcome{s, b, err}
@@ -138,9 +140,27 @@ func (g *getJob) allShards() []int {
 // order sorts shards by how soon their holders are likely to answer.
 func (g *getJob) order(shards []int) []int {
 	slices.SortStableFunc(shards, func(a, b int) int {
-		return cmp.Or(cmpBool(g.skip(a), g.skip(b)), cmp.Compare(g.patience(a), g.patience(b)))
+		return cmp.Or(cmpBool(g.skip(a), g.skip(b)), cmp.Compare(g.slowness(a), g.slowness(b)), cmp.Compare(g.distance(a), g.distance(b)))
 	})
 	return shards
+}
+
+// slowness is [getJob.patience], but favors a holder that has not been asked yet.
+func (g *getJob) slowness(shard int) time.Duration {
+	node, _ := g.topo.NodeOf(g.pg.Holders[shard])
+	return g.c.peers.hedgeAfter(node.ID, minHedge)
+}
+
+// distance is 0 for a shard on this node, 1 for one in its zone, and 2 for all others.
+func (g *getJob) distance(shard int) int {
+	node, ok := g.topo.NodeOf(g.pg.Holders[shard])
+	switch {
+	case ok && node.ID == g.c.self:
+		return 0
+	case ok && node.Zone == g.c.view.Node(g.c.self).GetZone():
+		return 1
+	}
+	return 2
 }
 
 func cmpBool(a, b bool) int {

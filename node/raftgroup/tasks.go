@@ -1,6 +1,10 @@
 package raftgroup
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/cairn-storage/cairn/internal/stack"
+)
 
 // tasks tracks goroutines, so that an owner can wait for them when it closes.
 type tasks struct {
@@ -17,7 +21,10 @@ func (t *tasks) run(fn func()) bool {
 	if t.closed {
 		return false
 	}
-	t.wg.Go(fn)
+	t.wg.Go(func() {
+		stack.Grow()
+		fn()
+	})
 	return true
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/stack"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -73,6 +74,7 @@ func (l *Log) sendLocked() {
 // send sends a holder what there is for it, piece by piece, while the records of
 // the next piece gather.
 func (l *Log) send(h *holder) {
+	stack.Grow()
 	defer l.calls.Done()
 	for {
 		r, ctx := l.next(h)
