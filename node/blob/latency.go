@@ -30,7 +30,7 @@ type latencies struct {
 }
 
 // Slowdown returns the recent p99 of this client's puts and gets, in percent of what it is
-// while no slot moves; 0 if either is not known. Call it about once a second.
+// while no slot moves: 100 if that is not known, and 0 if there are hardly any. Call it about once a second.
 func (c *Client) Slowdown() uint32 {
 	return c.latencies.slowdown(func() bool {
 		return !slices.ContainsFunc(c.view.PGs(), func(pg *placement.PG) bool { return pg.Moving() > 0 || pg.Target != nil })
@@ -59,7 +59,7 @@ func (l *latencies) slowdown(calm func() bool) uint32 {
 	}
 	slices.Sort(window)
 	p99 := window[len(window)*99/100]
-	if l.usual > 0 {
+	if l.percent = 100; l.usual > 0 {
 		l.percent = uint32(min(max(100*p99/l.usual, 1), 1e6))
 	}
 	if calm() {

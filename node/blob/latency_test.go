@@ -19,7 +19,7 @@ func TestSlowdownIsAgainstCalmTimes(t *testing.T) {
 			l.add(time.Now().Add(-tail))
 			return int(l.slowdown(func() bool { return calm }))
 		}
-		require.Zero(t, window(time.Second, true))
+		require.Equal(t, 100, window(time.Second, true), "there are clients, and no usual latency yet")
 		require.Equal(t, 100, window(time.Second, true))
 		for range 100 {
 			require.Equal(t, 300, window(3*time.Second, false))

@@ -28,6 +28,8 @@ const (
 	maxSlowdown = 150
 	// minShare is the percentage of the budgets that is always left.
 	minShare = 5
+	// idleShare is the percentage of the budgets while the cluster has no clients.
+	idleShare = 400
 )
 
 // pacer holds fills to their budgets.
@@ -44,13 +46,16 @@ func newPacer() *pacer {
 	return &pacer{node: rate.NewLimiter(Rate, store.MaxBlob), disks: map[uint32]*rate.Limiter{}, share: 100}
 }
 
-// adjust is told the clients' slowdown once a second.
+// adjust is told the clients' slowdown once a second; 0 if there are none.
 func (p *pacer) adjust(slowdown uint32) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if slowdown > maxSlowdown {
-		p.share = max(p.share/2, minShare)
-	} else {
+	switch {
+	case slowdown == 0:
+		p.share = min(2*p.share, idleShare)
+	case slowdown > maxSlowdown:
+		p.share = max(min(p.share, 100)/2, minShare)
+	default:
 		p.share = min(p.share+minShare, 100)
 	}
 	p.node.SetLimit(Rate * rate.Limit(p.share) / 100)

@@ -36,6 +36,12 @@ func TestBudgetsAndBackOff(t *testing.T) {
 			p.adjust(120)
 		}
 		require.InEpsilon(t, ssdRate, speed(1, placement.DiskSSD, false), 0.02)
+		for range 3 {
+			p.adjust(0)
+		}
+		require.InEpsilon(t, 4*ssdRate, speed(1, placement.DiskSSD, false), 0.02, "without clients")
+		p.adjust(100)
+		require.InEpsilon(t, ssdRate, speed(1, placement.DiskSSD, false), 0.02, "the first clients end that at once")
 	})
 }
 

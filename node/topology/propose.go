@@ -32,7 +32,7 @@ type Plan struct {
 	IdealSlots int            `json:"ideal_slots"` // that the disks lack of their share
 	Bytes      int64          `json:"bytes"`
 	IdealBytes int64          `json:"ideal_bytes"`
-	AtLeast    health.Seconds `json:"at_least_seconds"` // by the rate at which a node fills
+	AtLeast    health.Seconds `json:"at_least_seconds"` // by the rate at which a node fills under load
 	Disks      []Share        `json:"disks"`            // those whose share changes
 	Votes      []Vote         `json:"votes"`
 

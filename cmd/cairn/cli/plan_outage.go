@@ -37,7 +37,7 @@ func renderOutage(o *client.Outage) string {
 			fmt.Fprintf(tw, "%s\t%s\t%s\t%s\n", p.Name, yes[p.Readable], yes[p.Writable], p.State)
 		}
 	})
-	fmt.Fprintf(w, "\nTo rebuild: about %s, taking at least %s.\n", size(uint64(o.RebuildBytes)), rough(o.MinDuration))
+	fmt.Fprintf(w, "\nTo rebuild: about %s, taking at least %s under load.\n", size(uint64(o.RebuildBytes)), rough(o.MinDuration))
 	if o.WaitingBytes > 0 {
 		fmt.Fprintf(w, "About %s of that needs new nodes: no remaining disk can take it.\n", size(uint64(o.WaitingBytes)))
 	}

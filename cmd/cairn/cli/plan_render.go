@@ -15,7 +15,7 @@ func renderPlan(p client.Plan) string {
 	if p.Slots == 0 {
 		fmt.Fprintln(w, "No data needs to move.")
 	} else {
-		fmt.Fprintf(w, "To move: %d slots, about %s, taking at least %s\nIdeal:   %d slots, about %s%s\n",
+		fmt.Fprintf(w, "To move: %d slots, about %s, taking at least %s under load\nIdeal:   %d slots, about %s%s\n",
 			p.Slots, size(uint64(p.Bytes)), rough(p.MinDuration), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
 	}
 	printTable(w, func(tw *tabwriter.Writer) {
