@@ -31,12 +31,23 @@ func (g *Gateway) putRun(ctx context.Context, to *destination, at frame.Place, r
 		defer g.store.FreeBuffer(buf)
 		payload, f.Codec = frame.Compress(buf, run)
 	}
-	if to.key != nil {
-		buf := g.store.Buffer(frame.SealedLen(len(payload)))
-		defer g.store.FreeBuffer(buf)
-		payload = to.key.Seal(buf[:0], payload, &f, at)
-	}
-	placed, err := g.putBlob(ctx, to, payload)
+	var placed store.Placed
+	err := g.patiently(ctx, func() (err error) {
+		if n := int64(len(payload)); n > ownUpload { // between tries, uploads to other disks get their turn
+			if err := g.encoding.Acquire(ctx, n); err != nil {
+				return err
+			}
+			defer g.encoding.Release(n)
+		}
+		stored := payload
+		if to.key != nil {
+			buf := g.store.Buffer(frame.SealedLen(len(payload)))
+			defer g.store.FreeBuffer(buf)
+			stored = to.key.Seal(buf[:0], payload, &f, at)
+		}
+		placed, err = g.store.Put(ctx, to.owner, to.class, stored)
+		return err
+	})
 	return placed, f, err
 }
 

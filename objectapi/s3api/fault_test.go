@@ -401,3 +401,29 @@ func TestObservation(t *testing.T) {
 	require.GreaterOrEqual(t, got["cairn_s3_sent_bytes_total"], 100_000.0)
 	require.Contains(t, e.log.String(), "user=alice access_key="+e.key.ID+" op=PutObject bucket=observed key=k status=200")
 }
+
+// An upload that is being stored takes three times its size, so few are stored at once.
+func TestEncodingIsBounded(t *testing.T) {
+	e := newEnv(t, func(c *Config) { c.Limits.UploadMemory = 16 * store.MaxBlob })
+	b := e.bucket("encoding")
+	var storing atomic.Int32
+	proceed := make(chan struct{})
+	e.faults.set(func(f *faults) {
+		f.put = func() error {
+			storing.Add(1)
+			<-proceed
+			return nil
+		}
+	})
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer close(proceed)
+	to, run := &destination{owner: store.Owner{NS: 1}}, make([]byte, store.MaxBlob)
+	for range 6 {
+		wg.Go(func() { _, _, _ = e.gateway.putRun(t.Context(), to, frame.Place{}, run) })
+	}
+	require.Eventually(t, func() bool { return storing.Load() == 4 }, time.Minute, time.Millisecond)
+	wg.Go(func() { e.put(b, "small", pattern(ownUpload/2)) })
+	require.Eventually(t, func() bool { return storing.Load() == 5 }, time.Minute, time.Millisecond, "a small upload does not queue")
+	require.Never(t, func() bool { return storing.Load() > 5 }, 50*time.Millisecond, time.Millisecond)
+}

@@ -8,6 +8,7 @@ import (
 
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/trace"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
@@ -58,6 +59,7 @@ type Gateway struct {
 
 	quotas    *quota.Keeper
 	uploads   *budget
+	encoding  *semaphore.Weighted // bytes of uploads that have an encrypted copy and parity
 	downloads *budget
 	selects   *budget
 	inFlight  atomic.Int64
@@ -115,6 +117,7 @@ func New(cfg Config) (*Gateway, error) {
 		keepAliveAfter: 10 * time.Second,
 		retryAfter:     500 * time.Millisecond,
 		uploads:        newBudget(cfg.Limits.UploadMemory),
+		encoding:       semaphore.NewWeighted(max(cfg.Limits.UploadMemory/4, 4*store.MaxBlob)),
 		downloads:      newBudget(cfg.Limits.DownloadMemory),
 		selects:        newBudget(cfg.Limits.SelectMemory),
 		observer:       observer,
