@@ -5,11 +5,19 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // discardGrace is how long an unmount waits for the upload of a compacted chunk.
 const discardGrace = 5 * time.Second
+
+// A compaction that has lost the race against a write is repeated when the chunk has had no write
+// for quietTime, or after maxCompactPause. Each try reads and stores the whole chunk.
+const (
+	quietTime       = 100 * time.Millisecond
+	maxCompactPause = 2 * time.Second
+)
 
 // compactSoon has a chunk rewritten that a write found ragged. If that does not work, a
 // later write will say so again.
@@ -23,8 +31,32 @@ func (fs *FS) compactSoon(p machine.Place) {
 			if err != nil && fs.ctx.Err() == nil && store.ReasonOf(err) != machine.ReasonVersion && store.ReasonOf(err) != machine.ReasonStale {
 				fs.log.Warn("a file could not be compacted; reading it may be slow", "inode", uint64(p.Ino), "chunk", p.Chunk, "err", err)
 			}
+			if store.ReasonOf(err) == machine.ReasonVersion {
+				fs.awaitQuiet(p)
+			}
 		}
 	})
+}
+
+// awaitQuiet waits while this mount keeps writing to a ragged chunk.
+func (fs *FS) awaitQuiet(p machine.Place) {
+	written := false
+	for waited := time.Duration(0); waited < maxCompactPause && fs.inodes.rewritten(p); waited += quietTime {
+		written = true
+		_ = retry.Sleep(fs.ctx, quietTime) // after an unmount nothing is written
+	}
+	if written {
+		fs.inodes.rag(p)
+	}
+}
+
+// rewritten reports whether a chunk that is being compacted was written since the last call.
+func (t *inodes) rewritten(p machine.Place) bool {
+	t.Lock()
+	defer t.Unlock()
+	written := t.ragged[p]
+	t.ragged[p] = false
+	return written
 }
 
 // rag notes that a chunk is ragged, and reports whether nobody compacts it.
