@@ -116,7 +116,8 @@ const (
 	queryReplica opcode = 149
 	queryLeft    opcode = 150
 
-	queryAwait opcode = 151
+	queryAwait     opcode = 151
+	queryFirstMaps opcode = 152
 
 	queryLoad        opcode = 160
 	queryLifecycle   opcode = 161
@@ -216,22 +217,23 @@ var commands = wire.Table[opcode, command]{
 var queries = wire.Table[opcode, query]{
 	Formats: &formats, Name: "query", Fields: query.wire,
 	Kinds: map[opcode]wire.Kind[query]{
-		queryLookup:   {Name: "look up", Make: func() query { return &askLookup{} }},
-		queryAttr:     {Name: "read attributes", Make: func() query { return &askAttr{} }},
-		queryEntries:  {Name: "list directory", Make: func() query { return &askEntries{} }},
-		queryXattrs:   {Name: "read extended attributes", Make: func() query { return &askXattrs{} }},
-		queryMap:      {Name: "read map", Make: func() query { return &askMap{} }},
-		querySeek:     {Name: "seek", Make: func() query { return &askSeek{} }},
-		queryRagged:   {Name: "list chunks to compact", Make: func() query { return &askRagged{} }},
-		queryLock:     {Name: "test lock", Make: func() query { return &askLock{} }},
-		queryNotices:  {Name: "read notices", Make: func() query { return &askNotices{} }},
-		queryAwait:    {Name: "wait for notices", Make: func() query { return &awaitNotices{} }},
-		querySessions: {Name: "list sessions", Make: func() query { return &askSessions{} }},
-		querySpace:    {Name: "read usage", Make: func() query { return &askSpace{} }},
-		queryUsers:    {Name: "list users", Make: func() query { return &askUsers{} }},
-		queryStatus:   {Name: "read status", Make: func() query { return &askStatus{} }},
-		queryHoldings: {Name: "count what a session holds", Make: func() query { return &askHoldings{} }},
-		queryBelow:    {Name: "look whether inodes are below a directory", Make: func() query { return &askBelow{} }},
+		queryLookup:    {Name: "look up", Make: func() query { return &askLookup{} }},
+		queryAttr:      {Name: "read attributes", Make: func() query { return &askAttr{} }},
+		queryEntries:   {Name: "list directory", Make: func() query { return &askEntries{} }},
+		queryXattrs:    {Name: "read extended attributes", Make: func() query { return &askXattrs{} }},
+		queryMap:       {Name: "read map", Make: func() query { return &askMap{} }},
+		queryFirstMaps: {Name: "read first maps", Make: func() query { return &askFirstMaps{} }},
+		querySeek:      {Name: "seek", Make: func() query { return &askSeek{} }},
+		queryRagged:    {Name: "list chunks to compact", Make: func() query { return &askRagged{} }},
+		queryLock:      {Name: "test lock", Make: func() query { return &askLock{} }},
+		queryNotices:   {Name: "read notices", Make: func() query { return &askNotices{} }},
+		queryAwait:     {Name: "wait for notices", Make: func() query { return &awaitNotices{} }},
+		querySessions:  {Name: "list sessions", Make: func() query { return &askSessions{} }},
+		querySpace:     {Name: "read usage", Make: func() query { return &askSpace{} }},
+		queryUsers:     {Name: "list users", Make: func() query { return &askUsers{} }},
+		queryStatus:    {Name: "read status", Make: func() query { return &askStatus{} }},
+		queryHoldings:  {Name: "count what a session holds", Make: func() query { return &askHoldings{} }},
+		queryBelow:     {Name: "look whether inodes are below a directory", Make: func() query { return &askBelow{} }},
 
 		querySnapshots: {Name: "list snapshots", Make: func() query { return &askSnapshots{} }},
 		queryTrash:     {Name: "list trash", Make: func() query { return &askTrash{} }},

@@ -202,6 +202,8 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return of(MayRead, x.Dir), false, nil
 	case *askMap:
 		return of(MayRead, x.Ino), false, nil
+	case *askFirstMaps:
+		return of(MayRead, x.Inos...), false, nil
 	case *askSeek:
 		return of(MayRead, x.Ino), false, nil
 	}
@@ -214,17 +216,23 @@ func wholeOnly() error {
 
 // Blobs returns the blobs that the reply to a query names.
 func (s *Sent) Blobs(reply []byte) (blobs []store.BlobID, err error) {
-	if _, ok := s.body.(*askMap); !ok {
-		return nil, nil
+	var maps firstMaps
+	switch s.body.(type) {
+	case *askMap:
+		maps.List = make([]Map, 1)
+		err = decode(reply, &maps.List[0], store.KindInternal, "reply")
+	case *askFirstMaps:
+		err = decode(reply, &maps, store.KindInternal, "reply")
 	}
-	var m Map
-	if err := decode(reply, &m, store.KindInternal, "reply"); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	for _, k := range m.Chunks {
-		for _, e := range k.Extents {
-			if e.Blob.Len > 0 {
-				blobs = append(blobs, e.Blob.Blob)
+	for _, m := range maps.List {
+		for _, k := range m.Chunks {
+			for _, e := range k.Extents {
+				if e.Blob.Len > 0 {
+					blobs = append(blobs, e.Blob.Blob)
+				}
 			}
 		}
 	}

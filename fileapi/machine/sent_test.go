@@ -92,3 +92,19 @@ func TestBelow(t *testing.T) {
 	below(a, true)
 	below(b, false)
 }
+
+// A confined mount must be allowed to read each of the files, and may then read their blobs.
+func TestFirstMapsNameTheirFilesAndBlobs(t *testing.T) {
+	s, err := ReadQuery(message(queryFirstMaps, &askFirstMaps{[]Ino{Root + 1, Root + 2}}))
+	require.NoError(t, err)
+	uses, _, err := s.Uses()
+	require.NoError(t, err)
+	require.Equal(t, []Use{{Root + 1, MayRead}, {Root + 2, MayRead}}, uses)
+
+	in := func(n uint32) Map {
+		return Map{Chunks: []ChunkMap{{Extents: []Extent{{Len: 1, Blob: store.Ref{Blob: store.MakeBlobID(1, 2, 3, n), Len: 1}}}}}}
+	}
+	blobs, err := s.Blobs(encode(&firstMaps{[]Map{in(4), in(5)}}))
+	require.NoError(t, err)
+	require.Equal(t, []store.BlobID{store.MakeBlobID(1, 2, 3, 4), store.MakeBlobID(1, 2, 3, 5)}, blobs)
+}

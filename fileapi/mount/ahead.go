@@ -56,7 +56,8 @@ func (fs *FS) readNext(n machine.Ino) {
 	}
 }
 
-// next returns the small files behind one, each once, if the one before it was read too.
+// next returns the small files behind one, each once, if the one before it was read too. It
+// leaves out those that [FS.mapAhead] has yet to map.
 func (l *leases) next(n machine.Ino) (small []machine.Attr) {
 	l.Lock()
 	defer l.Unlock()
@@ -65,7 +66,7 @@ func (l *leases) next(n machine.Ino) (small []machine.Attr) {
 	}
 	for no := n + 1; no <= n+nextFiles; no++ {
 		k := l.known[no]
-		if k == nil || k.maps != nil || k.ahead || k.attr == nil || k.attr.Type != machine.TypeFile || k.attr.Mapped == 0 || k.attr.Size > leastAhead {
+		if k == nil || k.maps == nil && !l.singleMaps || k.ahead || k.attr == nil || k.attr.Type != machine.TypeFile || k.attr.Mapped == 0 || k.attr.Size > leastAhead {
 			continue
 		}
 		k.ahead = true

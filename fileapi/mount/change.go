@@ -120,6 +120,6 @@ func (c *change) endLocked(n machine.Ino, a *machine.Attr) {
 	}
 	if k.is(k.next); c.wrote != nil && k.next.Version == a.Version {
 		k.remap(stretch{0, c.wrote})
-		l.learnedLocked(sizeOf(c.wrote))
+		l.learnedLocked(c.wrote.Bytes())
 	}
 }

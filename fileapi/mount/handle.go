@@ -140,10 +140,10 @@ func (h *handle) Read(ctx context.Context, p []byte, off int64) (int, error) {
 	if err := h.usable(ctx); err != nil || len(p) == 0 {
 		return 0, err
 	}
+	n, err := h.n.read(ctx, p, uint64(off))
 	if off == 0 {
 		h.fs.readNext(h.n.no)
 	}
-	n, err := h.n.read(ctx, p, uint64(off))
 	if err == nil {
 		h.ahead.follow(h.n, uint64(off), n)
 	}

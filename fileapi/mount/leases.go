@@ -56,6 +56,9 @@ type leases struct {
 	removed  uint64                 // and so many in the attributes of what has no name any more
 	stale    bool                   // some of known are: see discard
 	unlisted bool                   // the session may have leases that are not in known: see Recover
+
+	lastMapped machine.Ino // the file whose first map was fetched last
+	singleMaps bool        // the cluster rejects [machine.Client.FirstMaps]
 }
 
 // page are inodes that were listed together: who looks at one will look at the others.
@@ -77,7 +80,7 @@ func (l *leases) forget() {
 	defer l.Unlock()
 	l.known, l.wanted, l.learned = make(map[machine.Ino]*known), make(map[machine.Ino]struct{}), 0
 	l.asked, l.pages = make(map[machine.Ino]int), make(map[machine.Ino]*page)
-	l.unlisted = false
+	l.unlisted, l.singleMaps = false, false
 	l.era, l.touched = l.era+1, make(map[machine.Ino]struct{})
 	l.borrow, l.forgot = make(map[machine.Ino]uint32), l.fs.behind.count()
 }
@@ -173,6 +176,13 @@ func (l *leases) wantLocked(n machine.Ino) {
 	if l.wanted[n] = struct{}{}; len(l.known)+len(l.wanted) == 1 {
 		l.fs.listener.wake()
 	}
+}
+
+// worthAsking reports whether so many leases will be used at once that they should not wait for more.
+func (l *leases) worthAsking() bool {
+	l.Lock()
+	defer l.Unlock()
+	return l.urgent && len(l.wanted) >= fullBatch
 }
 
 // listed notes inodes that were listed together. If more follow, their names are worth a lease on

@@ -234,7 +234,7 @@ func (l *leases) write(x *machine.Write, bytes int, ended func(uint64, error)) *
 	k.changedLocked(&a)
 	k.maps = nil
 	k.remap(stretch{0, m})
-	l.learnedLocked(sizeOf(m))
+	l.learnedLocked(m.Bytes())
 	return p
 }
 

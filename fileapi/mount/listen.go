@@ -10,7 +10,8 @@ import (
 
 const (
 	// Leases are collected so long, to be asked for with one command: those of a listing for
-	// a lull.
+	// a lull, unless they are a fullBatch, which saves more than a command costs.
+	fullBatch  = 4
 	lull       = 20 * time.Millisecond
 	batchEvery = time.Second
 	// sweepEvery is how long a lease is kept that nobody uses; at most twice that.
@@ -115,7 +116,9 @@ func (l *listener) wait(ctx context.Context) bool {
 	select {
 	case <-next:
 	case <-l.woken:
-		time.Sleep(lull)
+		if !l.fs.leases.worthAsking() {
+			time.Sleep(lull)
+		}
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil

@@ -18,9 +18,8 @@ const (
 	wholeDir = 1024
 	// firstCookie is the last that no entry has; see [machine.Client.Entries].
 	firstCookie = 2
-	// What an entry of a directory and an extent take in memory, about.
-	entryBytes  = 128
-	extentBytes = 96
+	// What an entry of a directory takes in memory, about.
+	entryBytes = 128
 )
 
 // attr returns an inode as the machine has it.
@@ -152,26 +151,21 @@ func (fs *FS) mapOf(ctx context.Context, n machine.Ino, off, length uint64) (m *
 	if found {
 		return m, nil
 	}
+	if off == 0 {
+		if m = fs.mapAhead(ctx, n); m != nil {
+			return m, nil
+		}
+	}
 	if t.l != nil {
 		from := off - off%mapUnit
 		m, err = look(ctx, fs, fs.behind.count(), func(ctx context.Context) (*machine.Map, error) { return fs.rows.Map(ctx, n, from, mapUnit) })
 		if err != nil {
 			return nil, err
 		}
-		t.learn(sizeOf(m), func(k *known) { k.remap(stretch{from, m}) })
+		t.learn(m.Bytes(), func(k *known) { k.remap(stretch{from, m}) })
 		if off < m.Next {
 			return m, nil
 		}
 	}
 	return look(ctx, fs, fs.behind.count(), func(ctx context.Context) (*machine.Map, error) { return fs.rows.Map(ctx, n, off, length) })
-}
-
-// sizeOf returns about how much memory a map takes.
-func sizeOf(m *machine.Map) (n int) {
-	for i := range m.Chunks {
-		for _, e := range m.Chunks[i].Extents {
-			n += extentBytes + len(e.Data)
-		}
-	}
-	return n
 }

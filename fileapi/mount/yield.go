@@ -200,7 +200,10 @@ func (l *leases) grant(asked []ticket, r *machine.Leased) {
 		case a == nil: // it is gone, or too many have one
 			l.removeLocked(t.n)
 			if home := t.n.Home(); !served[home] && !l.restsLocked(home) {
-				l.restLocked(home)
+				first := l.rests[home] == nil
+				if l.restLocked(home); first && t.n == home { // it may be delegated, which the first look at it ends
+					l.rests[home].until = time.Now()
+				}
 			}
 		default:
 			t.k.granted = true
