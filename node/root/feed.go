@@ -1,8 +1,10 @@
 package root
 
 import (
+	"container/list"
 	"encoding/binary"
 	"iter"
+	"slices"
 	"sync"
 
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -10,24 +12,33 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// maxFeed is how many batches of changes a replica keeps for watchers; one that
+// maxFeedBytes bounds the changes that a replica keeps for watchers; one that
 // is further behind gets all rows again.
-const maxFeed = 8192
+const maxFeedBytes = 8 << 20
 
-// feed keeps the newest changes of a root replica for those who watch it.
+// feed keeps the newest changes of a root replica for those who watch it. A watcher
+// moves to the newest epoch at once, so only the last change of each row is kept.
 type feed struct {
 	mu      sync.Mutex
 	epoch   uint64
-	batches []batch       // ascending; together they lead from the first one's prev to epoch
+	floor   uint64                   // all rows that changed behind this epoch are in changes
+	changes list.List                // of *rowChange, the oldest first
+	byKey   map[string]*list.Element // of changes
+	bytes   int
 	changed chan struct{} // closed when epoch grows
 }
 
-type batch struct {
-	prev, epoch uint64
-	rows        []*pb.Row
+type rowChange struct {
+	epoch uint64
+	row   *pb.Row
 }
 
-func newFeed() *feed { return &feed{changed: make(chan struct{})} }
+// size returns about how much memory the change takes.
+func (c *rowChange) size() int { return 256 + 2*len(c.row.Key) + len(c.row.Value) }
+
+func newFeed() *feed {
+	return &feed{byKey: map[string]*list.Element{}, changed: make(chan struct{})}
+}
 
 // Restored starts over at the epoch of the rows.
 func (f *fsm) Restored(rows raftgroup.Rows) error {
@@ -61,18 +72,34 @@ func (f *fsm) Committed(_ uint64, _ store.Time, changes iter.Seq[raftgroup.Chang
 func (f *feed) reset(epoch uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.batches = nil
+	f.changes.Init()
+	clear(f.byKey)
+	f.floor, f.bytes = epoch, 0
 	f.moveLocked(epoch)
 }
 
 func (f *feed) add(epoch uint64, rows []*pb.Row) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.batches = append(f.batches, batch{prev: f.epoch, epoch: epoch, rows: rows})
-	if len(f.batches) > maxFeed {
-		f.batches = append([]batch(nil), f.batches[maxFeed/4:]...)
+	for _, row := range rows {
+		if old := f.byKey[string(row.Key)]; old != nil {
+			f.dropLocked(old)
+		}
+		c := &rowChange{epoch, row}
+		f.byKey[string(row.Key)] = f.changes.PushBack(c)
+		f.bytes += c.size()
+	}
+	for f.bytes > maxFeedBytes {
+		f.floor = f.dropLocked(f.changes.Front()).epoch
 	}
 	f.moveLocked(epoch)
+}
+
+func (f *feed) dropLocked(e *list.Element) *rowChange {
+	c := f.changes.Remove(e).(*rowChange)
+	delete(f.byKey, string(c.row.Key))
+	f.bytes -= c.size()
+	return c
 }
 
 func (f *feed) moveLocked(epoch uint64) {
@@ -96,13 +123,12 @@ func (f *feed) since(epoch uint64) (rows []*pb.Row, now uint64, ok bool, wait <-
 	if epoch >= f.epoch { // a watcher that was at a faster replica waits for this one
 		return nil, epoch, true, f.changed
 	}
-	if len(f.batches) == 0 || epoch < f.batches[0].prev {
+	if epoch < f.floor {
 		return nil, f.epoch, false, nil
 	}
-	for _, b := range f.batches {
-		if b.epoch > epoch {
-			rows = append(rows, b.rows...)
-		}
+	for e := f.changes.Back(); e != nil && e.Value.(*rowChange).epoch > epoch; e = e.Prev() {
+		rows = append(rows, e.Value.(*rowChange).row)
 	}
+	slices.Reverse(rows)
 	return rows, f.epoch, true, nil
 }
