@@ -28,6 +28,8 @@ const (
 	colReplication store.Col = 0x18
 	// colJob has, under the empty key, the Turn of each job: suffix its name.
 	colJob store.Col = 0x19
+	// colTally has, under the range's first key, a tallyRec if the range is counted.
+	colTally store.Col = 0x1E
 	// colClaim has what renamed objects left at their former keys: suffix VersionID, a claim.
 	colClaim store.Col = 0x1F
 	// colFeed has, under the empty key, each Feed: suffix its name. colNotice has what is in

@@ -13,6 +13,7 @@
 //
 // A command touches about 1,300 rows and blobs at most, with two exceptions:
 // Complete reads the head of every part row of its upload, and Rename moves them.
+// In a range with a [Tally], Abort reads them too, and so does counting, 2,000 rows at a time.
 // Expire takes a page of 1,000 versions, each a few rows, and stops behind 1,024 blobs.
 //
 // # Rows

@@ -25,7 +25,7 @@ type env struct {
 // newEnv makes a bucket whose parts may be as small as minPart. Its clock
 // stands still unless a test moves it.
 func newEnv(t require.TestingT, minPart int64) *env {
-	return newEnvOn(t, &Machine{minPart: minPart})
+	return newEnvOn(t, &Machine{minPart: minPart, countPage: 2})
 }
 
 func newEnvOn(t require.TestingT, m store.Machine) *env {

@@ -77,8 +77,14 @@ func rowFormats() []format {
 		return encodeManifest(b), err
 	}
 	plain := &objRec{Record: Record{Modified: 1, Size: 0}}
+	tally := func(b []byte) ([]byte, error) {
+		r, err := decodeTallyRec(b)
+		return r.encode(), err
+	}
 	return []format{
 		{"row object empty", plain.encode(), object},
+		{"row tally", (&tallyRec{objects: 2, bytes: 300}).encode(), tally},
+		{"row tally partial", (&tallyRec{testKey, 2, 300, &rowAddr{colUpload, testKey, testUpload[:]}}).encode(), tally},
 		{"row object inline", testObject(body{kind: bodyInline, inline: []byte("data")}, 0).encode(), object},
 		{"row object refs", testObject(body{kind: bodyRefs, refs: testRefs[:4]}, 0).encode(), object},
 		{"row object inline framed", testObject(body{kind: bodyInline, inline: []byte("sealed"), frames: testFrames[:1]}, 0).encode(), object},
@@ -241,6 +247,7 @@ func plainCommands(t *testing.T) (out []format) {
 		}},
 		{"command abort", func() error { _, err := c.Abort(ctx, 7, string(testKey), testUpload); return err }},
 		{"command drain", func() error { return c.Drain(ctx, 7, string(testKey)) }},
+		{"command count", func() error { _, err := c.rows.Do(ctx, 7, nil, []byte{formatV1, byte(opCount)}); return err }},
 		{"command seal", func() error { return c.Seal(ctx, 7) }},
 		{"command unseal", func() error { _, err := c.walkRanges(ctx, 7, opUnseal); return err }},
 		{"command discard", func() error {

@@ -37,6 +37,7 @@ const (
 	opDispatch opcode = 41
 	opSettle   opcode = 42
 	opImport   opcode = 43 // part of an envelope
+	opCount    opcode = 44
 )
 
 // The queries.
@@ -60,11 +61,13 @@ const (
 	askReminders opcode = 140
 	askShipments opcode = 160
 	askBacklog   opcode = 161
+	askTally     opcode = 162
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
 type Machine struct {
-	minPart int64 // MinPart, except in tests
+	minPart   int64 // MinPart, except in tests
+	countPage int   // countPage, except in tests
 }
 
 var (
@@ -73,7 +76,7 @@ var (
 )
 
 // New returns the machine.
-func New() *Machine { return &Machine{minPart: MinPart} }
+func New() *Machine { return &Machine{minPart: MinPart, countPage: countPage} }
 
 // Kind implements [store.Machine].
 func (m *Machine) Kind() store.Kind { return store.KindObject }
@@ -120,6 +123,7 @@ var commands = map[opcode]command{
 	opAdopt:  {apply: plain(applyAdopt), frees: true},
 	opDone:   {apply: plain(applyDone), frees: true},
 	opTurn:   {apply: plain(applyTurn), frees: true},
+	opCount:  {apply: (*Machine).applyCount, frees: true},
 
 	opEnqueue:  {apply: plain(applyEnqueue)},
 	opClear:    {apply: plain(applyClear), frees: true, sealed: true},
@@ -157,11 +161,16 @@ func (m *Machine) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	t, err := begin(tx, at, &under)
+	counted := &tallying{Txn: tx}
+	t, err := begin(counted, at, &under)
 	if err != nil {
 		return nil, err
 	}
-	return c.apply(m, t, d)
+	reply, err := c.apply(m, t, d)
+	if err != nil {
+		return reply, err
+	}
+	return reply, counted.finish()
 }
 
 // Read implements [store.Machine]. Queries of the same range see one snapshot,
@@ -212,6 +221,8 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readShipments(rd, d)
 	case askBacklog:
 		return readBacklog(rd, d)
+	case askTally:
+		return readTally(rd, d)
 	case askTurn:
 		return readTurn(rd, d)
 	}

@@ -106,6 +106,7 @@ func TestModel(t *testing.T) {
 			"list uploads":  m.listUploads,
 			"list parts":    m.listParts,
 			"wait":          m.wait,
+			"count":         m.count,
 			"":              func(*rapid.T) { require.NoError(t, m.s.Audit()) },
 		})
 		m.empty(t)

@@ -51,7 +51,7 @@ func (m vouching) Read(rd store.Reader, query []byte) ([]byte, error) {
 func TestRenameAndAppendAgainstAModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		owners := map[store.BlobID]string{}
-		e, objects := newEnvOn(t, vouching{&Machine{minPart: 1}}), map[string]string{}
+		e, objects := newEnvOn(t, vouching{&Machine{minPart: 1, countPage: 2}}), map[string]string{}
 		names := rapid.SampledFrom([]string{"a", "b", "c"})
 		cuts := rapid.SampledFrom([][]int{nil, {3}, {1, 1, 1, 1, 1}})
 		vouched := func(blob store.BlobID) bool {
@@ -67,6 +67,7 @@ func TestRenameAndAppendAgainstAModel(t *testing.T) {
 			return key
 		}
 		t.Repeat(map[string]func(*rapid.T){
+			"count": e.count,
 			"put": func(t *rapid.T) {
 				key := names.Draw(t, "key")
 				objects[key] = strings.Repeat(key, 7)

@@ -60,6 +60,7 @@ func applySeal(t *txn, d *decoder) ([]byte, error) {
 	}
 	if !sealed {
 		t.Put(colSeal, t.RangeStart(), nil, sealRow(t.at))
+		t.Delete(colTally, t.RangeStart(), nil)
 	}
 	return sealReply(t, sealed), nil
 }

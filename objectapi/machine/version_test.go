@@ -186,7 +186,7 @@ func TestVersionsAgainstAModel(t *testing.T) {
 		h.bare, h.c = h.c, h.c.Under(h.rules, Cause{})
 		t.Repeat(map[string]func(*rapid.T){
 			"configure": h.configure, "pass": h.pass, "write": h.write, "write too": h.write, "mark": h.mark,
-			"remove": h.remove, "hold": h.hold, "deliver": h.deliver, "": h.check,
+			"remove": h.remove, "hold": h.hold, "deliver": h.deliver, "count": h.count, "": h.check,
 		})
 		for key, versions := range h.versions {
 			for _, v := range versions {

@@ -1,15 +1,16 @@
 // Package quota holds accounts to the bytes and objects that their buckets may have.
 //
-// Nothing is counted in the rows, which would cost every write of every account. For an account
-// that has a quota and is written to, each gateway measures its buckets from time to time, and
-// adds what it has itself let in since. A measurement takes at most a tenth of the time, and is
-// repeated every second if that allows.
+// For an account that has a quota and is written to, each gateway measures its buckets from time to
+// time, and adds what it has itself let in since. A measurement takes at most a tenth of the time, and is
+// repeated every second if that allows. It reads the tally that each bucket keeps, not the objects.
 //
-// So the writes of one gateway never pass the quota, and those of several do by what the others
-// have let in since the last measurement, or are still receiving. A write is refused only
-// by a measurement that began after it arrived, unless measuring takes over a tenth of a second:
-// then what was deleted counts for up to ten times as long as it takes. A write counts as a new
-// object even if it replaces one.
+// A gateway lets in at most a sixteenth of the free quota by one measurement. Beyond that, and before
+// it rejects a write, it waits for a measurement that began after the write arrived. So one gateway
+// never passes the quota, and up to sixteen do only by the writes that they receive at the same time.
+//
+// That does not hold while measuring takes over a tenth of a second: then what others have let in or
+// deleted is seen up to ten times as long afterwards. While a bucket's objects are first being counted,
+// only those counted so far hold writes back. A write counts as a new object even if it replaces one.
 //
 // # Goroutines
 //
@@ -30,13 +31,14 @@ const (
 	period     = time.Second     // of measurements, at least
 	restFactor = 10              // of the time that the last one took
 	patience   = 5 * time.Second // of a write with a measurement
+	gateways   = 16              // that share the free quota without measuring
 )
 
 // Reason marks the refusal of a write.
 const Reason = "quota"
 
-// Measure returns what the buckets of an account hold.
-type Measure func(ctx context.Context, owner string) (usage.Count, error)
+// Measure returns what the buckets of an account hold. If that is partial, the next call has more.
+type Measure func(ctx context.Context, owner string) (held usage.Count, partial bool, err error)
 
 // Keeper has the ledgers of one gateway. Its methods may be called concurrently.
 type Keeper struct {
@@ -115,16 +117,22 @@ func (k *Keeper) try(owner string, limit, write usage.Count, arrived time.Time) 
 	if l.began.IsZero() || time.Since(l.began) > 2*max(period, rest) {
 		return nil, k.startLocked(owner, l, 0), nil
 	}
-	if err := refusal(limit, sum(l.measured, l.before, l.since, l.pending), write); err != nil {
-		if l.began.Before(arrived) && rest <= period {
-			return nil, k.startLocked(owner, l, rest-time.Since(l.ended)), nil
-		}
-		k.refreshLocked(owner, l)
-		return nil, nil, err
+	held := sum(l.measured, l.before, l.since, l.pending)
+	if refusal(l.share(limit), held, write) != nil && l.began.Before(arrived) && rest <= period {
+		return nil, k.startLocked(owner, l, rest-time.Since(l.ended)), nil
 	}
 	k.refreshLocked(owner, l)
+	if err := refusal(limit, held, write); err != nil {
+		return nil, nil, err
+	}
 	l.pending = sum(l.pending, write)
 	return l, nil, nil
+}
+
+// share returns the limit up to which this gateway may go by its last measurement.
+func (l *ledger) share(limit usage.Count) usage.Count {
+	part := func(limit, measured int64) int64 { return min(limit, max(measured+(limit-measured)/gateways, 1)) }
+	return usage.Count{Objects: part(limit.Objects, l.measured.Objects), Bytes: part(limit.Bytes, l.measured.Bytes)}
 }
 
 func (k *Keeper) refreshLocked(owner string, l *ledger) {
@@ -151,7 +159,7 @@ func (k *Keeper) run(owner string, l *ledger) {
 	l.before, l.since = sum(l.before, l.since), usage.Count{}
 	k.mu.Unlock()
 
-	found, err := k.measure(k.life, owner)
+	found, partial, err := k.measure(k.life, owner)
 
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -159,7 +167,9 @@ func (k *Keeper) run(owner string, l *ledger) {
 		l.measured, l.before, l.began, l.took = found, usage.Count{}, began, l.ended.Sub(began)
 	}
 	close(l.done)
-	l.done = nil
+	if l.done = nil; err == nil && partial && k.life.Err() == nil {
+		k.startLocked(owner, l, min(l.took, period)) // counting takes half of the time
+	}
 }
 
 // settle takes a write for done even if it failed: that may not be known.

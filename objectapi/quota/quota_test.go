@@ -22,11 +22,11 @@ type account struct {
 }
 
 func (a *account) keeper(t *testing.T) *Keeper {
-	k := New(func(context.Context, string) (usage.Count, error) {
+	k := New(func(context.Context, string) (usage.Count, bool, error) {
 		a.measurements.Add(1)
 		found := a.bytes.Load()
 		time.Sleep(a.takes)
-		return usage.Count{Bytes: found}, nil
+		return usage.Count{Bytes: found}, false, nil
 	})
 	t.Cleanup(k.Close)
 	return k
@@ -92,8 +92,48 @@ func TestALargeAccountIsMeasuredATenthOfTheTime(t *testing.T) {
 
 func TestWhatCannotBeMeasuredIsNotLetIn(t *testing.T) {
 	broken := errors.New("no quorum")
-	k := New(func(context.Context, string) (usage.Count, error) { return usage.Count{}, broken })
+	k := New(func(context.Context, string) (usage.Count, bool, error) { return usage.Count{}, false, broken })
 	defer k.Close()
 	_, err := k.Reserve(t.Context(), "a", usage.Count{Objects: 1}, usage.Count{Objects: 1})
 	require.ErrorIs(t, err, broken)
+}
+
+func TestGatewaysInTurnDoNotPassTheQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := &account{takes: time.Microsecond}
+		var keepers []*Keeper
+		for range gateways {
+			keepers = append(keepers, a.keeper(t))
+		}
+		for i := range 300 {
+			time.Sleep(time.Microsecond)
+			if release, err := keepers[i%gateways].Reserve(t.Context(), "a", usage.Count{Bytes: 1000}, usage.Count{Bytes: 10}); err == nil {
+				a.bytes.Add(10)
+				release()
+			}
+		}
+		require.EqualValues(t, 1000, a.bytes.Load())
+	})
+}
+
+func TestWritesGoOnWhileABucketIsFirstCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var counted atomic.Int64
+		k := New(func(context.Context, string) (usage.Count, bool, error) {
+			time.Sleep(10 * time.Millisecond)
+			found := min(counted.Add(1), 1000)
+			return usage.Count{Bytes: found}, found < 1000, nil
+		})
+		defer k.Close()
+		reserve := func() error {
+			_, err := k.Reserve(t.Context(), "a", usage.Count{Bytes: 500}, usage.Count{Bytes: 1})
+			return err
+		}
+		began := time.Now()
+		require.NoError(t, reserve())
+		require.Equal(t, 10*time.Millisecond, time.Since(began))
+		time.Sleep(time.Minute)
+		require.EqualValues(t, 1000, counted.Load(), "it is counted to the end without further writes")
+		require.Equal(t, Reason, store.ReasonOf(reserve()))
+	})
 }

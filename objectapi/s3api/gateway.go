@@ -125,7 +125,7 @@ func New(cfg Config) (*Gateway, error) {
 		drains:         make(chan drain, queuedDrains),
 		stop:           stop,
 	}
-	g.quotas = quota.New((&usage.Accounts{Buckets: buckets, Objects: g.objects}).Total)
+	g.quotas = quota.New((&usage.Accounts{Buckets: buckets, Objects: g.objects}).Counted)
 	g.accessLog = accesslog.Start(accesslog.Options{Transport: g.Transport, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Lines: observer.logLines})
 	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.startEvents(&cfg)

@@ -1,7 +1,7 @@
 // Package usage adds up what a bucket holds, by storage class: what users see, what the
 // classes' minimums make of it, and what it takes on the disks.
 //
-// Nothing is counted as objects come and go, which would cost every write a row: a [Meter]
+// Only the totals that quotas need are counted as objects come and go. For the rest a [Meter]
 // reads the rows. It goes page by page and holds nothing still, so an object that changes
 // meanwhile may be counted twice or not at all.
 package usage
