@@ -32,6 +32,7 @@ type Host struct {
 	peers     *peers
 	scrub     hostScrub
 	leaving   atomic.Bool
+	purging   atomic.Bool
 
 	ctx      context.Context // ends when the host closes or is given up
 	cancel   context.CancelFunc

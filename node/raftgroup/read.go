@@ -80,7 +80,13 @@ func (s *Snapshot) Get(key []byte) (value []byte, ok bool, err error) {
 }
 
 // Iter implements [Rows].
-func (s *Snapshot) Iter(lower, upper []byte) (*Iterator, error) { return s.iter(lower, upper) }
+func (s *Snapshot) Iter(lower, upper []byte) (*Iterator, error) {
+	it, err := s.iter(lower, upper)
+	if err == nil {
+		it.purger = s.round.of.h
+	}
+	return it, err
+}
 
 // Close gives the snapshot back.
 func (s *Snapshot) Close() {

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -34,7 +35,7 @@ func (g groupRows) iter(lower, upper []byte) (*Iterator, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read rows: %w", err)
 	}
-	return &Iterator{it: it, id: g.id}, nil
+	return &Iterator{it: it, id: g.id, from: lo, to: hi}, nil
 }
 
 // Iterator walks rows in key order. It starts before the first row. Close it.
@@ -43,6 +44,9 @@ type Iterator struct {
 	id      GroupID
 	started bool
 	onClose func()
+
+	from, to []byte // the keys that it may have walked
+	purger   *Host  // of a query: compacts them if most were dead
 }
 
 // Next moves to the next row and reports whether there is one.
@@ -57,8 +61,12 @@ func (i *Iterator) Next() bool {
 // SeekGE moves to the first row at or behind key, within the bounds, and
 // reports whether there is one.
 func (i *Iterator) SeekGE(key []byte) bool {
+	key = rowKey(i.id, key)
+	if !i.started && bytes.Compare(key, i.from) > 0 {
+		i.from = key
+	}
 	i.started = true
-	return i.skip(i.it.SeekGE(rowKey(i.id, key)))
+	return i.skip(i.it.SeekGE(key))
 }
 
 // skip jumps over the host's rows.
@@ -80,6 +88,9 @@ func (i *Iterator) Value() []byte { return i.it.Value() }
 func (i *Iterator) Close() error {
 	if i.it == nil {
 		return nil
+	}
+	if i.purger != nil {
+		i.purger.purgeIfWasteful(i)
 	}
 	err := i.it.Close()
 	i.it = nil
