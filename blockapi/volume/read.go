@@ -54,6 +54,9 @@ func (v *Volume) Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes
 		v.ahead.long.Add(1)
 		defer v.ahead.long.Add(-1)
 	}
+	// A reader that entered a running piece could miss the cache just before the piece arrives,
+	// and read it a second time, or pass its end before the next piece may start.
+	v.ahead.wait(ctx, off)
 	v.ahead.follow(v.ctx, &v.image, off, int64(len(p)))
 	newest, err := v.read(ctx, p, off, holes, false)
 	if err == nil {
