@@ -58,7 +58,7 @@ func checkAll(ctx context.Context, o options, r *report) (failures error) {
 				}
 			}
 			r.Checks = append(r.Checks, results...)
-			return nil
+			return r.save(o.out)
 		}))
 	}
 	return failures

@@ -82,7 +82,8 @@ func run(ctx context.Context, o options) (err error) {
 	if err == nil && len(r.Rows)+len(r.Checks) == 0 {
 		return fmt.Errorf("no row matches %q; bench/rows.go and bench/checks.go have the IDs", o.rows)
 	}
-	return errors.Join(err, r.save(o.out))
+	fmt.Print("\n", r.markdown())
+	return err
 }
 
 // command runs a program. Its output is part of the error.

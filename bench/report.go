@@ -154,10 +154,10 @@ func (r rowResult) judgement(system int) []string {
 	return []string{verdict(r.ratios(), median(r.ratios()) > r.Target), number(r.Target)}
 }
 
-// save prints the tables, and writes them, the raw rounds and the chart to dir.
+// save writes the tables, the raw rounds and the chart to dir. It follows each measurement, so
+// that a run that is killed keeps its results.
 func (r *report) save(dir string) error {
 	tables := r.markdown()
-	fmt.Print("\n", tables)
 	raw, err := json.MarshalIndent(r, "", "  ")
 	for name, content := range map[string]string{"results.md": tables, "results.json": string(raw) + "\n", "ratios.svg": chart(r.Rows)} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644))

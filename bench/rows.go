@@ -96,6 +96,9 @@ func compareAll(ctx context.Context, o options, r *report) (failures error) {
 					return err
 				}
 				r.Rows = append(r.Rows, result)
+				if err := r.save(o.out); err != nil {
+					return err
+				}
 			}
 			return nil
 		}))
