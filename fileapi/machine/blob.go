@@ -163,10 +163,8 @@ func (d *data) commitChunk(k *chunk) error {
 		if !kept { // else a snapshot goes on naming them
 			d.count(Place{k.n, k.no}, k.was, -1)
 		}
-		for _, s := range k.was.inline {
-			if !slices.ContainsFunc(k.inline, func(o *source) bool { return o.number == s.number }) {
-				d.c.delete(colInline, k.n, be32(k.no, s.number))
-			}
+		for _, number := range k.was.inlineNotIn(&k.chunkRec) {
+			d.c.delete(colInline, k.n, be32(k.no, number))
 		}
 	}
 	d.count(Place{k.n, k.no}, &k.chunkRec, 1)
@@ -193,6 +191,24 @@ func (r *chunkRec) sealed() (n int) {
 		}
 	}
 	return n
+}
+
+// inlineNotIn returns the numbers of the inline rows that r has and other lacks.
+func (r *chunkRec) inlineNotIn(other *chunkRec) (gone []uint32) {
+	kept := make([]uint32, len(other.inline))
+	for i, s := range other.inline {
+		kept[i] = s.number
+	}
+	slices.Sort(kept)
+	for i, s := range r.inline {
+		if i < len(kept) && kept[i] == s.number { // the usual case: rows were only added
+			continue
+		}
+		if _, found := slices.BinarySearch(kept, s.number); !found {
+			gone = append(gone, s.number)
+		}
+	}
+	return gone
 }
 
 // prune drops the sources that no extent names.

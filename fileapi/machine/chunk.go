@@ -56,9 +56,13 @@ func (r *chunkRec) wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.version)
 	wire.Uvarint(c, &r.number)
 	r.wireBlobs(c)
+	var slab []source
 	wire.List(c, &r.inline, MaxExtents, func(s **source) {
 		if c.Reading {
-			*s = &source{}
+			if len(slab) == 0 {
+				slab = make([]source, len(r.inline))
+			}
+			*s, slab = &slab[0], slab[1:]
 		}
 		wire.Uvarint(c, &(*s).number)
 		wire.Upto(c, &(*s).size, MaxInline)

@@ -51,6 +51,10 @@ func Uvarint[T ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~int64](c *Coder, v *T) {
 		c.B = binary.AppendUvarint(c.B, uint64(*v))
 		return
 	}
+	if len(c.B) > 0 && c.B[0] < 0x80 {
+		*v, c.B = T(c.B[0]), c.B[1:]
+		return
+	}
 	u, n := binary.Uvarint(c.B)
 	if *v = T(u); n <= 0 || uint64(*v) != u || *v < 0 {
 		c.fail()
