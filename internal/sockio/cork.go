@@ -1,15 +1,19 @@
 package sockio
 
 import (
+	"cmp"
+	"errors"
 	"net"
 	"sync"
+
+	"github.com/cairn-storage/cairn/internal/arena"
 )
 
 // Corker is a connection that can collect writes. Below crypto/tls, which writes each record of
 // 16 KiB by itself, it saves most system calls and most wake-ups of the peer.
 type Corker struct {
 	net.Conn
-	Pool Pool // of buffers larger than any one write
+	Pool Pool
 
 	mu     sync.Mutex
 	corked bool
@@ -49,6 +53,9 @@ func (c *Corker) Write(b []byte) (int, error) {
 	if c.out == nil {
 		c.out = c.Pool.Get()[:0]
 	}
+	if len(b) > cap(c.out) {
+		return c.Conn.Write(b)
+	}
 	c.out = append(c.out, b...)
 	return len(b), nil
 }
@@ -57,7 +64,57 @@ func (c *Corker) flushLocked() {
 	if c.out == nil {
 		return
 	}
-	_, c.err = c.Conn.Write(c.out)
+	if len(c.out) > 0 {
+		_, c.err = c.Conn.Write(c.out)
+	}
 	c.Pool.Put(c.out)
 	c.out = nil
+}
+
+// NetConn returns the connection below.
+func (c *Corker) NetConn() net.Conn { return c.Conn }
+
+// CloseWrite shuts down the sending side, if the connection below can.
+func (c *Corker) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return errors.ErrUnsupported
+}
+
+// ArenaPool is a [Pool] of arena buffers of that many bytes.
+type ArenaPool int
+
+// Get implements [Pool].
+func (n ArenaPool) Get() []byte { return arena.Get(int(n)) }
+
+// Put implements [Pool].
+func (ArenaPool) Put(b []byte) { arena.Put(b) }
+
+// CorkListener puts a [Corker] on each connection that it accepts.
+type CorkListener struct {
+	net.Listener
+	Pool Pool
+}
+
+// Accept implements [net.Listener].
+func (l CorkListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &Corker{Conn: c, Pool: l.Pool}, nil
+}
+
+// Corked runs write, and collects what it writes in the [Corker] that c is or wraps, if any.
+func Corked(c net.Conn, write func() error) error {
+	switch c := c.(type) {
+	case *Corker:
+		c.Cork()
+		err := write()
+		return cmp.Or(err, c.Uncork())
+	case interface{ NetConn() net.Conn }:
+		return Corked(c.NetConn(), write)
+	}
+	return write()
 }

@@ -63,3 +63,16 @@ func TestCorkerKeepsItsError(t *testing.T) {
 	require.Error(t, p.Uncork())
 	require.Empty(t, s.writes)
 }
+
+func TestCorkedKeepsTheOrderAroundALargeWrite(t *testing.T) {
+	s := &sink{}
+	p := &sockio.Corker{Conn: s, Pool: eightBytes{}}
+	require.NoError(t, sockio.Corked(p, func() (err error) {
+		for _, b := range []string{"a", "b", "more than a buffer", "c", "d"} {
+			_, failed := p.Write([]byte(b))
+			err = errors.Join(err, failed)
+		}
+		return err
+	}))
+	require.Equal(t, [][]byte{[]byte("ab"), []byte("more than a buffer"), []byte("cd")}, s.writes)
+}

@@ -49,8 +49,7 @@ type KeySource interface {
 // filesystem. Its methods may be called concurrently.
 type Client struct {
 	cfg   ClientConfig
-	http  *http.Transport
-	data  *http.Transport // for calls that may have to wait: see connections
+	conns pool
 	nonce [nonceSize]byte
 	names *raftgroup.Session       // the node puts the client's number in
 	known atomic.Pointer[[]string] // see nodes
@@ -75,7 +74,6 @@ const (
 	openTime = 5 * time.Minute
 	// maxConns bounds the connections to a node, and so the calls at a time, of each kind.
 	maxConns = 64
-	ioBuffer = 64 << 10
 	// maxInFlight bounds the bytes of blobs on their way, so that each has its share
 	// of a slow line.
 	maxInFlight = 4 * store.MaxBlob
@@ -96,7 +94,7 @@ func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 }
 
 func newClient(cfg ClientConfig, t *http.Transport) *Client {
-	c := &Client{cfg: cfg, http: t, data: t.Clone(), knocks: t.Clone(), names: raftgroup.NewSession(1), room: semaphore.NewWeighted(maxInFlight)}
+	c := &Client{cfg: cfg, conns: pool{settings: t, slots: map[lane]chan struct{}{}}, knocks: t.Clone(), names: raftgroup.NewSession(1), room: semaphore.NewWeighted(maxInFlight)}
 	c.entry.turn = make(chan struct{}, 1)
 	if copy(c.nonce[:], cfg.Secret) == 0 {
 		_, _ = rand.Read(c.nonce[:]) // never fails
@@ -143,11 +141,10 @@ func transport(ca []byte) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			return corkable(sockio.Wrap(conn)), nil
+			return &sockio.Corker{Conn: sockio.Wrap(conn), Pool: corkBuffers}, nil
 		},
 		TLSClientConfig: trust, TLSHandshakeTimeout: connectTime, DisableCompression: true,
 		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime / 2,
-		WriteBufferSize: ioBuffer, ReadBufferSize: ioBuffer,
 	}
 }
 
@@ -171,9 +168,8 @@ func (c *Client) Close() {
 }
 
 func (c *Client) hangUp() {
-	for _, t := range []*http.Transport{c.http, c.data, c.knocks} {
-		t.CloseIdleConnections()
-	}
+	c.conns.closeIf(func(*pooledConn) bool { return true })
+	c.knocks.CloseIdleConnections()
 }
 
 // Secret returns what makes the cluster take another client of the same account for this one.

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -9,9 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptrace"
-	"net/textproto"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -31,6 +27,7 @@ type request struct {
 	got   []byte       // the answer's tail
 	crc   uint32       // of got
 	check func() error // tells whether the reply is whole; may be nil
+	told  func()       // is called when the node says that the call waits; may be nil
 }
 
 const (
@@ -105,7 +102,7 @@ func gaveUp(ctx context.Context, unknown bool, last error) error {
 // first: that is small, and shows whether the node serves before much is sent. That does
 // not apply to a node aside of the one in use.
 func (c *Client) attempt(ctx context.Context, node string, q *request, aside bool) error {
-	ctx, cancel := whileTold(ctx, transferTime(len(q.tail)+len(q.into)))
+	ctx, cancel := q.whileTold(ctx, transferTime(len(q.tail)+len(q.into)))
 	defer cancel()
 	defer time.AfterFunc(quiet, func() { c.watch(ctx, cancel, node) }).Stop()
 	token, err := c.token(ctx, node)
@@ -124,13 +121,10 @@ func (c *Client) attempt(ctx context.Context, node string, q *request, aside boo
 
 // whileTold returns a context that ends after a time, which begins anew when a node tells that the
 // call waits for throughput.
-func whileTold(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+func (q *request) whileTold(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	end := time.AfterFunc(d, cancel)
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(int, textproto.MIMEHeader) error {
-		end.Reset(d)
-		return nil
-	}})
+	q.told = func() { end.Reset(d) }
 	return ctx, func() { end.Stop(); cancel() }
 }
 
@@ -151,47 +145,25 @@ func broken(node string, err error) error {
 	return &store.Error{Op: "call", Kind: kind, Resource: node, Err: &brokenError{err}}
 }
 
-// exchange is one request and its answer. The transport reads q.tail no more when
+// exchange is one request and its answer. The pool reads q.tail no more when
 // it returns.
 func (c *Client) exchange(ctx context.Context, node string, header http.Header, q *request) error {
-	b := &body{}
+	p := &post{
+		lane: lane{node, q.movesData()}, path: q.path, header: header, waiting: q.told,
+		read: func(resp *http.Response) error { return q.read(node, resp) },
+	}
 	if q.head != nil {
 		head, err := encodeHead(q.head)
 		if err != nil {
 			return err
 		}
-		b.parts = [2][]byte{head, q.tail}
+		p.body = [2][]byte{head, q.tail}
 	}
-	defer b.open.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	req, err := http.NewRequestWithContext(corkRequest(ctx, len(q.tail)), http.MethodPost, "https://"+node+q.path, nil)
-	if err != nil {
-		return store.Errorf(store.KindInvalid, "call", "%w", err)
-	}
-	req.Header = header
-	// A connection that the node closed while it was idle is no failure: the
-	// transport tries another. This header is not sent.
-	req.Header["X-Idempotency-Key"] = nil
-	if n := len(b.parts[0]) + len(b.parts[1]); n > 0 {
-		req.ContentLength, req.GetBody = int64(n), b.reader
-		req.Body, _ = b.reader()
-	}
-	resp, err := c.connections(q).RoundTrip(req)
-	if err != nil {
-		return broken(node, err)
-	}
-	defer resp.Body.Close()
-	return q.read(node, resp)
+	return c.conns.do(ctx, p)
 }
 
-// connections returns those for a call. Calls that move data may wait long for the filesystem's
-// throughput. All others have their own, as they keep the session.
-func (c *Client) connections(q *request) *http.Transport {
-	if q.path == pathPut || q.path == pathGet || q.path == pathDo && machine.MovesData(q.tail) {
-		return c.data
-	}
-	return c.http
+func (q *request) movesData() bool {
+	return q.path == pathPut || q.path == pathGet || q.path == pathDo && machine.MovesData(q.tail)
 }
 
 // read takes an answer apart.
@@ -243,26 +215,4 @@ func (s *summing) Read(p []byte) (int, error) {
 	n, err := s.Reader.Read(p)
 	*s.crc = crc32.Update(*s.crc, castagnoli, p[:n])
 	return n, err
-}
-
-// body is what a request sends. The transport may still read it when it has
-// returned, until it closes it.
-type body struct {
-	parts [2][]byte
-	open  sync.WaitGroup
-}
-
-type bodyReader struct {
-	io.Reader
-	close func()
-}
-
-func (r *bodyReader) Close() error {
-	r.close()
-	return nil
-}
-
-func (b *body) reader() (io.ReadCloser, error) {
-	b.open.Add(1)
-	return &bodyReader{io.MultiReader(bytes.NewReader(b.parts[0]), bytes.NewReader(b.parts[1])), sync.OnceFunc(b.open.Done)}, nil
 }

@@ -83,7 +83,11 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	allowed := make(chan error, 1)
-	go func() { allowed <- s.owners.check(ctx, ref.Blob, v.FS) }()
+	if owner, ok := s.owners.known(ref.Blob); ok && owner == v.FS {
+		allowed <- nil
+	} else {
+		go func() { allowed <- s.owners.check(ctx, ref.Blob, v.FS) }()
+	}
 	b, err := s.cfg.Store.Get(ctx, ref, int(q.Off), int(q.N))
 	if b != nil {
 		defer b.Release()

@@ -96,7 +96,9 @@ func Start(cfg Config) (*Server, error) {
 	}
 	s.listener, s.served = l, make(chan error, 1)
 	tc := &tls.Config{GetCertificate: cfg.TLS.GetCertificate, MinVersion: cfg.TLS.MinVersion, NextProtos: []string{"http/1.1"}}
-	go func() { s.served <- s.http.Serve(tls.NewListener(corkListener{sockio.Listener{Listener: l}}, tc)) }()
+	go func() {
+		s.served <- s.http.Serve(tls.NewListener(sockio.CorkListener{Listener: sockio.Listener{Listener: l}, Pool: corkBuffers}, tc))
+	}()
 	return s, nil
 }
 
@@ -111,7 +113,7 @@ func newServer(cfg Config) *Server {
 	protocols.SetHTTP1(true)
 	s.http = &http.Server{
 		Handler: s.routes(), Protocols: protocols, MaxHeaderBytes: maxHTTPHeader,
-		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, ConnContext: withCorker,
+		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, ConnContext: withConn,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug), // strangers can write into it
 	}
 	return s
