@@ -95,7 +95,7 @@ func (q *request) send(b []byte) error {
 			q.sendArmed = now
 			_ = q.conn.SetWriteDeadline(now.Add(q.g.limits.Stall))
 		}
-		if _, err := q.w.Write(step); err != nil {
+		if err := q.write(step); err != nil {
 			return s3err.New(clientGone).Because(err)
 		}
 		b = b[len(step):]

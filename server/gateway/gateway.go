@@ -115,6 +115,7 @@ func Start(cfg Config) (*Server, error) {
 		cfg.Ready(g.Transport)
 	}
 	l = sockio.Listener{Listener: l, Lenient: true, Unsent: unsent}
+	l = sockio.CorkListener{Listener: l, Pool: s3api.CorkBuffers}
 	if cfg.Cert != nil {
 		s.scheme = "https"
 		l = tls.NewListener(l, cfg.Cert.TLS())
