@@ -29,7 +29,7 @@ func (c *Config) Budgets() Budgets {
 	part := func(divisor, least, most int64) int64 { return min(max(total/divisor, least), most) }
 	return Budgets{
 		S3Requests: int(part(mib, 512, 8192)),
-		Transfers:  part(48, 32*mib, 1024*mib),
+		Transfers:  part(64, 32*mib, 1024*mib),
 		Selects:    part(8, 160*mib, 2048*mib),
 		Volumes:    part(16, 48*mib, 4096*mib),
 		NBD:        part(8, 64*mib, 1024*mib),
