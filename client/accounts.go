@@ -89,6 +89,7 @@ type Account struct {
 type Quota struct {
 	Bytes       int64 `json:"bytes,omitempty"`   // in all buckets, including noncurrent versions
 	Objects     int64 `json:"objects,omitempty"` // in all buckets, including noncurrent versions
+	Buckets     int64 `json:"buckets,omitempty"` // zero means one million
 	Volumes     int64 `json:"volumes,omitempty"`
 	VolumeBytes int64 `json:"volume_bytes,omitempty"` // the sum of the volumes' sizes
 	Filesystems int64 `json:"filesystems,omitempty"`
@@ -105,6 +106,7 @@ type Quota struct {
 type QuotaUpdate struct {
 	Bytes       *int64 `json:"bytes,omitempty"`
 	Objects     *int64 `json:"objects,omitempty"`
+	Buckets     *int64 `json:"buckets,omitempty"`
 	Volumes     *int64 `json:"volumes,omitempty"`
 	VolumeBytes *int64 `json:"volume_bytes,omitempty"`
 	Filesystems *int64 `json:"filesystems,omitempty"`

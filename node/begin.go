@@ -52,6 +52,7 @@ func (n *Node) beginOnce(ctx context.Context) error {
 	}
 	n.openClients(writer)
 	close(n.ready)
+	n.tendRanges(ctx)
 	if n.cfg.Backup.Target != "" {
 		backup.Schedule{Cluster: n.Backups(), Settings: n.cfg.Backup, Clock: n.Now, Logger: n.log}.Run(ctx)
 	}

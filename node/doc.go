@@ -96,6 +96,7 @@
 //	leader          finds and calls the leader of a group
 //	root            the root group: cluster map, name registry, liveness and the planner
 //	meta            the metadata groups, which run the services' state machines
+//	ranges          adds metadata groups, and splits, moves and merges ranges
 //	mirror          a second copy of a sole voter's metadata, on a data disk
 //	recovery        makes a working cluster from the nodes that remain
 //	backup          takes, schedules and reads metadata backups

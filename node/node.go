@@ -209,6 +209,7 @@ func (n *Node) openRaft() (err error) {
 	})
 	n.onClose(func() error { n.rootServer.Close(); n.root.Close(); return nil })
 	n.meta = meta.NewServer(n.host, n.root.View(), n.fabric, n.log, n.opts.Machines...)
+	n.meta.Root = n.root
 	n.planner = root.StartPlanner(n.root, n.rootServer, n.cfg.DownOut, n.cfg.OneZone, n.log)
 	n.onClose(func() error { n.planner.Close(); return nil })
 	return n.resumeGroups()
@@ -293,7 +294,7 @@ func (n *Node) Root() *root.Client { return n.root }
 
 // Recovery returns the node as the coordinator of a recovery. It needs no quorum.
 func (n *Node) Recovery() recovery.Cluster {
-	return recovery.Cluster{Fabric: n.fabric, Root: n.root, Killpoint: n.opts.Killpoint}
+	return recovery.Cluster{Fabric: n.fabric, Root: n.root, RepairRanges: n.repairRanges, Killpoint: n.opts.Killpoint}
 }
 
 // Meta returns the node's metadata replicas.

@@ -29,7 +29,7 @@ import (
 // Backups returns what backs up and checks the cluster of a node that is ready.
 func (n *Node) Backups() backup.Cluster {
 	return backup.Cluster{
-		Fabric: n.fabric, Root: n.root, Key: n.ClusterKey(), Blobs: n.Store(), Machines: n.opts.Machines, Killpoint: n.opts.Killpoint,
+		Fabric: n.fabric, Root: n.root, Rows: n.rows, Key: n.ClusterKey(), Blobs: n.Store(), Machines: n.opts.Machines, Killpoint: n.opts.Killpoint,
 	}
 }
 

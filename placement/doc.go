@@ -53,5 +53,6 @@
 // docs/internals/placement.md gives the reasons for the design.
 //
 //	durability  the model behind the yearly probability of data loss
-//	simulator   plays failures and topology changes against placement groups
+//	rangeplan   decides which ranges of metadata to split, move and merge
+//	simulator   plays failures, topology changes and growth against both
 package placement

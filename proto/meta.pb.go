@@ -23,6 +23,58 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type MetaSpan_State int32
+
+const (
+	MetaSpan_SERVING   MetaSpan_State = 0
+	MetaSpan_FROZEN    MetaSpan_State = 1 // it is being handed over, and serves nothing
+	MetaSpan_RECEIVING MetaSpan_State = 2 // it belongs to another group, and some of its rows are here
+	MetaSpan_RECEIVED  MetaSpan_State = 3 // the same, and all of them are
+)
+
+// Enum value maps for MetaSpan_State.
+var (
+	MetaSpan_State_name = map[int32]string{
+		0: "SERVING",
+		1: "FROZEN",
+		2: "RECEIVING",
+		3: "RECEIVED",
+	}
+	MetaSpan_State_value = map[string]int32{
+		"SERVING":   0,
+		"FROZEN":    1,
+		"RECEIVING": 2,
+		"RECEIVED":  3,
+	}
+)
+
+func (x MetaSpan_State) Enum() *MetaSpan_State {
+	p := new(MetaSpan_State)
+	*p = x
+	return p
+}
+
+func (x MetaSpan_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MetaSpan_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_meta_proto_enumTypes[0].Descriptor()
+}
+
+func (MetaSpan_State) Type() protoreflect.EnumType {
+	return &file_meta_proto_enumTypes[0]
+}
+
+func (x MetaSpan_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MetaSpan_State.Descriptor instead.
+func (MetaSpan_State) EnumDescriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{5, 0}
+}
+
 // MetaCommand is an entry of a metadata group.
 type MetaCommand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -34,6 +86,10 @@ type MetaCommand struct {
 	//	*MetaCommand_Repaired
 	//	*MetaCommand_Resolve
 	//	*MetaCommand_Released
+	//	*MetaCommand_Reshape
+	//	*MetaCommand_Freeze
+	//	*MetaCommand_Ingest
+	//	*MetaCommand_Pause
 	Cmd           isMetaCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -130,6 +186,42 @@ func (x *MetaCommand) GetReleased() *MetaReleased {
 	return nil
 }
 
+func (x *MetaCommand) GetReshape() *MetaLayout {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_Reshape); ok {
+			return x.Reshape
+		}
+	}
+	return nil
+}
+
+func (x *MetaCommand) GetFreeze() *MetaFreeze {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_Freeze); ok {
+			return x.Freeze
+		}
+	}
+	return nil
+}
+
+func (x *MetaCommand) GetIngest() *MetaIngest {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_Ingest); ok {
+			return x.Ingest
+		}
+	}
+	return nil
+}
+
+func (x *MetaCommand) GetPause() *MetaPause {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_Pause); ok {
+			return x.Pause
+		}
+	}
+	return nil
+}
+
 type isMetaCommand_Cmd interface {
 	isMetaCommand_Cmd()
 }
@@ -158,6 +250,22 @@ type MetaCommand_Released struct {
 	Released *MetaReleased `protobuf:"bytes,6,opt,name=released,proto3,oneof"`
 }
 
+type MetaCommand_Reshape struct {
+	Reshape *MetaLayout `protobuf:"bytes,7,opt,name=reshape,proto3,oneof"`
+}
+
+type MetaCommand_Freeze struct {
+	Freeze *MetaFreeze `protobuf:"bytes,8,opt,name=freeze,proto3,oneof"`
+}
+
+type MetaCommand_Ingest struct {
+	Ingest *MetaIngest `protobuf:"bytes,9,opt,name=ingest,proto3,oneof"`
+}
+
+type MetaCommand_Pause struct {
+	Pause *MetaPause `protobuf:"bytes,10,opt,name=pause,proto3,oneof"`
+}
+
 func (*MetaCommand_Run) isMetaCommand_Cmd() {}
 
 func (*MetaCommand_Adopt) isMetaCommand_Cmd() {}
@@ -169,6 +277,14 @@ func (*MetaCommand_Repaired) isMetaCommand_Cmd() {}
 func (*MetaCommand_Resolve) isMetaCommand_Cmd() {}
 
 func (*MetaCommand_Released) isMetaCommand_Cmd() {}
+
+func (*MetaCommand_Reshape) isMetaCommand_Cmd() {}
+
+func (*MetaCommand_Freeze) isMetaCommand_Cmd() {}
+
+func (*MetaCommand_Ingest) isMetaCommand_Cmd() {}
+
+func (*MetaCommand_Pause) isMetaCommand_Cmd() {}
 
 // MetaRun is a machine's command on one key.
 type MetaRun struct {
@@ -384,6 +500,412 @@ func (x *MetaAdopt) GetEnd() []byte {
 	return nil
 }
 
+// MetaLayout is what a group has of a namespace. It is a row, and as a command it is what the
+// root's directory wants that row to become.
+type MetaLayout struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // of the directory
+	Spans         []*MetaSpan            `protobuf:"bytes,3,rep,name=spans,proto3" json:"spans,omitempty"`      // in order
+	Force         bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`     // of a command: also drop rows that were not handed over
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaLayout) Reset() {
+	*x = MetaLayout{}
+	mi := &file_meta_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaLayout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaLayout) ProtoMessage() {}
+
+func (x *MetaLayout) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaLayout.ProtoReflect.Descriptor instead.
+func (*MetaLayout) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MetaLayout) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *MetaLayout) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *MetaLayout) GetSpans() []*MetaSpan {
+	if x != nil {
+		return x.Spans
+	}
+	return nil
+}
+
+func (x *MetaLayout) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+type MetaSpan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         []byte                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
+	End           []byte                 `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"` // empty: to the namespace's end
+	State         MetaSpan_State         `protobuf:"varint,3,opt,name=state,proto3,enum=cairn.MetaSpan_State" json:"state,omitempty"`
+	Move          uint64                 `protobuf:"varint,4,opt,name=move,proto3" json:"move,omitempty"`   // that it takes part in, or 0
+	Moved         bool                   `protobuf:"varint,5,opt,name=moved,proto3" json:"moved,omitempty"` // of a command: see RangeRow
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaSpan) Reset() {
+	*x = MetaSpan{}
+	mi := &file_meta_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaSpan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaSpan) ProtoMessage() {}
+
+func (x *MetaSpan) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaSpan.ProtoReflect.Descriptor instead.
+func (*MetaSpan) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *MetaSpan) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *MetaSpan) GetEnd() []byte {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *MetaSpan) GetState() MetaSpan_State {
+	if x != nil {
+		return x.State
+	}
+	return MetaSpan_SERVING
+}
+
+func (x *MetaSpan) GetMove() uint64 {
+	if x != nil {
+		return x.Move
+	}
+	return 0
+}
+
+func (x *MetaSpan) GetMoved() bool {
+	if x != nil {
+		return x.Moved
+	}
+	return false
+}
+
+// MetaFreeze stops a range that is being moved. The reply is the group time, u64.
+type MetaFreeze struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Move          uint64                 `protobuf:"varint,2,opt,name=move,proto3" json:"move,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaFreeze) Reset() {
+	*x = MetaFreeze{}
+	mi := &file_meta_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaFreeze) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaFreeze) ProtoMessage() {}
+
+func (x *MetaFreeze) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaFreeze.ProtoReflect.Descriptor instead.
+func (*MetaFreeze) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *MetaFreeze) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *MetaFreeze) GetMove() uint64 {
+	if x != nil {
+		return x.Move
+	}
+	return 0
+}
+
+// MetaIngest brings rows of a range that is being moved to this group.
+type MetaIngest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Move          uint64                 `protobuf:"varint,2,opt,name=move,proto3" json:"move,omitempty"`
+	Rows          []*Row                 `protobuf:"bytes,3,rep,name=rows,proto3" json:"rows,omitempty"`
+	Replies       []*MetaReply           `protobuf:"bytes,4,rep,name=replies,proto3" json:"replies,omitempty"`
+	FrozenMs      int64                  `protobuf:"varint,5,opt,name=frozen_ms,json=frozenMs,proto3" json:"frozen_ms,omitempty"` // if set, this is the last part: when the source was frozen
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaIngest) Reset() {
+	*x = MetaIngest{}
+	mi := &file_meta_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaIngest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaIngest) ProtoMessage() {}
+
+func (x *MetaIngest) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaIngest.ProtoReflect.Descriptor instead.
+func (*MetaIngest) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *MetaIngest) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *MetaIngest) GetMove() uint64 {
+	if x != nil {
+		return x.Move
+	}
+	return 0
+}
+
+func (x *MetaIngest) GetRows() []*Row {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *MetaIngest) GetReplies() []*MetaReply {
+	if x != nil {
+		return x.Replies
+	}
+	return nil
+}
+
+func (x *MetaIngest) GetFrozenMs() int64 {
+	if x != nil {
+		return x.FrozenMs
+	}
+	return 0
+}
+
+// MetaReply is what a group keeps of a command that its client may send again.
+type MetaReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Client        uint64                 `protobuf:"varint,1,opt,name=client,proto3" json:"client,omitempty"`
+	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Low           uint64                 `protobuf:"varint,3,opt,name=low,proto3" json:"low,omitempty"`
+	AtMs          int64                  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Reply         []byte                 `protobuf:"bytes,5,opt,name=reply,proto3" json:"reply,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaReply) Reset() {
+	*x = MetaReply{}
+	mi := &file_meta_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaReply) ProtoMessage() {}
+
+func (x *MetaReply) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaReply.ProtoReflect.Descriptor instead.
+func (*MetaReply) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *MetaReply) GetClient() uint64 {
+	if x != nil {
+		return x.Client
+	}
+	return 0
+}
+
+func (x *MetaReply) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *MetaReply) GetLow() uint64 {
+	if x != nil {
+		return x.Low
+	}
+	return 0
+}
+
+func (x *MetaReply) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *MetaReply) GetReply() []byte {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
+// MetaPause briefly stops the commands of split namespaces, or lets them go on.
+type MetaPause struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	End           bool                   `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"` // fails if the pause was broken
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaPause) Reset() {
+	*x = MetaPause{}
+	mi := &file_meta_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaPause) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaPause) ProtoMessage() {}
+
+func (x *MetaPause) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaPause.ProtoReflect.Descriptor instead.
+func (*MetaPause) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *MetaPause) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *MetaPause) GetEnd() bool {
+	if x != nil {
+		return x.End
+	}
+	return false
+}
+
 // MetaCollected ends rows of the delete queue: their shards are gone, but for
 // those on the disks that are held on to.
 type MetaCollected struct {
@@ -396,7 +918,7 @@ type MetaCollected struct {
 
 func (x *MetaCollected) Reset() {
 	*x = MetaCollected{}
-	mi := &file_meta_proto_msgTypes[4]
+	mi := &file_meta_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +930,7 @@ func (x *MetaCollected) String() string {
 func (*MetaCollected) ProtoMessage() {}
 
 func (x *MetaCollected) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[4]
+	mi := &file_meta_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +943,7 @@ func (x *MetaCollected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaCollected.ProtoReflect.Descriptor instead.
 func (*MetaCollected) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{4}
+	return file_meta_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MetaCollected) GetRows() [][]byte {
@@ -449,7 +971,7 @@ type HeldBlobs struct {
 
 func (x *HeldBlobs) Reset() {
 	*x = HeldBlobs{}
-	mi := &file_meta_proto_msgTypes[5]
+	mi := &file_meta_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -461,7 +983,7 @@ func (x *HeldBlobs) String() string {
 func (*HeldBlobs) ProtoMessage() {}
 
 func (x *HeldBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[5]
+	mi := &file_meta_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +996,7 @@ func (x *HeldBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldBlobs.ProtoReflect.Descriptor instead.
 func (*HeldBlobs) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{5}
+	return file_meta_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HeldBlobs) GetDisk() uint32 {
@@ -502,7 +1024,7 @@ type MetaReleased struct {
 
 func (x *MetaReleased) Reset() {
 	*x = MetaReleased{}
-	mi := &file_meta_proto_msgTypes[6]
+	mi := &file_meta_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -514,7 +1036,7 @@ func (x *MetaReleased) String() string {
 func (*MetaReleased) ProtoMessage() {}
 
 func (x *MetaReleased) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[6]
+	mi := &file_meta_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +1049,7 @@ func (x *MetaReleased) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaReleased.ProtoReflect.Descriptor instead.
 func (*MetaReleased) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{6}
+	return file_meta_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MetaReleased) GetDisk() uint32 {
@@ -554,7 +1076,7 @@ type MetaRepaired struct {
 
 func (x *MetaRepaired) Reset() {
 	*x = MetaRepaired{}
-	mi := &file_meta_proto_msgTypes[7]
+	mi := &file_meta_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -566,7 +1088,7 @@ func (x *MetaRepaired) String() string {
 func (*MetaRepaired) ProtoMessage() {}
 
 func (x *MetaRepaired) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[7]
+	mi := &file_meta_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -579,7 +1101,7 @@ func (x *MetaRepaired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRepaired.ProtoReflect.Descriptor instead.
 func (*MetaRepaired) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{7}
+	return file_meta_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MetaRepaired) GetBlobs() []*PlacedBlob {
@@ -606,7 +1128,7 @@ type MetaResolve struct {
 
 func (x *MetaResolve) Reset() {
 	*x = MetaResolve{}
-	mi := &file_meta_proto_msgTypes[8]
+	mi := &file_meta_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +1140,7 @@ func (x *MetaResolve) String() string {
 func (*MetaResolve) ProtoMessage() {}
 
 func (x *MetaResolve) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[8]
+	mi := &file_meta_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +1153,7 @@ func (x *MetaResolve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaResolve.ProtoReflect.Descriptor instead.
 func (*MetaResolve) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{8}
+	return file_meta_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MetaResolve) GetNs() uint64 {
@@ -673,7 +1195,7 @@ type OwedSlots struct {
 
 func (x *OwedSlots) Reset() {
 	*x = OwedSlots{}
-	mi := &file_meta_proto_msgTypes[9]
+	mi := &file_meta_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +1207,7 @@ func (x *OwedSlots) String() string {
 func (*OwedSlots) ProtoMessage() {}
 
 func (x *OwedSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[9]
+	mi := &file_meta_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +1220,7 @@ func (x *OwedSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedSlots.ProtoReflect.Descriptor instead.
 func (*OwedSlots) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{9}
+	return file_meta_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OwedSlots) GetGen() uint32 {
@@ -725,7 +1247,7 @@ type MetaResolveReply struct {
 
 func (x *MetaResolveReply) Reset() {
 	*x = MetaResolveReply{}
-	mi := &file_meta_proto_msgTypes[10]
+	mi := &file_meta_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -737,7 +1259,7 @@ func (x *MetaResolveReply) String() string {
 func (*MetaResolveReply) ProtoMessage() {}
 
 func (x *MetaResolveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[10]
+	mi := &file_meta_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -750,7 +1272,7 @@ func (x *MetaResolveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaResolveReply.ProtoReflect.Descriptor instead.
 func (*MetaResolveReply) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{10}
+	return file_meta_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MetaResolveReply) GetDead() bool {
@@ -780,7 +1302,7 @@ type MetaDoRequest struct {
 
 func (x *MetaDoRequest) Reset() {
 	*x = MetaDoRequest{}
-	mi := &file_meta_proto_msgTypes[11]
+	mi := &file_meta_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +1314,7 @@ func (x *MetaDoRequest) String() string {
 func (*MetaDoRequest) ProtoMessage() {}
 
 func (x *MetaDoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[11]
+	mi := &file_meta_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +1327,7 @@ func (x *MetaDoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaDoRequest.ProtoReflect.Descriptor instead.
 func (*MetaDoRequest) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{11}
+	return file_meta_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MetaDoRequest) GetGroup() uint32 {
@@ -850,7 +1372,7 @@ type MetaAskRequest struct {
 
 func (x *MetaAskRequest) Reset() {
 	*x = MetaAskRequest{}
-	mi := &file_meta_proto_msgTypes[12]
+	mi := &file_meta_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1384,7 @@ func (x *MetaAskRequest) String() string {
 func (*MetaAskRequest) ProtoMessage() {}
 
 func (x *MetaAskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[12]
+	mi := &file_meta_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1397,7 @@ func (x *MetaAskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaAskRequest.ProtoReflect.Descriptor instead.
 func (*MetaAskRequest) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{12}
+	return file_meta_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MetaAskRequest) GetGroup() uint32 {
@@ -920,19 +1442,384 @@ func (x *MetaAskRequest) GetQuery() []byte {
 	return nil
 }
 
+// MetaSurvey asks a node about the groups that it leads.
+type MetaSurvey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Listing       bool                   `protobuf:"varint,1,opt,name=listing,proto3" json:"listing,omitempty"`                             // report every range, and do not end an interval of the load
+	Ns            uint64                 `protobuf:"varint,2,opt,name=ns,proto3" json:"ns,omitempty"`                                       // of a listing: only this namespace, unless 0
+	SmallBytes    int64                  `protobuf:"varint,3,opt,name=small_bytes,json=smallBytes,proto3" json:"small_bytes,omitempty"`     // report quiet parts of split namespaces up to this size
+	QuietWrites   float64                `protobuf:"fixed64,4,opt,name=quiet_writes,json=quietWrites,proto3" json:"quiet_writes,omitempty"` // a second, below which a range is quiet
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaSurvey) Reset() {
+	*x = MetaSurvey{}
+	mi := &file_meta_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaSurvey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaSurvey) ProtoMessage() {}
+
+func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaSurvey.ProtoReflect.Descriptor instead.
+func (*MetaSurvey) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *MetaSurvey) GetListing() bool {
+	if x != nil {
+		return x.Listing
+	}
+	return false
+}
+
+func (x *MetaSurvey) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *MetaSurvey) GetSmallBytes() int64 {
+	if x != nil {
+		return x.SmallBytes
+	}
+	return 0
+}
+
+func (x *MetaSurvey) GetQuietWrites() float64 {
+	if x != nil {
+		return x.QuietWrites
+	}
+	return 0
+}
+
+type MetaSurveyReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Short         bool                   `protobuf:"varint,1,opt,name=short,proto3" json:"short,omitempty"` // the node's metadata disk is filling up
+	Groups        []*GroupLoad           `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaSurveyReply) Reset() {
+	*x = MetaSurveyReply{}
+	mi := &file_meta_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaSurveyReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaSurveyReply) ProtoMessage() {}
+
+func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaSurveyReply.ProtoReflect.Descriptor instead.
+func (*MetaSurveyReply) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *MetaSurveyReply) GetShort() bool {
+	if x != nil {
+		return x.Short
+	}
+	return false
+}
+
+func (x *MetaSurveyReply) GetGroups() []*GroupLoad {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type GroupLoad struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Writes        float64                `protobuf:"fixed64,3,opt,name=writes,proto3" json:"writes,omitempty"`    // a second
+	Measured      bool                   `protobuf:"varint,4,opt,name=measured,proto3" json:"measured,omitempty"` // bytes includes all ranges
+	Ranges        []*RangeLoad           `protobuf:"bytes,5,rep,name=ranges,proto3" json:"ranges,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupLoad) Reset() {
+	*x = GroupLoad{}
+	mi := &file_meta_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupLoad) ProtoMessage() {}
+
+func (x *GroupLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupLoad.ProtoReflect.Descriptor instead.
+func (*GroupLoad) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *GroupLoad) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *GroupLoad) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *GroupLoad) GetWrites() float64 {
+	if x != nil {
+		return x.Writes
+	}
+	return 0
+}
+
+func (x *GroupLoad) GetMeasured() bool {
+	if x != nil {
+		return x.Measured
+	}
+	return false
+}
+
+func (x *GroupLoad) GetRanges() []*RangeLoad {
+	if x != nil {
+		return x.Ranges
+	}
+	return nil
+}
+
+type RangeLoad struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Start         []byte                 `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
+	End           []byte                 `protobuf:"bytes,3,opt,name=end,proto3" json:"end,omitempty"`
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Writes        float64                `protobuf:"fixed64,5,opt,name=writes,proto3" json:"writes,omitempty"`              // a second, in the last window
+	Sustained     float64                `protobuf:"fixed64,6,opt,name=sustained,proto3" json:"sustained,omitempty"`        // the least rate of its intervals
+	Settled       bool                   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`             // it was watched for a whole window
+	Quiet         bool                   `protobuf:"varint,8,opt,name=quiet,proto3" json:"quiet,omitempty"`                 // for several windows
+	BySize        []byte                 `protobuf:"bytes,9,opt,name=by_size,json=bySize,proto3" json:"by_size,omitempty"`  // the key that halves its bytes, if there is one
+	ByLoad        []byte                 `protobuf:"bytes,10,opt,name=by_load,json=byLoad,proto3" json:"by_load,omitempty"` // the same for its writes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RangeLoad) Reset() {
+	*x = RangeLoad{}
+	mi := &file_meta_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RangeLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RangeLoad) ProtoMessage() {}
+
+func (x *RangeLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RangeLoad.ProtoReflect.Descriptor instead.
+func (*RangeLoad) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *RangeLoad) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *RangeLoad) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *RangeLoad) GetEnd() []byte {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *RangeLoad) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *RangeLoad) GetWrites() float64 {
+	if x != nil {
+		return x.Writes
+	}
+	return 0
+}
+
+func (x *RangeLoad) GetSustained() float64 {
+	if x != nil {
+		return x.Sustained
+	}
+	return 0
+}
+
+func (x *RangeLoad) GetSettled() bool {
+	if x != nil {
+		return x.Settled
+	}
+	return false
+}
+
+func (x *RangeLoad) GetQuiet() bool {
+	if x != nil {
+		return x.Quiet
+	}
+	return false
+}
+
+func (x *RangeLoad) GetBySize() []byte {
+	if x != nil {
+		return x.BySize
+	}
+	return nil
+}
+
+func (x *RangeLoad) GetByLoad() []byte {
+	if x != nil {
+		return x.ByLoad
+	}
+	return nil
+}
+
+// MetaLayouts is the reply to a MetaAskRequest with only a group and, unless all split or moved
+// namespaces are wanted, a namespace.
+type MetaLayouts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Layouts       []*MetaLayout          `protobuf:"bytes,1,rep,name=layouts,proto3" json:"layouts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaLayouts) Reset() {
+	*x = MetaLayouts{}
+	mi := &file_meta_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaLayouts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaLayouts) ProtoMessage() {}
+
+func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaLayouts.ProtoReflect.Descriptor instead.
+func (*MetaLayouts) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *MetaLayouts) GetLayouts() []*MetaLayout {
+	if x != nil {
+		return x.Layouts
+	}
+	return nil
+}
+
 var File_meta_proto protoreflect.FileDescriptor
 
 const file_meta_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"meta.proto\x12\x05cairn\"\xae\x02\n" +
+	"meta.proto\x12\x05cairn\x1a\n" +
+	"root.proto\"\xe1\x03\n" +
 	"\vMetaCommand\x12\"\n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.cairn.MetaRunH\x00R\x03run\x12(\n" +
 	"\x05adopt\x18\x02 \x01(\v2\x10.cairn.MetaAdoptH\x00R\x05adopt\x124\n" +
 	"\tcollected\x18\x03 \x01(\v2\x14.cairn.MetaCollectedH\x00R\tcollected\x121\n" +
 	"\brepaired\x18\x04 \x01(\v2\x13.cairn.MetaRepairedH\x00R\brepaired\x12.\n" +
 	"\aresolve\x18\x05 \x01(\v2\x12.cairn.MetaResolveH\x00R\aresolve\x121\n" +
-	"\breleased\x18\x06 \x01(\v2\x13.cairn.MetaReleasedH\x00R\breleasedB\x05\n" +
+	"\breleased\x18\x06 \x01(\v2\x13.cairn.MetaReleasedH\x00R\breleased\x12-\n" +
+	"\areshape\x18\a \x01(\v2\x11.cairn.MetaLayoutH\x00R\areshape\x12+\n" +
+	"\x06freeze\x18\b \x01(\v2\x11.cairn.MetaFreezeH\x00R\x06freeze\x12+\n" +
+	"\x06ingest\x18\t \x01(\v2\x11.cairn.MetaIngestH\x00R\x06ingest\x12(\n" +
+	"\x05pause\x18\n" +
+	" \x01(\v2\x10.cairn.MetaPauseH\x00R\x05pauseB\x05\n" +
 	"\x03cmd\"\x90\x01\n" +
 	"\aMetaRun\x12\x14\n" +
 	"\x05range\x18\x01 \x01(\x04R\x05range\x12\x10\n" +
@@ -950,7 +1837,46 @@ const file_meta_proto_rawDesc = "" +
 	"\x05range\x18\x01 \x01(\x04R\x05range\x12\x0e\n" +
 	"\x02ns\x18\x02 \x01(\x04R\x02ns\x12\x14\n" +
 	"\x05start\x18\x03 \x01(\fR\x05start\x12\x10\n" +
-	"\x03end\x18\x04 \x01(\fR\x03end\"I\n" +
+	"\x03end\x18\x04 \x01(\fR\x03end\"s\n" +
+	"\n" +
+	"MetaLayout\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12%\n" +
+	"\x05spans\x18\x03 \x03(\v2\x0f.cairn.MetaSpanR\x05spans\x12\x14\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"\xc8\x01\n" +
+	"\bMetaSpan\x12\x14\n" +
+	"\x05start\x18\x01 \x01(\fR\x05start\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\fR\x03end\x12+\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x15.cairn.MetaSpan.StateR\x05state\x12\x12\n" +
+	"\x04move\x18\x04 \x01(\x04R\x04move\x12\x14\n" +
+	"\x05moved\x18\x05 \x01(\bR\x05moved\"=\n" +
+	"\x05State\x12\v\n" +
+	"\aSERVING\x10\x00\x12\n" +
+	"\n" +
+	"\x06FROZEN\x10\x01\x12\r\n" +
+	"\tRECEIVING\x10\x02\x12\f\n" +
+	"\bRECEIVED\x10\x03\"0\n" +
+	"\n" +
+	"MetaFreeze\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x12\n" +
+	"\x04move\x18\x02 \x01(\x04R\x04move\"\x99\x01\n" +
+	"\n" +
+	"MetaIngest\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x12\n" +
+	"\x04move\x18\x02 \x01(\x04R\x04move\x12\x1e\n" +
+	"\x04rows\x18\x03 \x03(\v2\n" +
+	".cairn.RowR\x04rows\x12*\n" +
+	"\areplies\x18\x04 \x03(\v2\x10.cairn.MetaReplyR\areplies\x12\x1b\n" +
+	"\tfrozen_ms\x18\x05 \x01(\x03R\bfrozenMs\"r\n" +
+	"\tMetaReply\x12\x16\n" +
+	"\x06client\x18\x01 \x01(\x04R\x06client\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x10\n" +
+	"\x03low\x18\x03 \x01(\x04R\x03low\x12\x13\n" +
+	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12\x14\n" +
+	"\x05reply\x18\x05 \x01(\fR\x05reply\"-\n" +
+	"\tMetaPause\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\bR\x03end\"I\n" +
 	"\rMetaCollected\x12\x12\n" +
 	"\x04rows\x18\x01 \x03(\fR\x04rows\x12$\n" +
 	"\x04held\x18\x02 \x03(\v2\x10.cairn.HeldBlobsR\x04held\"3\n" +
@@ -984,7 +1910,37 @@ const file_meta_proto_rawDesc = "" +
 	"\x03gen\x18\x03 \x01(\x04R\x03gen\x12\x0e\n" +
 	"\x02ns\x18\x04 \x01(\x04R\x02ns\x12\x10\n" +
 	"\x03key\x18\x05 \x01(\fR\x03key\x12\x14\n" +
-	"\x05query\x18\x06 \x01(\fR\x05queryB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x05query\x18\x06 \x01(\fR\x05query\"z\n" +
+	"\n" +
+	"MetaSurvey\x12\x18\n" +
+	"\alisting\x18\x01 \x01(\bR\alisting\x12\x0e\n" +
+	"\x02ns\x18\x02 \x01(\x04R\x02ns\x12\x1f\n" +
+	"\vsmall_bytes\x18\x03 \x01(\x03R\n" +
+	"smallBytes\x12!\n" +
+	"\fquiet_writes\x18\x04 \x01(\x01R\vquietWrites\"Q\n" +
+	"\x0fMetaSurveyReply\x12\x14\n" +
+	"\x05short\x18\x01 \x01(\bR\x05short\x12(\n" +
+	"\x06groups\x18\x02 \x03(\v2\x10.cairn.GroupLoadR\x06groups\"\x95\x01\n" +
+	"\tGroupLoad\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x16\n" +
+	"\x06writes\x18\x03 \x01(\x01R\x06writes\x12\x1a\n" +
+	"\bmeasured\x18\x04 \x01(\bR\bmeasured\x12(\n" +
+	"\x06ranges\x18\x05 \x03(\v2\x10.cairn.RangeLoadR\x06ranges\"\xf1\x01\n" +
+	"\tRangeLoad\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x14\n" +
+	"\x05start\x18\x02 \x01(\fR\x05start\x12\x10\n" +
+	"\x03end\x18\x03 \x01(\fR\x03end\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x16\n" +
+	"\x06writes\x18\x05 \x01(\x01R\x06writes\x12\x1c\n" +
+	"\tsustained\x18\x06 \x01(\x01R\tsustained\x12\x18\n" +
+	"\asettled\x18\a \x01(\bR\asettled\x12\x14\n" +
+	"\x05quiet\x18\b \x01(\bR\x05quiet\x12\x17\n" +
+	"\aby_size\x18\t \x01(\fR\x06bySize\x12\x17\n" +
+	"\aby_load\x18\n" +
+	" \x01(\fR\x06byLoad\":\n" +
+	"\vMetaLayouts\x12+\n" +
+	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayoutsB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_meta_proto_rawDescOnce sync.Once
@@ -998,38 +1954,63 @@ func file_meta_proto_rawDescGZIP() []byte {
 	return file_meta_proto_rawDescData
 }
 
-var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_meta_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_meta_proto_goTypes = []any{
-	(*MetaCommand)(nil),      // 0: cairn.MetaCommand
-	(*MetaRun)(nil),          // 1: cairn.MetaRun
-	(*PlacedBlob)(nil),       // 2: cairn.PlacedBlob
-	(*MetaAdopt)(nil),        // 3: cairn.MetaAdopt
-	(*MetaCollected)(nil),    // 4: cairn.MetaCollected
-	(*HeldBlobs)(nil),        // 5: cairn.HeldBlobs
-	(*MetaReleased)(nil),     // 6: cairn.MetaReleased
-	(*MetaRepaired)(nil),     // 7: cairn.MetaRepaired
-	(*MetaResolve)(nil),      // 8: cairn.MetaResolve
-	(*OwedSlots)(nil),        // 9: cairn.OwedSlots
-	(*MetaResolveReply)(nil), // 10: cairn.MetaResolveReply
-	(*MetaDoRequest)(nil),    // 11: cairn.MetaDoRequest
-	(*MetaAskRequest)(nil),   // 12: cairn.MetaAskRequest
+	(MetaSpan_State)(0),      // 0: cairn.MetaSpan.State
+	(*MetaCommand)(nil),      // 1: cairn.MetaCommand
+	(*MetaRun)(nil),          // 2: cairn.MetaRun
+	(*PlacedBlob)(nil),       // 3: cairn.PlacedBlob
+	(*MetaAdopt)(nil),        // 4: cairn.MetaAdopt
+	(*MetaLayout)(nil),       // 5: cairn.MetaLayout
+	(*MetaSpan)(nil),         // 6: cairn.MetaSpan
+	(*MetaFreeze)(nil),       // 7: cairn.MetaFreeze
+	(*MetaIngest)(nil),       // 8: cairn.MetaIngest
+	(*MetaReply)(nil),        // 9: cairn.MetaReply
+	(*MetaPause)(nil),        // 10: cairn.MetaPause
+	(*MetaCollected)(nil),    // 11: cairn.MetaCollected
+	(*HeldBlobs)(nil),        // 12: cairn.HeldBlobs
+	(*MetaReleased)(nil),     // 13: cairn.MetaReleased
+	(*MetaRepaired)(nil),     // 14: cairn.MetaRepaired
+	(*MetaResolve)(nil),      // 15: cairn.MetaResolve
+	(*OwedSlots)(nil),        // 16: cairn.OwedSlots
+	(*MetaResolveReply)(nil), // 17: cairn.MetaResolveReply
+	(*MetaDoRequest)(nil),    // 18: cairn.MetaDoRequest
+	(*MetaAskRequest)(nil),   // 19: cairn.MetaAskRequest
+	(*MetaSurvey)(nil),       // 20: cairn.MetaSurvey
+	(*MetaSurveyReply)(nil),  // 21: cairn.MetaSurveyReply
+	(*GroupLoad)(nil),        // 22: cairn.GroupLoad
+	(*RangeLoad)(nil),        // 23: cairn.RangeLoad
+	(*MetaLayouts)(nil),      // 24: cairn.MetaLayouts
+	(*Row)(nil),              // 25: cairn.Row
 }
 var file_meta_proto_depIdxs = []int32{
-	1,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
-	3,  // 1: cairn.MetaCommand.adopt:type_name -> cairn.MetaAdopt
-	4,  // 2: cairn.MetaCommand.collected:type_name -> cairn.MetaCollected
-	7,  // 3: cairn.MetaCommand.repaired:type_name -> cairn.MetaRepaired
-	8,  // 4: cairn.MetaCommand.resolve:type_name -> cairn.MetaResolve
-	6,  // 5: cairn.MetaCommand.released:type_name -> cairn.MetaReleased
-	2,  // 6: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
-	5,  // 7: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
-	2,  // 8: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
-	9,  // 9: cairn.MetaResolve.owing:type_name -> cairn.OwedSlots
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	2,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
+	4,  // 1: cairn.MetaCommand.adopt:type_name -> cairn.MetaAdopt
+	11, // 2: cairn.MetaCommand.collected:type_name -> cairn.MetaCollected
+	14, // 3: cairn.MetaCommand.repaired:type_name -> cairn.MetaRepaired
+	15, // 4: cairn.MetaCommand.resolve:type_name -> cairn.MetaResolve
+	13, // 5: cairn.MetaCommand.released:type_name -> cairn.MetaReleased
+	5,  // 6: cairn.MetaCommand.reshape:type_name -> cairn.MetaLayout
+	7,  // 7: cairn.MetaCommand.freeze:type_name -> cairn.MetaFreeze
+	8,  // 8: cairn.MetaCommand.ingest:type_name -> cairn.MetaIngest
+	10, // 9: cairn.MetaCommand.pause:type_name -> cairn.MetaPause
+	3,  // 10: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
+	6,  // 11: cairn.MetaLayout.spans:type_name -> cairn.MetaSpan
+	0,  // 12: cairn.MetaSpan.state:type_name -> cairn.MetaSpan.State
+	25, // 13: cairn.MetaIngest.rows:type_name -> cairn.Row
+	9,  // 14: cairn.MetaIngest.replies:type_name -> cairn.MetaReply
+	12, // 15: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
+	3,  // 16: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
+	16, // 17: cairn.MetaResolve.owing:type_name -> cairn.OwedSlots
+	22, // 18: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
+	23, // 19: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
+	5,  // 20: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_meta_proto_init() }
@@ -1037,6 +2018,7 @@ func file_meta_proto_init() {
 	if File_meta_proto != nil {
 		return
 	}
+	file_root_proto_init()
 	file_meta_proto_msgTypes[0].OneofWrappers = []any{
 		(*MetaCommand_Run)(nil),
 		(*MetaCommand_Adopt)(nil),
@@ -1044,19 +2026,24 @@ func file_meta_proto_init() {
 		(*MetaCommand_Repaired)(nil),
 		(*MetaCommand_Resolve)(nil),
 		(*MetaCommand_Released)(nil),
+		(*MetaCommand_Reshape)(nil),
+		(*MetaCommand_Freeze)(nil),
+		(*MetaCommand_Ingest)(nil),
+		(*MetaCommand_Pause)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meta_proto_rawDesc), len(file_meta_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   13,
+			NumEnums:      1,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_meta_proto_goTypes,
 		DependencyIndexes: file_meta_proto_depIdxs,
+		EnumInfos:         file_meta_proto_enumTypes,
 		MessageInfos:      file_meta_proto_msgTypes,
 	}.Build()
 	File_meta_proto = out.File

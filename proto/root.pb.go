@@ -772,7 +772,10 @@ type RangeRow struct {
 	Start         []byte                 `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
 	End           []byte                 `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"` // empty: to the namespace's end
 	Group         uint32                 `protobuf:"varint,5,opt,name=group,proto3" json:"group,omitempty"`
-	Gen           uint64                 `protobuf:"varint,6,opt,name=gen,proto3" json:"gen,omitempty"`
+	Gen           uint64                 `protobuf:"varint,6,opt,name=gen,proto3" json:"gen,omitempty"`       // a change sets it above that of all ranges of the namespace
+	To            uint32                 `protobuf:"varint,7,opt,name=to,proto3" json:"to,omitempty"`         // the group that it is moving to, or 0; gen names that move
+	Moved         bool                   `protobuf:"varint,8,opt,name=moved,proto3" json:"moved,omitempty"`   // some of its rows came from another group
+	Manual        bool                   `protobuf:"varint,9,opt,name=manual,proto3" json:"manual,omitempty"` // an operator chose its start, so the balancer does not merge there
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -849,6 +852,260 @@ func (x *RangeRow) GetGen() uint64 {
 	return 0
 }
 
+func (x *RangeRow) GetTo() uint32 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+func (x *RangeRow) GetMoved() bool {
+	if x != nil {
+		return x.Moved
+	}
+	return false
+}
+
+func (x *RangeRow) GetManual() bool {
+	if x != nil {
+		return x.Manual
+	}
+	return false
+}
+
+// ChangeRange changes the range that begins at start, if it has that gen.
+type ChangeRange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ns    uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Start []byte                 `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
+	Gen   uint64                 `protobuf:"varint,3,opt,name=gen,proto3" json:"gen,omitempty"`
+	// Types that are valid to be assigned to Change:
+	//
+	//	*ChangeRange_Split
+	//	*ChangeRange_Merge
+	//	*ChangeRange_Move
+	//	*ChangeRange_Commit
+	//	*ChangeRange_Abort
+	Change        isChangeRange_Change `protobuf_oneof:"change"`
+	Manual        bool                 `protobuf:"varint,9,opt,name=manual,proto3" json:"manual,omitempty"` // of a split
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeRange) Reset() {
+	*x = ChangeRange{}
+	mi := &file_root_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeRange) ProtoMessage() {}
+
+func (x *ChangeRange) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeRange.ProtoReflect.Descriptor instead.
+func (*ChangeRange) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ChangeRange) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *ChangeRange) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *ChangeRange) GetGen() uint64 {
+	if x != nil {
+		return x.Gen
+	}
+	return 0
+}
+
+func (x *ChangeRange) GetChange() isChangeRange_Change {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *ChangeRange) GetSplit() []byte {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeRange_Split); ok {
+			return x.Split
+		}
+	}
+	return nil
+}
+
+func (x *ChangeRange) GetMerge() bool {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeRange_Merge); ok {
+			return x.Merge
+		}
+	}
+	return false
+}
+
+func (x *ChangeRange) GetMove() uint32 {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeRange_Move); ok {
+			return x.Move
+		}
+	}
+	return 0
+}
+
+func (x *ChangeRange) GetCommit() bool {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeRange_Commit); ok {
+			return x.Commit
+		}
+	}
+	return false
+}
+
+func (x *ChangeRange) GetAbort() bool {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeRange_Abort); ok {
+			return x.Abort
+		}
+	}
+	return false
+}
+
+func (x *ChangeRange) GetManual() bool {
+	if x != nil {
+		return x.Manual
+	}
+	return false
+}
+
+type isChangeRange_Change interface {
+	isChangeRange_Change()
+}
+
+type ChangeRange_Split struct {
+	Split []byte `protobuf:"bytes,4,opt,name=split,proto3,oneof"` // the start of the new range
+}
+
+type ChangeRange_Merge struct {
+	Merge bool `protobuf:"varint,5,opt,name=merge,proto3,oneof"` // into the range before it
+}
+
+type ChangeRange_Move struct {
+	Move uint32 `protobuf:"varint,6,opt,name=move,proto3,oneof"` // begins a move to this group, or begins it again
+}
+
+type ChangeRange_Commit struct {
+	Commit bool `protobuf:"varint,7,opt,name=commit,proto3,oneof"` // the move
+}
+
+type ChangeRange_Abort struct {
+	Abort bool `protobuf:"varint,8,opt,name=abort,proto3,oneof"` // the move
+}
+
+func (*ChangeRange_Split) isChangeRange_Change() {}
+
+func (*ChangeRange_Merge) isChangeRange_Change() {}
+
+func (*ChangeRange_Move) isChangeRange_Change() {}
+
+func (*ChangeRange_Commit) isChangeRange_Change() {}
+
+func (*ChangeRange_Abort) isChangeRange_Change() {}
+
+// RangeDirectory is the ranges of a namespace. As a request it selects those of a group, or all if
+// that is 0. As a command it replaces them all, if they are at the version.
+type RangeDirectory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Group         uint32                 `protobuf:"varint,2,opt,name=group,proto3" json:"group,omitempty"`
+	Version       uint64                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // the highest gen of all ranges; 0: there is no such namespace
+	Ranges        []*RangeRow            `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RangeDirectory) Reset() {
+	*x = RangeDirectory{}
+	mi := &file_root_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RangeDirectory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RangeDirectory) ProtoMessage() {}
+
+func (x *RangeDirectory) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RangeDirectory.ProtoReflect.Descriptor instead.
+func (*RangeDirectory) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *RangeDirectory) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *RangeDirectory) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *RangeDirectory) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *RangeDirectory) GetRanges() []*RangeRow {
+	if x != nil {
+		return x.Ranges
+	}
+	return nil
+}
+
 type NameRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -865,7 +1122,7 @@ type NameRow struct {
 
 func (x *NameRow) Reset() {
 	*x = NameRow{}
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +1134,7 @@ func (x *NameRow) String() string {
 func (*NameRow) ProtoMessage() {}
 
 func (x *NameRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[9]
+	mi := &file_root_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +1147,7 @@ func (x *NameRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameRow.ProtoReflect.Descriptor instead.
 func (*NameRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{9}
+	return file_root_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NameRow) GetKind() uint32 {
@@ -966,7 +1223,7 @@ type PlanRow struct {
 
 func (x *PlanRow) Reset() {
 	*x = PlanRow{}
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +1235,7 @@ func (x *PlanRow) String() string {
 func (*PlanRow) ProtoMessage() {}
 
 func (x *PlanRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[10]
+	mi := &file_root_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +1248,7 @@ func (x *PlanRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRow.ProtoReflect.Descriptor instead.
 func (*PlanRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{10}
+	return file_root_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PlanRow) GetNumber() uint64 {
@@ -1062,7 +1319,7 @@ type Reencoding struct {
 
 func (x *Reencoding) Reset() {
 	*x = Reencoding{}
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1331,7 @@ func (x *Reencoding) String() string {
 func (*Reencoding) ProtoMessage() {}
 
 func (x *Reencoding) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[11]
+	mi := &file_root_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1344,7 @@ func (x *Reencoding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reencoding.ProtoReflect.Descriptor instead.
 func (*Reencoding) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{11}
+	return file_root_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Reencoding) GetSuccessors() map[uint32]uint32 {
@@ -1136,6 +1393,9 @@ type RootCommand struct {
 	//	*RootCommand_Finalize
 	//	*RootCommand_RotateCa
 	//	*RootCommand_RetireCa
+	//	*RootCommand_ChangeRange
+	//	*RootCommand_ReplaceRanges
+	//	*RootCommand_AddGroup
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1143,7 +1403,7 @@ type RootCommand struct {
 
 func (x *RootCommand) Reset() {
 	*x = RootCommand{}
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1415,7 @@ func (x *RootCommand) String() string {
 func (*RootCommand) ProtoMessage() {}
 
 func (x *RootCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[12]
+	mi := &file_root_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1428,7 @@ func (x *RootCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootCommand.ProtoReflect.Descriptor instead.
 func (*RootCommand) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{12}
+	return file_root_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RootCommand) GetCmd() isRootCommand_Cmd {
@@ -1358,6 +1618,33 @@ func (x *RootCommand) GetRetireCa() *RetireCA {
 	return nil
 }
 
+func (x *RootCommand) GetChangeRange() *ChangeRange {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_ChangeRange); ok {
+			return x.ChangeRange
+		}
+	}
+	return nil
+}
+
+func (x *RootCommand) GetReplaceRanges() *RangeDirectory {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_ReplaceRanges); ok {
+			return x.ReplaceRanges
+		}
+	}
+	return nil
+}
+
+func (x *RootCommand) GetAddGroup() *GroupRow {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_AddGroup); ok {
+			return x.AddGroup
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1442,6 +1729,18 @@ type RootCommand_RetireCa struct {
 	RetireCa *RetireCA `protobuf:"bytes,20,opt,name=retire_ca,json=retireCa,proto3,oneof"`
 }
 
+type RootCommand_ChangeRange struct {
+	ChangeRange *ChangeRange `protobuf:"bytes,21,opt,name=change_range,json=changeRange,proto3,oneof"`
+}
+
+type RootCommand_ReplaceRanges struct {
+	ReplaceRanges *RangeDirectory `protobuf:"bytes,22,opt,name=replace_ranges,json=replaceRanges,proto3,oneof"`
+}
+
+type RootCommand_AddGroup struct {
+	AddGroup *GroupRow `protobuf:"bytes,23,opt,name=add_group,json=addGroup,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1482,6 +1781,12 @@ func (*RootCommand_RotateCa) isRootCommand_Cmd() {}
 
 func (*RootCommand_RetireCa) isRootCommand_Cmd() {}
 
+func (*RootCommand_ChangeRange) isRootCommand_Cmd() {}
+
+func (*RootCommand_ReplaceRanges) isRootCommand_Cmd() {}
+
+func (*RootCommand_AddGroup) isRootCommand_Cmd() {}
+
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *NodeRow               `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`   // id 0: a new node, or the one of this name
@@ -1492,7 +1797,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +1809,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[13]
+	mi := &file_root_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +1822,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{13}
+	return file_root_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RegisterNode) GetNode() *NodeRow {
@@ -1545,7 +1850,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1862,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[14]
+	mi := &file_root_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1875,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{14}
+	return file_root_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RegisterReply) GetNode() uint32 {
@@ -1605,7 +1910,7 @@ type Finalize struct {
 
 func (x *Finalize) Reset() {
 	*x = Finalize{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1617,7 +1922,7 @@ func (x *Finalize) String() string {
 func (*Finalize) ProtoMessage() {}
 
 func (x *Finalize) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1630,7 +1935,7 @@ func (x *Finalize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalize.ProtoReflect.Descriptor instead.
 func (*Finalize) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Finalize) GetVersion() uint32 {
@@ -1660,7 +1965,7 @@ type RotateCA struct {
 
 func (x *RotateCA) Reset() {
 	*x = RotateCA{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1672,7 +1977,7 @@ func (x *RotateCA) String() string {
 func (*RotateCA) ProtoMessage() {}
 
 func (x *RotateCA) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1685,7 +1990,7 @@ func (x *RotateCA) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCA.ProtoReflect.Descriptor instead.
 func (*RotateCA) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RotateCA) GetGeneration() uint32 {
@@ -1726,7 +2031,7 @@ type RetireCA struct {
 
 func (x *RetireCA) Reset() {
 	*x = RetireCA{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +2043,7 @@ func (x *RetireCA) String() string {
 func (*RetireCA) ProtoMessage() {}
 
 func (x *RetireCA) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +2056,7 @@ func (x *RetireCA) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetireCA.ProtoReflect.Descriptor instead.
 func (*RetireCA) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RetireCA) GetGeneration() uint32 {
@@ -1769,7 +2074,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +2086,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +2099,7 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 type RemoveNodes struct {
@@ -1806,7 +2111,7 @@ type RemoveNodes struct {
 
 func (x *RemoveNodes) Reset() {
 	*x = RemoveNodes{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1818,7 +2123,7 @@ func (x *RemoveNodes) String() string {
 func (*RemoveNodes) ProtoMessage() {}
 
 func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1831,7 +2136,7 @@ func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
 func (*RemoveNodes) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveNodes) GetNodes() []uint32 {
@@ -1850,7 +2155,7 @@ type UsedFallbacks struct {
 
 func (x *UsedFallbacks) Reset() {
 	*x = UsedFallbacks{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +2167,7 @@ func (x *UsedFallbacks) String() string {
 func (*UsedFallbacks) ProtoMessage() {}
 
 func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +2180,7 @@ func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedFallbacks.ProtoReflect.Descriptor instead.
 func (*UsedFallbacks) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UsedFallbacks) GetPgs() []uint32 {
@@ -1895,7 +2200,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +2212,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2225,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *NextWriter) GetSpare() uint32 {
@@ -1939,7 +2244,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +2256,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2269,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -1986,7 +2291,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2303,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2316,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -2045,7 +2350,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2362,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2375,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -2097,7 +2402,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2414,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2427,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -2149,7 +2454,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2466,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2479,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -2195,7 +2500,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2512,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2525,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -2253,7 +2558,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2265,7 +2570,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2278,7 +2583,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -2301,7 +2606,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2618,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2631,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -2369,7 +2674,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2381,7 +2686,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2394,7 +2699,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -2427,7 +2732,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2439,7 +2744,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2452,7 +2757,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -2473,7 +2778,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2790,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2803,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -2532,7 +2837,7 @@ type CommitNames struct {
 
 func (x *CommitNames) Reset() {
 	*x = CommitNames{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2849,7 @@ func (x *CommitNames) String() string {
 func (*CommitNames) ProtoMessage() {}
 
 func (x *CommitNames) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2862,7 @@ func (x *CommitNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
 func (*CommitNames) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CommitNames) GetChanges() []*NameChange {
@@ -2577,7 +2882,7 @@ type NameChange struct {
 
 func (x *NameChange) Reset() {
 	*x = NameChange{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2894,7 @@ func (x *NameChange) String() string {
 func (*NameChange) ProtoMessage() {}
 
 func (x *NameChange) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2907,7 @@ func (x *NameChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
 func (*NameChange) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *NameChange) GetOp() uint32 {
@@ -2632,7 +2937,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2949,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2962,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -2698,7 +3003,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +3015,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +3028,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -2751,7 +3056,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2763,7 +3068,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2776,7 +3081,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -2805,7 +3110,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +3122,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +3135,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -2872,7 +3177,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2884,7 +3189,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3202,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2936,7 +3241,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3253,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3266,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -3017,7 +3322,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3334,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3347,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -3084,7 +3389,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3401,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3414,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{42}
+	return file_root_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -3179,7 +3484,7 @@ type LedGroup struct {
 
 func (x *LedGroup) Reset() {
 	*x = LedGroup{}
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +3496,7 @@ func (x *LedGroup) String() string {
 func (*LedGroup) ProtoMessage() {}
 
 func (x *LedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3509,7 @@ func (x *LedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedGroup.ProtoReflect.Descriptor instead.
 func (*LedGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{43}
+	return file_root_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LedGroup) GetGroup() uint32 {
@@ -3250,7 +3555,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3567,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3580,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{44}
+	return file_root_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -3387,7 +3692,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3704,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3717,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{45}
+	return file_root_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -3451,7 +3756,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3463,7 +3768,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3476,7 +3781,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{46}
+	return file_root_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -3539,7 +3844,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3856,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3869,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{47}
+	return file_root_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -3601,7 +3906,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3613,7 +3918,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3626,7 +3931,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{48}
+	return file_root_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -3667,7 +3972,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[49]
+	mi := &file_root_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3679,7 +3984,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[49]
+	mi := &file_root_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3692,7 +3997,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{49}
+	return file_root_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -3711,7 +4016,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[50]
+	mi := &file_root_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +4028,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[50]
+	mi := &file_root_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +4041,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{50}
+	return file_root_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -3763,7 +4068,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[51]
+	mi := &file_root_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +4080,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[51]
+	mi := &file_root_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +4093,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{51}
+	return file_root_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -3933,14 +4238,33 @@ const file_root_proto_rawDesc = "" +
 	"\amembers\x18\x02 \x03(\v2\x12.cairn.GroupMemberR\amembers\"C\n" +
 	"\vGroupMember\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12 \n" +
-	"\vincarnation\x18\x02 \x01(\fR\vincarnation\"z\n" +
+	"\vincarnation\x18\x02 \x01(\fR\vincarnation\"\xb8\x01\n" +
 	"\bRangeRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x0e\n" +
 	"\x02ns\x18\x02 \x01(\x04R\x02ns\x12\x14\n" +
 	"\x05start\x18\x03 \x01(\fR\x05start\x12\x10\n" +
 	"\x03end\x18\x04 \x01(\fR\x03end\x12\x14\n" +
 	"\x05group\x18\x05 \x01(\rR\x05group\x12\x10\n" +
-	"\x03gen\x18\x06 \x01(\x04R\x03gen\"\xb4\x01\n" +
+	"\x03gen\x18\x06 \x01(\x04R\x03gen\x12\x0e\n" +
+	"\x02to\x18\a \x01(\rR\x02to\x12\x14\n" +
+	"\x05moved\x18\b \x01(\bR\x05moved\x12\x16\n" +
+	"\x06manual\x18\t \x01(\bR\x06manual\"\xdf\x01\n" +
+	"\vChangeRange\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x14\n" +
+	"\x05start\x18\x02 \x01(\fR\x05start\x12\x10\n" +
+	"\x03gen\x18\x03 \x01(\x04R\x03gen\x12\x16\n" +
+	"\x05split\x18\x04 \x01(\fH\x00R\x05split\x12\x16\n" +
+	"\x05merge\x18\x05 \x01(\bH\x00R\x05merge\x12\x14\n" +
+	"\x04move\x18\x06 \x01(\rH\x00R\x04move\x12\x18\n" +
+	"\x06commit\x18\a \x01(\bH\x00R\x06commit\x12\x16\n" +
+	"\x05abort\x18\b \x01(\bH\x00R\x05abort\x12\x16\n" +
+	"\x06manual\x18\t \x01(\bR\x06manualB\b\n" +
+	"\x06change\"y\n" +
+	"\x0eRangeDirectory\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\rR\x05group\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\x04R\aversion\x12'\n" +
+	"\x06ranges\x18\x04 \x03(\v2\x0f.cairn.RangeRowR\x06ranges\"\xb4\x01\n" +
 	"\aNameRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -3971,7 +4295,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
 	"\x0fSuccessorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x8d\b\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xb6\t\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -3998,7 +4322,10 @@ const file_root_proto_rawDesc = "" +
 	"\rrecord_backup\x18\x11 \x01(\v2\x13.cairn.BackupRecordH\x00R\frecordBackup\x12-\n" +
 	"\bfinalize\x18\x12 \x01(\v2\x0f.cairn.FinalizeH\x00R\bfinalize\x12.\n" +
 	"\trotate_ca\x18\x13 \x01(\v2\x0f.cairn.RotateCAH\x00R\brotateCa\x12.\n" +
-	"\tretire_ca\x18\x14 \x01(\v2\x0f.cairn.RetireCAH\x00R\bretireCaB\x05\n" +
+	"\tretire_ca\x18\x14 \x01(\v2\x0f.cairn.RetireCAH\x00R\bretireCa\x127\n" +
+	"\fchange_range\x18\x15 \x01(\v2\x12.cairn.ChangeRangeH\x00R\vchangeRange\x12>\n" +
+	"\x0ereplace_ranges\x18\x16 \x01(\v2\x15.cairn.RangeDirectoryH\x00R\rreplaceRanges\x12.\n" +
+	"\tadd_group\x18\x17 \x01(\v2\x0f.cairn.GroupRowH\x00R\baddGroupB\x05\n" +
 	"\x03cmd\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
@@ -4190,7 +4517,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*BackupRecord)(nil),     // 1: cairn.BackupRecord
@@ -4201,108 +4528,114 @@ var file_root_proto_goTypes = []any{
 	(*GroupRow)(nil),         // 6: cairn.GroupRow
 	(*GroupMember)(nil),      // 7: cairn.GroupMember
 	(*RangeRow)(nil),         // 8: cairn.RangeRow
-	(*NameRow)(nil),          // 9: cairn.NameRow
-	(*PlanRow)(nil),          // 10: cairn.PlanRow
-	(*Reencoding)(nil),       // 11: cairn.Reencoding
-	(*RootCommand)(nil),      // 12: cairn.RootCommand
-	(*RegisterNode)(nil),     // 13: cairn.RegisterNode
-	(*RegisterReply)(nil),    // 14: cairn.RegisterReply
-	(*Finalize)(nil),         // 15: cairn.Finalize
-	(*RotateCA)(nil),         // 16: cairn.RotateCA
-	(*RetireCA)(nil),         // 17: cairn.RetireCA
-	(*AcceptRestore)(nil),    // 18: cairn.AcceptRestore
-	(*RemoveNodes)(nil),      // 19: cairn.RemoveNodes
-	(*UsedFallbacks)(nil),    // 20: cairn.UsedFallbacks
-	(*NextWriter)(nil),       // 21: cairn.NextWriter
-	(*WriterReply)(nil),      // 22: cairn.WriterReply
-	(*Form)(nil),             // 23: cairn.Form
-	(*PolicyRow)(nil),        // 24: cairn.PolicyRow
-	(*PGRow)(nil),            // 25: cairn.PGRow
-	(*SetPGs)(nil),           // 26: cairn.SetPGs
-	(*SetDisk)(nil),          // 27: cairn.SetDisk
-	(*SetGroup)(nil),         // 28: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 29: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 30: cairn.StepPlan
-	(*CreateName)(nil),       // 31: cairn.CreateName
-	(*DeleteName)(nil),       // 32: cairn.DeleteName
-	(*CommitNames)(nil),      // 33: cairn.CommitNames
-	(*NameChange)(nil),       // 34: cairn.NameChange
-	(*ProposeRequest)(nil),   // 35: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 36: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 37: cairn.WatchRequest
-	(*WatchReply)(nil),       // 38: cairn.WatchReply
-	(*Row)(nil),              // 39: cairn.Row
-	(*ReadNamesRequest)(nil), // 40: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 41: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 42: cairn.HeartbeatRequest
-	(*LedGroup)(nil),         // 43: cairn.LedGroup
-	(*DiskBeat)(nil),         // 44: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 45: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 46: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 47: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 48: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 49: cairn.RenewRequest
-	(*RenewReply)(nil),       // 50: cairn.RenewReply
-	(*JoinReply)(nil),        // 51: cairn.JoinReply
-	nil,                      // 52: cairn.Reencoding.SuccessorsEntry
+	(*ChangeRange)(nil),      // 9: cairn.ChangeRange
+	(*RangeDirectory)(nil),   // 10: cairn.RangeDirectory
+	(*NameRow)(nil),          // 11: cairn.NameRow
+	(*PlanRow)(nil),          // 12: cairn.PlanRow
+	(*Reencoding)(nil),       // 13: cairn.Reencoding
+	(*RootCommand)(nil),      // 14: cairn.RootCommand
+	(*RegisterNode)(nil),     // 15: cairn.RegisterNode
+	(*RegisterReply)(nil),    // 16: cairn.RegisterReply
+	(*Finalize)(nil),         // 17: cairn.Finalize
+	(*RotateCA)(nil),         // 18: cairn.RotateCA
+	(*RetireCA)(nil),         // 19: cairn.RetireCA
+	(*AcceptRestore)(nil),    // 20: cairn.AcceptRestore
+	(*RemoveNodes)(nil),      // 21: cairn.RemoveNodes
+	(*UsedFallbacks)(nil),    // 22: cairn.UsedFallbacks
+	(*NextWriter)(nil),       // 23: cairn.NextWriter
+	(*WriterReply)(nil),      // 24: cairn.WriterReply
+	(*Form)(nil),             // 25: cairn.Form
+	(*PolicyRow)(nil),        // 26: cairn.PolicyRow
+	(*PGRow)(nil),            // 27: cairn.PGRow
+	(*SetPGs)(nil),           // 28: cairn.SetPGs
+	(*SetDisk)(nil),          // 29: cairn.SetDisk
+	(*SetGroup)(nil),         // 30: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 31: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 32: cairn.StepPlan
+	(*CreateName)(nil),       // 33: cairn.CreateName
+	(*DeleteName)(nil),       // 34: cairn.DeleteName
+	(*CommitNames)(nil),      // 35: cairn.CommitNames
+	(*NameChange)(nil),       // 36: cairn.NameChange
+	(*ProposeRequest)(nil),   // 37: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 38: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 39: cairn.WatchRequest
+	(*WatchReply)(nil),       // 40: cairn.WatchReply
+	(*Row)(nil),              // 41: cairn.Row
+	(*ReadNamesRequest)(nil), // 42: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 43: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 44: cairn.HeartbeatRequest
+	(*LedGroup)(nil),         // 45: cairn.LedGroup
+	(*DiskBeat)(nil),         // 46: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 47: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 48: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 49: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 50: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 51: cairn.RenewRequest
+	(*RenewReply)(nil),       // 52: cairn.RenewReply
+	(*JoinReply)(nil),        // 53: cairn.JoinReply
+	nil,                      // 54: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
 	1,  // 0: cairn.ClusterRow.backup:type_name -> cairn.BackupRecord
 	4,  // 1: cairn.NodeRow.paths:type_name -> cairn.DiskPath
 	7,  // 2: cairn.GroupRow.members:type_name -> cairn.GroupMember
-	11, // 3: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	52, // 4: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
-	0,  // 5: cairn.RootCommand.init:type_name -> cairn.ClusterRow
-	13, // 6: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	21, // 7: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	23, // 8: cairn.RootCommand.form:type_name -> cairn.Form
-	26, // 9: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	27, // 10: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	31, // 11: cairn.RootCommand.create_name:type_name -> cairn.CreateName
-	9,  // 12: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	32, // 13: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	28, // 14: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	29, // 15: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	30, // 16: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	18, // 17: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	33, // 18: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
-	19, // 19: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
-	20, // 20: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
-	1,  // 21: cairn.RootCommand.record_backup:type_name -> cairn.BackupRecord
-	15, // 22: cairn.RootCommand.finalize:type_name -> cairn.Finalize
-	16, // 23: cairn.RootCommand.rotate_ca:type_name -> cairn.RotateCA
-	17, // 24: cairn.RootCommand.retire_ca:type_name -> cairn.RetireCA
-	3,  // 25: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	5,  // 26: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	24, // 27: cairn.Form.policies:type_name -> cairn.PolicyRow
-	25, // 28: cairn.Form.pgs:type_name -> cairn.PGRow
-	6,  // 29: cairn.Form.groups:type_name -> cairn.GroupRow
-	25, // 30: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	6,  // 31: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	10, // 32: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	6,  // 33: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	24, // 34: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	25, // 35: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	25, // 36: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	9,  // 37: cairn.CreateName.name:type_name -> cairn.NameRow
-	34, // 38: cairn.CommitNames.changes:type_name -> cairn.NameChange
-	9,  // 39: cairn.NameChange.name:type_name -> cairn.NameRow
-	39, // 40: cairn.WatchReply.rows:type_name -> cairn.Row
-	9,  // 41: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	44, // 42: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	43, // 43: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
-	45, // 44: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	47, // 45: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	44, // 46: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	3,  // 47: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	5,  // 48: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	14, // 49: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	3,  // 50: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	8,  // 3: cairn.RangeDirectory.ranges:type_name -> cairn.RangeRow
+	13, // 4: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
+	54, // 5: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	0,  // 6: cairn.RootCommand.init:type_name -> cairn.ClusterRow
+	15, // 7: cairn.RootCommand.register:type_name -> cairn.RegisterNode
+	23, // 8: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	25, // 9: cairn.RootCommand.form:type_name -> cairn.Form
+	28, // 10: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	29, // 11: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	33, // 12: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	11, // 13: cairn.RootCommand.update_name:type_name -> cairn.NameRow
+	34, // 14: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	30, // 15: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	31, // 16: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	32, // 17: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	20, // 18: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	35, // 19: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	21, // 20: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
+	22, // 21: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
+	1,  // 22: cairn.RootCommand.record_backup:type_name -> cairn.BackupRecord
+	17, // 23: cairn.RootCommand.finalize:type_name -> cairn.Finalize
+	18, // 24: cairn.RootCommand.rotate_ca:type_name -> cairn.RotateCA
+	19, // 25: cairn.RootCommand.retire_ca:type_name -> cairn.RetireCA
+	9,  // 26: cairn.RootCommand.change_range:type_name -> cairn.ChangeRange
+	10, // 27: cairn.RootCommand.replace_ranges:type_name -> cairn.RangeDirectory
+	6,  // 28: cairn.RootCommand.add_group:type_name -> cairn.GroupRow
+	3,  // 29: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	5,  // 30: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	26, // 31: cairn.Form.policies:type_name -> cairn.PolicyRow
+	27, // 32: cairn.Form.pgs:type_name -> cairn.PGRow
+	6,  // 33: cairn.Form.groups:type_name -> cairn.GroupRow
+	27, // 34: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	6,  // 35: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	12, // 36: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	6,  // 37: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	26, // 38: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	27, // 39: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	27, // 40: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	11, // 41: cairn.CreateName.name:type_name -> cairn.NameRow
+	36, // 42: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	11, // 43: cairn.NameChange.name:type_name -> cairn.NameRow
+	41, // 44: cairn.WatchReply.rows:type_name -> cairn.Row
+	11, // 45: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	46, // 46: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	45, // 47: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
+	47, // 48: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	49, // 49: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	46, // 50: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	3,  // 51: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	5,  // 52: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	16, // 53: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	3,  // 54: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -4310,7 +4643,14 @@ func file_root_proto_init() {
 	if File_root_proto != nil {
 		return
 	}
-	file_root_proto_msgTypes[12].OneofWrappers = []any{
+	file_root_proto_msgTypes[9].OneofWrappers = []any{
+		(*ChangeRange_Split)(nil),
+		(*ChangeRange_Merge)(nil),
+		(*ChangeRange_Move)(nil),
+		(*ChangeRange_Commit)(nil),
+		(*ChangeRange_Abort)(nil),
+	}
+	file_root_proto_msgTypes[14].OneofWrappers = []any{
 		(*RootCommand_Init)(nil),
 		(*RootCommand_Register)(nil),
 		(*RootCommand_NextWriter)(nil),
@@ -4331,6 +4671,9 @@ func file_root_proto_init() {
 		(*RootCommand_Finalize)(nil),
 		(*RootCommand_RotateCa)(nil),
 		(*RootCommand_RetireCa)(nil),
+		(*RootCommand_ChangeRange)(nil),
+		(*RootCommand_ReplaceRanges)(nil),
+		(*RootCommand_AddGroup)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4338,7 +4681,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   53,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

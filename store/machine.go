@@ -56,6 +56,15 @@ type Pinner interface {
 	Pinned() []Col
 }
 
+// Splitter is a [Machine] whose namespaces may have several ranges. It adjusts the rows that it
+// keeps for each range. Like Apply its methods must be pure, and an error halts the replica.
+type Splitter interface {
+	// Split is called before the range of tx is divided, with the start of the second part.
+	Split(tx Txn, at []byte) error
+	// Merge is called after two ranges have become that of tx, with the start of the second.
+	Merge(tx Txn, at []byte) error
+}
+
 // Waiter is a [Machine] with queries that wait until there is something to tell.
 type Waiter interface {
 	// Waits returns the bell that a query waits for, if it waits. The host holds an empty

@@ -83,6 +83,9 @@ type Names interface {
 	// linearizable.
 	ListNames(ctx context.Context, kind NameKind, owner, after string, limit int) ([]Name, error)
 
+	// CountNames returns how many entries of the kind an owner has in this node's copy.
+	CountNames(ctx context.Context, kind NameKind, owner string) (int, error)
+
 	// UpdateName replaces Owner, State and Attrs of the entry if its Gen is
 	// still n.Gen, else [KindConflict]. It returns the new entry.
 	UpdateName(ctx context.Context, n Name) (Name, error)

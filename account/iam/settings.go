@@ -13,10 +13,14 @@ type Settings struct {
 	Quota Quota              `json:",omitzero"`
 }
 
+// DefaultBuckets is how many buckets an account can have unless its quota says otherwise.
+const DefaultBuckets = 1_000_000
+
 // Quota is what the cluster's administrator allows an account. Zero is no limit.
 type Quota struct {
 	Bytes       int64 `json:"bytes,omitempty"`   // in all its buckets, with old versions
 	Objects     int64 `json:"objects,omitempty"` // likewise
+	Buckets     int64 `json:"buckets,omitempty"` // zero: [DefaultBuckets]
 	Volumes     int64 `json:"volumes,omitempty"`
 	VolumeBytes int64 `json:"volume_bytes,omitempty"` // the sum of their sizes
 	Filesystems int64 `json:"filesystems,omitempty"`
@@ -122,7 +126,7 @@ func (s *Service) SetPublicAccessBlock(ctx context.Context, who *Identity, b *Pu
 // SetQuota replaces the quota of an account. What it has beyond a new limit stays.
 // A change by another in the meantime is [store.KindConflict].
 func (s *Service) SetQuota(ctx context.Context, a Account, q Quota) error {
-	if min(q.Bytes, q.Objects, q.Volumes, q.VolumeBytes, q.Filesystems, q.FileBytes, q.Requests, q.Bandwidth, q.Concurrency) < 0 {
+	if min(q.Bytes, q.Objects, q.Buckets, q.Volumes, q.VolumeBytes, q.Filesystems, q.FileBytes, q.Requests, q.Bandwidth, q.Concurrency) < 0 {
 		return &store.Error{Op: "set quota", Kind: store.KindInvalid, Resource: a.Name, Hint: "a limit cannot be negative; 0 means unlimited"}
 	}
 	return s.changeSettings(ctx, a.Name, a.CanonicalID, func(s *Settings) { s.Quota = q })

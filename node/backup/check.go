@@ -3,15 +3,12 @@ package backup
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/meta"
-	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -41,37 +38,14 @@ type Checked struct {
 // page of rows. It changes nothing, and clients may go on.
 func (c Cluster) Check(ctx context.Context, tell func(Checked) error) error {
 	defer c.Blobs.Reading()()
-	groups := slices.DeleteFunc(slices.Clone(c.Root.View().Groups()), func(g *pb.GroupRow) bool { return g.Id == uint32(root.Group) })
-	state := Checked{Groups: len(groups)}
-	for _, g := range groups {
-		if err := c.checkGroup(ctx, g, &state, tell); err != nil {
-			return fmt.Errorf("check group %d: %w", g.Id, err)
-		}
-	}
-	return nil
-}
-
-func (c Cluster) checkGroup(ctx context.Context, group *pb.GroupRow, state *Checked, tell func(Checked) error) error {
-	snaps, err := pinAll(ctx, c.Fabric, leader.New(c.Fabric), c.Root.View(), group)
-	defer release(ctx, snaps)
-	if err != nil {
-		return err
-	}
-	for {
-		page, err := snaps[0].next(ctx)
-		if err == nil {
-			err = c.checkRows(ctx, page.Rows, state)
-		}
-		if err != nil {
+	var state Checked
+	return c.scanRows(ctx, func(rows []*pb.Row, done, groups int) error {
+		state.Done, state.Groups = done, groups
+		if err := c.checkRows(ctx, rows, &state); err != nil {
 			return err
 		}
-		if !page.More {
-			state.Done++
-		}
-		if err := tell(*state); err != nil || !page.More {
-			return err
-		}
-	}
+		return tell(state)
+	})
 }
 
 func (c Cluster) checkRows(ctx context.Context, rows []*pb.Row, state *Checked) error {

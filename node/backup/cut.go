@@ -36,15 +36,15 @@ type snapshot struct {
 }
 
 // cut pins a snapshot of every group within one epoch of the root.
-func cut(ctx context.Context, f fabric.Fabric, rc *root.Client) ([]*snapshot, error) {
-	finder := leader.New(f)
+func (c Cluster) cut(ctx context.Context) ([]*snapshot, error) {
+	rc, finder := c.Root, leader.New(c.Fabric)
 	for range cutTries {
 		before, _ := rc.View().Epoch()
-		snaps, err := pinAll(ctx, f, finder, rc.View(), rc.View().Groups()...)
+		snaps, whole, err := c.pinPaused(ctx, finder)
 		if err == nil {
 			err = rc.Sync(ctx)
 		}
-		if after, _ := rc.View().Epoch(); err == nil && after == before {
+		if after, _ := rc.View().Epoch(); err == nil && whole && after == before {
 			return snaps, nil
 		}
 		release(ctx, snaps)

@@ -8,7 +8,8 @@
 // Each group's leader pins a linearizable snapshot. If the root's epoch changed meanwhile,
 // all are given back and pinned anew. So a backup has every command that was acknowledged
 // before it began, and each namespace is in it as it was at one instant, together with the
-// root of that instant. Two groups' instants differ by the time that pinning takes.
+// root of that instant. Two groups' instants differ by the time that pinning takes, so the
+// commands of split namespaces wait meanwhile.
 //
 // # What is stored
 //
@@ -21,7 +22,7 @@
 //
 // # Crashes
 //
-// A backup changes nothing in the cluster, and its manifest is written last. Whoever dies
+// A backup changes no data, a pause ends by itself, and the manifest is written last. Whoever dies
 // leaves pages without a manifest, which Open refuses, and snapshots that their replicas
 // give back when nobody reads them. A snapshot outlives a change of leaders, not its process.
 package backup

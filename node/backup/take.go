@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/killpoint"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -23,6 +24,7 @@ import (
 type Cluster struct {
 	Fabric   fabric.Fabric
 	Root     *root.Client
+	Rows     *meta.Client
 	Key      pki.ClusterKey
 	Blobs    store.Blobs
 	Machines []store.Machine
@@ -48,7 +50,7 @@ type Object struct {
 func (c Cluster) Take(ctx context.Context, put func(Object) error) (*Manifest, error) {
 	m := &Manifest{Taken: clustertime.Now().UTC().Truncate(time.Second), Cluster: hex.EncodeToString(c.Root.View().Cluster().ClusterId)}
 	m.ID = Prefix + m.Taken.Format(idTime) + c.label + rand.Text()[:8]
-	snaps, err := cut(ctx, c.Fabric, c.Root)
+	snaps, err := c.cut(ctx)
 	if err != nil {
 		return nil, err
 	}

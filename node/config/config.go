@@ -87,6 +87,10 @@ type Config struct {
 	Expect     int `koanf:"expect"`
 	MetaGroups int `koanf:"meta_groups"`
 
+	// NodesPerMetaGroup makes the cluster add metadata groups as it grows, unless it is 0.
+	NodesPerMetaGroup int `koanf:"nodes_per_meta_group"`
+	// Ranges says when metadata is split.
+	Ranges Ranges `koanf:"ranges"`
 	// OneZone names the zone that keeps the class ONEZONE_IA. Like Expect it is used once,
 	// by the first node; later it is `cairn apply --one-zone` that names one.
 	OneZone string `koanf:"one_zone"`
@@ -183,6 +187,7 @@ func Default() Config {
 		Listen: ":7400", S3: ":9000", NBD: ":10809", Files: ":9002", Admin: "127.0.0.1:9001",
 		Encryption: Encryption{Default: "sse-s3"}, Backup: Backup{Interval: 6 * time.Hour, Keep: 28},
 		NewBuckets: "private", Expect: 1, MetaGroups: 3,
+		NodesPerMetaGroup: 2, Ranges: Ranges{Size: "4GiB", Writes: 3000, Window: time.Minute},
 		DownOut: 10 * time.Minute, ScrubInterval: 14 * 24 * time.Hour, LifecycleDay: 24 * time.Hour, RestoreTime: 3 * time.Hour, LogLevel: "info",
 	}
 }

@@ -144,6 +144,19 @@ var descriptions = map[string]description{
 		summary: "number of metadata Raft groups in a new cluster",
 		details: "Read once, by the node that bootstraps.",
 	},
+	"nodes_per_meta_group": {
+		summary: "number of nodes for which a growing cluster adds one metadata Raft group, or 0 to add none",
+		details: "Large groups make it add up to four times as many. Give all nodes the same value.",
+	},
+	"ranges.size": {
+		summary: "size of metadata above which a range of a bucket is split",
+		details: "At least `16KiB`. Give all nodes the same values of `ranges`.",
+	},
+	"ranges.writes": {summary: "writes per second above which a range of a bucket is split, and a group gives ranges away"},
+	"ranges.window": {
+		summary: "how long a load must last before ranges are split or moved for it",
+		details: "At least `1s`. Small ranges are merged after ten quiet windows.",
+	},
 	"one_zone": {
 		summary: "zone that stores the ONEZONE_IA class in a new cluster",
 		details: "Read once, when the cluster forms. Later, use `cairn apply --one-zone`.",

@@ -60,3 +60,16 @@ func (f *Filler) mayHave(ctx context.Context, d placement.DiskID, s disk.ShardID
 	_, err := f.cfg.Remote.Describe(ctx, placement.NodeID(f.cfg.Root.View().Disk(d).GetNode()), d, s)
 	return !store.Is(err, store.KindNotFound) || store.ReasonOf(err) != "shard" && store.ReasonOf(err) != disk.ReasonDeleted
 }
+
+// deleted reports whether a holder has a blob's tombstone. A debt outlives its blob if another
+// metadata group has taken over the reference.
+func (f *Filler) deleted(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
+	for i, d := range pg.Holders {
+		node := placement.NodeID(f.cfg.Root.View().Disk(d).GetNode())
+		_, err := f.cfg.Remote.Describe(ctx, node, d, disk.ShardID{Blob: blob, Index: pg.Encoding.Index(i)})
+		if store.ReasonOf(err) == disk.ReasonDeleted {
+			return true
+		}
+	}
+	return false
+}

@@ -2,6 +2,7 @@ package fill
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
@@ -57,6 +58,9 @@ func (f *Filler) repairOne(ctx context.Context, blob store.BlobID, shard int, ur
 		return false, store.Errorf(store.KindStaleMap, "repair shard", "disk %d is not here", pg.Holders[shard])
 	}
 	_, err := f.bring(ctx, local, pg.Gen, disk.ShardID{Blob: blob, Index: pg.Encoding.Index(shard)}, urgent)
+	if errors.Is(err, errNotRebuilt) && f.deleted(ctx, pg, blob) {
+		return true, nil
+	}
 	return err == nil, err
 }
 

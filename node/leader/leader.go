@@ -24,6 +24,10 @@ const (
 	maxPause    = 300 * time.Millisecond
 )
 
+// ReasonAgain marks an error of [store.KindMoved] from a leader that does not serve a key now.
+// The next attempt follows at once, so try must have waited for a change.
+const ReasonAgain = "range-changing"
+
 // Finder remembers who led which group. It is safe for concurrent use.
 type Finder struct {
 	leads Leads
@@ -91,6 +95,10 @@ func (f *Finder) Call(ctx context.Context,
 				f.learn(t.Group, to)
 			}
 			return err
+		}
+		if store.ReasonOf(err) == ReasonAgain && ctx.Err() == nil {
+			f.learn(t.Group, to)
+			continue
 		}
 		unknown = unknown || !store.Is(err, store.KindMoved) && !store.Is(err, store.KindUnavailable)
 		hinted := f.failed(t.Group, to, err)

@@ -87,6 +87,10 @@ func (s failover) ListNames(ctx context.Context, kind store.NameKind, owner, aft
 	})
 }
 
+func (s failover) CountNames(ctx context.Context, kind store.NameKind, owner string) (int, error) {
+	return on(ctx, s.cell, true, func(ctx context.Context, st store.Relay) (int, error) { return st.CountNames(ctx, kind, owner) })
+}
+
 func (s failover) UpdateName(ctx context.Context, n store.Name) (store.Name, error) {
 	return on(ctx, s.cell, false, func(ctx context.Context, st store.Relay) (store.Name, error) { return st.UpdateName(ctx, n) })
 }

@@ -3,10 +3,12 @@ package meta
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
@@ -27,6 +29,9 @@ const (
 	// MethodDoReserve is MethodDo with [capacity.WithReserve]: it runs on a full disk.
 	MethodDoReserve fabric.Method = 0x0308
 )
+
+// againPause is how long a request for a range that is changing waits for a new map.
+const againPause = 10 * time.Millisecond
 
 // reasonNamespace marks a namespace that the root does not know.
 const reasonNamespace = "namespace"
@@ -212,7 +217,9 @@ func (c *Client) routed(ctx context.Context, ns store.NS, key []byte,
 	try func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error),
 ) (reply []byte, err error) {
 	var r *pb.RangeRow
+	var changed <-chan struct{}
 	locate := func(ctx context.Context) (t leader.Target, err error) {
+		_, changed = c.root.View().Epoch()
 		r, t, err = c.locate(ctx, ns, key)
 		return t, err
 	}
@@ -223,6 +230,9 @@ func (c *Client) routed(ctx context.Context, ns store.NS, key []byte,
 				return err
 			}
 			reply, err = try(ctx, r, to)
+		}
+		if store.ReasonOf(err) == leader.ReasonAgain {
+			_ = retry.SleepOrWake(ctx, againPause, changed) // the finder sees the context
 		}
 		return err
 	})

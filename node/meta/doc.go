@@ -5,18 +5,39 @@
 // # Parts
 //
 // A metadata group is a Raft group (package raftgroup) with the state machine
-// in fsm.go. It owns ranges: intervals of keys of one namespace. A range has a
-// generation; a command names the range and the generation that its sender
-// believes in and is refused when they are not the group's (invariant 5).
+// in fsm.go. It owns ranges: intervals of keys of one namespace. It runs a
+// command or a query only while it serves the key (invariant 5).
 // Ranges are handed out by the root: the command that creates a bucket also
 // creates its range and names a group. The group learns of it when the first
 // command arrives: it answers "unknown range" and the sender proposes Adopt.
-// Only a range at generation 1 is adopted, and a group keeps the row of every
-// range it ever had, so a late duplicate cannot revive one that moved away.
+// A group adopts a namespace once, so a late duplicate cannot revive a range
+// that moved away.
 //
 // A [Client] is the [store.Rows] of a node: it finds range and leader and
 // retries with the same (client, seq) until there is an answer. A [Server]
 // holds the node's replicas and serves the calls.
+//
+// # How ranges change
+//
+// The root's directory decides, and each change raises the namespace's version.
+// A group follows with Reshape, which brings it a later version than it has; its
+// leader's [Steward] sees to that. So a split or a merge is one command of the
+// root, and no request waits for it. A move has these steps (move.go):
+//
+//  1. The root notes the target. That version names the attempt.
+//  2. Both groups reshape. The target has an empty, receiving range.
+//  3. The source's leader copies the rows, and then what has changed, until
+//     that is little. It also copies the group's kept replies, and its rows
+//     about blobs (handover.go).
+//  4. The source freezes the range. Requests wait.
+//  5. The target gets the last changes, and has received the range.
+//  6. The root gives the range to the target. This is the decision.
+//  7. The target reshapes and serves. The source reshapes and drops its rows.
+//
+// After an error before 6, the root takes the target off the range, and the
+// reshapes thaw the source and empty the target. A new leader of the source
+// begins again at 1: the earlier attempt can then no longer ingest, freeze or
+// commit. After 6 each steward does its part of 7 by itself.
 //
 // # How a row comes to refer to a blob
 //

@@ -227,8 +227,8 @@ func (b *bench) queued() (out []Deletion) {
 
 // refers returns what a key's row refers to; the zero id if there is no row.
 func (b *bench) refers(key string) (blob store.BlobID) {
-	state := b.mirror.state.Load()
-	rng, err := state.owned(benchRange, 1, benchNS, []byte(key))
+	state := b.mirror.of(benchNS)
+	rng, err := state.rangeOf([]byte(key))
 	require.NoError(b.t, err)
 	v, _, err := (&reader{rows: b.rows(), rng: rng, mirror: b.mirror, state: state}).Get(refCol, []byte(key), nil)
 	require.NoError(b.t, err)

@@ -1,7 +1,9 @@
 package meta
 
 import (
+	"cmp"
 	"iter"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -20,6 +22,9 @@ type fsm struct {
 	bells    bells.Bells
 	rung     []bells.Bell // by commands whose effect is not visible yet; of the FSM goroutine
 	rewound  rewoundFence // of the FSM goroutine
+	pause    atomic.Pointer[pause]
+	gate     gate
+	tap      atomic.Pointer[tap] // of the move that this replica runs
 }
 
 var _ raftgroup.CommitObserver = (*fsm)(nil)
@@ -50,6 +55,14 @@ func (f *fsm) Apply(tx *raftgroup.Txn, at store.Time, cmd []byte) ([]byte, error
 		return nil, repaired(tx, c.Repaired)
 	case *pb.MetaCommand_Resolve:
 		return f.resolve(tx, at, c.Resolve)
+	case *pb.MetaCommand_Reshape:
+		return nil, f.reshape(tx, at, c.Reshape)
+	case *pb.MetaCommand_Freeze:
+		return f.freeze(tx, at, c.Freeze)
+	case *pb.MetaCommand_Ingest:
+		return nil, f.ingest(tx, at, c.Ingest)
+	case *pb.MetaCommand_Pause:
+		return nil, f.setPause(tx, at, c.Pause)
 	}
 	return nil, unknownFormat("metadata command of a newer version", 0)
 }
@@ -70,10 +83,13 @@ func (f *fsm) run(tx *raftgroup.Txn, at store.Time, r *pb.MetaRun) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	state := f.mirror.state.Load()
-	rng, err := state.owned(r.Range, r.Gen, ns, r.Key)
+	state := f.mirror.of(ns)
+	rng, err := state.rangeOf(r.Key)
 	if err != nil {
 		return nil, err
+	}
+	if f.paused(rng, at) {
+		return nil, errPaused
 	}
 	t := &txn{reader: reader{rows: tx, rng: rng, mirror: f.mirror, state: state}, tx: tx, at: at, rewound: f.rewound, placed: make([]receipt, 0, len(r.Placed))}
 	for _, p := range r.Placed {
@@ -89,13 +105,22 @@ func (f *fsm) run(tx *raftgroup.Txn, at store.Time, r *pb.MetaRun) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	f.mirror.change(t.pins)
+	f.breakPause(tx, rng)
+	f.mirror.change(ns, t.pins)
 	f.rung = append(f.rung, t.rung...)
 	return reply, nil
 }
 
 // Committed has queries read what they wait for.
-func (f *fsm) Committed(uint64, store.Time, iter.Seq[raftgroup.Change]) {
+func (f *fsm) Committed(_ uint64, _ store.Time, changes iter.Seq[raftgroup.Change]) {
+	if t := f.tap.Load(); t != nil {
+		t.note(changes)
+	}
+	if f.mirror.reshapes.Load()%2 == 1 {
+		f.mirror.reshapes.Add(1)
+		f.bells.RingAll()
+	}
+	f.gate.publish()
 	f.bells.Ring(f.rung)
 	f.rung = f.rung[:0]
 }
@@ -106,16 +131,16 @@ func (f *fsm) Committed(uint64, store.Time, iter.Seq[raftgroup.Change]) {
 func (f *fsm) adopt(tx *raftgroup.Txn, a *pb.MetaAdopt) error {
 	key := rangeKey(a.Range)
 	_, ok, err := tx.Get(key)
-	if err != nil || ok {
+	if err != nil || ok || f.mirror.of(store.NS(a.Ns)).version > 0 {
 		return err
 	}
 	row := encodeRange(a, 1)
-	r, err := decodeRange(a.Range, row)
+	r, err := decodeRange(row)
 	if err != nil {
 		return err
 	}
 	tx.Put(key, row)
-	f.mirror.add(r)
+	f.mirror.set(r.ns, 1, []*rangeRow{r})
 	return nil
 }
 
@@ -164,8 +189,8 @@ func (f *fsm) resolve(tx *raftgroup.Txn, at store.Time, r *pb.MetaResolve) ([]by
 		return nil, store.Errorf(store.KindInvalid, "resolve blob", "blob id of %d bytes", len(r.Blob))
 	}
 	blob := store.BlobID(r.Blob)
-	state := f.mirror.state.Load()
-	rng, err := state.rangeOf(ns, r.Key)
+	state := f.mirror.of(ns)
+	rng, err := state.rangeOf(r.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +218,10 @@ func (f *fsm) resolve(tx *raftgroup.Txn, at store.Time, r *pb.MetaResolve) ([]by
 
 // Restored reads anew what is kept in memory.
 func (f *fsm) Restored(rows raftgroup.Rows) error {
-	if err := f.rewound.load(rows); err != nil {
+	if t := f.tap.Load(); t != nil {
+		t.fail("the replica's rows were replaced")
+	}
+	if err := cmp.Or(f.rewound.load(rows), f.loadPause(rows)); err != nil {
 		return err
 	}
 	return f.mirror.load(rows)

@@ -3,8 +3,11 @@ package meta
 import (
 	"bytes"
 	"maps"
+	"slices"
+	"sync"
 	"sync/atomic"
 
+	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -17,16 +20,35 @@ import (
 // visible; anybody reads it. So it is never older than a snapshot of the rows
 // that was taken before it was read. It may be newer by commands that are
 // committed and concurrent with the query: then the query comes after them as
-// far as ranges and pinned rows go, and cannot see more of what they did.
+// far as pinned rows go, and cannot see more of what they did. That does not hold
+// for a range that has just arrived, so queries watch reshapes.
 type mirror struct {
-	cols  uint64 // the pinned columns, a bit each
-	state atomic.Pointer[mirrored]
+	cols  uint64                   // the pinned columns, a bit each
+	state atomic.Pointer[sync.Map] // *mirrored, by store.NS
+	// reshapes grows when ranges change, and is odd until the rows show that.
+	reshapes atomic.Uint64
 }
 
-// mirrored is one state of a mirror. It does not change.
+// mirrored is one state of a namespace. It does not change.
 type mirrored struct {
-	ranges map[uint64]*rangeRow // by id
-	pinned map[string][]byte    // by row key
+	version uint64            // of the root's directory; 0: the group has never had the namespace
+	ranges  []*rangeRow       // in order
+	pinned  map[string][]byte // by row key
+}
+
+var nothing mirrored
+
+// of returns the state of a namespace.
+func (m *mirror) of(ns store.NS) *mirrored {
+	if s, ok := m.state.Load().Load(ns); ok {
+		return s.(*mirrored)
+	}
+	return &nothing
+}
+
+// all iterates over the namespaces.
+func (m *mirror) all(yield func(store.NS, *mirrored) bool) {
+	m.state.Load().Range(func(ns, s any) bool { return yield(ns.(store.NS), s.(*mirrored)) })
 }
 
 // pin is a change of a pinned row; a nil value deletes it.
@@ -42,7 +64,7 @@ func newMirror(machines map[store.Kind]store.Machine) *mirror {
 			}
 		}
 	}
-	m.state.Store(&mirrored{})
+	m.state.Store(new(sync.Map))
 	return m
 }
 
@@ -51,16 +73,33 @@ func (m *mirror) pins(col store.Col) bool { return col < 64 && m.cols>>col&1 == 
 
 // load reads everything from the rows.
 func (m *mirror) load(rows raftgroup.Rows) error {
-	s := &mirrored{ranges: map[uint64]*rangeRow{}, pinned: map[string][]byte{}}
+	all := map[store.NS]*mirrored{}
 	err := eachRow(rows, colRange, func(key, value []byte) error {
-		id := be64(key[1:])
-		r, err := decodeRange(id, value)
-		s.ranges[id] = r
+		r, err := decodeRange(value)
+		if err == nil {
+			all[r.ns] = &mirrored{version: 1, ranges: []*rangeRow{r}}
+		}
 		return err
 	})
+	if err == nil {
+		err = eachRow(rows, colLayout, func(_, value []byte) error {
+			l, err := decodeLayout(value)
+			if err == nil {
+				all[store.NS(l.Ns)] = &mirrored{version: l.Version, ranges: rangesOf(l)}
+			}
+			return err
+		})
+	}
 	for col := store.Col(0); col < 64 && err == nil; col++ {
 		if m.pins(col) {
 			err = eachRow(rows, byte(col), func(key, value []byte) error {
+				s := all[store.NS(be64(key[1:9]))]
+				if s == nil {
+					return store.Errorf(store.KindCorrupt, "load ranges", "row % x is in none", key)
+				}
+				if s.pinned == nil {
+					s.pinned = map[string][]byte{}
+				}
 				s.pinned[string(key)] = bytes.Clone(value)
 				return nil
 			})
@@ -69,7 +108,13 @@ func (m *mirror) load(rows raftgroup.Rows) error {
 	if err != nil {
 		return err
 	}
-	m.state.Store(s)
+	state := new(sync.Map)
+	for ns, s := range all {
+		state.Store(ns, s)
+	}
+	m.reshapes.Or(1)
+	m.state.Store(state)
+	m.reshapes.Add(1)
 	return nil
 }
 
@@ -88,21 +133,25 @@ func eachRow(rows raftgroup.Rows, col byte, f func(key, value []byte) error) err
 	return it.Close()
 }
 
-// add takes in a new range.
-func (m *mirror) add(r *rangeRow) {
-	old := m.state.Load()
-	ranges := maps.Clone(old.ranges)
-	ranges[r.id] = r
-	m.state.Store(&mirrored{ranges: ranges, pinned: old.pinned})
+// set replaces the ranges of a namespace. Those that have not changed keep their identity.
+func (m *mirror) set(ns store.NS, version uint64, ranges []*rangeRow) {
+	old := m.of(ns)
+	for i, r := range ranges {
+		if was := old.find(r.start); was != nil && was.equal(r) {
+			ranges[i] = was
+		}
+	}
+	m.state.Load().Store(ns, &mirrored{version: version, ranges: ranges, pinned: old.pinned})
 }
 
 // change changes pinned rows.
-func (m *mirror) change(pins []pin) {
+func (m *mirror) change(ns store.NS, pins []pin) {
 	if len(pins) == 0 {
 		return
 	}
-	old := m.state.Load()
-	pinned := maps.Clone(old.pinned)
+	s := *m.of(ns)
+	pinned := map[string][]byte{}
+	maps.Copy(pinned, s.pinned)
 	for _, p := range pins {
 		if p.value == nil {
 			delete(pinned, string(p.key))
@@ -110,28 +159,32 @@ func (m *mirror) change(pins []pin) {
 			pinned[string(p.key)] = p.value
 		}
 	}
-	m.state.Store(&mirrored{ranges: old.ranges, pinned: pinned})
+	if s.pinned = pinned; len(pinned) == 0 {
+		s.pinned = nil
+	}
+	m.state.Load().Store(ns, &s)
 }
 
-// owned returns the range that the sender of a command or query meant, and
-// checks that the key is in it (invariant 5).
-func (s *mirrored) owned(id, gen uint64, ns store.NS, key []byte) (*rangeRow, error) {
-	r := s.ranges[id]
-	if r == nil {
-		return nil, moved(reasonUnknownRange, "range %d is not here", id)
+// find returns the range that has a key, in whatever state, or nil.
+func (s *mirrored) find(key []byte) *rangeRow {
+	i, exact := slices.BinarySearchFunc(s.ranges, key, func(r *rangeRow, key []byte) int { return bytes.Compare(r.start, key) })
+	if !exact {
+		i--
 	}
-	if r.gen != gen || r.ns != ns || !r.contains(key) {
-		return nil, moved("", "range %d is at generation %d", id, r.gen)
+	if i < 0 || !s.ranges[i].contains(key) {
+		return nil
 	}
-	return r, nil
+	return s.ranges[i]
 }
 
-// rangeOf returns the range that holds a key. There is one at most.
-func (s *mirrored) rangeOf(ns store.NS, key []byte) (*rangeRow, error) {
-	for _, r := range s.ranges {
-		if r.ns == ns && r.contains(key) {
-			return r, nil
-		}
+// rangeOf returns the range that holds a key, if this group serves it (invariant 5).
+func (s *mirrored) rangeOf(key []byte) (*rangeRow, error) {
+	switch r := s.find(key); {
+	case s.version == 0:
+		return nil, moved(reasonUnknownRange, "the namespace is not here")
+	case r == nil || r.state != serving:
+		return nil, moved(leader.ReasonAgain, "the range of key %q is moving to another metadata group", key)
+	default:
+		return r, nil
 	}
-	return nil, moved(reasonUnknownRange, "no range here holds key %q of namespace %d", key, ns)
 }

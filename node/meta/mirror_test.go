@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"maps"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,14 +42,14 @@ func TestMirrorFollowsTheRows(t *testing.T) {
 		require.NoError(t, err)
 		defer snap.Close()
 		require.NoError(t, fresh.load(snap))
-		require.Equal(t, fresh.state.Load(), b.mirror.state.Load())
+		require.Equal(t, maps.Collect(fresh.all), maps.Collect(b.mirror.all))
 	})
 }
 
 // pinned returns a pinned row as a query sees it.
 func (b *bench) pinned(key string) string {
-	state := b.mirror.state.Load()
-	v, _, err := (&reader{rng: state.ranges[benchRange], mirror: b.mirror, state: state}).Get(pinCol, []byte(key), nil)
+	state := b.mirror.of(benchNS)
+	v, _, err := (&reader{rng: state.ranges[0], mirror: b.mirror, state: state}).Get(pinCol, []byte(key), nil)
 	require.NoError(b.t, err)
 	return string(v)
 }

@@ -23,9 +23,10 @@ const rowFormat = 1
 
 // rangeRow is an interval of keys of one namespace that this group owns.
 type rangeRow struct {
-	id, gen    uint64
 	ns         store.NS
 	start, end []byte // end nil: to the end of the namespace
+	state      pb.MetaSpan_State
+	move       uint64 // that it takes part in, or 0
 }
 
 func (r *rangeRow) contains(key []byte) bool {
@@ -38,7 +39,7 @@ func (r *rangeRow) check(col store.Col, key []byte) error {
 		return err
 	}
 	if !r.contains(key) {
-		return store.Errorf(store.KindInvalid, "use row", "key %q is outside range %d", key, r.id)
+		return store.Errorf(store.KindInvalid, "use row", "key %q is outside the range from %q", key, r.start)
 	}
 	return nil
 }
@@ -78,7 +79,7 @@ func encodeRange(r *pb.MetaAdopt, gen uint64) []byte {
 	return b
 }
 
-func decodeRange(id uint64, b []byte) (*rangeRow, error) {
+func decodeRange(b []byte) (*rangeRow, error) {
 	if len(b) < 9 {
 		return nil, store.Errorf(store.KindCorrupt, "decode range", "%d bytes", len(b))
 	}
@@ -89,7 +90,7 @@ func decodeRange(id uint64, b []byte) (*rangeRow, error) {
 	if err := proto.Unmarshal(b[9:], &p); err != nil {
 		return nil, store.Errorf(store.KindCorrupt, "decode range", "%w", err)
 	}
-	r := &rangeRow{id: id, gen: binary.BigEndian.Uint64(b[1:]), ns: store.NS(p.Ns), start: p.Start}
+	r := &rangeRow{ns: store.NS(p.Ns), start: p.Start}
 	if len(p.End) > 0 {
 		r.end = p.End
 	}

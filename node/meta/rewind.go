@@ -53,14 +53,18 @@ var _ raftgroup.Rewinder = (*fsm)(nil)
 
 // Rewound implements [raftgroup.Rewinder].
 func (f *fsm) Rewound(tx *raftgroup.Txn, r raftgroup.Rewind) error {
-	f.rewound = rewoundFence{
+	f.setRewound(tx, rewoundFence{
 		closed:   max(f.rewound.closed, r.From.CreatedSeconds()-fenceSeconds),
 		reopened: r.Quiet.CreatedSeconds(),
-	}
+	})
+	return f.redateDeletions(tx, r.To)
+}
+
+func (f *fsm) setRewound(tx *raftgroup.Txn, fence rewoundFence) {
+	f.rewound = fence
 	c := wire.NewWriter(rewoundFormats.Newest)
 	f.rewound.wire(c)
 	tx.Put([]byte{colRewound}, c.B)
-	return f.redateDeletions(tx, r.To)
 }
 
 // redateBatch bounds the rows of the delete queue that one command moves.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -28,6 +29,9 @@ func be64(b []byte) uint64 {
 // Server holds this node's replicas of the metadata groups and serves their
 // calls. Which groups it holds follows the root's rows.
 type Server struct {
+	// Root must be set before a group is opened, unless no range ever moves.
+	Root *root.Client
+
 	host     *raftgroup.Host
 	view     *root.View
 	log      *slog.Logger
@@ -41,6 +45,7 @@ type Server struct {
 type replica struct {
 	*raftgroup.Group
 	*fsm
+	meter meter
 }
 
 // NewServer returns a server without groups that runs the given machines.
@@ -59,6 +64,8 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	f.Handle(MethodAsk, s.ask)
 	f.Handle(MethodUsed, s.used)
 	f.Handle(MethodExpected, s.expected)
+	f.Handle(methodSurvey, s.survey)
+	f.Handle(methodLayouts, s.layouts)
 	return s
 }
 
@@ -76,7 +83,7 @@ func (s *Server) Open(id uint32, members []raftgroup.Member) error {
 		return err
 	}
 	g.Observe(func(bool, uint64) { f.bells.RingAll() }) // another replica has the news from now on
-	s.groups[id] = &replica{g, f}
+	s.groups[id] = &replica{Group: g, fsm: f}
 	return nil
 }
 
@@ -127,6 +134,13 @@ func (s *Server) do(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*f
 	if err != nil {
 		return nil, err
 	}
+	if run := c.GetRun(); run != nil {
+		rng, err := g.admit(ctx, store.NS(run.Ns), run.Key, true)
+		if err != nil {
+			return nil, err
+		}
+		g.meter.wrote(rng, run.Key, len(run.Cmd))
+	}
 	cmd := raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Freeing: frees || capacity.UsesReserve(ctx)}
 	if run := c.GetRun(); run != nil && s.addMoved(run) {
 		if cmd.Data, err = encodeCommand(c); err != nil {
@@ -141,7 +155,7 @@ func (s *Server) do(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*f
 }
 
 // inspect refuses commands that would halt the replicas, and tells which are let
-// through on a full disk: all that do not come from a machine, and those of
+// through on a full disk: all that do not come from a machine, but for Ingest, and those of
 // which the machine says that they give space back.
 func (s *Server) inspect(c *pb.MetaCommand) (frees bool, err error) {
 	run := c.GetRun()
@@ -149,7 +163,7 @@ func (s *Server) inspect(c *pb.MetaCommand) (frees bool, err error) {
 	case c.Cmd == nil:
 		return false, store.Errorf(store.KindInvalid, "metadata call", "a command that this version does not know")
 	case run == nil:
-		return true, nil
+		return c.GetIngest() == nil, nil
 	}
 	m := s.machines[store.NS(run.Ns).Kind()]
 	if m == nil {
@@ -228,10 +242,11 @@ type question struct {
 	pb.MetaAskRequest
 	group   *replica
 	machine store.Machine
+	root    *root.Client
 }
 
 func (s *Server) question(req *fabric.Message) (*question, error) {
-	q := &question{}
+	q := &question{root: s.Root}
 	if err := decode(req, &q.MetaAskRequest); err != nil {
 		return nil, err
 	}
@@ -246,6 +261,12 @@ func (s *Server) question(req *fabric.Message) (*question, error) {
 
 // onSnapshot runs f on a linearizable snapshot of the range.
 func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*raftgroup.Snapshot, error), f func(*reader) ([]byte, error)) ([]byte, error) {
+	ns, mirror := store.NS(q.Ns), q.group.mirror
+	resting, err := q.admit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	reshapes := mirror.reshapes.Load()
 	snap, err := take(ctx)
 	if err != nil {
 		return nil, err
@@ -254,9 +275,14 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 	if slices.ContainsFunc(snap.Undecided, q.dependsOn) {
 		return nil, raftgroup.Undecided(q.group.ID())
 	}
-	mirror := q.group.mirror
-	state := mirror.state.Load() // after the snapshot was taken
-	rng, err := state.owned(q.Range, q.Gen, store.NS(q.Ns), q.Key)
+	state := mirror.of(ns) // after the snapshot was taken
+	if reshapes%2 == 1 || mirror.reshapes.Load() != reshapes {
+		return nil, moved(leader.ReasonAgain, "the group's ranges are changing")
+	}
+	rng, err := state.rangeOf(q.Key)
+	if resting != nil && resting == state.find(q.Key) {
+		rng, err = resting, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -266,5 +292,6 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 // dependsOn reports whether a command may change the rows of the question's namespace.
 func (q *question) dependsOn(raw []byte) bool {
 	c, err := decodeCommand(raw)
-	return err != nil || c.GetRun().GetNs() == q.Ns || c.GetAdopt().GetNs() == q.Ns
+	return err != nil || c.GetRun().GetNs() == q.Ns || c.GetAdopt().GetNs() == q.Ns ||
+		c.GetReshape().GetNs() == q.Ns || c.GetIngest().GetNs() == q.Ns && c.GetIngest().GetFrozenMs() != 0 || c.GetFreeze().GetNs() == q.Ns
 }

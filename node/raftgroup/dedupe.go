@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -22,6 +23,7 @@ import (
 // a retry of one is evaluated anew.
 type dedupe struct {
 	id      GroupID
+	mu      sync.Mutex // held by the FSM goroutine while it changes clients or their seqs
 	clients map[uint64]*dedupeClient
 	order   *list.List // of *dedupeClient, by last
 }
@@ -154,14 +156,15 @@ func (d *dedupe) record(b *pebble.Batch, at store.Time, cmd *Command, reply []by
 	if cmd.Client == 0 {
 		return nil
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	c := d.clients[cmd.Client]
 	if c == nil {
 		c = &dedupeClient{id: cmd.Client, seqs: map[uint64]struct{}{}}
 		d.clients[cmd.Client] = c
 		c.elem = d.order.PushBack(c)
 	}
-	d.order.MoveToBack(c.elem)
-	c.last = at
+	d.touch(c, at)
 	if low := min(cmd.Low, cmd.Seq); low > c.low {
 		c.low = low
 		for seq := range c.seqs {
@@ -174,7 +177,7 @@ func (d *dedupe) record(b *pebble.Batch, at store.Time, cmd *Command, reply []by
 		}
 	}
 	c.seqs[cmd.Seq], c.newest = struct{}{}, max(c.newest, cmd.Seq)
-	if err := b.Set(dedupeKey(d.id, c.id, cmd.Seq), appendDedupeRow(at, c.low, reply), nil); err != nil {
+	if err := b.Set(dedupeKey(d.id, c.id, cmd.Seq), appendDedupeRow(c.last, c.low, reply), nil); err != nil {
 		return fmt.Errorf("remember reply: %w", err)
 	}
 	return nil
@@ -193,7 +196,9 @@ func (d *dedupe) expire(b *pebble.Batch, at store.Time) error {
 			}
 		}
 		d.order.Remove(e)
+		d.mu.Lock()
 		delete(d.clients, c.id)
+		d.mu.Unlock()
 	}
 	return nil
 }

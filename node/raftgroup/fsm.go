@@ -26,6 +26,7 @@ type fsm struct {
 	onApply func()            // entries were applied; must not block
 	dedupe  *dedupe
 	pos     atomic.Pointer[position] // what the rows contain
+	replies atomic.Pointer[dedupe]   // dedupe, for other goroutines
 	halted  atomic.Pointer[error]
 }
 
@@ -47,6 +48,7 @@ func (f *fsm) load() error {
 		return err
 	}
 	f.pos.Store(&pos)
+	f.replies.Store(f.dedupe)
 	return f.app.Restored(storedRows{groupRows{r: f.h.db, id: f.id}})
 }
 
@@ -175,6 +177,9 @@ func (f *fsm) applyCommand(b *pebble.Batch, tx *Txn, at store.Time, cmd *Command
 		return nil, err
 	}
 	if err := tx.apply(b); err != nil {
+		return nil, err
+	}
+	if err := f.dedupe.merge(b, at, tx.replies); err != nil {
 		return nil, err
 	}
 	return reply, f.dedupe.record(b, at, cmd, reply)

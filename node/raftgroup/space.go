@@ -19,6 +19,7 @@ type space struct {
 	checking sync.Mutex
 
 	full    atomic.Bool
+	short   atomic.Bool   // see Host.Short
 	written atomic.Int64  // bytes since the last check
 	kick    chan struct{} // asks for a check
 }
@@ -57,6 +58,7 @@ func (s *space) check() {
 	}
 	free := use.AvailBytes
 	s.full.Store(free < s.minFree)
+	s.short.Store(free < max(4*s.minFree, min(use.TotalBytes/10, 8<<30)))
 	switch reserve := s.fs.PathJoin(s.dir, reserveName); {
 	case free < s.minFree/2:
 		_ = s.fs.Remove(reserve) // it may be gone already
@@ -81,6 +83,10 @@ func (s *space) keepReserve(path string) {
 
 // MinFree returns the free bytes below which the metadata disk counts as full.
 func (h *Host) MinFree() uint64 { return h.opts.MinFree }
+
+// Short reports whether the metadata disk is filling up: less than a tenth of it, and less than
+// 8 GiB, is free.
+func (h *Host) Short() bool { return h.space.short.Load() }
 
 // CheckFull is [Host.Full] after a new look at the disk.
 func (h *Host) CheckFull() bool {

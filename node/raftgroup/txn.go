@@ -19,6 +19,8 @@ type Txn struct {
 	ranges []int          // DeleteRanges in ops
 	done   []func() error // releases values that Get returned
 	iters  map[*Iterator]struct{}
+
+	replies []Reply // see Remember
 }
 
 type txnOp struct {
@@ -150,4 +152,5 @@ func putRowKey(dst []byte, id GroupID, key []byte) {
 func (t *Txn) reset() {
 	t.ops, t.ranges, t.arena = t.ops[:0], t.ranges[:0], t.arena[:0]
 	clear(t.newest)
+	t.replies = nil
 }

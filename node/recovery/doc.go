@@ -10,6 +10,7 @@
 //     configuration of the surviving voters, in a term above all of theirs, and calls an election.
 //  4. The root group removes the lost nodes and marks their disks out. Repair and the choice of
 //     new voters are the planner's ordinary work.
+//  5. If a group has lost a step of a move, each range goes to the group with its newest rows.
 //
 // No state is kept between the steps. After a crash the next run starts over: a fence is
 // repeated, and a group whose configuration was replaced has the most advanced log and a majority.

@@ -37,9 +37,11 @@ type Request struct {
 
 // Cluster is the coordinating node's way to the others.
 type Cluster struct {
-	Fabric    fabric.Fabric
-	Root      *root.Client
-	Killpoint killpoint.Hook // nil but in tests
+	Fabric fabric.Fabric
+	Root   *root.Client
+	// RepairRanges makes the directory of ranges agree with the groups, once all have leaders.
+	RepairRanges func(context.Context) error
+	Killpoint    killpoint.Hook // nil but in tests
 }
 
 // run is one plan or recovery.
@@ -214,6 +216,7 @@ func (r *run) carryOut(ctx context.Context, acceptLoss bool) error {
 		return err
 	}
 	r.Killpoint.At("recover/fenced")
+	whole := ctx
 	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
 	defer cancel()
 	for {
@@ -229,7 +232,10 @@ func (r *run) carryOut(ctx context.Context, acceptLoss bool) error {
 		}
 	}
 	r.Killpoint.At("recover/elected")
-	return r.Root.RemoveNodes(ctx, r.lost)
+	if err := r.Root.RemoveNodes(ctx, r.lost); err != nil {
+		return err
+	}
+	return r.RepairRanges(whole)
 }
 
 // forceGroups replaces the voters of each group that lacks a majority. It returns the name of a

@@ -54,17 +54,11 @@ func (p *Planner) firstPlacement(view *View, metaGroups int) (*pb.Form, error) {
 	form.Policies, form.Pgs = EncodePlacement(policies, rows)
 	e := &Electorate{Nodes: view.Nodes(), Up: func(uint32) bool { return true }}
 	for id := range uint32(max(metaGroups, 1) + 1) {
-		row := &pb.GroupRow{Id: id}
-		for _, node := range e.Best(row, nil) {
-			row.Members = append(row.Members, &pb.GroupMember{Node: node, Incarnation: view.Node(placement.NodeID(node)).Incarnation})
-		}
-		form.Groups = append(form.Groups, row)
+		form.Groups = append(form.Groups, newGroup(view, e, id))
 	}
-	// Of a new group, the member at this index calls the first election.
 	preferred := PreferredLeaders(form.Groups)
 	for _, g := range form.Groups[1:] {
-		i, first := slices.Index(MemberIDs(g), preferred[g.Id]), int(g.Id)%len(g.Members)
-		g.Members[i], g.Members[first] = g.Members[first], g.Members[i]
+		electFirst(g, preferred[g.Id])
 	}
 	return form, nil
 }

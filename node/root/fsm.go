@@ -88,6 +88,12 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.stepPlan(c.StepPlan)
 	case *pb.RootCommand_AcceptRestore:
 		return nil, ch.acceptRestore()
+	case *pb.RootCommand_ChangeRange:
+		return ch.changeRange(c.ChangeRange)
+	case *pb.RootCommand_ReplaceRanges:
+		return nil, ch.replaceRanges(c.ReplaceRanges)
+	case *pb.RootCommand_AddGroup:
+		return nil, ch.addGroup(c.AddGroup)
 	case *pb.RootCommand_CreateName:
 		return ch.createName(c.CreateName.GetName())
 	case *pb.RootCommand_UpdateName:

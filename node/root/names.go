@@ -67,6 +67,9 @@ func (c *Client) ReadName(ctx context.Context, kind store.NameKind, name string)
 // ListNames implements [store.Names]. Large entries are fetched in several calls, for one
 // answer holds only so much.
 func (c *Client) ListNames(ctx context.Context, kind store.NameKind, owner, after string, limit int) ([]store.Name, error) {
+	if owner != "" && c.viewIsCurrent(ctx) { // the root would read the entries of all owners
+		return c.view.namesOf(kind, owner, after, limit), nil
+	}
 	out := []store.Name{}
 	for {
 		var reply pb.ReadNamesReply

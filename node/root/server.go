@@ -52,6 +52,7 @@ func NewServer(h *raftgroup.Host, f fabric.Fabric) *Server {
 	f.Handle(MethodReadNames, s.readNames)
 	f.Handle(MethodHeartbeat, s.heartbeat)
 	f.Handle(MethodPing, ping)
+	f.Handle(methodReadRanges, s.readRanges)
 	return s
 }
 

@@ -1,9 +1,7 @@
 package root
 
 import (
-	"bytes"
 	"encoding/binary"
-	"slices"
 	"sync"
 
 	"github.com/cairn-storage/cairn/placement"
@@ -30,8 +28,11 @@ type View struct {
 	pgs      map[placement.PGID]*placement.PG
 	groups   map[uint32]*pb.GroupRow
 	ranges   map[store.NS][]*pb.RangeRow // ordered by start
+	reshaped map[store.NS]struct{}       // whose ranges have changed since their creation
+	copied   map[store.NS]bool           // whose list of ranges no reader has yet
 	names    map[store.NameKind]map[string]*pb.NameRow
-	pgEpoch  uint64 // epoch of the last change of policies, groups or disks
+	owned    map[ownerKind][]string // names, in order
+	pgEpoch  uint64                 // epoch of the last change of policies, groups or disks
 }
 
 // NewView returns a view without rows, at epoch 0.
@@ -50,6 +51,8 @@ func (v *View) resetLocked() {
 	v.pgs = map[placement.PGID]*placement.PG{}
 	v.groups = map[uint32]*pb.GroupRow{}
 	v.ranges = map[store.NS][]*pb.RangeRow{}
+	v.reshaped = map[store.NS]struct{}{}
+	v.copied, v.owned = map[store.NS]bool{}, map[ownerKind][]string{}
 	v.names = map[store.NameKind]map[string]*pb.NameRow{}
 }
 
@@ -64,6 +67,7 @@ func (v *View) Update(rows []*pb.Row, epoch uint64, full bool) error {
 	if full {
 		v.resetLocked()
 	}
+	defer func() { v.copied = map[store.NS]bool{} }()
 	for _, r := range rows {
 		if err := v.setLocked(r); err != nil {
 			return err
@@ -115,39 +119,6 @@ func be32(b []byte) uint32 {
 		return 0
 	}
 	return binary.BigEndian.Uint32(b)
-}
-
-func (v *View) setRangeLocked(r *pb.Row) error {
-	if len(r.Key) < 9 {
-		return store.Errorf(store.KindCorrupt, "update map", "range key of %d bytes", len(r.Key))
-	}
-	ns, start := store.NS(binary.BigEndian.Uint64(r.Key[1:])), r.Key[9:]
-	list := slices.DeleteFunc(slices.Clone(v.ranges[ns]), func(x *pb.RangeRow) bool { return bytes.Equal(x.Start, start) })
-	if !r.Deleted {
-		row := &pb.RangeRow{}
-		if err := decodeRow(r.Value, row); err != nil {
-			return err
-		}
-		list = append(list, row)
-		slices.SortFunc(list, func(a, b *pb.RangeRow) int { return bytes.Compare(a.Start, b.Start) })
-	}
-	if len(list) == 0 {
-		delete(v.ranges, ns)
-		return nil
-	}
-	v.ranges[ns] = list
-	return nil
-}
-
-func (v *View) setNameLocked(r *pb.Row) error {
-	if len(r.Key) < 3 {
-		return store.Errorf(store.KindCorrupt, "update map", "name key of %d bytes", len(r.Key))
-	}
-	kind := store.NameKind(r.Key[1])
-	if v.names[kind] == nil {
-		v.names[kind] = map[string]*pb.NameRow{}
-	}
-	return setRow(v.names[kind], string(r.Key[2:]), r, &pb.NameRow{})
 }
 
 // Epoch returns the epoch of the rows, and a channel that is closed when it

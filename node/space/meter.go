@@ -2,6 +2,7 @@ package space
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -99,7 +101,8 @@ func (m *Meter) Space(ctx context.Context, ns store.NS, f capacity.Freshness) ca
 	out := s.Space
 	out.Writable -= min(m.put.Load()-s.put, out.Writable)
 	if len(s.fullGroups) > 0 {
-		if r, ok := m.view.RangeOf(ns, nil); ok && s.fullGroups[r.Group] {
+		ranges := m.view.Ranges(ns)
+		if len(ranges) > 0 && !slices.ContainsFunc(ranges, func(r *pb.RangeRow) bool { return !s.fullGroups[r.Group] }) {
 			out = withFullMetadata(out)
 		}
 	}

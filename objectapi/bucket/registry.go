@@ -14,8 +14,9 @@ const (
 	ReasonSettings = "settings"
 
 	maxAttrs = 256 << 10
-	// maxOpen bounds the buckets that are remembered: nobody tells of those deleted elsewhere.
-	maxOpen = 1 << 14
+	// maxOpen bounds the bytes of the buckets that are remembered: nobody tells of those deleted
+	// elsewhere. Each counts with its settings and openBytes.
+	maxOpen, openBytes = 32 << 20, 2 << 10
 	// tries is how often a change is made anew because another came in between.
 	tries = 32
 	page  = 1000
@@ -26,8 +27,9 @@ const (
 type Registry struct {
 	names store.Names
 
-	mu   sync.RWMutex
-	open map[uint64]*Bucket // the newest generation seen, by id
+	mu    sync.RWMutex
+	open  map[uint64]*Bucket // the newest generation seen, by id
+	bytes int                // of all that was added since open was last empty
 }
 
 // NewRegistry returns the buckets among names.
@@ -138,9 +140,11 @@ func (r *Registry) remember(n store.Name, err error) (*Bucket, error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.open) >= maxOpen {
+	if r.bytes >= maxOpen {
 		clear(r.open)
+		r.bytes = 0
 	}
+	r.bytes += openBytes + len(n.Attrs)
 	r.open[n.ID] = b
 	return b, nil
 }

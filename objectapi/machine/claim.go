@@ -40,21 +40,32 @@ func (s *blobSummary) add(refs []store.Ref) {
 
 // leave makes a claim at key, unless the object has got no blob while it was there.
 func (f *former) leave(tx store.Txn, key []byte, v VersionID, blobs blobSummary) {
-	if blobs.sum == f.sum {
+	if !f.remember(key, blobs) {
 		return
 	}
 	e := newEncoder()
 	e.u32(blobs.newest)
 	tx.Put(colClaim, key, v[:], e.b)
+}
+
+// remember is [former.leave] without the row, and reports whether one is needed.
+func (f *former) remember(key []byte, blobs blobSummary) bool {
+	if blobs.sum == f.sum {
+		return false
+	}
 	f.keys = append(f.keys[max(len(f.keys)+1-maxFormer, 0):], string(key))
 	f.sum = blobs.sum
+	return true
 }
 
 // release removes the claims of an object that goes.
-func (f *former) release(tx store.Txn, v VersionID) {
+func (f *former) release(tx store.Txn, at []byte, v VersionID) {
 	for _, key := range f.keys {
 		if inRange(tx, []byte(key)) {
 			tx.Delete(colClaim, []byte(key), v[:])
+		} else {
+			r := release{at, []byte(key), v}
+			tx.Put(colRelease, at, r.suffix(), r.encode())
 		}
 	}
 }

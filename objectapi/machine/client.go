@@ -21,7 +21,7 @@ import (
 type Client struct{ rows store.Rows }
 
 // NewClient returns a client of rows.
-func NewClient(rows store.Rows) *Client { return &Client{rows: rows} }
+func NewClient(rows store.Rows) *Client { return &Client{rows: settled{rows}} }
 
 // Body is the data of one PUT or one part: bytes kept in the row (at most
 // [MaxInline]), or the receipts of the blobs that hold it, in order.

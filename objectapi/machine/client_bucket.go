@@ -12,8 +12,8 @@ import (
 // stays as it was. It may be called again after any error.
 //
 // Every range is sealed by a command of its own. They are walked until a walk
-// finds all of them sealed, so that a range which split meanwhile is not left
-// half open.
+// finds all of them sealed, so that a range which was merged meanwhile is not left
+// open.
 func (c *Client) Seal(ctx context.Context, ns store.NS) error {
 	for {
 		all, err := c.walkRanges(ctx, ns, opSeal)
@@ -80,10 +80,21 @@ func (c *Client) drain(ctx context.Context, ns store.NS, key []byte, uploads boo
 	}
 }
 
-// Sweep drains every key of the namespace that has something to drain. A worker
+// Sweep drains every key of the namespace that has something to drain, and ends
+// the renames that were left unfinished. A worker
 // calls it now and then, for a gateway may die between a command and its Drain.
 func (c *Client) Sweep(ctx context.Context, ns store.NS) error {
-	return c.sweep(ctx, ns, false)
+	if err := c.sweep(ctx, ns, false); err != nil {
+		return err
+	}
+	err := c.sweepTickets(ctx, ns)
+	if err == nil {
+		err = c.sweepReleases(ctx, ns)
+	}
+	if store.ReasonOf(err) == ReasonBucket { // a range is sealed
+		return nil
+	}
+	return err
 }
 
 // sweep drains all keys; with uploads, it ends those of a sealed bucket too. In

@@ -32,6 +32,12 @@ const (
 	colTally store.Col = 0x1E
 	// colClaim has what renamed objects left at their former keys: suffix VersionID, a claim.
 	colClaim store.Col = 0x1F
+	// colTicket has, under the new key, the renames between two ranges: suffix their id, a ticket.
+	// colStaged has the rows that they bring: suffix the id, page u32.
+	colTicket store.Col = 0x20
+	colStaged store.Col = 0x21
+	// colRelease has the claims in other ranges that are to be removed: suffix a hash, a release.
+	colRelease store.Col = 0x22
 	// colFeed has, under the empty key, each Feed: suffix its name. colNotice has what is in
 	// them: suffix u8 length, name, u64 position, a Notice.
 	colFeed   store.Col = 0x1C

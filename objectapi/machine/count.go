@@ -2,6 +2,7 @@ package machine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 
 	cluster "github.com/cairn-storage/cairn/internal/version"
@@ -13,7 +14,7 @@ const countPage = 2000
 
 // Requires implements [version.Gated].
 func (*Machine) Requires(cmd []byte) cluster.Cluster {
-	if op, err := newDecoder(cmd).opcode(); err == nil && op == opCount {
+	if op, err := newDecoder(cmd).opcode(); err == nil && op >= opCount && op <= opRelease {
 		return cluster.V3
 	}
 	return 0
@@ -23,35 +24,47 @@ func (*Machine) Requires(cmd []byte) cluster.Cluster {
 // the bucket keep a tally. While that is partial, each call counts a further page of each range.
 func (c *Client) Count(ctx context.Context, ns store.NS) (all Tally, err error) {
 	for at := []byte{}; at != nil; {
-		t, next, err := decodeTallyReply(c.rows.Ask(ctx, ns, at, []byte{formatV1, byte(askTally)}))
+		t, err := decodeTallyReply(c.rows.Ask(ctx, ns, at, []byte{formatV1, byte(askTally)}))
 		if err == nil && t.Partial {
-			t, next, err = decodeTallyReply(c.rows.Do(ctx, ns, at, []byte{formatV1, byte(opCount)}))
+			t, err = decodeTallyReply(c.rows.Do(ctx, ns, at, []byte{formatV1, byte(opCount)}))
 		}
 		if err != nil {
 			return Tally{}, err
 		}
-		all, at = Tally{all.Objects + t.Objects, all.Bytes + t.Bytes, all.Partial || t.Partial}, next
+		if !bytes.Equal(t.start, at) { // a merge has added the figures of the range before
+			all, at = Tally{}, []byte{}
+			continue
+		}
+		all, at = Tally{all.Objects + t.Objects, all.Bytes + t.Bytes, all.Partial || t.Partial}, t.end
 	}
 	return all, nil
 }
 
-// tallyReply is u8 format | u64 objects | u64 bytes | u8 partial | u8 further range, its first key.
-func tallyReply(r *tallyRec) []byte {
+// rangeTally is the reply about one range.
+//
+// Format 1: u8 format | i64 objects | i64 bytes | u8 partial | start | u8 has an end, end.
+type rangeTally struct {
+	Tally
+	start, end []byte
+}
+
+func tallyReply(rd store.Reader, r *tallyRec) []byte {
 	e := newEncoder()
 	e.u64(uint64(r.objects))
 	e.u64(uint64(r.bytes))
-	e.bool(r.next != nil)
-	e.optional(r.end)
+	e.bool(len(r.uncounted) > 0)
+	e.bytes(rd.RangeStart())
+	e.optional(rd.RangeEnd())
 	return e.b
 }
 
-func decodeTallyReply(reply []byte, err error) (t Tally, next []byte, _ error) {
+func decodeTallyReply(reply []byte, err error) (rangeTally, error) {
 	if err != nil {
-		return t, nil, err
+		return rangeTally{}, err
 	}
 	d := newDecoder(reply)
-	t, next = Tally{d.size(), d.size(), d.bool()}, d.optional()
-	return t, next, d.finish(store.KindInternal, "reply")
+	t := rangeTally{Tally{int64(d.u64()), int64(d.u64()), d.bool()}, d.bytes(), d.optional()}
+	return t, d.finish(store.KindInternal, "reply")
 }
 
 // tallyOrNew returns the range's tally, or one in which nothing is counted.
@@ -59,11 +72,8 @@ func tallyOrNew(rd store.Reader, d *decoder) (*tallyRec, error) {
 	if err := d.finish(store.KindInvalid, "count bucket"); err != nil {
 		return nil, err
 	}
-	r, err := loadTally(rd)
-	if r == nil {
-		r = &tallyRec{end: rd.RangeEnd(), next: &rowAddr{col: colHead, key: rd.RangeStart()}}
-	}
-	return r, err
+	r, err := loadTally(rd, rd.RangeStart())
+	return cmp.Or(r, uncountedTally(rd.RangeStart(), rd.RangeEnd())), err
 }
 
 // readTally answers with the range's tally.
@@ -74,7 +84,7 @@ func readTally(rd store.Reader, d *decoder) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tallyReply(r), nil
+	return tallyReply(rd, r), nil
 }
 
 // applyCount adds a page of rows to the range's tally, and answers as [readTally].
@@ -82,27 +92,34 @@ func readTally(rd store.Reader, d *decoder) ([]byte, error) {
 // Format 1: u8 format | u8 command.
 func (m *Machine) applyCount(t *txn, d *decoder) ([]byte, error) {
 	r, err := tallyOrNew(t, d)
-	for room := m.countPage; err == nil && r.next != nil && room > 0; {
+	for room := m.countPage; err == nil && len(r.uncounted) > 0 && room > 0; {
 		room, err = r.countColumn(t, room)
 	}
 	if err != nil {
 		return nil, err
 	}
 	t.Put(colTally, t.RangeStart(), nil, r.encode())
-	return tallyReply(r), nil
+	return tallyReply(t, r), nil
 }
 
-// countColumn counts rows from r.next on while there is room, and returns how much is left.
+// countColumn counts rows of the first uncounted stretch while there is room, and returns how much is left.
 func (r *tallyRec) countColumn(rd store.Reader, room int) (_ int, err error) {
-	col := r.next.col
-	it, err := rd.Iter(col, r.next.key, nil)
+	s := &r.uncounted[0]
+	col, from := s.next.col, s.next
+	if bytes.Compare(from.key, s.start) < 0 {
+		from = rowAddr{key: s.start}
+	}
+	if s.end != nil && bytes.Compare(from.key, s.end) > 0 { // a split has cut the stretch before next
+		from = rowAddr{key: s.end}
+	}
+	it, err := rd.Iter(col, s.start, s.end)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = closeIter(it, err) }()
-	for ok := it.SeekGE(r.next.key, r.next.suffix); ok; ok, room = it.Next(), room-1 {
+	for ok := it.SeekGE(from.key, from.suffix); ok; ok, room = it.Next(), room-1 {
 		if room <= 0 {
-			r.next = &rowAddr{col, bytes.Clone(it.Key()), bytes.Clone(it.Suffix())}
+			s.next = rowAddr{col, bytes.Clone(it.Key()), bytes.Clone(it.Suffix())}
 			return 0, nil
 		}
 		if col != colUpload {
@@ -117,8 +134,8 @@ func (r *tallyRec) countColumn(rd store.Reader, room int) (_ int, err error) {
 		}
 		r.objects, r.bytes, room = r.objects+1, r.bytes+sum, room-parts
 	}
-	if r.next = nil; col != colUpload {
-		r.next = &rowAddr{col: col + 1, key: rd.RangeStart()}
+	if s.next = (rowAddr{col: col + 1}); col == colUpload {
+		r.uncounted = r.uncounted[1:]
 	}
 	return room, nil
 }

@@ -12,7 +12,7 @@ const discarding = "discard blobs"
 // blobs are discarded: a client that contends for a key would fill the disks for a day.
 func (c *Client) commit(ctx context.Context, ns store.NS, key, cmd []byte, b *Body) ([]byte, error) {
 	reply, err := c.rows.Do(ctx, ns, key, cmd, b.Placed...)
-	if len(b.Placed) > 0 && (store.Is(err, store.KindPrecondition) || store.Is(err, store.KindNotFound)) {
+	if len(b.Placed) > 0 && (store.Is(err, store.KindPrecondition) || store.Is(err, store.KindNotFound) || store.ReasonOf(err) == ReasonLeaving) {
 		_ = c.discard(ctx, ns, key, b) // else they are collected as orphans
 	}
 	return reply, err

@@ -70,9 +70,14 @@
 // the bucket is not empty, after it has opened the others again. A gateway that
 // dies in the middle leaves some ranges sealed: the bucket's name is in the
 // state "deleting" all the while and takes no writes, and whoever repeats the
-// deletion, or takes it back, walks all ranges again. A range that splits
-// between its seal and the end of the walk has its right half open; the walk is
+// deletion, or takes it back, walks all ranges again. A range that is merged
+// with an open one between its seal and the end of the walk is open again; the walk is
 // repeated until it finds every range sealed.
+//
+// # Several ranges
+//
+// Rows that are about a whole range are copied or joined when it is split or merged
+// (split.go). The one change that spans ranges is a rename (transfer.go).
 //
 // # Repeated commands
 //

@@ -84,7 +84,16 @@ func rowFormats() []format {
 	return []format{
 		{"row object empty", plain.encode(), object},
 		{"row tally", (&tallyRec{objects: 2, bytes: 300}).encode(), tally},
-		{"row tally partial", (&tallyRec{testKey, 2, 300, &rowAddr{colUpload, testKey, testUpload[:]}}).encode(), tally},
+		{"row tally partial", (&tallyRec{2, -300, []stretch{{[]byte("a"), testKey, rowAddr{colUpload, testKey, testUpload[:]}}}}).encode(), tally},
+		{"row object leaving", (&objRec{leaving: &leaving{transferID{1, 15: 2}, testKey}}).encode(), object},
+		{"row release", (&release{claimed: testKey, version: VersionID{1, 11: 2}}).encode(), func(b []byte) ([]byte, error) {
+			r, err := decodeRelease(nil, b)
+			return r.encode(), err
+		}},
+		{"row ticket", (&ticket{arrived, 1, 2, testKey}).encode(), func(b []byte) ([]byte, error) {
+			k, err := decodeTicket(b)
+			return k.encode(), err
+		}},
 		{"row object inline", testObject(body{kind: bodyInline, inline: []byte("data")}, 0).encode(), object},
 		{"row object refs", testObject(body{kind: bodyRefs, refs: testRefs[:4]}, 0).encode(), object},
 		{"row object inline framed", testObject(body{kind: bodyInline, inline: []byte("sealed"), frames: testFrames[:1]}, 0).encode(), object},

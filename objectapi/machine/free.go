@@ -6,7 +6,7 @@ import "github.com/cairn-storage/cairn/store"
 // The caller replaces or deletes the row itself. It reports whether parts were
 // left to Drain.
 func freeObject(tx store.Txn, key []byte, r *objRec) (left bool, err error) {
-	r.former.release(tx, r.Version)
+	r.former.release(tx, key, r.Version)
 	switch r.body.kind {
 	case bodyRefs:
 		unrefAll(tx, r.body.refs)

@@ -22,6 +22,8 @@ type Entry struct {
 	Algorithm    checksum.Algorithm
 	Type         checksum.Type
 	Tiering      string // as in Meta
+
+	leaving bool // see [Client.present]
 }
 
 // ETag returns the entity tag without quotes.
@@ -36,6 +38,8 @@ const (
 	markGroup = 2
 	// markTiering may follow the fields of an object, with its Tiering behind it.
 	markTiering = 3
+	// markLeaving may follow those, if the object is locked for a rename.
+	markLeaving = 4
 )
 
 // readList answers one page of one range.
@@ -81,6 +85,7 @@ func (e *encoder) group(g []byte) {
 type listedRow struct {
 	rec                             objRec // its fixed fields
 	override, owner, class, tiering []byte // fields of the row, which they alias
+	leaving                         bool
 }
 
 // decode reads the row. It is decodeObjRec without copies of what a listing
@@ -101,6 +106,8 @@ func (r *listedRow) decode(b []byte) error {
 			r.class = value
 		case tlvTiering:
 			r.tiering = value
+		case tlvLeaving:
+			r.leaving = true
 		case tlvChecksum:
 			r.rec.Checksum = decodeChecksum(value, &d.bad)
 		default:
@@ -125,6 +132,9 @@ func (e *encoder) entry(r *listedRow) {
 		e.u8(markTiering)
 		e.bytes(r.tiering)
 	}
+	if r.leaving {
+		e.u8(markLeaving)
+	}
 }
 
 func (d *decoder) entry() (x Entry) {
@@ -139,6 +149,9 @@ func (d *decoder) entry() (x Entry) {
 	if len(d.b) > 0 && d.b[0] == markTiering {
 		d.u8()
 		x.Tiering = d.str()
+	}
+	if x.leaving = len(d.b) > 0 && d.b[0] == markLeaving; x.leaving {
+		d.u8()
 	}
 	return x
 }

@@ -3,6 +3,7 @@ package machine
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -23,6 +24,8 @@ type Version struct {
 	Key    string
 	Latest bool
 	Record
+
+	leaving bool // see [Client.present]
 }
 
 // Entry returns what a listing of objects would say of the version.
@@ -58,7 +61,7 @@ func (c *Client) ListVersions(ctx context.Context, ns store.NS, l ListVersions) 
 		v := Version{Key: d.str(), Latest: d.bool()}
 		r, err := decodeObjRec(d.bytes())
 		if d.bad = d.bad || err != nil; !d.bad {
-			v.Record = r.Record
+			v.Record, v.leaving = r.Record, r.leaving != nil
 		}
 		return v.Key, v
 	})
@@ -71,7 +74,8 @@ func (c *Client) ListVersions(ctx context.Context, ns store.NS, l ListVersions) 
 		last := items[len(items)-1]
 		p.Next, p.NextVersion = last.key, last.row.Version
 	}
-	return p, nil
+	p.Entries = slices.DeleteFunc(p.Entries, func(v Version) bool { return v.leaving && !c.present(ctx, ns, v.Key, &err) })
+	return p, err
 }
 
 // readListVersions answers as [readList] does, with u8 latest and the row without its body
@@ -103,7 +107,7 @@ func readListVersions(rd store.Reader, d *decoder) (_ []byte, err error) {
 		e.u8(markRow)
 		e.bytes(last)
 		e.bool(latest)
-		e.bytes(r.Record.encode())
+		e.bytes((&objRec{Record: r.Record, leaving: r.leaving}).encode())
 		return nil
 	}, e.group)
 	e.u8(markEnd)

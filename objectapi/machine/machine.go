@@ -38,6 +38,13 @@ const (
 	opSettle   opcode = 42
 	opImport   opcode = 43 // part of an envelope
 	opCount    opcode = 44
+
+	opStage   opcode = 45
+	opLeave   opcode = 46
+	opArrive  opcode = 47
+	opDecide  opcode = 48
+	opLeft    opcode = 49
+	opRelease opcode = 50
 )
 
 // The queries.
@@ -62,6 +69,10 @@ const (
 	askShipments opcode = 160
 	askBacklog   opcode = 161
 	askTally     opcode = 162
+	askBody      opcode = 163
+	askLeaving   opcode = 164
+	askTickets   opcode = 165
+	askReleases  opcode = 166
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -130,6 +141,13 @@ var commands = map[opcode]command{
 	opDequeue:  {apply: plain(applyDequeue), frees: true},
 	opDispatch: {apply: plain(applyDispatch), frees: true},
 	opSettle:   {apply: plain(applySettle), frees: true},
+
+	opStage:   {apply: plain(applyStage)},
+	opLeave:   {apply: plain(applyLeave)},
+	opArrive:  {apply: plain(applyArrive)},
+	opDecide:  {apply: plain(applyDecide), frees: true},
+	opLeft:    {apply: plain(applyLeft), frees: true},
+	opRelease: {apply: plain(applyRelease), frees: true},
 
 	opDeleteCurrent: {apply: plain(applyDeleteCurrent), frees: true},
 	opSetTags:       {apply: plain(applySetTags), frees: true},
@@ -223,6 +241,14 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 		return readBacklog(rd, d)
 	case askTally:
 		return readTally(rd, d)
+	case askBody:
+		return readBody(rd, d)
+	case askLeaving:
+		return readLeaving(rd, d)
+	case askTickets:
+		return readOutbox(rd, d, colTicket)
+	case askReleases:
+		return readOutbox(rd, d, colRelease)
 	case askTurn:
 		return readTurn(rd, d)
 	}

@@ -37,8 +37,9 @@ const (
 	tlvFormer             tlv = 30
 	tlvRenameToken        tlv = 31
 	tlvSource             tlv = 32
+	tlvLeaving            tlv = 33
 
-	lastTLV = tlvSource
+	lastTLV = tlvLeaving
 )
 
 // texts pairs the tags of plain strings with their fields.

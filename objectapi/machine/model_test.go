@@ -49,7 +49,6 @@ type model struct {
 	objects map[string]*modelObject
 	uploads []*modelUpload // by initiation
 	done    []doneUpload
-	ranges  int
 }
 
 // doneUpload is a Complete that succeeded.
@@ -77,6 +76,8 @@ var (
 	})
 )
 
+var boundaries = []string{"a/", "a/b", "b", "\xff"}
+
 // TestModel runs random commands on the machine and on the model: 1,500 runs of
 // about 30, in a second or two, unless -rapid.checks says otherwise.
 func TestModel(t *testing.T) {
@@ -86,7 +87,6 @@ func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{env: newEnv(t, minModelPart), objects: make(map[string]*modelObject)}
 		splits := rapid.SampledFrom([][]string{nil, {"a/b"}, {"a/", "b", "\xff"}}).Draw(t, "splits")
-		m.ranges = len(splits) + 1
 		for _, at := range splits {
 			m.s.Split(m.ns, []byte(at))
 		}
@@ -107,6 +107,7 @@ func TestModel(t *testing.T) {
 			"list parts":    m.listParts,
 			"wait":          m.wait,
 			"count":         m.count,
+			"reshape":       m.reshape(boundaries...),
 			"":              func(*rapid.T) { require.NoError(t, m.s.Audit()) },
 		})
 		m.empty(t)
@@ -340,7 +341,13 @@ func (m *model) empty(t *rapid.T) {
 	require.NoError(t, m.c.Seal(ctx, m.ns))
 	require.NoError(t, m.s.Audit())
 	require.Zero(t, m.s.Stats().Referenced)
-	require.Equal(t, m.ranges, m.s.Stats().Rows, "only the seals are left")
-	_, err := m.c.Head(ctx, m.ns, "a")
+	for _, at := range boundaries {
+		m.s.Merge(m.ns, []byte(at))
+	}
+	_, err := m.c.walkRanges(ctx, m.ns, opUnseal)
+	require.NoError(t, err)
+	require.NoError(t, m.c.Seal(ctx, m.ns))
+	require.Equal(t, 1, m.s.Stats().Rows, "only the seal is left")
+	_, err = m.c.Head(ctx, m.ns, "a")
 	requireFails(t, err, store.KindNotFound, ReasonBucket)
 }

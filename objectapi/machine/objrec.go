@@ -28,6 +28,8 @@ type objRec struct {
 	body   body
 	head   bool // the row is in colHead
 	former former
+	// leaving locks the object for a rename into another range; see transfer.go.
+	leaving *leaving
 }
 
 // encode returns the row without a body, as replies have it.
@@ -76,6 +78,7 @@ func (r *objRec) encode() []byte {
 	e.opaque(tlvFormer, r.former.field())
 	e.opaque(tlvRenameToken, r.RenameToken)
 	e.text(tlvSource, r.Source)
+	e.opaque(tlvLeaving, r.leaving.field())
 	return e.b
 }
 
@@ -100,6 +103,8 @@ func decodeObjRec(b []byte) (*objRec, error) {
 			r.RenameToken = value
 		case tlvSource:
 			r.Source = string(value)
+		case tlvLeaving:
+			r.leaving = decodeLeaving(value, &d.bad)
 		default:
 			return false
 		}
@@ -149,6 +154,15 @@ func (r *objRec) info() *Info {
 
 // loadHead returns the current object of key, nil if there is none.
 func loadHead(rd store.Reader, key []byte) (*objRec, error) {
+	r, err := loadLockedHead(rd, key)
+	if r != nil && r.leaving != nil {
+		return nil, fail("use object", key, store.KindConflict, ReasonLeaving, "it is being renamed")
+	}
+	return r, err
+}
+
+// loadLockedHead is [loadHead] that also returns an object which is leaving.
+func loadLockedHead(rd store.Reader, key []byte) (*objRec, error) {
 	v, ok, err := rd.Get(colHead, key, nil)
 	if err != nil || !ok {
 		return nil, err

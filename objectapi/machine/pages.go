@@ -2,6 +2,7 @@ package machine
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -137,7 +138,8 @@ func (c *Client) List(ctx context.Context, ns store.NS, l List) (*ListPage, erro
 	if more {
 		p.Next = items[len(items)-1].key
 	}
-	return p, nil
+	p.Entries = slices.DeleteFunc(p.Entries, func(x Entry) bool { return x.leaving && !c.present(ctx, ns, x.Key, &err) })
+	return p, err
 }
 
 func newScan(op, prefix, delimiter, after string, max int) (scan, error) {

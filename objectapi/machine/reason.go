@@ -10,6 +10,8 @@ const (
 	ReasonVersion = "version" // [NotFound] no such version; [Invalid] no id of one
 	ReasonLocked  = "locked"  // [Denied] by a retention or a legal hold
 	ReasonState   = "state"   // [Invalid] the bucket cannot do this as it is
+	ReasonLeaving = "leaving" // [Conflict] the object is being renamed into another range; a [Client] waits for that
+	ReasonRanges  = "ranges"  // [Invalid] the keys of a command are in two ranges; a [Client] then takes other steps
 	ReasonUpload  = "upload"  // [NotFound] no such upload
 
 	ReasonExists   = "exists"   // [Precondition] Cond.Absent

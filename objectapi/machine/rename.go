@@ -32,6 +32,9 @@ func (c *Client) Rename(ctx context.Context, ns store.NS, key string, r *Rename)
 	e.bytes(r.Encryption)
 	e.bytes(r.Token)
 	reply, err := c.rows.Do(ctx, ns, k, e.b)
+	if store.ReasonOf(err) == ReasonRanges {
+		reply, err = c.transfer(ctx, ns, k, r)
+	}
 	if err != nil {
 		return false, err
 	}
@@ -51,7 +54,7 @@ func applyRename(t *txn, d *decoder) ([]byte, error) {
 		return nil, err
 	}
 	if !inRange(t, from) {
-		return nil, fail(renaming, from, store.KindInvalid, ReasonState, "The two keys are in different ranges of the bucket. Copy the object and delete it.")
+		return nil, fail(renaming, from, store.KindInvalid, ReasonRanges, "")
 	}
 	r, err := t.changeInPlace(renaming, from, stamp)
 	if err != nil {
@@ -109,10 +112,14 @@ func (t *txn) rename(from, to []byte, r, old *objRec) (left bool, err error) {
 
 // moveBody puts the rows that r's row names under another key, and sums up its blobs.
 func (t *txn) moveBody(from, to []byte, r *objRec) (blobs blobSummary, err error) {
-	move := func(col store.Col, suffix, row []byte) {
+	return walkBody(t, from, r, func(col store.Col, suffix, row []byte) {
 		t.Put(col, to, suffix, row)
 		t.Delete(col, from, suffix)
-	}
+	})
+}
+
+// walkBody calls move for each row that r's row names, and sums up its blobs.
+func walkBody(t store.Reader, from []byte, r *objRec, move func(col store.Col, suffix, row []byte)) (blobs blobSummary, err error) {
 	blobs.add(r.body.refs)
 	if r.body.kind == bodyManifest {
 		b, err := loadManifest(t, from, r.Version)

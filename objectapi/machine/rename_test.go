@@ -67,7 +67,8 @@ func TestRenameAndAppendAgainstAModel(t *testing.T) {
 			return key
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"count": e.count,
+			"count":   e.count,
+			"reshape": e.reshape("b", "c"),
 			"put": func(t *rapid.T) {
 				key := names.Draw(t, "key")
 				objects[key] = strings.Repeat(key, 7)
@@ -106,6 +107,7 @@ func TestRenameAndAppendAgainstAModel(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, e.c.Drain(ctx, e.ns, key))
 		}
+		require.NoError(t, e.c.Sweep(ctx, e.ns))
 		for blob := range owners {
 			require.False(t, vouched(blob))
 		}

@@ -14,8 +14,8 @@ func sealRow(at store.Time) []byte {
 }
 
 // isSealed reads the one row that every command and query looks at. It lies
-// under the range's first key because a reader sees only its own range; a range
-// that splits off has none, which is why [Client.Seal] walks the ranges twice.
+// under the range's first key because a reader sees only its own range. A merge
+// with an open range removes it, which is why [Client.Seal] walks the ranges twice.
 func isSealed(rd store.Reader) (bool, error) {
 	v, ok, err := rd.Get(colSeal, rd.RangeStart(), nil)
 	if err != nil || !ok {
@@ -60,6 +60,9 @@ func applySeal(t *txn, d *decoder) ([]byte, error) {
 	}
 	if !sealed {
 		t.Put(colSeal, t.RangeStart(), nil, sealRow(t.at))
+	}
+	// The other ranges of a bucket need these figures if the seal is taken back.
+	if !sealed && len(t.RangeStart()) == 0 && t.RangeEnd() == nil {
 		t.Delete(colTally, t.RangeStart(), nil)
 	}
 	return sealReply(t, sealed), nil

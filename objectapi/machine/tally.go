@@ -14,51 +14,69 @@ type Tally struct {
 	Partial bool
 }
 
-// tallyRec is the value of a range's tally row. Every command keeps it right for the rows before
-// next. The parts of an upload count with the upload's row.
+// tallyRec is the value of a range's tally row. Every command keeps it right for the rows that are
+// counted. The parts of an upload count with the upload's row. A split leaves the figures with the
+// first part, so only their sum over a bucket means anything, and they may be negative.
 //
-// Format 1: u8 format | u8 has an end, the range's end | u64 objects | u64 bytes | u8 partial, next.
+// Format 1: u8 format | i64 objects | i64 bytes | uvarint count | per stretch: start, u8 has an end, end, next.
 type tallyRec struct {
-	end            []byte // of the range that was counted; after a split or a merge the row is void
 	objects, bytes int64
-	next           *rowAddr // the first row that is not counted; nil: all are
+	uncounted      []stretch // in order
+}
+
+// stretch is an interval of keys whose rows are counted only before next.
+type stretch struct {
+	start, end []byte // end nil: to the last key
+	next       rowAddr
+}
+
+// uncountedTally returns the tally of an interval of keys in which nothing is counted.
+func uncountedTally(start, end []byte) *tallyRec {
+	return &tallyRec{uncounted: []stretch{{start, end, rowAddr{col: colHead}}}}
 }
 
 func (r *tallyRec) encode() []byte {
 	e := newEncoder()
-	e.optional(r.end)
 	e.u64(uint64(r.objects))
 	e.u64(uint64(r.bytes))
-	if e.bool(r.next != nil); r.next != nil {
-		e.rowAddr(r.next)
+	e.uvarint(uint64(len(r.uncounted)))
+	for _, s := range r.uncounted {
+		e.bytes(s.start)
+		e.optional(s.end)
+		e.rowAddr(&s.next)
 	}
 	return e.b
 }
 
 func decodeTallyRec(b []byte) (*tallyRec, error) {
 	d := newDecoder(b)
-	r := &tallyRec{end: d.optional(), objects: d.size(), bytes: d.size()}
-	if d.bool() {
-		r.next = d.rowAddr()
+	r := &tallyRec{objects: int64(d.u64()), bytes: int64(d.u64())}
+	for range d.count(1) {
+		r.uncounted = append(r.uncounted, stretch{d.bytes(), d.optional(), *d.rowAddr()})
 	}
 	return r, d.finish(store.KindCorrupt, "tally row")
 }
 
-// loadTally returns nil if the range is not counted.
-func loadTally(rd store.Reader) (*tallyRec, error) {
-	v, ok, err := rd.Get(colTally, rd.RangeStart(), nil)
+// loadTally returns the tally of the range that begins at a key, or nil if it keeps none.
+func loadTally(rd store.Reader, start []byte) (*tallyRec, error) {
+	v, ok, err := rd.Get(colTally, start, nil)
 	if err != nil || !ok {
 		return nil, err
 	}
-	r, err := decodeTallyRec(v)
-	if err != nil || !bytes.Equal(r.end, rd.RangeEnd()) {
-		return nil, err
-	}
-	return r, nil
+	return decodeTallyRec(v)
+}
+
+func (a *rowAddr) compare(b *rowAddr) int {
+	return cmp.Or(cmp.Compare(a.col, b.col), bytes.Compare(a.key, b.key), bytes.Compare(a.suffix, b.suffix))
 }
 
 func (r *tallyRec) counts(col store.Col, key, suffix []byte) bool {
-	return r.next == nil || cmp.Or(cmp.Compare(col, r.next.col), bytes.Compare(key, r.next.key), bytes.Compare(suffix, r.next.suffix)) < 0
+	for _, s := range r.uncounted {
+		if bytes.Compare(key, s.start) >= 0 && (s.end == nil || bytes.Compare(key, s.end) < 0) {
+			return s.next.compare(&rowAddr{col, key, suffix}) > 0
+		}
+	}
+	return true
 }
 
 // addVersion adds a row of colHead or colVersion, or with sign -1 takes it away.
@@ -133,7 +151,7 @@ func (t *tallying) note(col store.Col, key, suffix, value []byte) {
 	}
 	if !t.loaded {
 		t.loaded = true
-		if t.before, t.err = loadTally(t.Txn); t.before != nil {
+		if t.before, t.err = loadTally(t.Txn, t.RangeStart()); t.before != nil {
 			t.tally = new(*t.before)
 		}
 	}

@@ -64,15 +64,24 @@ func TestCountGoesPageByPage(t *testing.T) {
 	require.Equal(t, 1, calls)
 }
 
-func TestSplitRangesAreCountedAgain(t *testing.T) {
+func TestTheTallyOutlivesASplit(t *testing.T) {
 	e := newEnv(t, 1)
 	e.put("a", "1")
 	e.put("z", "22")
 	e.countAll()
 	e.s.Split(e.ns, []byte("m"))
 	e.put("b", "333")
+	e.c = NewClient(queriesOnly{e.s})
 	got, _ := e.countAll()
 	require.Equal(t, Tally{Objects: 3, Bytes: 6}, got)
+}
+
+func TestTallyHoldsMoreThanTheLargestObject(t *testing.T) {
+	for _, bytes := range []int64{1 << 60, -1} {
+		got, err := decodeTallyRec((&tallyRec{bytes: bytes}).encode())
+		require.NoError(t, err)
+		require.Equal(t, bytes, got.bytes)
+	}
 }
 
 func TestSealEndsTheTally(t *testing.T) {
@@ -82,9 +91,9 @@ func TestSealEndsTheTally(t *testing.T) {
 	require.NoError(t, e.c.Seal(ctx, e.ns))
 	_, err := e.c.walkRanges(ctx, e.ns, opUnseal)
 	require.NoError(t, err)
-	got, _, err := decodeTallyReply(e.s.Ask(ctx, e.ns, nil, []byte{formatV1, byte(askTally)}))
+	got, err := decodeTallyReply(e.s.Ask(ctx, e.ns, nil, []byte{formatV1, byte(askTally)}))
 	require.NoError(t, err)
-	require.Equal(t, Tally{Partial: true}, got)
+	require.Equal(t, Tally{Partial: true}, got.Tally)
 }
 
 func TestOnlyCountingNeedsTheNewClusterVersion(t *testing.T) {

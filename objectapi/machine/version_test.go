@@ -40,7 +40,7 @@ func (h *lineage) configure(t *rapid.T) {
 func (h *lineage) pass(t *rapid.T) {
 	h.now = h.now.Add(time.Millisecond)
 	if rapid.IntRange(0, 4).Draw(t, "split") == 0 {
-		h.s.Split(h.ns, []byte(versionedKeys.Draw(t, "at")))
+		h.reshape(versionedKeys.Draw(t, "at"))(t)
 	}
 }
 

@@ -28,6 +28,9 @@ func (q *request) createBucket() error {
 	if err := q.lockFromCreation(&docs); err != nil {
 		return err
 	}
+	if err := q.checkBucketQuota(); err != nil {
+		return err
+	}
 	if docs[bucket.FieldKeys], err = q.g.keys.First(q.ctx(), q.bucket); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 const (
 	// queuedDrains is how many keys may wait. One that finds no room is left to
-	// the engine's sweep.
+	// [Gateway.runSweeps].
 	queuedDrains = 1024
 	drainTimeout = 5 * time.Minute
 )

@@ -135,6 +135,7 @@ func New(cfg Config) (*Gateway, error) {
 	g.running.Add(2)
 	go g.runDrains(ctx)
 	go g.runResumes(ctx)
+	g.running.Go(func() { g.runSweeps(ctx) })
 	g.startCopiers(ctx, &cfg)
 	return g, nil
 }

@@ -1,9 +1,13 @@
 package s3api
 
 import (
+	"cmp"
+	"fmt"
 	"io"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/usage"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -50,6 +54,23 @@ func (c *counted) Read(p []byte) (int, error) {
 		err = late
 	}
 	return n, err
+}
+
+// checkBucketQuota rejects a further bucket of an account that has enough. Creations at the same time
+// can exceed the quota.
+func (q *request) checkBucketQuota() error {
+	account, err := q.g.iam.Settings(q.ctx(), q.owner())
+	if err != nil && !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	limit := cmp.Or(account.Quota.Buckets, iam.DefaultBuckets)
+	if n, err := q.g.store.CountNames(q.ctx(), store.NameBucket, q.owner()); err != nil || int64(n) < limit {
+		return err
+	}
+	if _, err := q.g.store.Lookup(q.ctx(), store.NameBucket, q.bucket); !store.Is(err, store.KindNotFound) {
+		return err // it exists, so none is added
+	}
+	return s3err.Msg(s3err.TooManyBuckets, fmt.Sprintf("The account can have at most %d buckets. Delete one, or ask for a larger quota.", limit))
 }
 
 // withinQuota reserves room for a body in the quota of the bucket's account, and returns the body.

@@ -19,6 +19,20 @@ func (e *env) setQuota(q iam.Quota) {
 	require.NoError(e.t, e.iam.SetQuota(e.t.Context(), alice, q))
 }
 
+func TestQuotaOfBuckets(t *testing.T) {
+	e := newEnv(t)
+	e.setQuota(iam.Quota{Buckets: 1})
+	create := func(name string) error {
+		_, err := e.alice().CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &name})
+		return err
+	}
+	require.NoError(t, create("first"))
+	code(t, "TooManyBuckets", create("second"))
+	require.NoError(t, create("first"))
+	e.setQuota(iam.Quota{})
+	require.NoError(t, create("second"))
+}
+
 func TestQuotaHoldsEveryWayIn(t *testing.T) {
 	e, ctx := newEnv(t), t.Context()
 	e.bucket("b-1")

@@ -95,6 +95,7 @@ const (
 	ServiceUnavailable                Code = "ServiceUnavailable"
 	SignatureDoesNotMatch             Code = "SignatureDoesNotMatch"
 	SlowDown                          Code = "SlowDown"
+	TooManyBuckets                    Code = "TooManyBuckets"
 	TooManyConfigurations             Code = "TooManyConfigurations"
 	TooManyParts                      Code = "TooManyParts"
 	UnexpectedContent                 Code = "UnexpectedContent"
@@ -200,6 +201,7 @@ var table = map[Code]row{
 	ServiceUnavailable:                {503, "Service is unable to handle the request. Retry later."},
 	SignatureDoesNotMatch:             {403, "The request signature that the server calculated does not match the signature that you provided. Check your secret access key and signing method."},
 	SlowDown:                          {503, "Reduce your request rate."},
+	TooManyBuckets:                    {400, "The account has as many buckets as its quota allows."},
 	TooManyConfigurations:             {400, "You are attempting to create a new configuration but have already reached the 1,000-configuration limit."},
 	TooManyParts:                      {400, "The object has 10,000 parts. Copy it onto itself with new metadata to merge them, and then append again."},
 	UnexpectedContent:                 {400, "This request does not support content."},

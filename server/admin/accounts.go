@@ -7,6 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/usage"
@@ -31,6 +32,15 @@ func (s *Server) changeQuota(r *http.Request) (any, error) {
 	q := old.(iam.Quota)
 	if err := readBody(r, &q); err != nil {
 		return nil, err
+	}
+	if q.Buckets != 0 {
+		n, err := s.first()
+		if err == nil {
+			err = n.Root().Require(r.Context(), "set a quota of buckets", version.V3)
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
 	a, err := s.cfg.IAM.Find(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -57,6 +67,10 @@ func (s *Server) accountUsage(r *http.Request) (any, error) {
 func (s *Server) usedInBuckets(ctx context.Context, owner string, used *iam.Quota) error {
 	n, err := s.first()
 	if err != nil {
+		return err
+	}
+	buckets, err := n.Store().CountNames(ctx, store.NameBucket, owner)
+	if used.Buckets = int64(buckets); err != nil {
 		return err
 	}
 	meter := usage.Accounts{Buckets: bucket.NewRegistry(n.Store()), Objects: machine.NewClient(n.Store())}

@@ -34,6 +34,7 @@ var referenceSections = []struct {
 }{
 	{"Health and diagnostics", []string{"status.go", "scrub.go", "diagnostics.go"}},
 	{"Topology", []string{"topology.go", "recovery.go"}},
+	{"Metadata ranges", []string{"ranges.go"}},
 	{"Upgrades", []string{"upgrade.go"}},
 	{"Tokens and the CA", []string{"credentials.go"}},
 	{"Metadata backup", []string{"backup.go"}},

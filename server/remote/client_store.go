@@ -160,6 +160,11 @@ func (c *Client) ListNames(context.Context, store.NameKind, string, string, int)
 	return nil, denied("list names")
 }
 
+// CountNames is denied.
+func (c *Client) CountNames(context.Context, store.NameKind, string) (int, error) {
+	return 0, denied("count names")
+}
+
 // UpdateName is denied.
 func (c *Client) UpdateName(context.Context, store.Name) (store.Name, error) {
 	return store.Name{}, denied("update name")

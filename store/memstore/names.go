@@ -108,6 +108,12 @@ func (s *Store) ListNames(ctx context.Context, kind store.NameKind, owner, after
 	return out[:min(len(out), max(limit, 0))], nil
 }
 
+// CountNames implements [store.Names].
+func (s *Store) CountNames(ctx context.Context, kind store.NameKind, owner string) (int, error) {
+	all, err := s.ListNames(ctx, kind, owner, "", 1<<30)
+	return len(all), err
+}
+
 // UpdateName implements [store.Names].
 func (s *Store) UpdateName(ctx context.Context, n store.Name) (store.Name, error) {
 	const op = "update name"

@@ -3,6 +3,7 @@ package memstore
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -74,9 +75,32 @@ func (s *Store) Split(ns store.NS, key []byte) {
 	if len(key) == 0 || at < len(old) && bytes.Equal(old[at], key) {
 		return
 	}
+	s.adjustLocked(ns, key, store.Splitter.Split)
 	next := append([][]byte{}, old[:at]...)
 	next = append(next, bytes.Clone(key))
 	s.mu.splits[ns] = append(next, old[at:]...)
+}
+
+// Merge adds the range of ns that begins at key, if there is one, to the range before it.
+func (s *Store) Merge(ns store.NS, key []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if at := slices.IndexFunc(s.mu.splits[ns], func(b []byte) bool { return bytes.Equal(b, key) }); at >= 0 {
+		s.mu.splits[ns] = slices.Delete(slices.Clone(s.mu.splits[ns]), at, at+1)
+		s.adjustLocked(ns, key, store.Splitter.Merge)
+	}
+}
+
+// adjustLocked tells a [store.Splitter] of a boundary inside the range of key.
+func (s *Store) adjustLocked(ns store.NS, key []byte, tell func(store.Splitter, store.Txn, []byte) error) {
+	m, ok := s.machines[ns.Kind()].(store.Splitter)
+	if !ok {
+		return
+	}
+	tx := &txn{reader: s.readerLocked(ns, key, s.mu.rows.Clone()), s: s, writes: make(map[rowKey]write)}
+	if err := cmp.Or(tell(m, tx, key), tx.commitLocked()); err != nil {
+		panic(err) // as it would halt a replica
+	}
 }
 
 // rowKey is a row's address. Rows are ordered by namespace, column, key,

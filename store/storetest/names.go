@@ -112,6 +112,17 @@ func (s *suite) testNameList(t *testing.T) {
 	require.Equal(t, []string{base + "a", base + "c"}, list(owner, "", 2))
 	require.Equal(t, []string{base + "d"}, list(owner, base+"c", 2))
 	require.Equal(t, []string{base + "b"}, list("", base+"a", 1))
+
+	given, err := s.ReadName(ctx, store.NameFilesystem, base+"c")
+	require.NoError(t, err)
+	given.Owner += "-other"
+	_, err = s.UpdateName(ctx, given)
+	require.NoError(t, err)
+	require.NoError(t, s.DeleteName(ctx, store.NameFilesystem, base+"a", 1))
+	require.Equal(t, []string{base + "b", base + "c"}, list(given.Owner, "", 10))
+	count, err := s.CountNames(ctx, store.NameFilesystem, owner)
+	require.NoError(t, err)
+	require.Equal(t, 1, count)
 }
 
 // A page may be larger than any one message between nodes.

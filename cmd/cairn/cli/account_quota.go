@@ -25,6 +25,8 @@ var quotaLimits = []quotaLimit{
 		func(q *client.Quota) int64 { return q.Bytes }, func(u *client.QuotaUpdate, n *int64) { u.Bytes = n }, true, false},
 	{"objects", "objects in all buckets, counted the same way",
 		func(q *client.Quota) int64 { return q.Objects }, func(u *client.QuotaUpdate, n *int64) { u.Objects = n }, false, false},
+	{"buckets", "number of buckets; without a quota, one million",
+		func(q *client.Quota) int64 { return q.Buckets }, func(u *client.QuotaUpdate, n *int64) { u.Buckets = n }, false, false},
 	{"volumes", "number of volumes",
 		func(q *client.Quota) int64 { return q.Volumes }, func(u *client.QuotaUpdate, n *int64) { u.Volumes = n }, false, false},
 	{"volume-bytes", "total size of all volumes",

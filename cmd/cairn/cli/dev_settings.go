@@ -73,4 +73,5 @@ func (o *devOptions) loadSettings(f *pflag.FlagSet, env []string, warnings io.Wr
 func (o *devOptions) configureNode(n *config.Config) {
 	set := o.settings
 	n.DownOut, n.ScrubInterval, n.MetaGroups, n.Backup = set.DownOut, set.ScrubInterval, set.MetaGroups, set.Backup
+	n.NodesPerMetaGroup, n.Ranges = set.NodesPerMetaGroup, set.Ranges
 }

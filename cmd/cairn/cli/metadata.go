@@ -1,0 +1,122 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
+)
+
+func newMetadataCommand(g *global) *cobra.Command {
+	c := group("metadata", "Show and steer how metadata is spread over the Raft groups")
+	c.Long = `The metadata of a bucket is divided into ranges of keys, each in one Raft group. The
+cluster splits, moves and merges ranges by itself. A filesystem or a volume is one
+range, which can move. NAME is a bucket, fs:FILESYSTEM or volume:VOLUME.`
+	c.Example = "  cairn metadata ranges"
+	run := func(call func(context.Context, *client.Client, client.RangeRequest) (*client.RangeList, error)) func(*cobra.Command, []string) error {
+		return func(c *cobra.Command, args []string) error {
+			api, err := g.client()
+			if err != nil {
+				return err
+			}
+			args = append(args, "", "")
+			list, err := call(c.Context(), api.Client, client.RangeRequest{Name: args[0], Key: args[1]})
+			if err != nil {
+				return err
+			}
+			return writeEither(g, list, renderRanges(list))
+		}
+	}
+	var to uint32
+	move := &cobra.Command{
+		Use: "move NAME [KEY] --to GROUP", Short: "Move the range that has a key to another group",
+		Long: `Move a range while clients use it, and wait until it has arrived. Without KEY it is the
+first range. The move goes on if this command is interrupted.`,
+		Example: "  cairn metadata move photos 2026/ --to 2", Args: cobra.RangeArgs(1, 2),
+		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
+			req.Group = to
+			return g.moveRange(ctx, api, req)
+		}),
+	}
+	move.Flags().Uint32Var(&to, "to", 0, "number of the metadata group to move to (required)")
+	_ = move.MarkFlagRequired("to") // the flag exists
+	c.AddCommand(&cobra.Command{
+		Use: "ranges [NAME]", Short: "List ranges with their group, size and load",
+		Example: "  cairn metadata ranges photos", Args: cobra.MaximumNArgs(1),
+		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
+			return api.Ranges(ctx, req.Name)
+		}),
+	}, &cobra.Command{
+		Use: "split BUCKET KEY", Short: "Make a range of a bucket begin at a key",
+		Long:    "Split a range, for example before a load that you expect. The cluster does not merge the two again.",
+		Example: "  cairn metadata split photos 2026/", Args: cobra.ExactArgs(2),
+		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
+			return api.SplitRange(ctx, req)
+		}),
+	}, &cobra.Command{
+		Use: "merge BUCKET KEY", Short: "Add the range that begins at a key to the one before it",
+		Long:    "Merge two ranges. They must be in the same group.",
+		Example: "  cairn metadata merge photos 2026/", Args: cobra.ExactArgs(2),
+		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
+			return api.MergeRanges(ctx, req)
+		}),
+	}, move)
+	return c
+}
+
+// moveRange begins a move and waits for its end.
+func (g *global) moveRange(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
+	const tellEvery = 5 * time.Second
+	list, err := api.MoveRange(ctx, req)
+	pause := retry.Exponential(20*time.Millisecond, time.Second)
+	for began, told := time.Now(), time.Now(); err == nil; list, err = api.Ranges(ctx, req.Name) {
+		i := slices.IndexFunc(list.Ranges, func(r client.Range) bool { return r.End == "" || req.Key < r.End })
+		switch {
+		case i >= 0 && list.Ranges[i].Group == req.Group:
+			return list, nil
+		case i < 0 || list.Ranges[i].MovingTo != req.Group:
+			return nil, fmt.Errorf("the move was aborted and the range is unchanged; the log of its group's leader says why, and `cairn status` whether group %d is healthy", req.Group)
+		case time.Since(told) > tellEvery:
+			told = time.Now()
+			fmt.Fprintf(g.err, "moving %s to group %d, for %v so far\n", rangeSize(list.Ranges[i]), req.Group, told.Sub(began).Round(time.Second))
+		}
+		if err := pause.Wait(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return nil, err
+}
+
+func rangeSize(r client.Range) string {
+	if !r.Measured {
+		return "-"
+	}
+	return size(uint64(r.Bytes))
+}
+
+func renderRanges(list *client.RangeList) string {
+	var b textBuffer
+	printTable(&b, func(w *tabwriter.Writer) {
+		fmt.Fprintln(w, "NAME\tFROM KEY\tGROUP\tSIZE\tWRITES/S\tNOTE")
+		for _, r := range list.Ranges {
+			from, note := "-", ""
+			if r.Start != "" {
+				from = strconv.Quote(r.Start)
+			}
+			if r.MovingTo != 0 {
+				note = fmt.Sprintf("moving to group %d", r.MovingTo)
+			} else if r.Manual {
+				note = "split by an operator"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%.0f\t%s\n", plain(r.Name), from, r.Group, rangeSize(r), r.Writes, note)
+		}
+	})
+	return b.String()
+}

@@ -1,0 +1,68 @@
+package meta
+
+import (
+	"bytes"
+	"slices"
+
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Scan follows a reading of the groups' rows, one group after the other, while ranges move. It tells
+// which rows count, and which ranges were missed. The zero value is ready.
+type Scan struct {
+	group    map[store.NS]*mirrored // the layouts of the group that is being read
+	complete map[store.NS][]*rangeRow
+}
+
+// BeginGroup is called before the first row of each group.
+func (s *Scan) BeginGroup() {
+	if s.group = map[store.NS]*mirrored{}; s.complete == nil {
+		s.complete = map[store.NS][]*rangeRow{}
+	}
+}
+
+// Counts must be given each row of the group, in order. It is false for those of a range that has not
+// all arrived: they may be long out of date.
+func (s *Scan) Counts(row *pb.Row) (bool, error) {
+	switch col := row.Key[0]; {
+	case col == colRange:
+		r, err := decodeRange(row.Value)
+		if err == nil {
+			s.group[r.ns] = &mirrored{ranges: []*rangeRow{r}}
+		}
+		return false, err
+	case col == colLayout:
+		l, err := decodeLayout(row.Value)
+		if err == nil {
+			s.group[store.NS(l.Ns)] = &mirrored{ranges: slices.DeleteFunc(rangesOf(l), func(r *rangeRow) bool { return r.state == receiving })}
+		}
+		return false, err
+	case checkCol(store.Col(col)) != nil || len(row.Key) < 9:
+		return false, nil
+	}
+	has := s.group[store.NS(be64(row.Key[1:9]))]
+	key, _, _, err := splitKey(row.Key[9:], nil)
+	return has != nil && has.find(key) != nil, err
+}
+
+// EndGroup is called behind the last row of each group.
+func (s *Scan) EndGroup() {
+	for ns, has := range s.group {
+		s.complete[ns] = append(s.complete[ns], has.ranges...)
+	}
+}
+
+// Covers reports whether all rows of a range were read, in whichever groups.
+func (s *Scan) Covers(want *pb.RangeRow) bool {
+	ranges := s.complete[store.NS(want.Ns)]
+	for at := want.Start; ; {
+		i := slices.IndexFunc(ranges, func(r *rangeRow) bool { return r.contains(at) })
+		if i < 0 {
+			return !want.Moved // then its only group has never used it
+		}
+		if at = ranges[i].end; at == nil || len(want.End) > 0 && bytes.Compare(at, want.End) >= 0 {
+			return true
+		}
+	}
+}

@@ -1,0 +1,138 @@
+package meta
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	// A steward looks after each change of the map, but no more often than every minLook, and every
+	// maxLook for groups that it has begun to lead.
+	minLook = 10 * time.Millisecond
+	maxLook = time.Second
+	// deletedLook is how often it looks for the rows of deleted namespaces.
+	deletedLook = time.Minute
+)
+
+// Steward makes the groups that this node leads follow the root's range directory. It reshapes their
+// ranges, and carries out their moves, one at a time for each group.
+type Steward struct {
+	server    *Server
+	client    *Client
+	log       *slog.Logger
+	killpoint killpoint.Hook
+
+	busy     sync.Map // the tasks that run
+	running  sync.WaitGroup
+	warnings rate.Sometimes
+}
+
+// task is a kind of work on a group.
+type task struct {
+	group uint32
+	moves bool
+}
+
+// NewSteward returns the steward of a node. hook is nil but in tests.
+func NewSteward(s *Server, c *Client, hook killpoint.Hook) *Steward {
+	return &Steward{server: s, client: c, log: s.log, killpoint: hook, warnings: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
+}
+
+// Run works until ctx ends.
+func (s *Steward) Run(ctx context.Context) {
+	defer s.running.Wait()
+	for lookedAll := time.Now(); ctx.Err() == nil; {
+		_, changed := s.server.view.Epoch()
+		all := time.Since(lookedAll) > deletedLook
+		if all {
+			lookedAll = time.Now()
+		}
+		wait := maxLook
+		for _, g := range s.server.led() {
+			if s.look(ctx, g, all) {
+				wait = 10 * minLook
+			}
+		}
+		if retry.Sleep(ctx, minLook) == nil {
+			_ = retry.SleepOrWake(ctx, wait, changed) // the loop sees the context
+		}
+	}
+}
+
+// look starts what there is to do for a group, and reports whether there is anything.
+func (s *Steward) look(ctx context.Context, g *replica, all bool) (work bool) {
+	id, view := uint32(g.ID()), s.server.view
+	var behind []store.NS
+	var move *pb.RangeRow
+	for _, ns := range view.Reshaped() {
+		rows, has := view.Ranges(ns), g.mirror.of(ns)
+		if !has.follows(wantedLayout(ns, 0, rows, id)) {
+			behind = append(behind, ns)
+			continue
+		}
+		for _, r := range rows {
+			if r.Group == id && r.To != 0 && (move == nil || has.inMove(r.Gen).state == frozen) {
+				move = r
+			}
+		}
+	}
+	if all {
+		for ns, has := range g.mirror.all {
+			if has.version > 1 && has.version != deleted && len(view.Ranges(ns)) == 0 {
+				behind = append(behind, ns)
+			}
+		}
+	}
+	if len(behind) > 0 {
+		s.start(ctx, task{group: id}, func() (failed error) {
+			for _, ns := range behind {
+				s.killpoint.At("range/changed")
+				if err := s.client.Reshape(ctx, ns, id); err != nil {
+					failed = err
+				}
+				s.killpoint.At("range/reshaped")
+			}
+			return failed
+		})
+	}
+	if move != nil {
+		s.start(ctx, task{group: id, moves: true}, func() error { return s.move(ctx, g, move) })
+	}
+	return len(behind) > 0 || move != nil
+}
+
+// start runs a task unless it is running.
+func (s *Steward) start(ctx context.Context, t task, run func() error) {
+	if _, busy := s.busy.LoadOrStore(t, true); busy {
+		return
+	}
+	s.running.Go(func() {
+		defer s.busy.Delete(t)
+		if err := run(); err != nil && ctx.Err() == nil && store.ReasonOf(err) != root.ReasonChanged {
+			s.warnings.Do(func() { s.log.Warn("a change of ranges failed", "group", t.group, "move", t.moves, "err", err) })
+			_ = retry.Sleep(ctx, maxLook/4) // the node may be stopping
+		}
+	})
+}
+
+// led returns the replicas that lead.
+func (s *Server) led() (led []*replica) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, g := range s.groups {
+		if g.IsLeader() {
+			led = append(led, g)
+		}
+	}
+	return led
+}

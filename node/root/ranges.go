@@ -1,0 +1,130 @@
+package root
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const methodReadRanges fabric.Method = 0x0208
+
+// Ranges returns the ranges of a namespace, in order.
+func (v *View) Ranges(ns store.NS) []*pb.RangeRow {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.ranges[ns]
+}
+
+// Reshaped returns the namespaces whose ranges have changed since their creation.
+func (v *View) Reshaped() []store.NS {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return slices.Collect(maps.Keys(v.reshaped))
+}
+
+// Namespaces returns the registry entry of each namespace.
+func (v *View) Namespaces() map[store.NS]store.Name {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	all := make(map[store.NS]store.Name, len(v.ranges))
+	for nameKind, rows := range v.names {
+		if kind, ok := namespaceKind(nameKind); ok {
+			for _, r := range rows {
+				all[store.MakeNS(kind, r.Id)] = NameOf(r)
+			}
+		}
+	}
+	return all
+}
+
+// Directory reads linearizably the ranges of a namespace that concern a group, or all if that is 0.
+// A view will not do for changing rows: while it loads, it can mix two versions.
+func (c *Client) Directory(ctx context.Context, ns store.NS, group uint32) (*pb.RangeDirectory, error) {
+	var d pb.RangeDirectory
+	return &d, c.atLeader(ctx, methodReadRanges, &pb.RangeDirectory{Ns: uint64(ns), Group: group}, &d)
+}
+
+func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var d pb.RangeDirectory
+	if err := decode(req, &d); err != nil {
+		return nil, err
+	}
+	g, err := s.replica()
+	if err != nil {
+		return nil, err
+	}
+	snap, err := g.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer snap.Close()
+	if slices.ContainsFunc(snap.Undecided, func(cmd []byte) bool { return changesNames(cmd) || changesRanges(cmd, d.Ns) }) {
+		return nil, raftgroup.Undecided(Group)
+	}
+	all, err := readDirectory(snap, store.NS(d.Ns))
+	if err != nil {
+		return nil, err
+	}
+	d.Version = directoryVersion(all)
+	d.Ranges = slices.DeleteFunc(all, func(r *pb.RangeRow) bool { return d.Group != 0 && !Concerns(r, d.Group) })
+	return encode(&d)
+}
+
+// changesRanges reports whether a well-formed command may change the ranges of a namespace.
+func changesRanges(cmd []byte, ns uint64) bool {
+	var c pb.RootCommand
+	return proto.Unmarshal(cmd[1:], &c) != nil || c.GetChangeRange().GetNs() == ns || c.GetReplaceRanges().GetNs() == ns
+}
+
+// Split divides a range at a key. This and the other changes fail with [ReasonChanged] unless the
+// range is still as r has it.
+func (c *Client) Split(ctx context.Context, r *pb.RangeRow, at []byte, manual bool) error {
+	_, err := c.changeRange(ctx, r, &pb.ChangeRange{Change: &pb.ChangeRange_Split{Split: at}, Manual: manual})
+	return err
+}
+
+// Merge adds a range to the one before it, which must be in the same group.
+func (c *Client) Merge(ctx context.Context, r *pb.RangeRow) error {
+	_, err := c.changeRange(ctx, r, &pb.ChangeRange{Change: &pb.ChangeRange_Merge{}})
+	return err
+}
+
+// BeginMove has the leader of a range's group move it. It returns the range with the new move.
+// An earlier attempt can then no longer commit.
+func (c *Client) BeginMove(ctx context.Context, r *pb.RangeRow, to uint32) (*pb.RangeRow, error) {
+	return c.changeRange(ctx, r, &pb.ChangeRange{Change: &pb.ChangeRange_Move{Move: to}})
+}
+
+// CommitMove gives a range to its target, which must have all rows.
+func (c *Client) CommitMove(ctx context.Context, r *pb.RangeRow) error {
+	_, err := c.changeRange(ctx, r, &pb.ChangeRange{Change: &pb.ChangeRange_Commit{}})
+	return err
+}
+
+// AbortMove leaves a range where it is.
+func (c *Client) AbortMove(ctx context.Context, r *pb.RangeRow) error {
+	_, err := c.changeRange(ctx, r, &pb.ChangeRange{Change: &pb.ChangeRange_Abort{}})
+	return err
+}
+
+func (c *Client) changeRange(ctx context.Context, r *pb.RangeRow, change *pb.ChangeRange) (*pb.RangeRow, error) {
+	if err := c.Require(ctx, "change range", version.V3); err != nil {
+		return nil, err
+	}
+	change.Ns, change.Start, change.Gen = r.Ns, r.Start, r.Gen
+	var after pb.RangeRow
+	return &after, c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_ChangeRange{ChangeRange: change}}, &after)
+}
+
+// ReplaceRanges sets all ranges of a namespace, if its directory is at d's version.
+func (c *Client) ReplaceRanges(ctx context.Context, d *pb.RangeDirectory) error {
+	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_ReplaceRanges{ReplaceRanges: d}}, nil)
+}

@@ -1,0 +1,107 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/ranges"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// rangePrefixes begin the names of namespaces that are not buckets.
+var rangePrefixes = map[store.Kind]string{store.KindFile: "fs:", store.KindBlock: "volume:", store.KindTable: "table:"}
+
+// namespaceName is what the routes of ranges call a namespace. A volume shares one with its snapshots
+// and clones, which goes by the id of the first volume.
+func namespaceName(ns store.NS, entry store.Name) string {
+	if ns.Kind() == store.KindBlock {
+		entry.Name = catalog.VolumeID{Family: ns, Branch: machine.Branch(1)}.String()
+	}
+	return rangePrefixes[ns.Kind()] + entry.Name
+}
+
+// findNamespace is the inverse of namespaceName. It also takes the name or the id of any volume.
+func findNamespace(ctx context.Context, n *node.Node, name string) (store.NS, error) {
+	if volume, ok := strings.CutPrefix(name, rangePrefixes[store.KindBlock]); ok {
+		id, err := catalog.New(n.Store()).Resolve(ctx, volume)
+		return id.Family, err
+	}
+	kind, nameKind, rest := store.KindObject, store.NameBucket, strings.TrimSuffix(strings.TrimPrefix(name, "s3://"), "/")
+	if fs, ok := strings.CutPrefix(name, rangePrefixes[store.KindFile]); ok {
+		kind, nameKind, rest = store.KindFile, store.NameFilesystem, fs
+	} else if table, ok := strings.CutPrefix(name, rangePrefixes[store.KindTable]); ok {
+		kind, nameKind, rest = store.KindTable, store.NameTable, table
+	}
+	entry, err := n.Root().Lookup(ctx, nameKind, rest)
+	if store.Is(err, store.KindNotFound) {
+		err = &store.Error{Op: "find ranges", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", name), Hint: "name a bucket, fs:NAME or volume:NAME"}
+	}
+	return store.MakeNS(kind, entry.ID), err
+}
+
+func (s *Server) listRanges(r *http.Request) (any, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	name := r.URL.Query().Get("name")
+	if name == "" {
+		return describeRanges(r.Context(), n, slices.Collect(maps.Keys(n.Root().View().Namespaces()))...), nil
+	}
+	ns, err := findNamespace(r.Context(), n, name)
+	if err != nil {
+		return nil, err
+	}
+	return describeRanges(r.Context(), n, ns), nil
+}
+
+func describeRanges(ctx context.Context, n *node.Node, namespaces ...store.NS) client.RangeList {
+	list, entries := client.RangeList{Ranges: []client.Range{}}, n.Root().View().Namespaces()
+	for _, r := range n.Ranges().List(ctx, namespaces...) {
+		list.Ranges = append(list.Ranges, client.Range{
+			Name: namespaceName(store.NS(r.Ns), entries[store.NS(r.Ns)]), Start: string(r.Start), End: string(r.End),
+			Group: r.Group, MovingTo: r.To, Manual: r.Manual, Measured: r.Load != nil, Bytes: r.Load.GetBytes(), Writes: r.Load.GetWrites(),
+		})
+	}
+	slices.SortStableFunc(list.Ranges, func(a, b client.Range) int { return cmp.Compare(a.Name, b.Name) })
+	return list
+}
+
+// changeRange serves a change, and answers with the ranges of its namespace.
+func (s *Server) changeRange(r *http.Request) (any, error) {
+	var req client.RangeRequest
+	if err := readBody(r, &req); err != nil {
+		return nil, err
+	}
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	ns, err := findNamespace(r.Context(), n, req.Name)
+	if err != nil {
+		return nil, err
+	}
+	change := ranges.Cluster.Split
+	switch path.Base(r.URL.Path) {
+	case "merge":
+		change = ranges.Cluster.Merge
+	case "move":
+		change = func(c ranges.Cluster, ctx context.Context, ns store.NS, key []byte) error {
+			return c.Move(ctx, ns, key, req.Group)
+		}
+	}
+	if err := change(n.Ranges(), r.Context(), ns, []byte(req.Key)); err != nil {
+		return nil, err
+	}
+	return describeRanges(r.Context(), n, ns), nil
+}
