@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/placement/rangeplan"
 	"github.com/cairn-storage/cairn/placement/simulator"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -26,6 +28,7 @@ type simulateOptions struct {
 	diskSpeed float64
 	nodeSpeed float64
 	seed      uint64
+	objects   float64
 }
 
 // simulation is the JSON of `cairn simulate`.
@@ -50,8 +53,11 @@ zone, add nodes, drain one, and carry out every resulting move.
 The report shows the balance, the data moved compared with the minimum, the rebuild
 time within the bandwidth limits, and the probability that simultaneous failures
 lose data. The command fails if a placement rule is violated. No running cluster is
-needed.`,
-		Example: "  cairn simulate --nodes 300\n  cairn simulate --nodes 1000 --disks 12 --svg fill.svg",
+needed.
+
+With --objects, simulate the metadata instead: one bucket grows to that many objects,
+and its ranges split and move.`,
+		Example: "  cairn simulate --nodes 300\n  cairn simulate --nodes 1000 --disks 12 --svg fill.svg\n  cairn simulate --nodes 2000 --objects 1e12",
 		Args:    cobra.NoArgs,
 		RunE:    func(*cobra.Command, []string) error { return runSimulate(g, o) },
 	}
@@ -67,6 +73,7 @@ needed.`,
 	f.Float64Var(&o.diskSpeed, "disk-mbps", d.Caps.DiskBytes/1e6, "background bandwidth per disk in MB/s")
 	f.Float64Var(&o.nodeSpeed, "node-mbps", d.Caps.NodeBytes/1e6, "background bandwidth per node in MB/s")
 	f.Uint64Var(&o.seed, "seed", 1, "seed that selects the components to fail")
+	f.Float64Var(&o.objects, "objects", 0, "number of objects whose metadata to simulate (default none)")
 	return c
 }
 
@@ -91,16 +98,12 @@ func (o simulateOptions) config() (simulator.Config, error) {
 }
 
 func runSimulate(g *global, o simulateOptions) error {
-	cfg, err := o.config()
-	if err != nil {
-		return err
-	}
 	if !g.json {
-		return simulate(g.out, cfg, o.svg)
+		return o.simulate(g.out)
 	}
 	began := time.Now()
 	var b textBuffer
-	if err := simulate(&b, cfg, o.svg); err != nil {
+	if err := o.simulate(&b); err != nil {
 		return err
 	}
 	return writeJSON(g.out, simulation{
@@ -109,13 +112,31 @@ func runSimulate(g *global, o simulateOptions) error {
 	})
 }
 
+func (o simulateOptions) simulateMetadata(w io.Writer) error {
+	if !(o.objects >= 1 && o.objects <= 2e12) || o.nodes < 1 || o.nodes > 5000 {
+		return usagef("--objects must be from 1 to 2e12, and --nodes then from 1 to 5000")
+	}
+	c := config.Default()
+	return simulator.RunMetadata(w, simulator.Metadata{
+		Nodes: o.nodes, NodesPerGroup: c.NodesPerMetaGroup, Objects: o.objects,
+		Limits: rangeplan.Limits{Bytes: c.RangeBytes(), Writes: float64(c.Ranges.Writes)},
+	})
+}
+
 // simulate prints the report and writes the picture, unless its path is empty.
-func simulate(w io.Writer, cfg simulator.Config, picture string) error {
-	fills, err := simulator.Run(w, cfg)
-	if err != nil || picture == "" {
+func (o simulateOptions) simulate(w io.Writer) error {
+	if o.objects != 0 {
+		return o.simulateMetadata(w)
+	}
+	cfg, err := o.config()
+	if err != nil {
 		return err
 	}
-	f, err := os.Create(picture)
+	fills, err := simulator.Run(w, cfg)
+	if err != nil || o.svg == "" {
+		return err
+	}
+	f, err := os.Create(o.svg)
 	if err != nil {
 		return fmt.Errorf("write the chart: %w", err)
 	}
