@@ -12,6 +12,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // Report is what came of a run.
@@ -23,6 +24,8 @@ type Report struct {
 	Workloads []WorkloadRow `json:"workloads"`
 	LeftOut   []LeftOut     `json:"left_out,omitempty"`
 	Failures  []string      `json:"failures,omitempty"`
+	// Ranges counts the changes of metadata ranges, and the listings that were checked meanwhile.
+	Ranges workload.RangeCounts `json:"ranges"`
 	// Orphans is nil if the run failed before they were counted.
 	Orphans *Orphans `json:"orphans"`
 	// Shortest is the shortest illegal history that was found.
@@ -115,6 +118,7 @@ func (r *Report) save(ops []history.Op) error {
 func (r *Report) String() string {
 	b := &strings.Builder{}
 	r.writeTables(b)
+	fmt.Fprintf(b, "ranges: %d splits, %d moves, %d merges; %d pages of listings checked\n", r.Ranges.Splits, r.Ranges.Moves, r.Ranges.Merges, r.Ranges.Pages)
 	if o := r.Orphans; o != nil {
 		fmt.Fprintf(b, "orphans: %d (%d after the faults; counted again on day %d of the cluster's clocks)\n", o.After, o.Before, o.Days)
 	}

@@ -45,6 +45,7 @@ type run struct {
 	host      lacks
 	clients   nemesis.Clients
 	workloads []*workload.Workload
+	reshaper  *workload.Reshaper
 }
 
 // Run carries out a run. What the cluster did wrong is in the report; an error means that
@@ -116,8 +117,12 @@ func (r *run) exercise(outer context.Context) error {
 		r.report.Workloads = append(r.report.Workloads, WorkloadRow{Name: workload.SmallFilesName})
 		clients.Go(func() { small.Run(load, r.Seed) })
 	}
+	reshaped := make(chan error, 1)
+	go func() { reshaped <- r.reshaper.Run(load, r.Seed) }()
 	r.report.fail(r.injectAll(ctx))
 	stop()
+	r.report.fail(<-reshaped)
+	r.report.Ranges = r.reshaper.Counts
 	if ctx.Err() == nil {
 		r.report.fail(r.readBack(ctx, &clients))
 	}
@@ -162,6 +167,9 @@ func (r *run) restart(ctx context.Context) error {
 func (r *run) connect(ctx context.Context) error {
 	objects, err := workload.Objects(ctx, r.cluster, r.log)
 	if err != nil {
+		return err
+	}
+	if r.reshaper, err = workload.NewReshaper(ctx, r.cluster, objects); err != nil {
 		return err
 	}
 	if r.clients.Probe, err = workload.NewProbe(ctx, r.cluster, r.host.has(nemesis.Mounts)); err != nil {

@@ -112,6 +112,13 @@ func (f *Fault) useNewFormats(ctx context.Context, finalized bool) error {
 	if finalized && err != nil || !finalized && !client.IsKind(err, client.KindPrecondition) {
 		return fmt.Errorf("revoking join tokens gave %v, and finalized is %t", err, finalized)
 	}
+	_, err = api.SplitRange(ctx, client.RangeRequest{Name: Resource, Key: "upgraded"})
+	for client.IsKind(err, client.KindConflict) && retry.Sleep(ctx, 100*time.Millisecond) == nil { // the range is moving
+		_, err = api.SplitRange(ctx, client.RangeRequest{Name: Resource, Key: "upgraded"})
+	}
+	if finalized && err != nil || !finalized && !client.IsKind(err, client.KindPrecondition) {
+		return fmt.Errorf("splitting the bucket gave %v, and finalized is %t", err, finalized)
+	}
 	for _, m := range f.Clients.Mounts {
 		fd, err := unix.Open(m.Dir, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
 		if err == nil {

@@ -2,7 +2,8 @@
 // connections to a volume, and system calls on FUSE mounts. A [Workload] judges nothing:
 // each operation goes into a [history.Log], with the value that its bytes stand for.
 // [SmallFiles] has one writer per directory, and compares directories with its own record
-// of them. A [Probe] makes single requests for the checks of a nemesis.
+// of them. A [Probe] makes single requests for the checks of a nemesis. A [Reshaper] changes the ranges
+// of the metadata under them all.
 package workload
 
 import (

@@ -9,6 +9,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -20,7 +21,20 @@ func (b *bubble) startClients() (stop func()) {
 	for id := range bubbleClients {
 		wg.Go(func() { b.client(ctx, id) })
 	}
+	wg.Go(func() { b.reshape(ctx) })
 	return func() { cancel(); wg.Wait() }
+}
+
+func sharedKey(ago int64) string { return fmt.Sprint("k", time.Now().Unix()/4%1000-ago) }
+
+// reshape keeps splitting, moving and merging the ranges of the keys that the clients use.
+func (b *bubble) reshape(ctx context.Context) {
+	rng := rand.New(rand.NewPCG(b.seed, 1+bubbleClients))
+	for retry.Sleep(ctx, 2*time.Second) == nil {
+		name := b.Names()[rng.IntN(len(b.Names()))]
+		n := b.Node(name)
+		b.through(name, func(store.Store) { changeRanges(ctx, n, b.history.ns, sharedKey(0), rng) })
+	}
 }
 
 // client sends requests through any node. The clients share a key for a few seconds, and
@@ -31,7 +45,7 @@ func (b *bubble) client(ctx context.Context, id int) {
 	seen := ""
 	for i := 0; b.requests.Acquire(ctx, 1) == nil; i++ {
 		r := request{
-			key: fmt.Sprint("k", time.Now().Unix()/4%1000-rng.Int64N(2)), value: fmt.Sprintf("%d-%d", id, i), etag: etagOf(seen),
+			key: sharedKey(rng.Int64N(2)), value: fmt.Sprintf("%d-%d", id, i), etag: etagOf(seen),
 			kind: []requestKind{reqGet, reqGet, reqPut, reqPut, reqDelete, reqCreate, reqSwap}[rng.IntN(7)],
 		}
 		inline := rng.IntN(4) == 0

@@ -27,7 +27,7 @@ import (
 )
 
 // bubble is a cluster in memory. The first node of each zone has no disk; the other
-// two have one each. Two nodes of each zone vote in the root and in the one metadata group.
+// two have one each. Two nodes of each zone vote in the root and in each of two metadata groups.
 type bubble struct {
 	*testcluster.Cluster
 	t     *testing.T
@@ -50,7 +50,7 @@ func startBubble(t *testing.T, seed int, grows bool) *bubble {
 	b.Cluster = testcluster.Start(t, testcluster.Options{
 		Zones: 3, Nodes: 3, Machines: objects, DownOut: 8 * time.Second, Equip: b.equip,
 		Configure: func(c *config.Config) {
-			c.MetaGroups = 1
+			c.MetaGroups, c.NodesPerMetaGroup = 2, 0
 			if strings.HasSuffix(c.Name, "1") || grows && strings.HasSuffix(c.Name, "3") {
 				c.Disks = nil
 			}

@@ -29,6 +29,7 @@ func TestChaosCommand(t *testing.T) {
 	t.Log(&r)
 	require.True(t, r.Passed)
 	require.Zero(t, r.Orphans.After)
+	require.Positive(t, min(r.Ranges.Splits, r.Ranges.Moves, r.Ranges.Pages))
 	var named []string
 	for _, f := range r.Faults {
 		require.Equal(t, 1, f.Injected, f.Kind)
