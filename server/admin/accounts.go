@@ -34,7 +34,7 @@ func (s *Server) changeQuota(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if q.Buckets != 0 {
-		n, err := s.first()
+		n, err := s.firstReady()
 		if err == nil {
 			err = n.Root().Require(r.Context(), "set a quota of buckets", version.V3)
 		}
@@ -65,7 +65,7 @@ func (s *Server) accountUsage(r *http.Request) (any, error) {
 }
 
 func (s *Server) usedInBuckets(ctx context.Context, owner string, used *iam.Quota) error {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return err
 	}

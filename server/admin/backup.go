@@ -20,7 +20,7 @@ type BackupLine struct {
 }
 
 func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		writeError(w, err)
 		return
@@ -38,7 +38,7 @@ func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) backupStored(r *http.Request) (any, error) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ type CheckLine struct {
 }
 
 func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		writeError(w, err)
 		return
@@ -67,7 +67,7 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) acceptRestore(r *http.Request) (any, error) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func (s *Server) bucketReplication(r *http.Request) (any, error) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}

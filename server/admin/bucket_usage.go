@@ -30,7 +30,7 @@ const measureTime = time.Second
 
 // measurableBuckets names the buckets that have objects of their own.
 func (s *Server) measurableBuckets(r *http.Request) (any, error) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (s *Server) measurableBuckets(r *http.Request) (any, error) {
 
 func (s *Server) bucketUsage(r *http.Request) (any, error) {
 	const op = "measure bucket"
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}

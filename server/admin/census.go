@@ -3,7 +3,7 @@ package admin
 import "net/http"
 
 func (s *Server) census(r *http.Request) (any, error) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}

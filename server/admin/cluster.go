@@ -22,6 +22,20 @@ func (s *Server) first() (*node.Node, error) {
 	}
 }
 
+// firstReady is [Server.first] for routes that use rows or blobs, which a starting node cannot reach yet.
+func (s *Server) firstReady() (*node.Node, error) {
+	n, err := s.first()
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case <-n.Ready():
+		return n, nil
+	default:
+		return nil, &store.Error{Op: "query node", Kind: store.KindUnavailable, Hint: "the node is still starting; try again, or see `cairn status`"}
+	}
+}
+
 func (s *Server) facts(r *http.Request) (*health.Facts, error) {
 	n, err := s.first()
 	if err != nil {

@@ -50,7 +50,7 @@ func findNamespace(ctx context.Context, n *node.Node, name string) (store.NS, er
 }
 
 func (s *Server) listRanges(r *http.Request) (any, error) {
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (s *Server) changeRange(r *http.Request) (any, error) {
 	if err := readBody(r, &req); err != nil {
 		return nil, err
 	}
-	n, err := s.first()
+	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}
