@@ -58,6 +58,9 @@ func (s *Steward) Run(ctx context.Context) {
 			lookedAll = time.Now()
 		}
 		wait := maxLook
+		if len(s.server.view.Reshaped()) == 0 {
+			wait = deletedLook
+		}
 		for _, g := range s.server.led() {
 			if s.look(ctx, g, all) {
 				wait = 10 * minLook
