@@ -28,6 +28,11 @@ type check struct {
 var checks = []check{
 	{"idle", cairnSix, idle, []checkResult{{What: "Six idle processes, % of a core", Target: 4}}},
 	{"list", cairnSix, listing, []checkResult{{What: "CPU for a page of 1,000 keys, among 100,000 keys ÷ among 2,000", Target: slower}}},
+	{"spread", cairnNine, spread, []checkResult{
+		{What: "Writes to one bucket on nine nodes: the busiest group's ÷ its share", Target: 1.5},
+		{What: "Slowest PUT in ms, while its range is moved again and again", Target: 300},
+	}},
+	{"buckets", cairnSix, manyBuckets, []checkResult{{What: "Peak MiB of a node with 100,000 buckets", Target: 1024}}},
 	{"rebuild", cairnRebuilding, rebuildAlone, []checkResult{{What: "Rate of a rebuild without load ÷ rate of the disk", Target: 0.5, AtLeast: true}}},
 	{"rebuild-load", cairnRebuilding, rebuildUnderLoad, []checkResult{{What: "p99 during a rebuild ÷ p99 before it", Target: 1.5}}},
 	{"memory-upload", cairnSix, largeUpload, []checkResult{{What: "Peak MiB of the gateway, one upload of 5 GiB", Target: 512}}},
