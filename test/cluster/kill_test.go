@@ -126,9 +126,10 @@ func waitPaid(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	since := time.Now() // an earlier pass has not seen the last writes
 	require.Eventually(t, func() bool {
-		groups, debts := 0, 0
+		groups, debts, all := 0, 0, 0
 		for _, name := range c.Names() {
 			if n := c.Node(name); n != nil && n.Worker() != nil {
+				all = max(all, len(n.Root().View().Groups())-1) // groups are added as the cluster grows
 				for _, s := range n.Worker().Stats() {
 					if s.At.After(since) {
 						groups++
@@ -138,7 +139,7 @@ func waitPaid(t *testing.T, c *testcluster.Cluster) {
 			}
 		}
 		t.Logf("%d groups owe %d", groups, debts)
-		return groups == 3 && debts == 0
+		return groups > 0 && groups == all && debts == 0
 	}, patience, 500*time.Millisecond)
 }
 
