@@ -35,6 +35,7 @@ var groups = []group{
 	{[]setup{cairnSix, seaweedFS}, []row{
 		{"put-4k", "PUT 4 KiB, 64 clients", 0.45, putObjects(4*kib, 64, 6000)},
 		{"get-4k", "GET 4 KiB, 64 clients", 0.4, getObjects(4*kib, 64, 6000, 12_000)},
+		{"put-64k", "PUT 64 KiB, 32 clients", 0, putObjects(64*kib, 32, 2000)},
 		{"get-64k", "GET 64 KiB, 32 clients", 0.7, getObjects(64*kib, 32, 2000, 8000)},
 	}},
 	{[]setup{cairnSix, cephRBD, qemuNBD}, []row{

@@ -2,6 +2,8 @@ package node
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -65,10 +67,16 @@ func (n *Node) openClients(writer uint32) {
 	remote := data.NewClient(n.fabric)
 	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
 	n.peers = peers.New(n.fabric, writer, n.nodes)
+	repackers := map[store.Kind]store.Repacker{}
+	for _, m := range n.opts.Machines {
+		if r, ok := m.(store.Repacker); ok {
+			repackers[m.Kind()] = r
+		}
+	}
 	n.blobs = blob.New(blob.Config{
 		Shards: remote, View: view, Live: n.root.Live(), Self: n.fabric.Self(), Sync: n.root.Sync, Writer: writer, Clock: n.opts.Clock, Killpoint: n.opts.Killpoint,
-		Created: n.clock.Settled,
-		Meter:   n.space, Discard: remote.Delete,
+		Created: n.clock.Settled, Packed: slices.Collect(maps.Keys(repackers)),
+		Meter: n.space, Discard: remote.Delete,
 	})
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
@@ -91,7 +99,7 @@ func (n *Node) openClients(writer uint32) {
 	n.worker = worker.Start(worker.Config{
 		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.data,
 		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log, Killpoint: n.opts.Killpoint,
-		Space: n.space,
+		Space: n.space, Repackers: repackers,
 	})
 	n.onClose(func() error { n.worker.Close(); return nil })
 }

@@ -12,7 +12,7 @@ const MaxShards = 16
 
 // SmallBlob is the size in bytes below which a blob is kept as copies rather
 // than erasure-coded: three fsyncs instead of six to twelve.
-const SmallBlob = 128 << 10
+const SmallBlob = store.SmallBlob
 
 // Policy is a code and what an acknowledged write in it survives.
 type Policy struct {

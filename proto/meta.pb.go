@@ -75,6 +75,61 @@ func (MetaSpan_State) EnumDescriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{5, 0}
 }
 
+type Fate_State int32
+
+const (
+	Fate_PENDING  Fate_State = 0 // no row refers to it, but one may yet
+	Fate_DEAD     Fate_State = 1 // none ever will
+	Fate_RETAINED Fate_State = 2 // the same, but backups may need its pack
+	Fate_PINNED   Fate_State = 3 // a row refers to it, and cannot be switched to a copy now
+	Fate_MOVABLE  Fate_State = 4 // one does and can; the other fields are set
+)
+
+// Enum value maps for Fate_State.
+var (
+	Fate_State_name = map[int32]string{
+		0: "PENDING",
+		1: "DEAD",
+		2: "RETAINED",
+		3: "PINNED",
+		4: "MOVABLE",
+	}
+	Fate_State_value = map[string]int32{
+		"PENDING":  0,
+		"DEAD":     1,
+		"RETAINED": 2,
+		"PINNED":   3,
+		"MOVABLE":  4,
+	}
+)
+
+func (x Fate_State) Enum() *Fate_State {
+	p := new(Fate_State)
+	*p = x
+	return p
+}
+
+func (x Fate_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Fate_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_meta_proto_enumTypes[1].Descriptor()
+}
+
+func (Fate_State) Type() protoreflect.EnumType {
+	return &file_meta_proto_enumTypes[1]
+}
+
+func (x Fate_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Fate_State.Descriptor instead.
+func (Fate_State) EnumDescriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{21, 0}
+}
+
 // MetaCommand is an entry of a metadata group.
 type MetaCommand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -90,6 +145,8 @@ type MetaCommand struct {
 	//	*MetaCommand_Freeze
 	//	*MetaCommand_Ingest
 	//	*MetaCommand_Pause
+	//	*MetaCommand_Settle
+	//	*MetaCommand_Retire
 	Cmd           isMetaCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -222,6 +279,24 @@ func (x *MetaCommand) GetPause() *MetaPause {
 	return nil
 }
 
+func (x *MetaCommand) GetSettle() *MetaFates {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_Settle); ok {
+			return x.Settle
+		}
+	}
+	return nil
+}
+
+func (x *MetaCommand) GetRetire() *MetaRetire {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_Retire); ok {
+			return x.Retire
+		}
+	}
+	return nil
+}
+
 type isMetaCommand_Cmd interface {
 	isMetaCommand_Cmd()
 }
@@ -266,6 +341,14 @@ type MetaCommand_Pause struct {
 	Pause *MetaPause `protobuf:"bytes,10,opt,name=pause,proto3,oneof"`
 }
 
+type MetaCommand_Settle struct {
+	Settle *MetaFates `protobuf:"bytes,11,opt,name=settle,proto3,oneof"`
+}
+
+type MetaCommand_Retire struct {
+	Retire *MetaRetire `protobuf:"bytes,12,opt,name=retire,proto3,oneof"`
+}
+
 func (*MetaCommand_Run) isMetaCommand_Cmd() {}
 
 func (*MetaCommand_Adopt) isMetaCommand_Cmd() {}
@@ -286,6 +369,10 @@ func (*MetaCommand_Ingest) isMetaCommand_Cmd() {}
 
 func (*MetaCommand_Pause) isMetaCommand_Cmd() {}
 
+func (*MetaCommand_Settle) isMetaCommand_Cmd() {}
+
+func (*MetaCommand_Retire) isMetaCommand_Cmd() {}
+
 // MetaRun is a machine's command on one key.
 type MetaRun struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -295,6 +382,7 @@ type MetaRun struct {
 	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
 	Cmd           []byte                 `protobuf:"bytes,5,opt,name=cmd,proto3" json:"cmd,omitempty"`
 	Placed        []*PlacedBlob          `protobuf:"bytes,6,rep,name=placed,proto3" json:"placed,omitempty"`
+	Retain        bool                   `protobuf:"varint,7,opt,name=retain,proto3" json:"retain,omitempty"` // the blobs that it lets go of were copied, and backups may need them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +457,13 @@ func (x *MetaRun) GetPlaced() []*PlacedBlob {
 		return x.Placed
 	}
 	return nil
+}
+
+func (x *MetaRun) GetRetain() bool {
+	if x != nil {
+		return x.Retain
+	}
+	return false
 }
 
 type PlacedBlob struct {
@@ -1289,20 +1384,327 @@ func (x *MetaResolveReply) GetUsed() bool {
 	return false
 }
 
+// MetaFates asks what has become of small blobs. It is a query and a command.
+type MetaFates struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
+	Keys          []*KeyBlobs            `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaFates) Reset() {
+	*x = MetaFates{}
+	mi := &file_meta_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaFates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaFates) ProtoMessage() {}
+
+func (x *MetaFates) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaFates.ProtoReflect.Descriptor instead.
+func (*MetaFates) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *MetaFates) GetNs() uint64 {
+	if x != nil {
+		return x.Ns
+	}
+	return 0
+}
+
+func (x *MetaFates) GetKeys() []*KeyBlobs {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+type KeyBlobs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Blobs         []byte                 `protobuf:"bytes,2,opt,name=blobs,proto3" json:"blobs,omitempty"` // 16 bytes each
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyBlobs) Reset() {
+	*x = KeyBlobs{}
+	mi := &file_meta_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyBlobs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyBlobs) ProtoMessage() {}
+
+func (x *KeyBlobs) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyBlobs.ProtoReflect.Descriptor instead.
+func (*KeyBlobs) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *KeyBlobs) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *KeyBlobs) GetBlobs() []byte {
+	if x != nil {
+		return x.Blobs
+	}
+	return nil
+}
+
+type MetaFatesReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*KeyFates            `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaFatesReply) Reset() {
+	*x = MetaFatesReply{}
+	mi := &file_meta_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaFatesReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaFatesReply) ProtoMessage() {}
+
+func (x *MetaFatesReply) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaFatesReply.ProtoReflect.Descriptor instead.
+func (*MetaFatesReply) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *MetaFatesReply) GetKeys() []*KeyFates {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+type KeyFates struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Fates         []*Fate                `protobuf:"bytes,1,rep,name=fates,proto3" json:"fates,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyFates) Reset() {
+	*x = KeyFates{}
+	mi := &file_meta_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyFates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyFates) ProtoMessage() {}
+
+func (x *KeyFates) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyFates.ProtoReflect.Descriptor instead.
+func (*KeyFates) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *KeyFates) GetFates() []*Fate {
+	if x != nil {
+		return x.Fates
+	}
+	return nil
+}
+
+type Fate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	State         Fate_State             `protobuf:"varint,1,opt,name=state,proto3,enum=cairn.Fate_State" json:"state,omitempty"`
+	Class         uint32                 `protobuf:"varint,2,opt,name=class,proto3" json:"class,omitempty"`
+	Len           uint32                 `protobuf:"varint,3,opt,name=len,proto3" json:"len,omitempty"`
+	Crc           uint32                 `protobuf:"varint,4,opt,name=crc,proto3" json:"crc,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Fate) Reset() {
+	*x = Fate{}
+	mi := &file_meta_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Fate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Fate) ProtoMessage() {}
+
+func (x *Fate) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Fate.ProtoReflect.Descriptor instead.
+func (*Fate) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *Fate) GetState() Fate_State {
+	if x != nil {
+		return x.State
+	}
+	return Fate_PENDING
+}
+
+func (x *Fate) GetClass() uint32 {
+	if x != nil {
+		return x.Class
+	}
+	return 0
+}
+
+func (x *Fate) GetLen() uint32 {
+	if x != nil {
+		return x.Len
+	}
+	return 0
+}
+
+func (x *Fate) GetCrc() uint32 {
+	if x != nil {
+		return x.Crc
+	}
+	return 0
+}
+
+// MetaRetire puts a pack into the delete queue.
+type MetaRetire struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pack          []byte                 `protobuf:"bytes,1,opt,name=pack,proto3" json:"pack,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaRetire) Reset() {
+	*x = MetaRetire{}
+	mi := &file_meta_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaRetire) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaRetire) ProtoMessage() {}
+
+func (x *MetaRetire) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaRetire.ProtoReflect.Descriptor instead.
+func (*MetaRetire) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *MetaRetire) GetPack() []byte {
+	if x != nil {
+		return x.Pack
+	}
+	return nil
+}
+
 // Calls. Behind a MetaDoRequest follows the command; see package meta.
 type MetaDoRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
 	Client        uint64                 `protobuf:"varint,2,opt,name=client,proto3" json:"client,omitempty"`
 	Seq           uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Oldest        uint64                 `protobuf:"varint,4,opt,name=oldest,proto3" json:"oldest,omitempty"` // the client's lowest unanswered seq
+	Oldest        uint64                 `protobuf:"varint,4,opt,name=oldest,proto3" json:"oldest,omitempty"`   // the client's lowest unanswered seq
+	Company       uint32                 `protobuf:"varint,5,opt,name=company,proto3" json:"company,omitempty"` // how many commands are sent at about the same time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MetaDoRequest) Reset() {
 	*x = MetaDoRequest{}
-	mi := &file_meta_proto_msgTypes[17]
+	mi := &file_meta_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1716,7 @@ func (x *MetaDoRequest) String() string {
 func (*MetaDoRequest) ProtoMessage() {}
 
 func (x *MetaDoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[17]
+	mi := &file_meta_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1729,7 @@ func (x *MetaDoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaDoRequest.ProtoReflect.Descriptor instead.
 func (*MetaDoRequest) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{17}
+	return file_meta_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MetaDoRequest) GetGroup() uint32 {
@@ -1358,6 +1760,13 @@ func (x *MetaDoRequest) GetOldest() uint64 {
 	return 0
 }
 
+func (x *MetaDoRequest) GetCompany() uint32 {
+	if x != nil {
+		return x.Company
+	}
+	return 0
+}
+
 type MetaAskRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -1372,7 +1781,7 @@ type MetaAskRequest struct {
 
 func (x *MetaAskRequest) Reset() {
 	*x = MetaAskRequest{}
-	mi := &file_meta_proto_msgTypes[18]
+	mi := &file_meta_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1793,7 @@ func (x *MetaAskRequest) String() string {
 func (*MetaAskRequest) ProtoMessage() {}
 
 func (x *MetaAskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[18]
+	mi := &file_meta_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1806,7 @@ func (x *MetaAskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaAskRequest.ProtoReflect.Descriptor instead.
 func (*MetaAskRequest) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{18}
+	return file_meta_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MetaAskRequest) GetGroup() uint32 {
@@ -1455,7 +1864,7 @@ type MetaSurvey struct {
 
 func (x *MetaSurvey) Reset() {
 	*x = MetaSurvey{}
-	mi := &file_meta_proto_msgTypes[19]
+	mi := &file_meta_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1876,7 @@ func (x *MetaSurvey) String() string {
 func (*MetaSurvey) ProtoMessage() {}
 
 func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[19]
+	mi := &file_meta_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1889,7 @@ func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaSurvey.ProtoReflect.Descriptor instead.
 func (*MetaSurvey) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{19}
+	return file_meta_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MetaSurvey) GetListing() bool {
@@ -1521,7 +1930,7 @@ type MetaSurveyReply struct {
 
 func (x *MetaSurveyReply) Reset() {
 	*x = MetaSurveyReply{}
-	mi := &file_meta_proto_msgTypes[20]
+	mi := &file_meta_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1942,7 @@ func (x *MetaSurveyReply) String() string {
 func (*MetaSurveyReply) ProtoMessage() {}
 
 func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[20]
+	mi := &file_meta_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1955,7 @@ func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaSurveyReply.ProtoReflect.Descriptor instead.
 func (*MetaSurveyReply) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{20}
+	return file_meta_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MetaSurveyReply) GetShort() bool {
@@ -1576,7 +1985,7 @@ type GroupLoad struct {
 
 func (x *GroupLoad) Reset() {
 	*x = GroupLoad{}
-	mi := &file_meta_proto_msgTypes[21]
+	mi := &file_meta_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1997,7 @@ func (x *GroupLoad) String() string {
 func (*GroupLoad) ProtoMessage() {}
 
 func (x *GroupLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[21]
+	mi := &file_meta_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +2010,7 @@ func (x *GroupLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupLoad.ProtoReflect.Descriptor instead.
 func (*GroupLoad) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{21}
+	return file_meta_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GroupLoad) GetGroup() uint32 {
@@ -1657,7 +2066,7 @@ type RangeLoad struct {
 
 func (x *RangeLoad) Reset() {
 	*x = RangeLoad{}
-	mi := &file_meta_proto_msgTypes[22]
+	mi := &file_meta_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +2078,7 @@ func (x *RangeLoad) String() string {
 func (*RangeLoad) ProtoMessage() {}
 
 func (x *RangeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[22]
+	mi := &file_meta_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +2091,7 @@ func (x *RangeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeLoad.ProtoReflect.Descriptor instead.
 func (*RangeLoad) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{22}
+	return file_meta_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RangeLoad) GetNs() uint64 {
@@ -1766,7 +2175,7 @@ type MetaLayouts struct {
 
 func (x *MetaLayouts) Reset() {
 	*x = MetaLayouts{}
-	mi := &file_meta_proto_msgTypes[23]
+	mi := &file_meta_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +2187,7 @@ func (x *MetaLayouts) String() string {
 func (*MetaLayouts) ProtoMessage() {}
 
 func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[23]
+	mi := &file_meta_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +2200,7 @@ func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaLayouts.ProtoReflect.Descriptor instead.
 func (*MetaLayouts) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{23}
+	return file_meta_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MetaLayouts) GetLayouts() []*MetaLayout {
@@ -1807,7 +2216,7 @@ const file_meta_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"meta.proto\x12\x05cairn\x1a\n" +
-	"root.proto\"\xe1\x03\n" +
+	"root.proto\"\xba\x04\n" +
 	"\vMetaCommand\x12\"\n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.cairn.MetaRunH\x00R\x03run\x12(\n" +
 	"\x05adopt\x18\x02 \x01(\v2\x10.cairn.MetaAdoptH\x00R\x05adopt\x124\n" +
@@ -1819,15 +2228,18 @@ const file_meta_proto_rawDesc = "" +
 	"\x06freeze\x18\b \x01(\v2\x11.cairn.MetaFreezeH\x00R\x06freeze\x12+\n" +
 	"\x06ingest\x18\t \x01(\v2\x11.cairn.MetaIngestH\x00R\x06ingest\x12(\n" +
 	"\x05pause\x18\n" +
-	" \x01(\v2\x10.cairn.MetaPauseH\x00R\x05pauseB\x05\n" +
-	"\x03cmd\"\x90\x01\n" +
+	" \x01(\v2\x10.cairn.MetaPauseH\x00R\x05pause\x12*\n" +
+	"\x06settle\x18\v \x01(\v2\x10.cairn.MetaFatesH\x00R\x06settle\x12+\n" +
+	"\x06retire\x18\f \x01(\v2\x11.cairn.MetaRetireH\x00R\x06retireB\x05\n" +
+	"\x03cmd\"\xa8\x01\n" +
 	"\aMetaRun\x12\x14\n" +
 	"\x05range\x18\x01 \x01(\x04R\x05range\x12\x10\n" +
 	"\x03gen\x18\x02 \x01(\x04R\x03gen\x12\x0e\n" +
 	"\x02ns\x18\x03 \x01(\x04R\x02ns\x12\x10\n" +
 	"\x03key\x18\x04 \x01(\fR\x03key\x12\x10\n" +
 	"\x03cmd\x18\x05 \x01(\fR\x03cmd\x12)\n" +
-	"\x06placed\x18\x06 \x03(\v2\x11.cairn.PlacedBlobR\x06placed\"L\n" +
+	"\x06placed\x18\x06 \x03(\v2\x11.cairn.PlacedBlobR\x06placed\x12\x16\n" +
+	"\x06retain\x18\a \x01(\bR\x06retain\"L\n" +
 	"\n" +
 	"PlacedBlob\x12\x12\n" +
 	"\x04blob\x18\x01 \x01(\fR\x04blob\x12\x10\n" +
@@ -1898,12 +2310,38 @@ const file_meta_proto_rawDesc = "" +
 	"\x05slots\x18\x02 \x01(\rR\x05slots\":\n" +
 	"\x10MetaResolveReply\x12\x12\n" +
 	"\x04dead\x18\x01 \x01(\bR\x04dead\x12\x12\n" +
-	"\x04used\x18\x02 \x01(\bR\x04used\"g\n" +
+	"\x04used\x18\x02 \x01(\bR\x04used\"@\n" +
+	"\tMetaFates\x12\x0e\n" +
+	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12#\n" +
+	"\x04keys\x18\x02 \x03(\v2\x0f.cairn.KeyBlobsR\x04keys\"2\n" +
+	"\bKeyBlobs\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\fR\x03key\x12\x14\n" +
+	"\x05blobs\x18\x02 \x01(\fR\x05blobs\"5\n" +
+	"\x0eMetaFatesReply\x12#\n" +
+	"\x04keys\x18\x01 \x03(\v2\x0f.cairn.KeyFatesR\x04keys\"-\n" +
+	"\bKeyFates\x12!\n" +
+	"\x05fates\x18\x01 \x03(\v2\v.cairn.FateR\x05fates\"\xb0\x01\n" +
+	"\x04Fate\x12'\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x11.cairn.Fate.StateR\x05state\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\rR\x05class\x12\x10\n" +
+	"\x03len\x18\x03 \x01(\rR\x03len\x12\x10\n" +
+	"\x03crc\x18\x04 \x01(\rR\x03crc\"E\n" +
+	"\x05State\x12\v\n" +
+	"\aPENDING\x10\x00\x12\b\n" +
+	"\x04DEAD\x10\x01\x12\f\n" +
+	"\bRETAINED\x10\x02\x12\n" +
+	"\n" +
+	"\x06PINNED\x10\x03\x12\v\n" +
+	"\aMOVABLE\x10\x04\" \n" +
+	"\n" +
+	"MetaRetire\x12\x12\n" +
+	"\x04pack\x18\x01 \x01(\fR\x04pack\"\x81\x01\n" +
 	"\rMetaDoRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\x04R\x06client\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x16\n" +
-	"\x06oldest\x18\x04 \x01(\x04R\x06oldest\"\x86\x01\n" +
+	"\x06oldest\x18\x04 \x01(\x04R\x06oldest\x12\x18\n" +
+	"\acompany\x18\x05 \x01(\rR\acompany\"\x86\x01\n" +
 	"\x0eMetaAskRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x02 \x01(\x04R\x05range\x12\x10\n" +
@@ -1954,63 +2392,76 @@ func file_meta_proto_rawDescGZIP() []byte {
 	return file_meta_proto_rawDescData
 }
 
-var file_meta_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_meta_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_meta_proto_goTypes = []any{
 	(MetaSpan_State)(0),      // 0: cairn.MetaSpan.State
-	(*MetaCommand)(nil),      // 1: cairn.MetaCommand
-	(*MetaRun)(nil),          // 2: cairn.MetaRun
-	(*PlacedBlob)(nil),       // 3: cairn.PlacedBlob
-	(*MetaAdopt)(nil),        // 4: cairn.MetaAdopt
-	(*MetaLayout)(nil),       // 5: cairn.MetaLayout
-	(*MetaSpan)(nil),         // 6: cairn.MetaSpan
-	(*MetaFreeze)(nil),       // 7: cairn.MetaFreeze
-	(*MetaIngest)(nil),       // 8: cairn.MetaIngest
-	(*MetaReply)(nil),        // 9: cairn.MetaReply
-	(*MetaPause)(nil),        // 10: cairn.MetaPause
-	(*MetaCollected)(nil),    // 11: cairn.MetaCollected
-	(*HeldBlobs)(nil),        // 12: cairn.HeldBlobs
-	(*MetaReleased)(nil),     // 13: cairn.MetaReleased
-	(*MetaRepaired)(nil),     // 14: cairn.MetaRepaired
-	(*MetaResolve)(nil),      // 15: cairn.MetaResolve
-	(*OwedSlots)(nil),        // 16: cairn.OwedSlots
-	(*MetaResolveReply)(nil), // 17: cairn.MetaResolveReply
-	(*MetaDoRequest)(nil),    // 18: cairn.MetaDoRequest
-	(*MetaAskRequest)(nil),   // 19: cairn.MetaAskRequest
-	(*MetaSurvey)(nil),       // 20: cairn.MetaSurvey
-	(*MetaSurveyReply)(nil),  // 21: cairn.MetaSurveyReply
-	(*GroupLoad)(nil),        // 22: cairn.GroupLoad
-	(*RangeLoad)(nil),        // 23: cairn.RangeLoad
-	(*MetaLayouts)(nil),      // 24: cairn.MetaLayouts
-	(*Row)(nil),              // 25: cairn.Row
+	(Fate_State)(0),          // 1: cairn.Fate.State
+	(*MetaCommand)(nil),      // 2: cairn.MetaCommand
+	(*MetaRun)(nil),          // 3: cairn.MetaRun
+	(*PlacedBlob)(nil),       // 4: cairn.PlacedBlob
+	(*MetaAdopt)(nil),        // 5: cairn.MetaAdopt
+	(*MetaLayout)(nil),       // 6: cairn.MetaLayout
+	(*MetaSpan)(nil),         // 7: cairn.MetaSpan
+	(*MetaFreeze)(nil),       // 8: cairn.MetaFreeze
+	(*MetaIngest)(nil),       // 9: cairn.MetaIngest
+	(*MetaReply)(nil),        // 10: cairn.MetaReply
+	(*MetaPause)(nil),        // 11: cairn.MetaPause
+	(*MetaCollected)(nil),    // 12: cairn.MetaCollected
+	(*HeldBlobs)(nil),        // 13: cairn.HeldBlobs
+	(*MetaReleased)(nil),     // 14: cairn.MetaReleased
+	(*MetaRepaired)(nil),     // 15: cairn.MetaRepaired
+	(*MetaResolve)(nil),      // 16: cairn.MetaResolve
+	(*OwedSlots)(nil),        // 17: cairn.OwedSlots
+	(*MetaResolveReply)(nil), // 18: cairn.MetaResolveReply
+	(*MetaFates)(nil),        // 19: cairn.MetaFates
+	(*KeyBlobs)(nil),         // 20: cairn.KeyBlobs
+	(*MetaFatesReply)(nil),   // 21: cairn.MetaFatesReply
+	(*KeyFates)(nil),         // 22: cairn.KeyFates
+	(*Fate)(nil),             // 23: cairn.Fate
+	(*MetaRetire)(nil),       // 24: cairn.MetaRetire
+	(*MetaDoRequest)(nil),    // 25: cairn.MetaDoRequest
+	(*MetaAskRequest)(nil),   // 26: cairn.MetaAskRequest
+	(*MetaSurvey)(nil),       // 27: cairn.MetaSurvey
+	(*MetaSurveyReply)(nil),  // 28: cairn.MetaSurveyReply
+	(*GroupLoad)(nil),        // 29: cairn.GroupLoad
+	(*RangeLoad)(nil),        // 30: cairn.RangeLoad
+	(*MetaLayouts)(nil),      // 31: cairn.MetaLayouts
+	(*Row)(nil),              // 32: cairn.Row
 }
 var file_meta_proto_depIdxs = []int32{
-	2,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
-	4,  // 1: cairn.MetaCommand.adopt:type_name -> cairn.MetaAdopt
-	11, // 2: cairn.MetaCommand.collected:type_name -> cairn.MetaCollected
-	14, // 3: cairn.MetaCommand.repaired:type_name -> cairn.MetaRepaired
-	15, // 4: cairn.MetaCommand.resolve:type_name -> cairn.MetaResolve
-	13, // 5: cairn.MetaCommand.released:type_name -> cairn.MetaReleased
-	5,  // 6: cairn.MetaCommand.reshape:type_name -> cairn.MetaLayout
-	7,  // 7: cairn.MetaCommand.freeze:type_name -> cairn.MetaFreeze
-	8,  // 8: cairn.MetaCommand.ingest:type_name -> cairn.MetaIngest
-	10, // 9: cairn.MetaCommand.pause:type_name -> cairn.MetaPause
-	3,  // 10: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
-	6,  // 11: cairn.MetaLayout.spans:type_name -> cairn.MetaSpan
-	0,  // 12: cairn.MetaSpan.state:type_name -> cairn.MetaSpan.State
-	25, // 13: cairn.MetaIngest.rows:type_name -> cairn.Row
-	9,  // 14: cairn.MetaIngest.replies:type_name -> cairn.MetaReply
-	12, // 15: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
-	3,  // 16: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
-	16, // 17: cairn.MetaResolve.owing:type_name -> cairn.OwedSlots
-	22, // 18: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
-	23, // 19: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
-	5,  // 20: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	3,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
+	5,  // 1: cairn.MetaCommand.adopt:type_name -> cairn.MetaAdopt
+	12, // 2: cairn.MetaCommand.collected:type_name -> cairn.MetaCollected
+	15, // 3: cairn.MetaCommand.repaired:type_name -> cairn.MetaRepaired
+	16, // 4: cairn.MetaCommand.resolve:type_name -> cairn.MetaResolve
+	14, // 5: cairn.MetaCommand.released:type_name -> cairn.MetaReleased
+	6,  // 6: cairn.MetaCommand.reshape:type_name -> cairn.MetaLayout
+	8,  // 7: cairn.MetaCommand.freeze:type_name -> cairn.MetaFreeze
+	9,  // 8: cairn.MetaCommand.ingest:type_name -> cairn.MetaIngest
+	11, // 9: cairn.MetaCommand.pause:type_name -> cairn.MetaPause
+	19, // 10: cairn.MetaCommand.settle:type_name -> cairn.MetaFates
+	24, // 11: cairn.MetaCommand.retire:type_name -> cairn.MetaRetire
+	4,  // 12: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
+	7,  // 13: cairn.MetaLayout.spans:type_name -> cairn.MetaSpan
+	0,  // 14: cairn.MetaSpan.state:type_name -> cairn.MetaSpan.State
+	32, // 15: cairn.MetaIngest.rows:type_name -> cairn.Row
+	10, // 16: cairn.MetaIngest.replies:type_name -> cairn.MetaReply
+	13, // 17: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
+	4,  // 18: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
+	17, // 19: cairn.MetaResolve.owing:type_name -> cairn.OwedSlots
+	20, // 20: cairn.MetaFates.keys:type_name -> cairn.KeyBlobs
+	22, // 21: cairn.MetaFatesReply.keys:type_name -> cairn.KeyFates
+	23, // 22: cairn.KeyFates.fates:type_name -> cairn.Fate
+	1,  // 23: cairn.Fate.state:type_name -> cairn.Fate.State
+	29, // 24: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
+	30, // 25: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
+	6,  // 26: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_meta_proto_init() }
@@ -2030,14 +2481,16 @@ func file_meta_proto_init() {
 		(*MetaCommand_Freeze)(nil),
 		(*MetaCommand_Ingest)(nil),
 		(*MetaCommand_Pause)(nil),
+		(*MetaCommand_Settle)(nil),
+		(*MetaCommand_Retire)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meta_proto_rawDesc), len(file_meta_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   24,
+			NumEnums:      2,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -55,7 +55,10 @@ func MakeBlobID(pg, created, writer, seq uint32) BlobID {
 }
 
 // PG returns the placement group that holds the blob's shards.
-func (b BlobID) PG() uint32 { return binary.BigEndian.Uint32(b[0:]) }
+func (b BlobID) PG() uint32 { return b.pgField() &^ memberFlag }
+
+// pgField returns the first field as it is stored.
+func (b BlobID) pgField() uint32 { return binary.BigEndian.Uint32(b[0:]) }
 
 // Created returns the second the blob was made, since [Epoch2020].
 func (b BlobID) Created() uint32 { return binary.BigEndian.Uint32(b[4:]) }

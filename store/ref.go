@@ -31,6 +31,8 @@ type Placed struct {
 	Gen     uint32
 	Missing uint16
 	Proof   ReceiptProof
+	// Company is how many blobs of the namespace were stored together. Their commands follow at once.
+	Company uint8
 }
 
 // ReceiptProof is what an engine knows its receipts by that hands them to clients
@@ -58,7 +60,7 @@ func AppendRefs(dst []byte, refs []Ref) []byte {
 		back := pgBack(refs, i)
 		dst = binary.AppendUvarint(dst, uint64(back))
 		if back == 0 {
-			dst = binary.BigEndian.AppendUint32(dst, r.Blob.PG())
+			dst = binary.BigEndian.AppendUint32(dst, r.Blob.pgField())
 		}
 		dst = binary.AppendVarint(dst, int64(r.Blob.Created())-int64(prev.Created()))
 		dst = binary.AppendVarint(dst, int64(r.Blob.Writer())-int64(prev.Writer()))
@@ -74,7 +76,7 @@ func AppendRefs(dst []byte, refs []Ref) []byte {
 // used, looking back at most 127 so that the distance fits one byte.
 func pgBack(refs []Ref, i int) int {
 	for d := 1; d <= 127 && d <= i; d++ {
-		if refs[i-d].Blob.PG() == refs[i].Blob.PG() {
+		if refs[i-d].Blob.pgField() == refs[i].Blob.pgField() {
 			return d
 		}
 	}
@@ -151,5 +153,5 @@ func (d *refDecoder) pg(before []Ref) uint32 {
 		d.bad = true
 		return 0
 	}
-	return before[len(before)-back].Blob.PG()
+	return before[len(before)-back].Blob.pgField()
 }

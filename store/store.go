@@ -34,6 +34,9 @@ type Rows interface {
 type Owner struct {
 	NS  NS
 	Key []byte // at most 1,024 bytes
+
+	// MemberLen is set by [OwnedBlobs.Owner] for a member of a pack. The bytes behind that many are another's.
+	MemberLen uint32
 }
 
 // Class selects where and how redundantly a blob is kept. A cluster that has nothing

@@ -18,7 +18,7 @@ import (
 
 // SmallBlob is the size below which the engine keeps a blob as full copies, which takes more
 // space than an erasure code.
-const SmallBlob = 128 << 10
+const SmallBlob = store.SmallBlob
 
 // Dense reports whether a blob of size bytes has enough live ones to be left alone: five sixths.
 // Dense blobs take at most 1.2 times their live bytes, which leaves room for headers, padding and

@@ -29,8 +29,8 @@ const (
 	// Baseline is the first version that can be upgraded one node at a time. A cluster of the
 	// release before it stores 1, and is at Baseline once its nodes have restarted.
 	Baseline Cluster = 2
-	// V3 adds revocable join tokens, rotation of the CA, unnamed temporary files, quota tallies, and
-	// ranges that split and move.
+	// V3 adds revocable join tokens, rotation of the CA, unnamed temporary files, quota tallies,
+	// ranges that split and move, and packs.
 	V3 Cluster = 3
 )
 

@@ -9,7 +9,7 @@ import (
 )
 
 // EachRef calls visit for every blob reference in the metadata, with the namespace of its row
-// and a description of the row. Each group is read from a snapshot taken after the call began.
+// and a description of the row. A member of a pack is given as that pack. Each group is read from a snapshot taken after the call began.
 func (c Cluster) EachRef(ctx context.Context, visit func(ns store.NS, what string, blob store.BlobID)) error {
 	return c.scanRows(ctx, func(rows []*pb.Row, _, _ int) error {
 		for _, row := range rows {
@@ -18,7 +18,7 @@ func (c Cluster) EachRef(ctx context.Context, visit func(ns store.NS, what strin
 				return err
 			}
 			for _, ref := range refs {
-				visit(ns, what, ref.Blob)
+				visit(ns, what, ref.Blob.Stored())
 			}
 		}
 		return nil

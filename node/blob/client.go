@@ -66,6 +66,10 @@ type Client struct {
 
 	killpoint killpoint.Hook
 
+	packed      []store.Kind
+	lanes       [store.ClassArchive + 1]lane
+	packNumbers packNumbers
+
 	seq     atomic.Uint32
 	room    *semaphore.Weighted // payload bytes of puts
 	late    *semaphore.Weighted // payload bytes of puts with late shards
@@ -103,6 +107,8 @@ type Config struct {
 	Meter Meter
 	// Discard deletes blobs at a disk. Without it, what a full cluster rejected stays as orphans.
 	Discard func(context.Context, placement.NodeID, placement.DiskID, []store.BlobID) error
+	// Packed are the kinds of namespaces whose small blobs may share packs.
+	Packed []store.Kind
 
 	Killpoint killpoint.Hook // nil but in tests
 }
@@ -117,6 +123,7 @@ func New(cfg Config) *Client {
 		shards: cfg.Shards, view: cfg.View, live: cfg.Live, self: cfg.Self, sync: cfg.Sync, writer: cfg.Writer, clock: cfg.Clock, killpoint: cfg.Killpoint,
 		room: semaphore.NewWeighted(maxInFlight), hedging: semaphore.NewWeighted(maxHedging), stop: stop, life: life,
 		late: semaphore.NewWeighted(maxLate), meter: cfg.Meter, discard: cfg.Discard, created: cfg.Created,
+		packed: cfg.Packed, packNumbers: packNumbers{last: map[placement.PGID]uint64{}},
 	}
 }
 
@@ -129,9 +136,15 @@ func (c *Client) Close() {
 // newID makes a blob id in a placement group. The id is unique as long as the
 // writer number is: the sequence restarts only with a new number.
 func (c *Client) newID(pg placement.PGID) store.BlobID {
-	created := store.TimeOf(c.created()).CreatedSeconds()
-	return store.MakeBlobID(uint32(pg), uint32(max(created, 0)), c.writer, c.seq.Add(1))
+	created, seq := c.second(), c.seq.Add(1)
+	for store.IsPackSeq(seq) {
+		seq = c.seq.Add(1)
+	}
+	return store.MakeBlobID(uint32(pg), created, c.writer, seq)
 }
+
+// second returns the date of a new blob.
+func (c *Client) second() uint32 { return uint32(max(store.TimeOf(c.created()).CreatedSeconds(), 0)) }
 
 // Buffer implements [store.Blobs].
 func (c *Client) Buffer(n int) []byte { return Buffer(n) }

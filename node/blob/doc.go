@@ -26,6 +26,10 @@
 // A crash at any step leaves an unreferenced blob, never half of a referenced
 // one. A holder that crashes after its acknowledgement has fsynced.
 //
+// # Packs
+//
+// Small puts that run at the same time share a blob (lane.go, pack.go); see docs/internals/packs.md.
+//
 // # Get
 //
 // A range read asks only the data shards that it needs. A shard that fails its

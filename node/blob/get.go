@@ -19,6 +19,9 @@ func (c *Client) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Byt
 	if n == 0 {
 		return store.NewBytes(nil, nil), nil
 	}
+	if ref.Blob.IsMember() {
+		return c.getMember(ctx, ref, off, n)
+	}
 	defer c.latencies.add(time.Now())
 	pg := c.rowOf(ref.Blob)
 	b, err := c.get(ctx, pg, ref, off, n)
@@ -110,17 +113,22 @@ func (g *getJob) run(ctx context.Context, off, n int) (*store.Bytes, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n == int(g.ref.Len) && g.ref.Summed() && g.crc(out) != g.ref.CRC {
+	return checked(out, g.ref)
+}
+
+// checked compares the bytes of a whole blob with its sum.
+func checked(out *store.Bytes, ref store.Ref) (*store.Bytes, error) {
+	if out.Len() == int(ref.Len) && ref.Summed() && crcOf(out) != ref.CRC {
 		out.Release()
 		return nil, &store.Error{
-			Op: "get blob", Kind: store.KindCorrupt, Resource: g.ref.Blob.String(),
+			Op: "get blob", Kind: store.KindCorrupt, Resource: ref.Blob.String(),
 			Err: fmt.Errorf("the shards pass their checksums but the reassembled blob does not"),
 		}
 	}
 	return out, nil
 }
 
-func (g *getJob) crc(b *store.Bytes) uint32 {
+func crcOf(b *store.Bytes) uint32 {
 	if crc, ok := b.KnownCRC(); ok {
 		return crc
 	}

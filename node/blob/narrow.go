@@ -54,5 +54,8 @@ func (c *Client) Reads() (oldest time.Duration, blobs []store.BlobID) {
 		}
 		blobs = append(append(blobs, r.blobs[0]...), r.blobs[1]...)
 	}
+	for i, b := range blobs {
+		blobs[i] = b.Stored()
+	}
 	return oldest, blobs
 }

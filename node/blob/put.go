@@ -19,7 +19,7 @@ const maxTries = 4
 // put offers a payload to a few groups. full reports that it failed, and that disks had no room.
 func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (_ store.Placed, full bool, _ error) {
 	const op = "put blob"
-	if len(payload) == 0 || len(payload) > store.MaxBlob || len(owner.Key) > maxOwnerKey {
+	if len(payload) == 0 || len(payload) > store.MaxBlob || len(owner.Key) > maxOwnerKey && owner.NS != store.PackNS {
 		return store.Placed{}, false, store.Errorf(store.KindInvalid, op, "payload of %d bytes, owner key of %d", len(payload), len(owner.Key))
 	}
 	if err := c.room.Acquire(ctx, int64(len(payload))); err != nil {
@@ -54,6 +54,11 @@ func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, 
 			failed: policy.All() &^ usable, whole: usable == policy.All(),
 			ref: store.Ref{Blob: c.newID(pg.ID), Len: uint32(len(payload))},
 		}
+		if owner.NS == store.PackNS {
+			if w.ref.Blob, err = c.newPackID(pg.ID, len(payload)); err != nil {
+				return store.Placed{}, false, err
+			}
+		}
 		placed, err := w.run(ctx, owner, payload)
 		if err == nil || ctx.Err() != nil {
 			return placed, false, err
@@ -73,7 +78,11 @@ func (c *Client) InClass(ref store.Ref, class store.Class) bool {
 	if err != nil || pg == nil {
 		return false
 	}
-	p, ok := placement.Select(t.policies, class, int(ref.Len))
+	size := int(ref.Len)
+	if ref.Blob.IsMember() {
+		_, size = ref.Blob.InPack()
+	}
+	p, ok := placement.Select(t.policies, class, size)
 	return ok && p.ID == pg.Policy
 }
 

@@ -61,7 +61,10 @@ func (g *getJob) anyCopy(ctx context.Context, except int) (*store.Bytes, error) 
 
 // Owner returns the key that a blob was written for, from any of its shards.
 func (c *Client) Owner(ctx context.Context, id store.BlobID) (store.Owner, error) {
-	_, sh, err := c.describe(ctx, id)
+	_, sh, err := c.describe(ctx, id.Stored())
+	if err == nil && id.IsMember() {
+		return memberOwner(id, sh.Owner)
+	}
 	return sh.Owner, err
 }
 

@@ -38,6 +38,20 @@ func (c *Client) Space(ctx context.Context, ns store.NS, f capacity.Freshness) c
 // Put implements [store.Blobs]. While the disks are full and space is being reclaimed,
 // it waits, which throttles writers to the rate of reclaiming.
 func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (store.Placed, error) {
+	if c.packs(ctx, owner, class, len(payload)) {
+		return c.putSmall(ctx, owner, class, payload)
+	}
+	return c.putAlone(ctx, owner, class, payload)
+}
+
+func (c *Client) stored(n int) {
+	if c.meter != nil {
+		c.meter.Stored(n)
+	}
+}
+
+// putAlone is [Client.Put] in a blob of its own.
+func (c *Client) putAlone(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (store.Placed, error) {
 	var began, reclaimed time.Time // of the wait; when space was last being reclaimed
 	for {
 		placed, full, err := c.put(ctx, owner, class, payload)

@@ -145,5 +145,8 @@ func (f *Filler) mend(ctx context.Context, id placement.DiskID, d *disk.Disk, s 
 	if used, err := f.cfg.Used(ctx, owner, s.Blob); err == nil && !used {
 		return "", fmt.Errorf("nothing refers to blob %s: it is awaiting garbage collection", s.Blob)
 	}
+	if members, _ := store.Members(s.Blob, owner.Key); owner.NS == store.PackNS && len(members) > 0 {
+		return fmt.Sprintf("pack %s (%d blobs, the first for key %q of %s)", s.Blob, len(members), members[0].Key, f.cfg.Root.View().Describe(members[0].NS)), err
+	}
 	return fmt.Sprintf("blob %s (key %q of %s)", s.Blob, owner.Key, f.cfg.Root.View().Describe(owner.NS)), err
 }

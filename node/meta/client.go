@@ -72,11 +72,19 @@ func (c *Client) checkVersion(ctx context.Context, ns store.NS, cmd []byte) erro
 
 // Do replicates a machine's command.
 func (c *Client) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
-	if err := c.checkVersion(ctx, ns, cmd); err != nil {
+	company := 0
+	if len(placed) > 0 {
+		company = int(placed[len(placed)-1].Company)
+	}
+	return c.do(ctx, newRun(ns, key, cmd, placed), company)
+}
+
+func (c *Client) do(ctx context.Context, run *pb.MetaRun, company int) ([]byte, error) {
+	if err := c.checkVersion(ctx, store.NS(run.Ns), run.Cmd); err != nil {
 		return nil, err
 	}
-	run := newRun(ns, key, cmd, placed)
-	return c.named(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
+	return c.named(ctx, store.NS(run.Ns), run.Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
+		name.Company = company
 		return c.run(ctx, r, to, name, run)
 	})
 }
@@ -121,6 +129,12 @@ const maxUsed = 1000
 // 1,000 blobs whether a row of key refers to it. "No" is no ground to delete
 // anything: see [Client.Resolve].
 func (c *Client) Used(ctx context.Context, ns store.NS, key []byte, blobs []store.BlobID) ([]bool, error) {
+	if ns == store.PackNS && len(blobs) == 1 {
+		used, err := c.usedPack(ctx, key, blobs[0])
+		return []bool{used}, err
+	} else if ns == store.PackNS {
+		return nil, store.Errorf(store.KindInvalid, "ask for blobs", "%d packs for one directory", len(blobs))
+	}
 	var query []byte
 	for _, b := range blobs {
 		query = append(query, b[:]...)
@@ -162,6 +176,9 @@ func (c *Client) PassOver(ctx context.Context, ns store.NS, key []byte, blob sto
 }
 
 func (c *Client) resolve(ctx context.Context, r *pb.MetaResolve) (dead, used bool, err error) {
+	if store.NS(r.Ns) == store.PackNS {
+		return c.resolvePack(ctx, r)
+	}
 	raw, err := c.named(ctx, store.NS(r.Ns), r.Key, func(ctx context.Context, at *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
 		return c.send(ctx, to, at.Group, name, &pb.MetaCommand{Cmd: &pb.MetaCommand_Resolve{Resolve: r}})
 	})
@@ -184,7 +201,7 @@ func (c *Client) send(ctx context.Context, to placement.NodeID, group uint32, na
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "command", "%w", err)
 	}
-	head, err := framed(nil, &pb.MetaDoRequest{Group: group, Client: name.Client, Seq: name.Seq, Oldest: name.Low}, raw)
+	head, err := framed(nil, &pb.MetaDoRequest{Group: group, Client: name.Client, Seq: name.Seq, Oldest: name.Low, Company: uint32(name.Company)}, raw)
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "command", "%w", err)
 	}

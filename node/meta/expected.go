@@ -13,6 +13,9 @@ import (
 // Expected tells, linearizably, whether a shard must be at its holder by now: its owner
 // refers to the blob, and the shard is not owed (invariant 1).
 func (c *Client) Expected(ctx context.Context, o store.Owner, blob store.BlobID, slot uint8) (bool, error) {
+	if o.NS == store.PackNS {
+		return anyMember(blob, o.Key, func(m store.Owned) (bool, error) { return c.Expected(ctx, m.Owner, m.Blob, slot) })
+	}
 	raw, err := c.routed(ctx, o.NS, o.Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
 		return c.call(ctx, to, MethodExpected, &pb.MetaAskRequest{
 			Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: uint64(o.NS), Key: o.Key, Query: blob[:],

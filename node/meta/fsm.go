@@ -63,6 +63,10 @@ func (f *fsm) Apply(tx *raftgroup.Txn, at store.Time, cmd []byte) ([]byte, error
 		return nil, f.ingest(tx, at, c.Ingest)
 	case *pb.MetaCommand_Pause:
 		return nil, f.setPause(tx, at, c.Pause)
+	case *pb.MetaCommand_Settle:
+		return f.settle(tx, at, c.Settle)
+	case *pb.MetaCommand_Retire:
+		return nil, retire(tx, at, c.Retire)
 	}
 	return nil, unknownFormat("metadata command of a newer version", 0)
 }
@@ -74,6 +78,17 @@ func (f *fsm) machine(ns store.NS) (store.Machine, error) {
 		return nil, store.Errorf(store.KindInvalid, "metadata command", "this version serves no namespaces of kind %d", ns.Kind())
 	}
 	return m, nil
+}
+
+// readerOf returns the machine and the range of a key.
+func (f *fsm) readerOf(tx *raftgroup.Txn, ns store.NS, key []byte) (*reader, store.Machine, error) {
+	m, err := f.machine(ns)
+	if err != nil {
+		return nil, nil, err
+	}
+	state := f.mirror.of(ns)
+	rng, err := state.rangeOf(key)
+	return &reader{rows: tx, rng: rng, mirror: f.mirror, state: state}, m, err
 }
 
 // run applies a machine's command to the range it was sent to.
@@ -91,7 +106,7 @@ func (f *fsm) run(tx *raftgroup.Txn, at store.Time, r *pb.MetaRun) ([]byte, erro
 	if f.paused(rng, at) {
 		return nil, errPaused
 	}
-	t := &txn{reader: reader{rows: tx, rng: rng, mirror: f.mirror, state: state}, tx: tx, at: at, rewound: f.rewound, placed: make([]receipt, 0, len(r.Placed))}
+	t := &txn{reader: reader{rows: tx, rng: rng, mirror: f.mirror, state: state}, tx: tx, at: at, rewound: f.rewound, retain: r.Retain, placed: make([]receipt, 0, len(r.Placed))}
 	for _, p := range r.Placed {
 		if len(p.Blob) != len(store.BlobID{}) || p.Missing > 0xFFFF {
 			return nil, store.Errorf(store.KindInvalid, "metadata command", "receipt of a blob with an id of %d bytes", len(p.Blob))
@@ -180,21 +195,14 @@ func repaired(tx *raftgroup.Txn, r *pb.MetaRepaired) error {
 // Only the current owner of the key may decide; a namespace that this group
 // never had, or has given away, is answered with KindMoved.
 func (f *fsm) resolve(tx *raftgroup.Txn, at store.Time, r *pb.MetaResolve) ([]byte, error) {
-	ns := store.NS(r.Ns)
-	m, err := f.machine(ns)
-	if err != nil {
-		return nil, err
-	}
 	if len(r.Blob) != len(store.BlobID{}) {
 		return nil, store.Errorf(store.KindInvalid, "resolve blob", "blob id of %d bytes", len(r.Blob))
 	}
 	blob := store.BlobID(r.Blob)
-	state := f.mirror.of(ns)
-	rng, err := state.rangeOf(r.Key)
+	rd, m, err := f.readerOf(tx, store.NS(r.Ns), r.Key)
 	if err != nil {
 		return nil, err
 	}
-	rd := &reader{rows: tx, rng: rng, mirror: f.mirror, state: state}
 	named, err := m.References(rd, r.Key, []store.BlobID{blob})
 	if err != nil {
 		return nil, err
@@ -203,6 +211,13 @@ func (f *fsm) resolve(tx *raftgroup.Txn, at store.Time, r *pb.MetaResolve) ([]by
 	dead := !used && at.CreatedSeconds()-int64(blob.Created()) > orphanSeconds
 	if keeper, ok := m.(store.Keeper); ok && dead {
 		kept, err := keeper.Keeps(rd, r.Key, blob)
+		if err != nil {
+			return nil, err
+		}
+		dead = !kept
+	}
+	if dead {
+		kept, err := retained(tx, at, blob)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -25,7 +26,7 @@ func collected(tx *raftgroup.Txn, at store.Time, c *pb.MetaCollected) error {
 		}
 		tx.Delete(append([]byte{colGC}, r...))
 	}
-	return forgetFreed(tx, at, 2*len(c.Rows))
+	return cmp.Or(forgetFreed(tx, at, 2*len(c.Rows)), forgetRetained(tx, at, 2*len(c.Rows)))
 }
 
 const gcRowLen = 4 + 16
@@ -60,8 +61,12 @@ func released(tx *raftgroup.Txn, c *pb.MetaReleased) error {
 // forgetFreed forgets at most limit of the freed blobs that the age fence refuses
 // by now. With a limit of two for each that ends, they become fewer.
 func forgetFreed(tx *raftgroup.Txn, at store.Time, limit int) error {
-	refused := uint32(max(at.CreatedSeconds()-fenceSeconds, 0))
-	it, err := tx.Iter([]byte{colFreed}, binary.BigEndian.AppendUint32([]byte{colFreed}, refused))
+	return forgetBelow(tx, colFreed, uint32(max(at.CreatedSeconds()-fenceSeconds, 0)), limit)
+}
+
+// forgetBelow deletes at most limit rows of a column whose keys begin with a number below end.
+func forgetBelow(tx *raftgroup.Txn, col byte, end uint32, limit int) error {
+	it, err := tx.Iter([]byte{col}, binary.BigEndian.AppendUint32([]byte{col}, end))
 	if err != nil {
 		return err
 	}

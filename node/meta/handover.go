@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -13,7 +14,7 @@ import (
 
 // carried are the host's columns that go with every range that moves. Their rows are about blobs and
 // do not say whose those are, but each is true in any group. So the target merges them with its own.
-var carried = []byte{colDebt, colOwing, colFreed, colRewound}
+var carried = []byte{colDebt, colOwing, colFreed, colRetained, colRewound}
 
 var errMoveEnded = &store.Error{Op: "move range", Kind: store.KindConflict, Hint: "the move was aborted, or begun again"}
 
@@ -68,7 +69,7 @@ func (f *fsm) ingest(tx *raftgroup.Txn, at store.Time, c *pb.MetaIngest) error {
 	for _, x := range c.Replies {
 		tx.Remember(raftgroup.Reply{Name: raftgroup.Name{Client: x.Client, Seq: x.Seq}, Low: x.Low, At: store.Time(x.AtMs), Data: x.Reply})
 	}
-	if err := forgetFreed(tx, at, len(c.Rows)); err != nil {
+	if err := cmp.Or(forgetFreed(tx, at, len(c.Rows)), forgetRetained(tx, at, len(c.Rows))); err != nil {
 		return err
 	}
 	if rewound != f.rewound {
@@ -92,13 +93,7 @@ func mergeCarried(tx *raftgroup.Txn, row *pb.Row, rewound *rewoundFence) error {
 		if err != nil {
 			return err
 		}
-		var ours uint16
-		v, ok, err := tx.Get(row.Key)
-		if ok {
-			ours, err = decodeDebt(v)
-		}
-		tx.Put(row.Key, encodeDebt(ours|theirs))
-		return err
+		return addDebt(tx, row.Key, theirs)
 	case colOwing:
 		var theirs pb.OwedSlots
 		if len(row.Key) != 5 || proto.Unmarshal(row.Value[1:], &theirs) != nil {

@@ -102,7 +102,10 @@ func heldKey(disk uint32, blob store.BlobID) []byte {
 }
 
 // debtKey is the key of the row that lists a blob's owed shards.
-func debtKey(blob store.BlobID) []byte { return append([]byte{colDebt}, blob[:]...) }
+func debtKey(blob store.BlobID) []byte {
+	stored := blob.Stored()
+	return append([]byte{colDebt}, stored[:]...)
+}
 
 // freedKey is the key of the row that says that a blob has had its last
 // reference. Rows sort by the time their blobs were made.

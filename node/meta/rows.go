@@ -112,6 +112,7 @@ type txn struct {
 	tx      *raftgroup.Txn
 	at      store.Time
 	rewound rewoundFence
+	retain  bool // the blobs that it lets go of
 	placed  []receipt
 	pins    []pin // changes of pinned rows
 	rung    []bells.Bell
@@ -178,7 +179,7 @@ func (t *txn) Ref(blob store.BlobID) error {
 		if p.blob != blob {
 			continue
 		}
-		if t.pastFence(blob) {
+		if pastFence(blob, t.at) {
 			return tooOld(blob, "it was written 12 hours ago or more, or a clock is that wrong; upload it again")
 		}
 		if t.rewound.rejects(blob, t.at) {
@@ -196,16 +197,27 @@ func (t *txn) Ref(blob store.BlobID) error {
 			return err
 		}
 		if missing := p.missing | passed; missing != 0 {
-			t.tx.Put(debtKey(blob), encodeDebt(missing))
+			return addDebt(t.tx, debtKey(blob), missing)
 		}
 		return nil
 	}
 	return store.Errorf(store.KindInvalid, "refer to blob", "%s came without a receipt", blob)
 }
 
+// addDebt adds shards to a debt row.
+func addDebt(tx *raftgroup.Txn, key []byte, missing uint16) error {
+	var owed uint16
+	v, ok, err := tx.Get(key)
+	if ok {
+		owed, err = decodeDebt(v)
+	}
+	tx.Put(key, encodeDebt(owed|missing))
+	return err
+}
+
 // pastFence reports whether a blob is too old for a new reference.
-func (t *txn) pastFence(blob store.BlobID) bool {
-	return t.at.CreatedSeconds()-int64(blob.Created()) >= fenceSeconds
+func pastFence(blob store.BlobID, at store.Time) bool {
+	return at.CreatedSeconds()-int64(blob.Created()) >= fenceSeconds
 }
 
 func tooOld(blob store.BlobID, hint string) error {
@@ -216,9 +228,14 @@ func tooOld(blob store.BlobID, hint string) error {
 // fence sees to that, a row does.
 func (t *txn) Unref(ref store.Ref) {
 	due := uint32(max(t.at.CreatedSeconds(), 0)) + graceSeconds
+	if t.retain {
+		due = retain(t.tx, t.at, ref.Blob)
+	}
 	t.tx.Put(gcKey(due, ref.Blob), encodeGC(ref.Len))
-	t.tx.Delete(debtKey(ref.Blob))
-	if !t.pastFence(ref.Blob) {
+	if !ref.Blob.IsMember() { // the debt of a pack is that of all its members
+		t.tx.Delete(debtKey(ref.Blob))
+	}
+	if !pastFence(ref.Blob, t.at) {
 		t.tx.Put(freedKey(ref.Blob), []byte{rowFormat})
 	}
 }

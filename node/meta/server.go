@@ -64,6 +64,7 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	f.Handle(MethodAsk, s.ask)
 	f.Handle(MethodUsed, s.used)
 	f.Handle(MethodExpected, s.expected)
+	f.Handle(methodFates, s.fates)
 	f.Handle(methodSurvey, s.survey)
 	f.Handle(methodLayouts, s.layouts)
 	return s
@@ -141,7 +142,7 @@ func (s *Server) do(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*f
 		}
 		g.meter.wrote(rng, run.Key, len(run.Cmd))
 	}
-	cmd := raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Freeing: frees || capacity.UsesReserve(ctx)}
+	cmd := raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Company: int(r.Company), Freeing: frees || capacity.UsesReserve(ctx)}
 	if run := c.GetRun(); run != nil && s.addMoved(run) {
 		if cmd.Data, err = encodeCommand(c); err != nil {
 			return nil, err
@@ -217,13 +218,9 @@ func (s *Server) used(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 	if err != nil {
 		return nil, err
 	}
-	const n = len(store.BlobID{})
-	if len(q.Query)%n != 0 || len(q.Query) > n*maxUsed {
-		return nil, store.Errorf(store.KindInvalid, "metadata call", "blob ids of %d bytes", len(q.Query))
-	}
-	var blobs []store.BlobID
-	for b := q.Query; len(b) > 0; b = b[n:] {
-		blobs = append(blobs, store.BlobID(b))
+	blobs, err := blobIDs(q.Query)
+	if err != nil {
+		return nil, err
 	}
 	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		named, err := q.machine.References(rd, q.Key, blobs)

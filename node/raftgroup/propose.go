@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -26,6 +27,7 @@ type queue struct {
 	// gathered is closed when awaited commands wait; nil while no carrier gathers.
 	gathered chan struct{}
 	awaited  int
+	took     atomic.Int64 // the last entry, a time.Duration
 	closed   error
 	idle     chan struct{} // closed when it is closed and no carrier runs
 }
@@ -94,6 +96,26 @@ func (q *queue) expect(n int) <-chan struct{} {
 	}
 	q.gathered, q.awaited = make(chan struct{}), len(q.waiting)+n
 	return q.gathered
+}
+
+// company returns a channel that is closed when as many commands wait as the first one has announced, and
+// how long to wait for that. It is nil if they are there.
+func (q *queue) company() (<-chan struct{}, time.Duration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.busy > 1 || len(q.waiting) == 0 || q.waiting[0].cmd.Company <= len(q.waiting) {
+		return nil, 0
+	}
+	q.gathered, q.awaited, q.packed = make(chan struct{}), q.waiting[0].cmd.Company, crowd
+	return q.gathered, min(time.Duration(q.took.Load()), maxGather)
+}
+
+// next is take, once the commands that belong together are there.
+func (g *Group) next() []*proposal {
+	if gathered, patience := g.queue.company(); gathered != nil {
+		_ = retry.SleepOrWake(g.h.ctx, patience, gathered) // take sees a closed queue
+	}
+	return g.queue.take()
 }
 
 // take returns the commands of the next entry. If there is none, the carrier
@@ -199,9 +221,10 @@ func (g *Group) admit(cmd *Command) error {
 
 // carry replicates entry after entry until nothing waits.
 func (g *Group) carry() {
-	for batch := g.queue.take(); batch != nil; batch = g.queue.take() {
+	for batch := g.next(); batch != nil; batch = g.next() {
 		began := time.Now()
 		results, err := g.replicate(batch)
+		g.queue.took.Store(int64(time.Since(began)))
 		gathered := g.queue.expect(len(batch))
 		for i, p := range batch {
 			r := result{err: err}

@@ -111,7 +111,7 @@ func (s blobSet) addQueue(g *raftgroup.Group) error {
 	defer snap.Close()
 	for r, err := range meta.Deletions(snap, ^uint32(0)-1) {
 		if err == nil {
-			err = s.add(r.Blob)
+			err = s.add(r.Blob.Stored())
 		}
 		if err != nil {
 			return err

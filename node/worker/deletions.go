@@ -39,7 +39,23 @@ func (w *Worker) deleteDue(ctx context.Context, g *raftgroup.Group, s *GroupStat
 	if err != nil || len(rows) == 0 || w.onHold() {
 		return err
 	}
-	return w.deleteRows(ctx, g, s, rows)
+	return w.endRows(ctx, g, s, rows, false)
+}
+
+// endRows does what some rows of the queue call for. short says that the cluster is short of space.
+func (w *Worker) endRows(ctx context.Context, g *raftgroup.Group, s *GroupStats, rows []meta.Deletion, short bool) (err error) {
+	var blobs, members []meta.Deletion
+	for _, r := range rows {
+		if r.Blob.IsMember() {
+			members = append(members, r)
+		} else {
+			blobs = append(blobs, r)
+		}
+	}
+	if len(blobs) > 0 {
+		err = w.deleteRows(ctx, g, s, blobs)
+	}
+	return cmp.Or(err, w.endMembers(ctx, g, s, members, short))
 }
 
 // deleteRows deletes the blobs of some rows of the queue, and ends the rows.

@@ -22,6 +22,11 @@
 // page maps of volumes, get [store.KindNotFound] and look the location up again; blob ids
 // are never reused, so nobody reads wrong bytes. A new leader starts its notes afresh.
 //
+// # Packs
+//
+// The row of a pack's member deletes nothing: it has the pack examined (packs.go), as does the
+// orphan scan. Small blobs that are kept as copies are packed (loose.go). See docs/internals/packs.md.
+//
 // # Debts
 //
 // A debt row lists the shards of a blob that were not written in time. The

@@ -174,7 +174,7 @@ func (w *Worker) deadOf(ctx context.Context, old, deleted map[store.BlobID]bool)
 		ns  store.NS
 		key string
 	}
-	byOwner := map[owner][]store.BlobID{}
+	byOwner, sparse := map[owner][]store.BlobID{}, &packer{w: w}
 	for blob := range old {
 		if deleted[blob] {
 			dead = append(dead, blob)
@@ -184,13 +184,16 @@ func (w *Worker) deadOf(ctx context.Context, old, deleted map[store.BlobID]bool)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if err == nil {
+		if err == nil && o.NS == store.PackNS {
+			failed = cmp.Or(w.examine(ctx, blob, sparse, false), failed)
+		} else if err == nil {
 			key := owner{o.NS, string(o.Key)}
 			byOwner[key] = append(byOwner[key], blob)
 		} else if !store.Is(err, store.KindNotFound) && !store.Is(err, store.KindCorrupt) {
 			failed = err
 		}
 	}
+	failed = cmp.Or(sparse.flush(ctx, 0), failed)
 	for o, blobs := range byOwner {
 		for batch := range slices.Chunk(blobs, deleteBatch) {
 			more, err := w.deadAmong(ctx, o.ns, []byte(o.key), batch)

@@ -61,10 +61,10 @@ func (w *Worker) reclaimEarly(ctx context.Context, g *raftgroup.Group, s *GroupS
 	}
 	next.needed, next.dead = reads.Blobs, map[store.BlobID]time.Time{}
 	rows, err := queued(g, func(r meta.Deletion) bool {
-		if reads.Blobs[r.Blob] {
+		if reads.Blobs[r.Blob.Stored()] {
 			next.kept += uint64(r.Bytes)
 		}
-		return reads.Blobs[r.Blob]
+		return reads.Blobs[r.Blob.Stored()]
 	}, maxWatched)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (w *Worker) reclaimEarly(ctx context.Context, g *raftgroup.Group, s *GroupS
 		}
 	}
 	for batch := range slices.Chunk(free, deleteBatch) {
-		if err := w.deleteRows(ctx, g, s, batch); err != nil {
+		if err := w.endRows(ctx, g, s, batch, true); err != nil {
 			return err
 		}
 		next.freed = time.Now()
@@ -140,7 +140,7 @@ func (w *Worker) Reclaimable() (bytes uint64) {
 			continue
 		}
 		// The count is a pass old, and a blob that has just died must not be missed.
-		first, err := queued(g, func(d meta.Deletion) bool { return r.needed[d.Blob] }, 1)
+		first, err := queued(g, func(d meta.Deletion) bool { return r.needed[d.Blob.Stored()] }, 1)
 		if err == nil && len(first) > 0 {
 			bytes += max(counted-min(r.kept, counted), uint64(first[0].Bytes))
 		}

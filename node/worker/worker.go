@@ -34,6 +34,8 @@ type Config struct {
 	Clock    func() time.Time
 	Logger   *slog.Logger
 
+	Repackers map[store.Kind]store.Repacker
+
 	Killpoint killpoint.Hook // nil but in tests
 }
 
@@ -44,7 +46,7 @@ const (
 	diskRetry      = 10 * time.Second // after a pass that failed; it doubles up to diskInterval
 )
 
-// Worker runs the background work of one node. It owns two goroutines, and
+// Worker runs the background work of one node. It owns three goroutines, and
 // one for each call to another node that may last.
 type Worker struct {
 	cfg    Config
@@ -54,6 +56,7 @@ type Worker struct {
 	orphanScan progress.Job
 
 	sweeps map[share]*sweep // owned by diskPass
+	loose  looseScan
 
 	mu    sync.Mutex
 	stats map[raftgroup.GroupID]*GroupStats
@@ -92,6 +95,7 @@ func Start(cfg Config) *Worker {
 	}
 	w.done.Go(func() { w.every(ctx, w.leaderPass) })
 	w.done.Go(func() { w.every(ctx, w.paced(w.diskPass)) })
+	w.done.Go(func() { w.every(ctx, w.paced(w.loosePass)) })
 	return w
 }
 

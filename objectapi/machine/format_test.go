@@ -257,6 +257,10 @@ func plainCommands(t *testing.T) (out []format) {
 		{"command abort", func() error { _, err := c.Abort(ctx, 7, string(testKey), testUpload); return err }},
 		{"command drain", func() error { return c.Drain(ctx, 7, string(testKey)) }},
 		{"command count", func() error { _, err := c.rows.Do(ctx, 7, nil, []byte{formatV1, byte(opCount)}); return err }},
+		{"command repack", func() error {
+			to := store.Ref{Blob: store.MakeBlobID(1, 2, 3, store.PackSeq(4, store.PackUnit)).Member(64), Len: 5, CRC: 6}
+			return c.Repack(ctx, 7, string(testKey), store.ClassWide, []store.Copy{{Of: store.MakeBlobID(1, 2, 3, 4), Placed: store.Placed{Ref: to}}})
+		}},
 		{"command seal", func() error { return c.Seal(ctx, 7) }},
 		{"command unseal", func() error { _, err := c.walkRanges(ctx, 7, opUnseal); return err }},
 		{"command discard", func() error {

@@ -45,6 +45,8 @@ const (
 	opDecide  opcode = 48
 	opLeft    opcode = 49
 	opRelease opcode = 50
+
+	opRepack opcode = 51
 )
 
 // The queries.
@@ -118,6 +120,7 @@ var commands = map[opcode]command{
 	opRename:  {apply: plain(applyRename)},
 	opAppend:  {apply: plain(applyAppend)},
 	opMove:    {apply: plain(applyMove), frees: true},
+	opRepack:  {apply: plain(applyRepack), frees: true},
 	opDiscard: {apply: (*Machine).applyDiscard, frees: true},
 
 	opExpire: {apply: plain(applyExpire), frees: true},

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/cairn-storage/cairn/store"
@@ -123,6 +124,10 @@ func applyArrive(t *txn, d *decoder) ([]byte, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	// The stamp does not cover the blobs, which may have been repacked since their rows were staged.
+	if blobs, err := walkBody(t, x.to, r, func(store.Col, []byte, []byte) {}); err != nil || blobs.sum != r.former.sum {
+		return nil, cmp.Or(err, Overtaken(string(x.from)))
 	}
 	x.endTicket(t, k, arrived)
 	r.head, r.Encryption, r.RenameToken, r.Source = true, encryption, token, ""

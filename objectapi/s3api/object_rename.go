@@ -107,6 +107,9 @@ func (q *request) rename(rows *machine.Client, from string) error {
 	}
 	drain, err := rows.Rename(q.ctx(), q.ns, q.key, r)
 	q.drainSoon(drain)
+	if err == nil && src.Size > machine.MaxInline && src.Size < store.SmallBlob {
+		q.g.rehome(q.ctx(), q.ns, q.key)
+	}
 	return err
 }
 

@@ -85,7 +85,12 @@ func locator(view *root.View) func(store.Ref) (usage.Code, int64) {
 		if p == nil { // the group is newer than this node's map
 			return usage.Code{Placement: "unknown"}, 0
 		}
-		return usage.Code{Placement: p.Class.String(), Label: p.Label}, int64(blob.StoredBytes(*p, int(ref.Len)))
+		stored := int64(blob.StoredBytes(*p, int(ref.Len)))
+		if ref.Blob.IsMember() { // its share of the pack
+			_, size := ref.Blob.InPack()
+			stored = int64(blob.StoredBytes(*p, size)) * int64(store.MemberRoom(int(ref.Len))) / int64(size)
+		}
+		return usage.Code{Placement: p.Class.String(), Label: p.Label}, stored
 	}
 }
 

@@ -16,48 +16,60 @@ type owners struct {
 	find func(context.Context, store.BlobID) (store.Owner, error)
 
 	mu       sync.Mutex
-	now, old map[store.BlobID]store.NS // old is forgotten when now is full
+	now, old map[store.BlobID]holding // old is forgotten when now is full
+}
+
+// holding is whose a blob is.
+type holding struct {
+	ns        store.NS
+	memberLen uint32 // of a member of a pack
+}
+
+// allows reports whether ns may read all of ref: behind a member are the bytes of others.
+func (h holding) allows(ref store.Ref, ns store.NS) bool {
+	return h.ns == ns && (!ref.Blob.IsMember() || ref.Len <= h.memberLen)
 }
 
 // check refuses a blob that was not written for ns.
-func (o *owners) check(ctx context.Context, blob store.BlobID, ns store.NS) error {
+func (o *owners) check(ctx context.Context, ref store.Ref, ns store.NS) error {
+	blob := ref.Blob
 	has, ok := o.known(blob)
 	if !ok {
 		owner, err := o.find(ctx, blob)
 		if err != nil {
 			return err
 		}
-		has = owner.NS
+		has = holding{owner.NS, owner.MemberLen}
 		o.know(blob, has)
 	}
-	if has != ns {
+	if !has.allows(ref, ns) {
 		return &store.Error{Op: "get blob", Kind: store.KindDenied, Resource: blob.String(), Hint: "the blob does not belong to this filesystem"}
 	}
 	return nil
 }
 
-func (o *owners) known(blob store.BlobID) (store.NS, bool) {
+func (o *owners) known(blob store.BlobID) (holding, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if ns, ok := o.now[blob]; ok {
-		return ns, true
+	if h, ok := o.now[blob]; ok {
+		return h, true
 	}
-	ns, ok := o.old[blob]
+	h, ok := o.old[blob]
 	if ok {
-		o.keepLocked(blob, ns)
+		o.keepLocked(blob, h)
 	}
-	return ns, ok
+	return h, ok
 }
 
-func (o *owners) know(blob store.BlobID, ns store.NS) {
+func (o *owners) know(blob store.BlobID, h holding) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.keepLocked(blob, ns)
+	o.keepLocked(blob, h)
 }
 
-func (o *owners) keepLocked(blob store.BlobID, ns store.NS) {
+func (o *owners) keepLocked(blob store.BlobID, h holding) {
 	if o.now == nil || len(o.now) >= keptOwners {
-		o.now, o.old = map[store.BlobID]store.NS{}, o.now
+		o.now, o.old = map[store.BlobID]holding{}, o.now
 	}
-	o.now[blob] = ns
+	o.now[blob] = h
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -48,10 +47,9 @@ func (b *bubble) healthy() error {
 	return nil
 }
 
-// readBack reads every key, checks the history with those reads at its end, and returns
-// the blobs that objects refer to.
-func (b *bubble) readBack() map[store.BlobID]bool {
-	h, live := b.history, map[store.BlobID]bool{}
+// readBack reads every key, and checks the history with those reads at its end.
+func (b *bubble) readBack() {
+	h := b.history
 	for _, ops := range register.Partition(h.ops) {
 		key := ops[0].Input.(request).key
 		b.await(key+" is read", func() error {
@@ -59,19 +57,24 @@ func (b *bubble) readBack() map[store.BlobID]bool {
 			require.Empty(b.t, h.lost)
 			if got.unknown {
 				return fmt.Errorf("a get of %s fails", key)
-			} else if got.refused {
-				return nil
 			}
-			o, err := machine.NewClient(b.Node("a1").Store()).Get(b.t.Context(), h.ns, key, machine.Whole)
-			if err == nil && o.Pieces[0].Data == nil {
-				live[o.Pieces[0].Ref.Blob] = true
-			}
-			return err
+			return nil
 		})
 	}
 	requireLinearizable(b.t, h.ops)
 	b.logf("%d operations are linearizable", len(h.ops))
-	return live
+}
+
+// withLive returns a check of the stored blobs that objects refer to. Packing keeps changing those.
+func (b *bubble) withLive(check func(live map[store.BlobID]bool) error) func() error {
+	return func() error {
+		live := map[store.BlobID]bool{}
+		err := b.Node("a1").Backups().EachRef(b.t.Context(), func(_ store.NS, _ string, blob store.BlobID) { live[blob] = true })
+		if err != nil {
+			return err
+		}
+		return check(live)
+	}
 }
 
 // whole checks that the blobs have all their shards where the map says.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -59,6 +60,30 @@ func (b *bubble) client(ctx context.Context, id int) {
 		}
 		b.requests.Release(1)
 		time.Sleep(time.Until(time.Now().Truncate(beat).Add(beat)))
+	}
+}
+
+// burst puts small objects through one node at the same instant, so that they share a pack, and returns their keys.
+func (b *bubble) burst(name string) (keys []string) {
+	var wg sync.WaitGroup
+	for range 10 {
+		n := b.history.count.Add(1)
+		key := fmt.Sprint("packed-", n)
+		keys = append(keys, key)
+		wg.Go(func() {
+			b.send(name, bubbleClients, request{key: key, kind: reqPut, value: strings.Repeat(key, 2000)}, false)
+		})
+	}
+	wg.Wait()
+	return keys
+}
+
+// thin deletes most of some objects.
+func (b *bubble) thin(name string, keys []string) {
+	for i, key := range keys {
+		if i%4 != 0 {
+			b.send(name, bubbleClients, request{key: key, kind: reqDelete}, false)
+		}
 	}
 }
 

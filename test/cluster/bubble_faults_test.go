@@ -128,6 +128,15 @@ func (b *bubble) provoke(f fault, round int) {
 		if round == 0 {
 			b.loseZoneAndNode()
 		}
+	case "pack":
+		b.burst(f.other)
+	case "repack":
+		b.thin(f.other, b.burst(f.other))
+		b.skip(16 * time.Minute)
+		if f.point == "repack/dead" {
+			time.Sleep(3 * time.Second)
+			b.skip(31 * time.Hour)
+		}
 	case "delete":
 		b.skip(16 * time.Minute)
 	case "orphan":

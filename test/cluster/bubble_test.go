@@ -22,7 +22,7 @@ import (
 
 var (
 	firstSeed = flag.Int("seed", 0, "the first seed of TestBubble")
-	seeds     = flag.Int("seeds", 100, "how many seeds TestBubble tries")
+	seeds     = flag.Int("seeds", 110, "how many seeds TestBubble tries")
 )
 
 // pointsVariable hands the kill points to the process of a seed.
@@ -103,14 +103,14 @@ func runSeed(t *testing.T, seed int, points []string) {
 	stop()
 	b.await("all nodes serve", b.serving)
 	b.await("the cluster is healthy", b.healthy)
-	live := b.readBack()
-	b.await("all blobs have all their shards", func() error { return b.whole(live) })
+	b.readBack()
+	b.await("all blobs have all their shards", b.withLive(b.whole))
 	b.Advance(25 * time.Hour)
 	b.await("no orphan is left", func() error {
 		b.Advance(3 * time.Hour)
-		return b.noOrphans(live)
+		return b.withLive(b.noOrphans)()
 	})
 	b.await("the cluster is healthy", b.healthy)
-	b.await("collection has left all shards", func() error { return b.whole(live) })
+	b.await("collection has left all shards", b.withLive(b.whole))
 	b.readBack()
 }

@@ -14,8 +14,8 @@ const (
 
 	// MaxShard is the largest shard: a whole blob, when it is kept as copies.
 	MaxShard = store.MaxBlob
-	// MaxKey is the longest owner key.
-	MaxKey = 1024
+	// MaxKey is the longest owner key. Only that of a pack has more than 1,024 bytes.
+	MaxKey = store.MaxDirectory
 
 	fixedHeader = 43 // before the key
 	maxHeader   = fixedHeader + MaxKey + 4

@@ -151,7 +151,8 @@ func (d *Disk) submit(ctx context.Context, w *write) error {
 // enqueue hands w to the writer.
 func (d *Disk) enqueue(ctx context.Context, w *write) error {
 	// The header's length is needed to place the record; seal fills it.
-	w.hdr = slices.Grow(w.hdr[:0], maxHeader)[:fixedHeader+len(w.shard.Owner.Key)+4]
+	size := fixedHeader + len(w.shard.Owner.Key) + 4
+	w.hdr = slices.Grow(w.hdr[:0], size)[:size]
 	select {
 	case d.queue <- w:
 		return nil
