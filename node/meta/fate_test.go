@@ -50,7 +50,7 @@ func TestDebtOfAPackOutlivesAMember(t *testing.T) {
 func TestRepackedBlobsAreRetainedForADay(t *testing.T) {
 	b := newBench(t)
 	pack := b.blob(store.PackSeq(1, store.PackUnit))
-	blobs := map[string]store.BlobID{"copies": b.blob(1), "member": pack.Member(0)}
+	blobs := map[string]store.BlobID{"c": b.blob(1), "m": pack.Member(0)} // copies, and a member
 	for key, blob := range blobs {
 		require.NoError(t, b.refer(key, blob, 0))
 	}
@@ -61,14 +61,14 @@ func TestRepackedBlobsAreRetainedForADay(t *testing.T) {
 		require.NoError(t, b.runAt(run))
 	}
 	b.advance(24 * time.Hour)
-	dead, _ := b.resolve("copies", blobs["copies"])
+	dead, _ := b.resolve("c", blobs["c"])
 	require.False(t, dead)
-	require.Equal(t, pb.Fate_RETAINED, b.settle("other", pack.Member(64)))
+	require.Equal(t, pb.Fate_RETAINED, b.settle("l", pack.Member(64)))
 	for _, d := range b.queued() {
 		require.Greater(t, int64(d.Due), store.Time(b.now.Load()).CreatedSeconds())
 	}
 	b.advance(6 * time.Hour)
-	dead, _ = b.resolve("copies", blobs["copies"])
+	dead, _ = b.resolve("c", blobs["c"])
 	require.True(t, dead)
-	require.Equal(t, pb.Fate_DEAD, b.settle("member", blobs["member"]))
+	require.Equal(t, pb.Fate_DEAD, b.settle("m", blobs["m"]))
 }

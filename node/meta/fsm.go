@@ -217,11 +217,11 @@ func (f *fsm) resolve(tx *raftgroup.Txn, at store.Time, r *pb.MetaResolve) ([]by
 		dead = !kept
 	}
 	if dead {
-		kept, err := retained(tx, at, blob)
+		forBackups, err := retained(tx, at, blob)
 		if err != nil {
 			return nil, err
 		}
-		dead = !kept
+		dead = !forBackups
 	}
 	if !used && !dead && r.Owing != nil {
 		if err := passOver(tx, blob.PG(), r.Owing); err != nil {

@@ -1,6 +1,10 @@
 package machine
 
-import "github.com/cairn-storage/cairn/store"
+import (
+	"crypto/sha256"
+
+	"github.com/cairn-storage/cairn/store"
+)
 
 // The steps of a transfer at the old key.
 
@@ -77,7 +81,15 @@ func readBody(rd store.Reader, d *decoder) ([]byte, error) {
 	return e.b, err
 }
 
-// applyLeave locks the object, and answers with the row that it is to have at its new key.
+// digestBody is [walkBody] for a hash of the rows. The sum in a [blobSummary] cannot stand for them: it is the same
+// for some sets of blobs that were written in one second.
+func digestBody(rd store.Reader, key []byte, r *objRec) ([]byte, blobSummary, error) {
+	h := sha256.New()
+	blobs, err := walkBody(rd, key, r, func(_ store.Col, _, row []byte) { h.Write(row) })
+	return h.Sum(nil), blobs, err
+}
+
+// applyLeave locks the object, and answers with the digest of its body and the row that it is to have at its new key.
 //
 // Format 1: transfer | u64 stamp.
 func applyLeave(t *txn, d *decoder) ([]byte, error) {
@@ -90,7 +102,7 @@ func applyLeave(t *txn, d *decoder) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	blobs, err := walkBody(t, x.from, r, func(store.Col, []byte, []byte) {})
+	digest, blobs, err := digestBody(t, x.from, r)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +110,7 @@ func applyLeave(t *txn, d *decoder) ([]byte, error) {
 	locked.leaving = &leaving{x.id, x.to}
 	putRow(t, x.from, &locked)
 	r.former.remember(x.from, blobs)
-	return r.encode(), nil
+	return append(digest, r.encode()...), nil
 }
 
 // applyLeft deletes the rows of an object that has arrived, or unlocks it. It may be repeated.

@@ -1,7 +1,9 @@
 package machine
 
 import (
+	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"encoding/binary"
 
 	"github.com/cairn-storage/cairn/store"
@@ -99,10 +101,11 @@ func applyStage(t *txn, d *decoder) ([]byte, error) {
 
 // applyArrive installs the object, and answers as [applyRename].
 //
-// Format 1: transfer | u64 stamp of the target | uvarint pages | the object's row | encryption | token.
+// Format 1: transfer | u64 stamp of the target | uvarint pages | the answer of [applyLeave] | encryption | token.
 func applyArrive(t *txn, d *decoder) ([]byte, error) {
-	x, target, pages, row, encryption, token := d.transfer(), d.u64(), d.uvarint(), d.bytes(), d.bytes(), d.bytes()
-	r, err := decodeObjRec(row)
+	x, target, pages, answer, encryption, token := d.transfer(), d.u64(), d.uvarint(), d.bytes(), d.bytes(), d.bytes()
+	digest := answer[:min(len(answer), sha256.Size)]
+	r, err := decodeObjRec(answer[len(digest):])
 	d.bad = d.bad || err != nil || len(encryption) > maxOpaque || len(token) > 64
 	if err := d.finish(store.KindInvalid, renaming); err != nil {
 		return nil, err
@@ -126,7 +129,7 @@ func applyArrive(t *txn, d *decoder) ([]byte, error) {
 		return nil, err
 	}
 	// The stamp does not cover the blobs, which may have been repacked since their rows were staged.
-	if blobs, err := walkBody(t, x.to, r, func(store.Col, []byte, []byte) {}); err != nil || blobs.sum != r.former.sum {
+	if staged, _, err := digestBody(t, x.to, r); err != nil || !bytes.Equal(staged, digest) {
 		return nil, cmp.Or(err, Overtaken(string(x.from)))
 	}
 	x.endTicket(t, k, arrived)

@@ -3,19 +3,38 @@ package s3api
 import (
 	"bytes"
 	"strconv"
+	"sync/atomic"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/store"
 )
+
+func TestRenameStoresASmallObjectAgainIfItCan(t *testing.T) {
+	e := newEnv(t)
+	e.bucket("ren")
+	data, from := pattern(100<<10), "a"
+	e.put("ren", from, data)
+	for to, failure := range map[string]error{"b": nil, "c": store.Errorf(store.KindUnavailable, "put blob", "no disk answers")} {
+		var puts atomic.Int32
+		e.faults.set(func(f *faults) { f.put = func() error { puts.Add(1); return failure } })
+		e.expect(200, put, "/ren/"+to+"?renameObject", "", "X-Amz-Rename-Source", from)
+		require.Positive(t, puts.Load())
+		_, got := e.expect(200, get, "/ren/"+to, "")
+		require.True(t, bytes.Equal(data, []byte(got)))
+		from = to
+	}
+}
 
 // CP-6.
 func TestRename(t *testing.T) {
 	e := newEnv(t)
 	e.bucket("ren")
-	data := pattern(100 << 10)
+	data := pattern(store.SmallBlob)
 	etag := *e.put("ren", "a b", data).ETag
 	e.put("ren", "taken", []byte("old"))
 	e.faults.set(func(f *faults) { f.put = func() error { panic("a rename has written data") } })
