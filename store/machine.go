@@ -67,16 +67,20 @@ type Splitter interface {
 
 // Waiter is a [Machine] with queries that wait until there is something to tell.
 type Waiter interface {
-	// Waits returns the bell that a query waits for, if it waits. The host holds an empty
+	// Waits returns the bell that a query waits for, and for how long; 0 if it does not wait. The host holds an empty
 	// reply to it back until a command has rung the bell, and then reads again; after
-	// [Patience] it sends the empty one, which tells how it was when the query arrived.
-	Waits(query []byte) (b Bell, waits bool)
+	// that time it sends the empty one, which tells how it was when the query arrived.
+	Waits(query []byte) (b Bell, patience time.Duration)
 }
 
 // Bell numbers what queries of a namespace wait for. The machine gives the numbers.
 type Bell uint64
 
-// Patience is how long a query waits for its bell at most. Whoever sends a query begins to
+// MaxPatience is how long any query waits for its bell at most. Its sender notices that much later
+// if the node hangs.
+const MaxPatience = 5 * time.Second
+
+// Patience is how long a query usually waits for its bell. Whoever sends a query begins to
 // doubt after a second that the node is alive; until then a waiting one is like any other.
 const Patience = 700 * time.Millisecond
 

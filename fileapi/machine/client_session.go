@@ -2,6 +2,7 @@ package machine
 
 import (
 	"context"
+	"time"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -87,6 +88,17 @@ func (c *Client) Await(ctx context.Context, s SessionID) (*Notices, error) {
 	if store.Is(err, store.KindUnknownFormat) {
 		return c.Notices(ctx, s)
 	}
+	return awaited(b, err)
+}
+
+// AwaitLong is [Client.Await] with a patience of up to [store.MaxPatience]. A node of an older version
+// fails it with [store.KindUnknownFormat].
+func (c *Client) AwaitLong(ctx context.Context, s SessionID, patience time.Duration) (*Notices, error) {
+	q := &awaitLong{awaitNotices{askNotices{s}}, uint32(min(patience, store.MaxPatience).Milliseconds())}
+	return awaited(c.rows.Ask(ctx, c.fs, Root.Key(), message(queryAwaitLong, q)))
+}
+
+func awaited(b []byte, err error) (*Notices, error) {
 	var l Notices
 	if err != nil || len(b) == 0 {
 		return &l, err

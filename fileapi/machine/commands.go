@@ -1,8 +1,10 @@
 package machine
 
 import (
+	"bytes"
 	"slices"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 )
 
@@ -55,6 +57,7 @@ const (
 
 	opMakeUnnamed opcode = 40
 	opLinkUnnamed opcode = 41
+	opKeepAlive   opcode = 42
 
 	opOpenSession  opcode = 48
 	opRenew        opcode = 49
@@ -118,6 +121,7 @@ const (
 
 	queryAwait     opcode = 151
 	queryFirstMaps opcode = 152
+	queryAwaitLong opcode = 153
 
 	queryLoad        opcode = 160
 	queryLifecycle   opcode = 161
@@ -186,6 +190,7 @@ var commands = wire.Table[opcode, command]{
 
 		opOpenSession:  {Name: "open session", Make: func() command { return &OpenSession{} }},
 		opRenew:        {Name: "renew session", Frees: true, Make: func() command { return &Renew{} }},
+		opKeepAlive:    {Name: "renew session", Frees: true, Make: func() command { return &KeepAlive{} }},
 		opCloseSession: {Name: "close session", Frees: true, Make: func() command { return &CloseSession{} }},
 		opAnnounce:     {Name: "announce open files", Frees: true, Make: func() command { return &Announce{} }},
 		opReap:         {Name: "reap", Frees: true, Make: func() command { return &reap{} }},
@@ -228,6 +233,7 @@ var queries = wire.Table[opcode, query]{
 		queryLock:      {Name: "test lock", Make: func() query { return &askLock{} }},
 		queryNotices:   {Name: "read notices", Make: func() query { return &askNotices{} }},
 		queryAwait:     {Name: "wait for notices", Make: func() query { return &awaitNotices{} }},
+		queryAwaitLong: {Name: "wait long for notices", Make: func() query { return &awaitLong{} }},
 		querySessions:  {Name: "list sessions", Make: func() query { return &askSessions{} }},
 		querySpace:     {Name: "read usage", Make: func() query { return &askSpace{} }},
 		queryUsers:     {Name: "list users", Make: func() query { return &askUsers{} }},
@@ -281,11 +287,26 @@ func MovesData(cmd []byte) bool {
 	return op == opWrite || op == opWriteAttr || op == opCompact || op == opMoveChunk
 }
 
+var _ version.Gated = (*Machine)(nil)
+
+// Requires implements [version.Gated].
+func (*Machine) Requires(cmd []byte) version.Cluster {
+	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive {
+		return version.V3
+	}
+	return 0
+}
+
 // OpensSession reports whether a command is an [OpenSession].
 func OpensSession(cmd []byte) bool {
 	_, op := open(cmd)
 	return op == opOpenSession
 }
+
+// Reaps reports whether a command is that of [Client.Reap]. They are all alike.
+func Reaps(cmd []byte) bool { return bytes.Equal(cmd, reapCommand) }
+
+var reapCommand = message(opReap, &reap{})
 
 // Puts reports whether a command is a [Put].
 func Puts(cmd []byte) bool {

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"time"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -99,17 +101,31 @@ func (x *awaitNotices) read(v view) (wirer, error) {
 	return l, nil
 }
 
+// awaitLong is that, with a patience in milliseconds.
+type awaitLong struct {
+	awaitNotices
+	Patience uint32
+}
+
+func (x *awaitLong) wire(c *wire.Coder) {
+	x.awaitNotices.wire(c)
+	wire.Upto(c, &x.Patience, uint32(store.MaxPatience/time.Millisecond))
+}
+
 // Waits implements [store.Waiter]: a session's number is that of its bell.
-func (*Machine) Waits(q []byte) (b store.Bell, waits bool) {
+func (*Machine) Waits(q []byte) (b store.Bell, patience time.Duration) {
 	c, op := open(q)
-	if op != queryAwait {
-		return 0, false
+	if op != queryAwait && op != queryAwaitLong {
+		return 0, 0
 	}
 	_, x, err := queries.Read(c, op)
 	if err != nil {
-		return 0, false // as Read will say
+		return 0, 0 // as Read will say
 	}
-	return store.Bell(x.(*awaitNotices).Session), true
+	if long, ok := x.(*awaitLong); ok {
+		return store.Bell(long.Session), time.Duration(long.Patience) * time.Millisecond
+	}
+	return store.Bell(x.(*awaitNotices).Session), store.Patience
 }
 
 // Announce tells which files a session has open, and which no longer. Only what

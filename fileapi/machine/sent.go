@@ -63,6 +63,8 @@ func (s *Sent) Session() SessionID {
 		return x.caller().Session
 	case *Renew:
 		return x.Session
+	case *KeepAlive:
+		return x.Session
 	case *Report:
 		return x.Session
 	case *CloseSession:
@@ -84,6 +86,8 @@ func (s *Sent) Session() SessionID {
 	case *askNotices:
 		return x.Session
 	case *awaitNotices:
+		return x.Session
+	case *awaitLong:
 		return x.Session
 	case *askLock:
 		return x.Lock.Session
@@ -134,7 +138,7 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return uses
 	}
 	switch x := s.body.(type) {
-	case *OpenSession, *Renew, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *askStatus:
+	case *OpenSession, *Renew, *KeepAlive, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *awaitLong, *askStatus:
 		return nil, false, nil
 	case *Announce:
 		return of(0, x.Open...), false, nil

@@ -12,7 +12,7 @@ type SessionID uint64
 // sessionRec is a session.
 //
 // Format 1: u8 format | host | peer | uvarint lease ms | uvarint opened, renewed,
-// announced, wanted, ms | u8 flags | if it has reported: its health.
+// announced, wanted, ms | u8 flags | if it has reported: its health | if it rests: uvarint ms.
 type sessionRec struct {
 	Host      string // where the client runs, for people
 	Peer      string // its process, as [store.Peers] names it
@@ -23,12 +23,14 @@ type sessionRec struct {
 	wanted    store.Time // when somebody first wanted what it holds, in its silence
 	over      bool
 	health    Health // of the last Report
+	rest      uint32 // how much longer than Lease it may be silent now; see KeepAlive
 }
 
 // The flags of a session's row.
 const (
 	flagEnded    = 1
 	flagReported = 2
+	flagResting  = 4
 )
 
 func (r *sessionRec) wire(c *wire.Coder) {
@@ -45,10 +47,16 @@ func (r *sessionRec) wire(c *wire.Coder) {
 	if r.health != (Health{}) {
 		flags |= flagReported
 	}
-	wire.Enum(c, &flags, flagEnded|flagReported)
+	if r.rest != 0 {
+		flags |= flagResting
+	}
+	wire.Enum(c, &flags, flagEnded|flagReported|flagResting)
 	r.over = flags&flagEnded != 0
 	if flags&flagReported != 0 {
 		r.health.wire(c)
+	}
+	if flags&flagResting != 0 {
+		wire.Uvarint(c, &r.rest)
 	}
 }
 
@@ -138,16 +146,22 @@ func (r *Renewed) wire(c *wire.Coder) {
 	c.Bool(&r.Reap)
 }
 
-func (x *Renew) apply(c *change) (wirer, error) {
+// renew returns the session's record, which is stored with what the caller changes of it.
+func (x *Renew) renew(c *change) (*sessionRec, *fsRec, error) {
 	r, err := c.live(x.Session)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	r.rewind(c.at)
-	r.renewed, r.wanted = c.at, 0
+	r.renewed, r.wanted, r.rest = c.at, 0, 0
 	r.announced = max(r.announced, min(x.Announced, c.at))
 	c.putSession(x.Session, r)
 	f, err := c.filesystem()
+	return r, f, err
+}
+
+func (x *Renew) apply(c *change) (wirer, error) {
+	_, f, err := x.renew(c)
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +228,7 @@ func (c *change) pressed(id SessionID, r *sessionRec) (over bool, err error) {
 	switch {
 	case r.over:
 		return true, nil
-	case c.at < r.renewed+store.Time(r.Lease):
+	case c.at < r.renewed+store.Time(r.Lease+r.rest):
 		return false, nil
 	case r.wanted == 0:
 		r.wanted = c.at
@@ -283,7 +297,7 @@ func (x *askSessions) read(v view) (wirer, error) {
 	out := &Sessions{}
 	return out, v.eachSession(x.After+1, func(id SessionID, r *sessionRec) (bool, error) {
 		if !r.over {
-			out.List = append(out.List, Session{id, r.Host, r.Peer, r.Lease, r.opened, r.renewed, r.health})
+			out.List = append(out.List, Session{id, r.Host, r.Peer, r.Lease + r.rest, r.opened, r.renewed, r.health})
 		}
 		return len(out.List) == int(x.Max), nil
 	})

@@ -3,20 +3,9 @@ package machine
 import (
 	"context"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
-
-var _ version.Gated = (*Machine)(nil)
-
-// Requires implements [version.Gated].
-func (*Machine) Requires(cmd []byte) version.Cluster {
-	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed {
-		return version.V3
-	}
-	return 0
-}
 
 // MakeUnnamed creates a file without a name, as open with O_TMPFILE does. It needs write permission
 // on the directory, from which the file inherits its group and ACL. The file is like one that was

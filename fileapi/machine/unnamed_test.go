@@ -9,10 +9,10 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func TestOnlyUnnamedFilesNeedV3(t *testing.T) {
+func TestOnlyUnnamedFilesAndKeepAlivesNeedV3(t *testing.T) {
 	for op := range commands.Kinds {
 		var want version.Cluster
-		if op == opMakeUnnamed || op == opLinkUnnamed {
+		if op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive {
 			want = version.V3
 		}
 		require.Equal(t, want, New().Requires(message(op, samples[op])), commands.Kinds[op].Name)

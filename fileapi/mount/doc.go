@@ -47,7 +47,8 @@
 // a lease that was not given back, and never before the mount has stopped.
 //
 // The mount hears of recalls, and of locks that it waited for, with a question that is always under
-// way. Its answer is held back until there is one, at most for [store.Patience]. An answer that says
+// way. Its answer is held back until there is one, at most for [store.Patience], or for a quarter
+// of the lease while the mount is idle (idle.go). An answer that says
 // nothing vouches for the moment in which it was asked for, not for that in which it comes: it may have
 // been made then, and been under way since, or come from a leader that was replaced while it waited.
 // Asking for leases does not wait for it; giving some back and asking for others take turns.
@@ -98,6 +99,8 @@
 // file that lost its last name elsewhere stays as long as it is open here. Names are removed
 // here as if what they name was open; what was not is announced closed with the next
 // renewal, and goes then.
+//
+// A mount without locks and leases renews more seldom if the filesystem has hundreds of sessions (rest.go).
 //
 // A session is over when its lease has run out and somebody wanted what it had. The mount
 // opens another and goes on. But files on which it had locks fail from then on, with

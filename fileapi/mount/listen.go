@@ -29,6 +29,7 @@ type listener struct {
 	needed chan struct{} // there is something to be heard of
 	turn   chan struct{} // whoever gives leases back or asks for some holds it
 	swept  time.Time
+	idle   idleness // of hear
 	// holdUntil is when the kernel stops trusting the attributes that a crashed process gave it.
 	holdUntil time.Time
 }
@@ -40,6 +41,7 @@ func (l *listener) init(fs *FS) {
 
 // wake has the listener look soon: there are leases to be asked for, or locks waited for.
 func (l *listener) wake() {
+	l.fs.session.stir()
 	for _, ch := range []chan struct{}{l.woken, l.needed} {
 		select {
 		case ch <- struct{}{}:
@@ -78,7 +80,7 @@ func (l *listener) hear(life context.Context) {
 func (l *listener) look(life context.Context, s machine.SessionID, waits bool) (news bool, err error) {
 	began, notices := time.Now(), l.fs.rows.Notices
 	if waits {
-		notices = l.fs.rows.Await
+		notices = l.await
 	}
 	n, err := notices(life, s)
 	if err != nil {

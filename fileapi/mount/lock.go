@@ -35,6 +35,7 @@ func (l *locks) init(fs *FS) {
 
 // add notes that an owner may have locks, and returns when.
 func (l *locks) add(n machine.Ino, o lockOwner) uint64 {
+	defer l.fs.session.stir()
 	l.Lock()
 	defer l.Unlock()
 	if l.held[n] == nil {

@@ -18,7 +18,8 @@ const reapSteps = 100
 type session struct {
 	fs        *FS
 	replacing chan struct{} // holds one token while a session is opened
-	replaced  chan struct{} // tells run that it was
+	replaced  chan struct{} // tells run that it was, or that a rest is over
+	rest      resting
 
 	mu      sync.Mutex
 	number  machine.SessionID
@@ -99,11 +100,15 @@ func (s *session) replace(ctx context.Context, old machine.SessionID) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
+	s.renewSoon()
+	return nil
+}
+
+func (s *session) renewSoon() {
 	select {
 	case s.replaced <- struct{}{}:
 	default:
 	}
-	return nil
 }
 
 // lease returns the session and when its lease runs out.
@@ -130,6 +135,7 @@ func (s *session) sure(ctx context.Context) error {
 		if toCome(until) {
 			return nil
 		}
+		s.stir()
 		select {
 		case <-renewed:
 		case <-ctx.Done():
@@ -145,7 +151,7 @@ func (s *session) run(life context.Context) {
 	for p, wait, last := newBackoff(), s.fs.cfg.Lease/3, false; !last; {
 		last = retry.SleepOrWake(life, wait, s.replaced) != nil // a new session has announced nothing yet
 		old := s.id()
-		err := s.renew(ctx, old)
+		rest, err := s.renew(ctx, old)
 		if store.ReasonOf(err) == machine.ReasonSession {
 			err = s.replace(ctx, old)
 		}
@@ -154,7 +160,7 @@ func (s *session) run(life context.Context) {
 				s.fs.log.Error("the cluster denies this mount access; file operations fail until its credentials or permissions are fixed", "err", err)
 			}
 		}
-		if wait = s.fs.cfg.Lease / 3; err != nil {
+		if wait = s.fs.cfg.Lease/3 + rest; err != nil {
 			wait = p.Next()
 			continue
 		}
@@ -166,37 +172,40 @@ func (s *session) run(life context.Context) {
 
 // renew announces what is open and then renews the lease. Whatever began to be opened
 // before the last reply came is in the census, if it is open still.
-func (s *session) renew(ctx context.Context, number machine.SessionID) error {
+func (s *session) renew(ctx context.Context, number machine.SessionID) (rest time.Duration, err error) {
 	if number == noSession {
-		return s.replace(ctx, number)
+		return 0, s.replace(ctx, number)
 	}
 	s.mu.Lock()
 	said := s.said
 	s.mu.Unlock()
 	if err := s.announce(ctx, number); err != nil {
-		return err
+		return 0, err
 	}
 	began := time.Now()
-	r, err := s.fs.rows.Renew(ctx, &machine.Renew{Session: number, Announced: said})
+	r, err := s.keepAlive(ctx, machine.Renew{Session: number, Announced: said})
 	if err != nil {
-		return err
+		return 0, err
 	}
 	s.note(number, number, began, r.Now)
-	if r.Reap {
-		s.reap(ctx)
+	if r.Reap || s.rest.reaping {
+		if s.rest.reaping = s.reap(ctx); s.rest.reaping {
+			return 0, nil
+		}
 	}
-	return nil
+	return time.Duration(r.Rest) * time.Millisecond, nil
 }
 
 // reap removes what nobody can reach any more, as far as that goes without being late for
-// the next renewal. Others go on.
-func (s *session) reap(ctx context.Context) {
+// the next renewal. It reports whether there is more.
+func (s *session) reap(ctx context.Context) (more bool) {
 	began := time.Now()
 	for range reapSteps {
 		if r, err := s.fs.rows.Reap(ctx); err != nil || !r.More || time.Since(began) > s.fs.cfg.Lease/6 {
-			return
+			return err == nil && r.More
 		}
 	}
+	return true
 }
 
 // announce tells the machine what is open, in pages. It repeats a page until that was

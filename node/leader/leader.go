@@ -52,6 +52,18 @@ func newFinder(leads Leads) *Finder {
 	}
 }
 
+type heldKey struct{}
+
+// Held returns the context of a call that the leader may hold for a time before it answers.
+func Held(ctx context.Context, d time.Duration) context.Context {
+	return context.WithValue(ctx, heldKey{}, d)
+}
+
+func heldFor(ctx context.Context) time.Duration {
+	d, _ := ctx.Value(heldKey{}).(time.Duration)
+	return d
+}
+
 // Target is a group and its voters as the caller knows them now.
 type Target struct {
 	Group   raftgroup.GroupID
@@ -85,7 +97,7 @@ func (f *Finder) Call(ctx context.Context,
 			return err
 		}
 		to := f.pick(t, attempt)
-		wait := max(doubtAfter-time.Since(began), askPause)
+		wait := max(doubtAfter+heldFor(ctx)-time.Since(began), askPause)
 		if f.inOutage(t.Group) {
 			wait = askPause
 		}

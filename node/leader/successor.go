@@ -53,7 +53,7 @@ type polls struct {
 func (f *Finder) attempt(ctx context.Context, t Target, to placement.NodeID, wait time.Duration,
 	try func(context.Context, placement.NodeID) error,
 ) (found finding, err error) {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout+heldFor(ctx))
 	defer cancel()
 	asked := make(chan struct{})
 	doubt := time.AfterFunc(wait, func() {

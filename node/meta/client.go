@@ -44,6 +44,7 @@ type Client struct {
 	sessions *raftgroup.Sessions
 	finder   *leader.Finder
 	gated    map[store.Kind]version.Gated
+	waiters  map[store.Kind]store.Waiter
 }
 
 var _ store.NamedRows = (*Client)(nil)
@@ -52,7 +53,11 @@ var _ store.NamedRows = (*Client)(nil)
 // machines that needs a later version than the cluster's.
 func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, machines ...store.Machine) *Client {
 	c := &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f), gated: map[store.Kind]version.Gated{}}
+	c.waiters = map[store.Kind]store.Waiter{}
 	for _, m := range machines {
+		if w, ok := m.(store.Waiter); ok {
+			c.waiters[m.Kind()] = w
+		}
 		if g, ok := m.(version.Gated); ok {
 			c.gated[m.Kind()] = g
 		}
@@ -115,6 +120,11 @@ func (c *Client) run(ctx context.Context, r *pb.RangeRow, to placement.NodeID, n
 
 // Ask answers a query at the leader of the owning group.
 func (c *Client) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
+	if w := c.waiters[ns.Kind()]; w != nil {
+		if _, patience := w.Waits(query); patience > store.Patience {
+			ctx = leader.Held(ctx, patience)
+		}
+	}
 	return c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
 		return c.call(ctx, to, MethodAsk, &pb.MetaAskRequest{
 			Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: uint64(ns), Key: key, Query: query,

@@ -85,9 +85,11 @@ func (oneRef) Read(rd store.Reader, q []byte) ([]byte, error) {
 }
 
 // Waits has the query "k?" wait for the pinned row of k.
-func (oneRef) Waits(q []byte) (store.Bell, bool) {
-	key, waits := bytes.CutSuffix(q, []byte("?"))
-	return store.Bell(key[0]), waits
+func (oneRef) Waits(q []byte) (store.Bell, time.Duration) {
+	if key, waits := bytes.CutSuffix(q, []byte("?")); waits {
+		return store.Bell(key[0]), store.Patience
+	}
+	return 0, 0
 }
 
 func (oneRef) References(rd store.Reader, key []byte, blobs []store.BlobID) (named []bool, err error) {

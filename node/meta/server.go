@@ -198,8 +198,8 @@ func (s *Server) ask(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*
 		return q.onSnapshot(ctx, q.group.Read, func(rd *reader) ([]byte, error) { return q.machine.Read(rd, q.Query) })
 	}
 	if w, ok := q.machine.(store.Waiter); ok {
-		if b, waits := w.Waits(q.Query); waits {
-			return answer(q.group.bells.Answer(ctx, bells.Bell{NS: store.NS(q.Ns), Number: b}, read))
+		if b, patience := w.Waits(q.Query); patience > 0 {
+			return answer(q.group.bells.Answer(ctx, bells.Bell{NS: store.NS(q.Ns), Number: b}, patience, read))
 		}
 	}
 	return answer(read())

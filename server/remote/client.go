@@ -59,8 +59,9 @@ type Client struct {
 	room  *semaphore.Weighted // bytes of blobs on their way
 	grant *guard.Grant
 
-	knocks *http.Transport // see knock
-	asked  singleflight.Group
+	knocks  *http.Transport // see knock
+	asked   singleflight.Group
+	silence silence
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -143,8 +144,8 @@ func transport(ca []byte) *http.Transport {
 			}
 			return &sockio.Corker{Conn: sockio.Wrap(conn), Pool: corkBuffers}, nil
 		},
-		TLSClientConfig: trust, TLSHandshakeTimeout: connectTime, DisableCompression: true,
-		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime / 2,
+		TLSClientConfig: trust, TLSHandshakeTimeout: headerTime, DisableCompression: true,
+		MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idleTime * 3 / 4,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -30,7 +31,11 @@ func (c *Client) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byt
 	if err := c.mine("ask", ns); err != nil {
 		return nil, err
 	}
-	return c.answer(ctx, &request{path: pathAsk, head: &pb.RemoteAsk{Key: key}, tail: query, reply: &pb.RemoteDone{}})
+	q := &request{path: pathAsk, head: &pb.RemoteAsk{Key: key}, tail: query, reply: &pb.RemoteDone{}}
+	if _, patience := machine.New().Waits(query); patience > 0 {
+		q.waits, q.held = true, max(patience-store.Patience, 0)
+	}
+	return c.answer(ctx, q)
 }
 
 // answer returns what is behind the reply to q.

@@ -36,6 +36,12 @@
 // of a standby in each zone, its own first. A call that fails goes to the next node, and takes the
 // client along; from a standby it returns within half a minute of when a given node serves again.
 //
+// # Overload
+//
+// A slow cluster must not get more work for being slow. The node tells a client twice a second that its
+// call is in progress, so the client opens no connections to find out whether the node hangs. A call that
+// breaks off costs no sign-in. The mounts of a filesystem share their reap commands at each node.
+//
 // # Commands take effect once
 //
 // A command is named (client, seq), as those of nodes are, and keeps its name when

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"encoding/hex"
+	"math/rand/v2"
 	"net/http"
 	"sync"
 	"time"
@@ -104,6 +105,7 @@ func (c *Client) signIn(ctx context.Context, node string) (string, error) {
 		return "", &store.Error{Op: "sign in", Kind: store.KindNotFound, Resource: c.cfg.Filesystem, Hint: "the filesystem was deleted, and a new one has its name; mount it again"}
 	}
 	c.entry.token, c.entry.ns, c.entry.key = s.Token, store.NS(s.Ns), s.DataKey
-	c.entry.renew = began.Add(time.Duration(s.LifeMs) * time.Millisecond * 2 / 3)
+	life := time.Duration(s.LifeMs) * time.Millisecond
+	c.entry.renew = began.Add(life*2/3 - rand.N(life/6+1)) // mounts that began together drift apart
 	return c.entry.token, nil
 }

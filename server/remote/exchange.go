@@ -8,12 +8,14 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -23,11 +25,13 @@ type request struct {
 	head  proto.Message // nil: there is no body
 	tail  []byte
 	reply proto.Message
-	into  []byte       // for the answer's tail, which must be that long; nil: any length
-	got   []byte       // the answer's tail
-	crc   uint32       // of got
-	check func() error // tells whether the reply is whole; may be nil
-	told  func()       // is called when the node says that the call waits; may be nil
+	into  []byte           // for the answer's tail, which must be that long; nil: any length
+	got   []byte           // the answer's tail
+	crc   uint32           // of got
+	check func() error     // tells whether the reply is whole; may be nil
+	waits bool             // it is a query that waits
+	held  time.Duration    // for how long the node may hold it back, beyond what is usual
+	told  func(status int) // is called for each interim response; may be nil
 }
 
 const (
@@ -49,11 +53,12 @@ func (c *Client) call(ctx context.Context, q *request) error {
 	unknown, backoff := false, retry.Jittered(firstPause, maxPause, 0.5)
 	// A node that reports no quorum may still serve reads, so the other calls stay there. This one
 	// looks aside, in case it is only that node which is cut off.
-	aside := uint64(0)
+	aside, broke := uint64(0), false
 	for tried := uint64(1); ; tried++ {
 		all, at := c.nodes(), c.at.Load()
 		nodes := uint64(len(all))
-		err := c.attempt(patient, all[(at+aside)%nodes], q, aside%nodes != 0)
+		err := c.attempt(patient, all[(at+aside)%nodes], q, broke)
+		broke = errors.As(err, new(*brokenError))
 		if err == nil || !elsewhere(err, tried <= nodes) {
 			if aside != 0 {
 				c.at.CompareAndSwap(at, (at+aside)%nodes)
@@ -98,34 +103,52 @@ func gaveUp(ctx context.Context, unknown bool, last error) error {
 	return &store.Error{Op: "call", Kind: kind, Err: last, Hint: "no node is responding correctly; see `cairn status`"}
 }
 
-// attempt sends q to one node. After a call that broke off, the next one signs in
-// first: that is small, and shows whether the node serves before much is sent. That does
-// not apply to a node aside of the one in use.
-func (c *Client) attempt(ctx context.Context, node string, q *request, aside bool) error {
-	ctx, cancel := q.whileTold(ctx, transferTime(len(q.tail)+len(q.into)))
+// attempt sends q to one node. It gives up when the node has said nothing for long, or hangs. After a
+// call that broke off, a small one shows whether the node serves before much is sent.
+func (c *Client) attempt(ctx context.Context, node string, q *request, afterBreak bool) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer time.AfterFunc(quiet, func() { c.watch(ctx, cancel, node) }).Stop()
+	limit := transferTime(len(q.tail) + len(q.into))
+	end := time.AfterFunc(limit+q.held, cancel)
+	defer end.Stop()
+	doubt := time.AfterFunc(c.silence.allowed()+q.held, func() { c.watch(ctx, cancel, node) })
+	defer doubt.Stop()
+	began := time.Now()
+	heard := sync.OnceFunc(func() {
+		if !q.movesData() && !q.waits {
+			c.silence.took(time.Since(began))
+		}
+	})
+	q.told = func(status int) {
+		heard()
+		if status == statusWaiting {
+			end.Reset(limit)
+		}
+		if doubt.Stop() {
+			doubt.Reset(c.silence.allowed())
+		}
+	}
 	token, err := c.token(ctx, node)
 	if err != nil {
 		return err
 	}
-	err = c.exchange(ctx, node, http.Header{"Authorization": {token}}, q)
+	header := http.Header{"Authorization": {token}}
+	if afterBreak && len(q.tail) > maxInline {
+		err = c.exchange(ctx, node, header, &request{path: pathName, head: &pb.RemoteName{}, reply: &pb.NameRow{}})
+	}
+	if err == nil {
+		err = c.exchange(ctx, node, header, q)
+	}
+	if err == nil {
+		heard()
+	}
 	if err == nil && q.check != nil {
 		err = q.check()
 	}
-	if errors.As(err, new(*brokenError)) && !aside || badToken(err) {
+	if badToken(err) {
 		c.entry.drop(token)
 	}
 	return err
-}
-
-// whileTold returns a context that ends after a time, which begins anew when a node tells that the
-// call waits for throughput.
-func (q *request) whileTold(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	end := time.AfterFunc(d, cancel)
-	q.told = func() { end.Reset(d) }
-	return ctx, func() { end.Stop(); cancel() }
 }
 
 // brokenError is the cause of an error that no node has returned.

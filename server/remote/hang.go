@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -11,11 +12,36 @@ import (
 // quiet is how long a call, and then its node, may say nothing before more is asked.
 const quiet = time.Second
 
+// silence is how long a call may hear nothing before its node is doubted. That is longer while calls are
+// slow: the mounts of an overloaded cluster must not all open more connections.
+type silence struct {
+	usual atomic.Int64              // moving average of how long small calls hear nothing
+	last  atomic.Pointer[time.Time] // when one was last answered
+}
+
+const (
+	maxSilence = 5 * quiet
+	// restedAfter is a pause between calls that only the idle mounts of a crowded filesystem make.
+	restedAfter = 20 * time.Second
+)
+
+func (s *silence) allowed() time.Duration {
+	if last := s.last.Load(); last != nil && time.Since(*last) > restedAfter {
+		return maxSilence
+	}
+	return min(max(quiet, 2*time.Duration(s.usual.Load())), maxSilence)
+}
+
+func (s *silence) took(d time.Duration) {
+	s.last.Store(new(time.Now()))
+	s.usual.Store((s.usual.Load() + int64(min(d, maxSilence))) / 2)
+}
+
 // watch ends a call when its node hangs. A process that is stopped keeps its
 // connections, and a call that lasts may only be waiting for a quorum.
 func (c *Client) watch(ctx context.Context, end context.CancelFunc, node string) {
 	for !c.hangs(ctx, node) {
-		if retry.Sleep(ctx, quiet) != nil {
+		if retry.Sleep(ctx, c.silence.allowed()) != nil {
 			return
 		}
 	}
@@ -33,15 +59,24 @@ func (c *Client) hangs(ctx context.Context, node string) bool {
 		select {
 		case <-this:
 			return false, nil
-		case <-time.After(quiet):
+		case <-time.After(c.silence.allowed()):
 		}
-		select {
-		case <-this:
-			return false, nil
-		case <-c.knock(ctx, c.others(node)...):
-			return true, nil
-		case <-ctx.Done():
-			return false, nil
+		other := make(chan struct{}, 1)
+		for others := c.others(node); ; {
+			var next <-chan time.Time
+			if len(others) > 0 { // one after the other, as each takes a connection
+				c.knockInto(ctx, others[0], other)
+				others, next = others[1:], time.After(c.silence.allowed()/4)
+			}
+			select {
+			case <-this:
+				return false, nil
+			case <-other:
+				return true, nil
+			case <-ctx.Done():
+				return false, nil
+			case <-next:
+			}
 		}
 	})
 	select {
@@ -61,21 +96,26 @@ func (c *Client) others(node string) (out []string) {
 	return out
 }
 
-// knock asks nodes for anything, and tells when the first has answered. It has
+// knock asks a node for anything, and tells when it has answered. It has
 // connections of its own: calls may use all others.
-func (c *Client) knock(ctx context.Context, nodes ...string) <-chan struct{} {
-	answered := make(chan struct{}, len(nodes))
-	for _, node := range nodes {
-		go func() {
-			req, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+node+"/", nil)
-			if err != nil {
-				return
-			}
-			if resp, err := c.knocks.RoundTrip(req); err == nil {
-				resp.Body.Close()
-				answered <- struct{}{}
-			}
-		}()
-	}
+func (c *Client) knock(ctx context.Context, node string) <-chan struct{} {
+	answered := make(chan struct{}, 1)
+	c.knockInto(ctx, node, answered)
 	return answered
+}
+
+func (c *Client) knockInto(ctx context.Context, node string, answered chan<- struct{}) {
+	go func() {
+		req, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+node+"/", nil)
+		if err != nil {
+			return
+		}
+		if resp, err := c.knocks.RoundTrip(req); err == nil {
+			resp.Body.Close()
+			select {
+			case answered <- struct{}{}:
+			default:
+			}
+		}
+	}()
 }

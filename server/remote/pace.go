@@ -17,6 +17,8 @@ const (
 	smallCall = 64 << 10
 	// stillEvery is how often a client is told that its call waits.
 	stillEvery = 3 * time.Second
+	// aliveEvery is the same for a call that the cluster is slow to answer.
+	aliveEvery = quiet / 2
 )
 
 // metered returns what n bytes count of which one in so many does.
@@ -68,8 +70,38 @@ func (s *Server) paceCommand(ctx context.Context, c *call, v *session) (context.
 }
 
 // still tells the client that its call goes on. If it has gone, the request's context ends.
-func (c *call) still() {
+func (c *call) still() { c.tell(statusWaiting) }
+
+// Interim responses.
+const (
+	statusWaiting = http.StatusProcessing // for throughput or space: another node would be no faster
+	statusAlive   = http.StatusEarlyHints // the node runs, and waits for other nodes
+)
+
+func (c *call) tell(status int) {
 	if c.conn.SetWriteDeadline(time.Now().Add(transferTime(0))) == nil {
-		c.w.WriteHeader(http.StatusProcessing)
+		c.w.WriteHeader(status)
+	}
+}
+
+// whileWaiting runs f, and tells the client after first, and then every aliveEvery, that its call is still
+// in progress. A client that hears nothing would open connections to other nodes, which adds to their load.
+// f must not use the call.
+func (c *call) whileWaiting(status int, first time.Duration, f func()) {
+	stop, stopped := make(chan struct{}), make(chan struct{})
+	telling := time.AfterFunc(first, func() {
+		defer close(stopped)
+		for {
+			c.tell(status)
+			select {
+			case <-stop:
+				return
+			case <-time.After(aliveEvery):
+			}
+		}
+	})
+	f()
+	if close(stop); !telling.Stop() {
+		<-stopped
 	}
 }

@@ -21,6 +21,10 @@ import (
 // block, and meanwhile the node may reject it or report that it waits.
 const maxInline = 16 << 10
 
+// spareIdle is how long a connection stays idle while another one serves the calls. What a burst
+// has opened would cost the node a descriptor and its buffers for each of thousands of mounts.
+const spareIdle = 10 * time.Second
+
 // pool is an HTTP/1.1 client in which the calling goroutine does the I/O. [http.Transport] passes
 // each call through two more goroutines and copies its body.
 type pool struct {
@@ -51,7 +55,7 @@ type post struct {
 	path    string
 	header  http.Header
 	body    [2][]byte                  // not read after do has returned
-	waiting func()                     // if set, it is called for each interim response
+	waiting func(status int)           // if set, it is called for each interim response
 	read    func(*http.Response) error // takes the final response
 }
 
@@ -93,9 +97,10 @@ func (p *pool) send(ctx context.Context, c *pooledConn, q *post) (answered bool,
 	var resp *http.Response
 	for err == nil && resp == nil {
 		if resp, err = http.ReadResponse(c.in, nil); err == nil && resp.StatusCode < http.StatusOK {
-			if answered, resp = true, nil; q.waiting != nil {
-				q.waiting()
+			if q.waiting != nil {
+				q.waiting(resp.StatusCode)
 			}
+			answered, resp = true, nil
 		}
 	}
 	reusable := false
@@ -176,10 +181,7 @@ func (p *pool) slotsOf(l lane) chan struct{} {
 func (p *pool) take(node string) *pooledConn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for len(p.idle) > 0 && time.Since(p.idle[0].lastUsed) > p.settings.IdleConnTimeout {
-		p.idle[0].abort()
-		p.idle = slices.Delete(p.idle, 0, 1)
-	}
+	p.expire(p.settings.IdleConnTimeout)
 	for i, c := range slices.Backward(p.idle) {
 		if c.node == node {
 			p.idle = slices.Delete(p.idle, i, i+1)
@@ -192,8 +194,17 @@ func (p *pool) take(node string) *pooledConn {
 func (p *pool) put(c *pooledConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.expire(spareIdle)
 	c.lastUsed = time.Now()
 	p.idle = append(p.idle, c)
+}
+
+// expire closes the connections that have been idle for longer than limit. The caller holds mu.
+func (p *pool) expire(limit time.Duration) {
+	for len(p.idle) > 0 && time.Since(p.idle[0].lastUsed) > limit {
+		p.idle[0].abort()
+		p.idle = slices.Delete(p.idle, 0, 1)
+	}
 }
 
 // closeIf closes the idle connections that match.

@@ -6,11 +6,13 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 // poolAt returns a pool, a server with that handler, and the number of connections made to it.
@@ -82,4 +84,33 @@ func TestPoolFreesTheSlotOfACanceledCall(t *testing.T) {
 	require.ErrorAs(t, err, new(*brokenError))
 	_, err = postTo(t.Context(), p, s, []byte("x"))
 	require.NoError(t, err)
+}
+
+func TestPoolClosesTheSpareConnectionsOfABurst(t *testing.T) {
+	var arrived sync.WaitGroup
+	p, s, dials := poolAt(t, func(_ http.ResponseWriter, r *http.Request) {
+		if r.ContentLength > 0 {
+			arrived.Done()
+			arrived.Wait()
+		}
+	})
+	p.settings.MaxConnsPerHost = 3
+	arrived.Add(3)
+	var calls errgroup.Group
+	for range 3 {
+		calls.Go(func() error {
+			_, err := postTo(t.Context(), p, s, []byte("burst"))
+			return err
+		})
+	}
+	require.NoError(t, calls.Wait())
+	require.Len(t, p.idle, 3)
+
+	for _, c := range p.idle {
+		c.lastUsed = c.lastUsed.Add(-spareIdle)
+	}
+	_, err := postTo(t.Context(), p, s, nil)
+	require.NoError(t, err)
+	require.Len(t, p.idle, 1)
+	require.EqualValues(t, 3, dials.Load())
 }

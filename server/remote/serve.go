@@ -152,8 +152,14 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 	if cmd, err = s.guard.Command(ctx, &v.Mount, cmd); err != nil {
 		return err
 	}
-	name := store.CommandName{Client: v.Client, Seq: q.Seq, Low: q.Low}
-	reply, err := s.cfg.Store.DoNamed(ctx, name, v.FS, q.Key, cmd, placed...)
+	var reply []byte
+	c.whileWaiting(statusAlive, aliveEvery, func() {
+		if machine.Reaps(cmd) {
+			reply, err = s.reaping.do(ctx, v.FS, cmd)
+		} else {
+			reply, err = s.cfg.Store.DoNamed(ctx, store.CommandName{Client: v.Client, Seq: q.Seq, Low: q.Low}, v.FS, q.Key, cmd, placed...)
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -182,8 +188,10 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	if err != nil {
 		return err
 	}
-	_, c.waits = machine.New().Waits(query)
-	reply, err := s.cfg.Store.Ask(ctx, v.FS, q.Key, query)
+	_, patience := machine.New().Waits(query)
+	c.waits = patience > 0
+	var reply []byte
+	c.whileWaiting(statusAlive, patience+aliveEvery, func() { reply, err = s.cfg.Store.Ask(ctx, v.FS, q.Key, query) })
 	if err == nil {
 		err = answered(reply)
 	}

@@ -75,6 +75,7 @@ type Server struct {
 	recorded recorded
 	owners   owners
 	readings readings
+	reaping  reaping
 	payloads *semaphore.Weighted
 	commands *semaphore.Weighted
 	metrics  *metrics
@@ -108,7 +109,7 @@ func newServer(cfg Config) *Server {
 		payloads: semaphore.NewWeighted(maxPayloads), commands: semaphore.NewWeighted(maxCommands),
 		guard: guard.New(cfg.Store, cfg.Users, cfg.Region, cfg.Clock, cfg.Logger), limits: qos.New(cfg.Store, cfg.Logger), metrics: newMetrics(),
 	}
-	s.owners.find = cfg.Store.Owner
+	s.owners.find, s.reaping.rows, s.reaping.by = cfg.Store.Owner, cfg.Store, map[store.NS]*sharedReap{}
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	s.http = &http.Server{

@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/capacity"
@@ -20,25 +19,4 @@ func (s *Server) limitSpace(ctx context.Context, fs store.NS, query, reply []byt
 		return reply, nil
 	}
 	return machine.LimitSpace(reply, room.Writable)
-}
-
-// whileWaiting runs f, which may wait for space to be reclaimed, and tells the client
-// meanwhile that its call is still in progress. f must not use the call.
-func (c *call) whileWaiting(f func()) {
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	first := time.AfterFunc(stillEvery, func() {
-		defer close(stopped)
-		for {
-			c.still()
-			select {
-			case <-stop:
-				return
-			case <-time.After(stillEvery):
-			}
-		}
-	})
-	f()
-	if close(stop); !first.Stop() {
-		<-stopped
-	}
 }

@@ -35,15 +35,21 @@ func (c *Client) nodes() []string { return *c.known.Load() }
 
 // keepNear knows standbys, and leaves them as soon as it can.
 func (c *Client) keepNear(life context.Context) {
-	var learned time.Time
+	var due time.Time
+	checked, backoff := false, retry.Jittered(returnEvery/2, learnEvery, 0.5)
 	for again := true; again; again = retry.Sleep(life, returnEvery) == nil {
 		if at := c.at.Load(); at >= uint64(len(c.cfg.Nodes)) {
 			if back := c.serving(life, c.cfg.Nodes); len(back) > 0 {
 				c.at.CompareAndSwap(at, uint64(slices.Index(c.cfg.Nodes, back[rand.N(len(back))])))
 			}
 		}
-		if time.Since(learned) >= learnEvery && c.learn(life, !learned.IsZero()) {
-			learned = time.Now()
+		switch {
+		case time.Now().Before(due):
+		case c.learn(life, checked):
+			checked, due = true, time.Now().Add(learnEvery)
+			backoff.Reset()
+		default:
+			due = time.Now().Add(backoff.Next())
 		}
 	}
 }
@@ -55,6 +61,10 @@ func (c *Client) learn(ctx context.Context, checked bool) bool {
 	if !ok {
 		return false
 	}
+	if checked && slices.Equal(offered, c.nodes()[len(c.cfg.Nodes):]) {
+		return true
+	}
+	defer c.leaveOthers()
 	if reached := c.serving(ctx, offered); len(reached) > 0 {
 		c.known.Store(new(slices.Concat(c.cfg.Nodes, reached)))
 	} else if !checked && len(offered) > 0 {
@@ -64,6 +74,13 @@ func (c *Client) learn(ctx context.Context, checked bool) bool {
 		c.known.Store(&c.cfg.Nodes)
 	}
 	return len(offered) > 0
+}
+
+// leaveOthers closes the idle connections to the nodes that are not in use.
+func (c *Client) leaveOthers() {
+	nodes := c.nodes()
+	inUse := nodes[c.at.Load()%uint64(len(nodes))]
+	c.conns.closeIf(func(conn *pooledConn) bool { return conn.node != inUse })
 }
 
 // presumeStandbys takes the standbys on trust until learn has tried them. So a mount survives

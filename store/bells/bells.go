@@ -59,15 +59,15 @@ func (b *Bells) RingAll() {
 }
 
 // Answer returns what read returns. If that is empty it waits for the bell and reads again, or
-// returns it when [store.Patience] is over.
-func (b *Bells) Answer(ctx context.Context, at Bell, read func() ([]byte, error)) ([]byte, error) {
+// returns it when patience is over.
+func (b *Bells) Answer(ctx context.Context, at Bell, patience time.Duration, read func() ([]byte, error)) ([]byte, error) {
 	l := b.listen(at)
 	defer b.leave(at, l)
 	reply, err := read()
 	if err != nil || len(reply) > 0 {
 		return reply, err
 	}
-	t := time.NewTimer(store.Patience)
+	t := time.NewTimer(patience)
 	defer t.Stop()
 	select {
 	case <-l.rung:

@@ -41,7 +41,7 @@ func TestEnds(t *testing.T) {
 				if c.do != nil {
 					time.AfterFunc(time.Millisecond, func() { now.Store(c.then); c.do(&b) })
 				}
-				reply, err := b.Answer(t.Context(), at, func() ([]byte, error) {
+				reply, err := b.Answer(t.Context(), at, store.Patience, func() ([]byte, error) {
 					if reads++; reads == 2 && c.fails != nil {
 						return nil, c.fails
 					}
@@ -66,7 +66,7 @@ func TestWhoAsksGivesUp(t *testing.T) {
 		var b Bells
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
-		_, err := b.Answer(ctx, Bell{}, func() ([]byte, error) { return nil, nil })
+		_, err := b.Answer(ctx, Bell{}, store.Patience, func() ([]byte, error) { return nil, nil })
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.Empty(t, b.heard)
 	})
@@ -77,7 +77,7 @@ func TestRungWhileReading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b Bells
 		began, reads := time.Now(), 0
-		reply, err := b.Answer(t.Context(), Bell{}, func() ([]byte, error) {
+		reply, err := b.Answer(t.Context(), Bell{}, store.Patience, func() ([]byte, error) {
 			if reads++; reads == 1 {
 				b.Ring([]Bell{{}})
 				return nil, nil

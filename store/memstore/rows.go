@@ -118,8 +118,8 @@ func (s *Store) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte
 		return bytes.Clone(reply), err
 	}
 	if w, ok := m.(store.Waiter); ok {
-		if b, waits := w.Waits(query); waits {
-			return s.bells.Answer(ctx, bells.Bell{NS: ns, Number: b}, read)
+		if b, patience := w.Waits(query); patience > 0 {
+			return s.bells.Answer(ctx, bells.Bell{NS: ns, Number: b}, patience, read)
 		}
 	}
 	return read()

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/loadgen"
 	"github.com/cairn-storage/cairn/server/remote"
 )
 
@@ -33,7 +36,7 @@ var (
 func TestManyMounts(t *testing.T) {
 	c := startCluster(t, testproc.Options{})
 	fs := newSharedFS(t, c)
-	mounts := make([]*mount.FS, *mountCount)
+	mounts, started := make([]*mount.FS, *mountCount), time.Now()
 	all := func(what string, f func(i int) error) {
 		var g errgroup.Group
 		g.SetLimit(64)
@@ -53,9 +56,23 @@ func TestManyMounts(t *testing.T) {
 	})
 
 	all("append", func(i int) error { return appendLine(t.Context(), mounts[i], fmt.Sprint("before-", i)) })
+	signIns := func() (n float64) {
+		for _, name := range []string{"b1", "b2", "c1", "c2"} {
+			n += signInsAt(t, c.Node(name))
+		}
+		return n
+	}
+	if *mountCount >= 1000 {
+		logIdleCPU(t, c, len(mounts))
+	}
+	began, before := time.Now(), signIns()
 	c.Node("a1").Kill()
 	c.Node("a2").Kill()
 	all("append without zone a", func(i int) error { return appendLine(t.Context(), mounts[i], fmt.Sprint("after-", i)) })
+	// A token lasts minutes, and holds at every node.
+	renewals := float64(len(mounts)) * max(time.Since(started)-2*time.Minute, 0).Seconds() / 30
+	t.Logf("%.0f sign-ins in %v", signIns()-before, time.Since(began).Round(time.Second))
+	require.LessOrEqual(t, signIns()-before, min(renewals, float64(len(mounts))))
 
 	var want []string
 	for i, m := range mounts {
@@ -194,4 +211,31 @@ func logPeakRSS(t *testing.T, n *testproc.Node) {
 	rss, err := n.PeakRSS()
 	require.NoError(t, err)
 	t.Logf("%s had %d MiB resident at most", n.Name, rss>>20)
+}
+
+// logIdleCPU tells what the nodes spend on mounts that do nothing.
+func logIdleCPU(t *testing.T, c *testproc.Cluster, mounts int) {
+	const period = 10 * time.Second
+	var pids []int
+	for _, n := range c.Nodes() {
+		pids = append(pids, n.PID())
+	}
+	before, err := loadgen.ProcessUsage(pids...)
+	require.NoError(t, err)
+	time.Sleep(period)
+	after, err := loadgen.ProcessUsage(pids...)
+	require.NoError(t, err)
+	t.Logf("with %d idle mounts the nodes use %.0f %% of a core", mounts, 100*float64(after.CPU-before.CPU)/float64(period))
+}
+
+func signInsAt(t *testing.T, n *testproc.Node) float64 {
+	admin, err := n.AdminClient()
+	require.NoError(t, err)
+	metrics, err := admin.Metrics(t.Context())
+	require.NoError(t, err)
+	found := regexp.MustCompile(`cairn_files_call_seconds_count\{call="session".*\} (\d+)`).FindSubmatch(metrics)
+	require.NotNil(t, found)
+	count, err := strconv.ParseFloat(string(found[1]), 64)
+	require.NoError(t, err)
+	return count
 }
