@@ -6,9 +6,11 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -187,6 +189,56 @@ func TestBalancerSplitsSpreadsAndMerges(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.Eventually(t, func() bool { return len(view.Ranges(d.ns)) < before }, patience, 100*time.Millisecond)
+}
+
+// fillingFS is a metadata disk of 100 GiB that reports 5 GiB free once filling is set.
+type fillingFS struct {
+	vfs.FS
+	filling *atomic.Bool
+}
+
+func (f fillingFS) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	if f.filling.Load() {
+		return vfs.DiskUsage{AvailBytes: 5 << 30, TotalBytes: 100 << 30}, nil
+	}
+	return vfs.DiskUsage{AvailBytes: 50 << 30, TotalBytes: 100 << 30}, nil
+}
+
+// With two nodes each group has one voter. No write fails while the bucket leaves the one whose disk fills.
+func TestGroupOnAFillingDiskShedsItsRanges(t *testing.T) {
+	t.Parallel()
+	filling := map[string]*atomic.Bool{"a1": {}, "a2": {}}
+	c := testcluster.Start(t, testcluster.Options{
+		Zones: 1, Nodes: 2, Machines: objects,
+		Configure: func(c *config.Config) { c.Ranges.Window = time.Second },
+		Equip:     func(name string, o *node.Options) { o.MetaFS = fillingFS{vfs.Default, filling[name]} },
+	})
+	st := c.Node("a1").Store()
+	row, err := st.CreateName(t.Context(), store.Name{Kind: store.NameBucket, Name: bucket, Owner: "o"})
+	require.NoError(t, err)
+	ns, keys := store.MakeNS(store.KindObject, row.ID), []string{"0000"}
+	putInline(t, st, ns, keys[0], 1000)
+
+	voter := func() string {
+		view := c.Node("a1").Root().View()
+		r, _ := view.RangeOf(ns, nil)
+		voters := view.GroupNodes(r.Group)
+		require.Len(t, voters, 1)
+		return c.Names()[slices.IndexFunc(c.Names(), func(name string) bool { return c.Node(name).ID() == voters[0] })]
+	}
+	for range 2 {
+		from := voter()
+		filling[from].Store(true)
+		for began := time.Now(); voter() == from; time.Sleep(50 * time.Millisecond) {
+			require.Less(t, time.Since(began), patience, "the range is still on %s", from)
+			keys = append(keys, fmt.Sprintf("%04d", len(keys)))
+			putInline(t, st, ns, keys[len(keys)-1], 1000)
+		}
+		filling[from].Store(false)
+	}
+	wrong, failed := listAll(t.Context(), st, ns, keys)
+	require.NoError(t, wrong)
+	require.NoError(t, failed)
 }
 
 func TestGroupsGrowWithTheCluster(t *testing.T) {
