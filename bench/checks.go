@@ -51,22 +51,26 @@ func checkAll(ctx context.Context, o options, r *report) (failures error) {
 			continue
 		}
 		failures = errors.Join(failures, withSystems(ctx, o, []setup{c.setup}, func(systems []*system) error {
-			results := slices.Clone(c.figures)
-			for round := range o.rounds {
-				values, err := c.round(ctx, systems[0])
-				if err != nil {
-					return fmt.Errorf("%s: %w", c.id, err)
-				}
-				log.Printf("%s, round %d of %d: %.3g", c.id, round+1, o.rounds, values)
-				for i, v := range values {
-					results[i].ID, results[i].Rounds = c.id, append(results[i].Rounds, v)
-				}
-			}
-			r.Checks = append(r.Checks, results...)
-			return r.save(o.out)
+			return c.run(ctx, o, r, systems[0])
 		}))
 	}
 	return failures
+}
+
+func (c check) run(ctx context.Context, o options, r *report, s *system) error {
+	results := slices.Clone(c.figures)
+	for round := range o.rounds {
+		values, err := c.round(ctx, s)
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.id, err)
+		}
+		log.Printf("%s, round %d of %d: %.3g", c.id, round+1, o.rounds, values)
+		for i, v := range values {
+			results[i].ID, results[i].Rounds = c.id, append(results[i].Rounds, v)
+		}
+	}
+	r.Checks = append(r.Checks, results...)
+	return r.save(o.out)
 }
 
 func idle(ctx context.Context, s *system) ([]float64, error) {

@@ -6,7 +6,7 @@
 // reaches no other host.
 //
 // rows.go lists the comparisons and checks.go the measurements of Cairn alone. The work is in
-// objects.go, volumes.go and files.go, and cairn.go and peers.go start the servers.
+// objects.go, keys.go, volumes.go and files.go, and cairn.go and peers.go start the servers.
 package main
 
 import (
@@ -30,7 +30,7 @@ type options struct {
 	binary, base string
 	dir, out     string
 	rows         *regexp.Regexp
-	rounds       int
+	rounds, keys int
 	profile      bool
 }
 
@@ -42,6 +42,7 @@ func main() {
 	flag.StringVar(&o.dir, "dir", "/var/tmp", "directory on the disk to use, with 30 GiB free")
 	flag.StringVar(&o.out, "out", "bench/out", "directory for the results")
 	flag.IntVar(&o.rounds, "rounds", 5, "number of rounds, after one to warm up")
+	flag.IntVar(&o.keys, "keys", 10_000_000, "number of keys in the larger bucket of the rows keys-*, at least 100000")
 	flag.BoolVar(&o.profile, "profile", false, "run Cairn alone, and save CPU profiles of its nodes")
 	flag.Func("rows", "regular expression that selects rows by ID (default all)", func(s string) (err error) {
 		o.rows, err = regexp.Compile(s)
@@ -56,8 +57,8 @@ func main() {
 }
 
 func run(ctx context.Context, o options) (err error) {
-	if o.rounds < 1 || flag.NArg() > 0 {
-		return errors.New("-rounds must be at least 1, and there are no arguments; see -help")
+	if o.rounds < 1 || o.keys < 100_000 || flag.NArg() > 0 {
+		return errors.New("-rounds must be at least 1, -keys at least 100000, and there are no arguments; see -help")
 	}
 	if !sandbox.Inside() {
 		if !sandbox.Possible(ctx) {

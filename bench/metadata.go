@@ -79,6 +79,12 @@ func manyBuckets(ctx context.Context, s *system) ([]float64, error) {
 			return errors.Join(s.s3.CreateBucket(ctx, name), s.s3.Put(ctx, name, "key", 100))
 		}}.run(ctx)
 	})
+	peak, failure := highestPeak(ctx, s)
+	return peak, errors.Join(err, failure)
+}
+
+// highestPeak returns the most MiB that any node has had resident.
+func highestPeak(_ context.Context, s *system) (_ []float64, err error) {
 	var most uint64
 	for _, n := range s.cluster.Nodes() {
 		peak, failure := n.PeakRSS()

@@ -19,33 +19,35 @@ type row struct {
 type group struct {
 	setups []setup
 	rows   []row
+	alone  bool   // both setups are Cairn, so no other build is compared
+	after  *check // if set, it follows the rows, on the first system
 }
 
 const kib, mib = 1 << 10, 1 << 20
 
 var groups = []group{
-	{[]setup{cairnSix, minioSix}, []row{
+	{setups: []setup{cairnSix, minioSix}, rows: []row{
 		{"put-8m-six", "PUT 8 MiB, 8 clients", 0.8, putObjects(8*mib, 8, 64)},
 		{"get-8m-six", "GET 8 MiB, 8 clients", 0.9, getObjects(8*mib, 8, 64, 192)},
 	}},
-	{[]setup{cairnOne, minioOne}, []row{
+	{setups: []setup{cairnOne, minioOne}, rows: []row{
 		{"put-8m-one", "PUT 8 MiB, 8 clients", 0.8, putObjects(8*mib, 8, 64)},
 		{"get-8m-one", "GET 8 MiB, 8 clients", 0.7, getObjects(8*mib, 8, 64, 192)},
 	}},
-	{[]setup{cairnSix, seaweedFS}, []row{
+	{setups: []setup{cairnSix, seaweedFS}, rows: []row{
 		{"put-4k", "PUT 4 KiB, 64 clients", 0.45, putObjects(4*kib, 64, 6000)},
 		{"get-4k", "GET 4 KiB, 64 clients", 0.4, getObjects(4*kib, 64, 6000, 12_000)},
 		{"put-64k", "PUT 64 KiB, 32 clients", 0, putObjects(64*kib, 32, 2000)},
 		{"get-64k", "GET 64 KiB, 32 clients", 0.7, getObjects(64*kib, 32, 2000, 8000)},
 	}},
-	{[]setup{cairnSix, cephRBD, qemuNBD}, []row{
+	{setups: []setup{cairnSix, cephRBD, qemuNBD}, rows: []row{
 		{"volume-write", "Volume, write 1 MiB, queue 8", 0.8, volumeLoad{size: mib, depth: 8, ops: 512, write: true}.load},
 		{"volume-read", "Volume, read 1 MiB, queue 8", 0.9, volumeLoad{size: mib, depth: 8, ops: 1024}.load},
 		{"volume-randread", "Volume, random read 4 KiB, queue 32", 0.3, volumeLoad{size: 4 * kib, depth: 32, ops: 20_000, random: true}.load},
 		{"volume-randwrite", "Volume, random write 4 KiB, queue 32", 0.15, volumeLoad{size: 4 * kib, depth: 32, ops: 10_000, random: true, write: true}.load},
 		{"volume-flush", "Volume, write 4 KiB and flush, queue 1", 0.4, volumeLoad{size: 4 * kib, depth: 1, ops: 1000, random: true, write: true, flush: true}.load},
 	}},
-	{[]setup{cairnOne, seaweedFS}, []row{
+	{setups: []setup{cairnOne, seaweedFS}, rows: []row{
 		{"file-write", "File, write 512 MiB and fsync", 0.6, onMounts(writeFile)},
 		{"file-read", "File, read 512 MiB on another mount", 1.3, onMounts(readFile)},
 		{"file-randread", "File, random direct read 4 KiB", 0.7, onMounts(readRandomly)},
@@ -53,7 +55,7 @@ var groups = []group{
 		{"file-untar", "Untar four folders of Go's source", 0.5, onMounts(untarTree)},
 		{"file-grep", "grep -r over them on another mount", 0.8, onMounts(grepTree)},
 	}},
-	{[]setup{cairnDelayed, cairnSix}, []row{
+	{setups: []setup{cairnDelayed, cairnSix}, alone: true, rows: []row{
 		{"delay-put-8m", "PUT 8 MiB, 1 client", 0, putObjects(8*mib, 1, 16)},
 		{"delay-get-8m", "GET 8 MiB, 1 client", 0, getObjects(8*mib, 1, 16, 32)},
 		{"delay-put-4k", "PUT 4 KiB, 1 client", 0, putObjects(4*kib, 1, 200)},
@@ -71,8 +73,8 @@ const slower = 1.1
 func (g group) selected(o options) group {
 	g.rows = slices.DeleteFunc(slices.Clone(g.rows), func(r row) bool { return !o.rows.MatchString(r.id) })
 	switch {
-	case (o.profile || o.base != "") && g.setups[0].name == cairnDelayed.name:
-		g.rows = nil // the namespace has room for one such cluster
+	case (o.profile || o.base != "") && g.alone:
+		g.rows = nil
 	case o.profile:
 		g.setups = g.setups[:1]
 	case o.base != "":
@@ -86,7 +88,7 @@ func (g group) selected(o options) group {
 
 // compareAll runs the selected rows. A group that fails does not stop the others.
 func compareAll(ctx context.Context, o options, r *report) (failures error) {
-	for _, g := range groups {
+	for _, g := range append(slices.Clone(groups), manyKeys(o.keys)) {
 		if g = g.selected(o); len(g.rows) == 0 || ctx.Err() != nil {
 			continue
 		}
@@ -100,6 +102,9 @@ func compareAll(ctx context.Context, o options, r *report) (failures error) {
 				if err := r.save(o.out); err != nil {
 					return err
 				}
+			}
+			if g.after != nil {
+				return g.after.run(ctx, o, r, systems[0])
 			}
 			return nil
 		}))
