@@ -95,6 +95,11 @@ type Quota struct {
 	Filesystems int64 `json:"filesystems,omitempty"`
 	FileBytes   int64 `json:"file_bytes,omitempty"` // in all filesystems
 
+	Users         int64 `json:"users,omitempty"`          // zero means 5,000
+	AccessKeys    int64 `json:"access_keys,omitempty"`    // per user; zero means 2
+	KMSKeys       int64 `json:"kms_keys,omitempty"`       // zero means 1,000
+	SettingsBytes int64 `json:"settings_bytes,omitempty"` // per bucket; zero means 256 KiB
+
 	// Each gateway enforces the rate limits separately.
 
 	Requests    int64 `json:"requests,omitempty"`    // per second
@@ -111,6 +116,12 @@ type QuotaUpdate struct {
 	VolumeBytes *int64 `json:"volume_bytes,omitempty"`
 	Filesystems *int64 `json:"filesystems,omitempty"`
 	FileBytes   *int64 `json:"file_bytes,omitempty"`
+
+	Users         *int64 `json:"users,omitempty"`
+	AccessKeys    *int64 `json:"access_keys,omitempty"`
+	KMSKeys       *int64 `json:"kms_keys,omitempty"`
+	SettingsBytes *int64 `json:"settings_bytes,omitempty"`
+
 	Requests    *int64 `json:"requests,omitempty"`
 	Bandwidth   *int64 `json:"bandwidth,omitempty"`
 	Concurrency *int64 `json:"concurrency,omitempty"`

@@ -26,6 +26,12 @@ type Quota struct {
 	Filesystems int64 `json:"filesystems,omitempty"`
 	FileBytes   int64 `json:"file_bytes,omitempty"` // in all of them
 
+	// These have a default in place of zero, which the service that enforces them knows.
+	Users         int64 `json:"users,omitempty"`
+	AccessKeys    int64 `json:"access_keys,omitempty"` // of each user
+	KMSKeys       int64 `json:"kms_keys,omitempty"`
+	SettingsBytes int64 `json:"settings_bytes,omitempty"` // of each bucket
+
 	// The budgets of requests over HTTP, at each gateway.
 	Requests    int64 `json:"requests,omitempty"`    // a second
 	Bandwidth   int64 `json:"bandwidth,omitempty"`   // bytes a second, in and out together
@@ -126,7 +132,8 @@ func (s *Service) SetPublicAccessBlock(ctx context.Context, who *Identity, b *Pu
 // SetQuota replaces the quota of an account. What it has beyond a new limit stays.
 // A change by another in the meantime is [store.KindConflict].
 func (s *Service) SetQuota(ctx context.Context, a Account, q Quota) error {
-	if min(q.Bytes, q.Objects, q.Buckets, q.Volumes, q.VolumeBytes, q.Filesystems, q.FileBytes, q.Requests, q.Bandwidth, q.Concurrency) < 0 {
+	if min(q.Bytes, q.Objects, q.Buckets, q.Volumes, q.VolumeBytes, q.Filesystems, q.FileBytes, q.Requests, q.Bandwidth, q.Concurrency,
+		q.Users, q.AccessKeys, q.KMSKeys, q.SettingsBytes) < 0 {
 		return &store.Error{Op: "set quota", Kind: store.KindInvalid, Resource: a.Name, Hint: "a limit cannot be negative; 0 means unlimited"}
 	}
 	return s.changeSettings(ctx, a.Name, a.CanonicalID, func(s *Settings) { s.Quota = q })
@@ -153,6 +160,12 @@ func (s *Service) readAccount(ctx context.Context, name, canonicalID string) (st
 		err = &store.Error{Op: "read account", Kind: store.KindDenied, Resource: name, Hint: "the account was removed"}
 	}
 	return n, err
+}
+
+// QuotaOf returns the quota in an account's entry; none if that cannot be read.
+func QuotaOf(account store.Name) Quota {
+	s, _ := deref(settingsOf(account))
+	return s.Quota
 }
 
 // settingsOf reads an account's attributes. They are empty at first; format 1 was

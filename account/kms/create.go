@@ -42,8 +42,12 @@ func (s *Service) Create(ctx context.Context, spec Spec) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
-	if len(have) >= maxKeys {
-		return Key{}, store.Errorf(store.KindTooLarge, "create key", "an account can have at most %d keys", maxKeys)
+	limit, err := s.keyLimit(ctx, spec.Owner)
+	if err != nil {
+		return Key{}, err
+	}
+	if len(have) >= limit {
+		return Key{}, store.Errorf(store.KindTooLarge, "create key", "the account can have at most %d keys", limit)
 	}
 	k, fresh, err := s.create(ctx, want, alias)
 	if err == nil && !fresh {
@@ -107,4 +111,16 @@ func (s *Service) Untag(ctx context.Context, id string, names []string) error {
 		}
 		return nil
 	})
+}
+
+// keyLimit returns how many keys an owner may have.
+func (s *Service) keyLimit(ctx context.Context, owner string) (int, error) {
+	if owner == "" {
+		return maxKeys, nil
+	}
+	accounts, err := s.names.ListNames(ctx, store.NameAccount, owner, "", 1)
+	if len(accounts) == 0 || iam.QuotaOf(accounts[0]).KMSKeys == 0 {
+		return maxKeys, err
+	}
+	return int(iam.QuotaOf(accounts[0]).KMSKeys), nil
 }

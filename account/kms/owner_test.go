@@ -173,6 +173,29 @@ func TestAutomaticRotation(t *testing.T) {
 }
 
 // calls is an audit.
+func TestQuotaLimitsTheKeysOfAnAccount(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	s, alice := New(w.Names, clusterKey), w.Identity(w.Root("alice")).CanonicalID
+	limit := func(keys int64) {
+		account, err := w.IAM.Find(ctx, alice)
+		require.NoError(t, err)
+		require.NoError(t, w.IAM.SetQuota(ctx, account, iam.Quota{KMSKeys: keys}))
+	}
+	create := func(owner string) error {
+		_, err := s.Create(ctx, Spec{Owner: owner})
+		return err
+	}
+	limit(1)
+	require.NoError(t, create(alice))
+	require.Equal(t, store.KindTooLarge, store.KindOf(create(alice)))
+	bob := w.Identity(w.Root("bob")).CanonicalID
+	for range 2 {
+		require.NoError(t, create(bob))
+	}
+	limit(2)
+	require.NoError(t, create(alice))
+}
+
 func TestKeysGoWithTheirAccount(t *testing.T) {
 	w, ctx := newWorld(t), t.Context()
 	s, alice := New(w.Names, clusterKey), w.Identity(w.Root("alice")).CanonicalID

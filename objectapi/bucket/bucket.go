@@ -16,7 +16,8 @@ type Bucket struct {
 	// Deleting tells that it takes no writes: it goes away, or becomes active again.
 	Deleting bool
 
-	docs   Docs
+	docs   Docs // of a stored one, its reference
+	stored [fields]*stored
 	parsed [fields]parsed
 }
 
@@ -30,7 +31,7 @@ type parsed struct {
 // Open returns the bucket of a name. Errors: [store.KindUnknownFormat], [store.KindCorrupt].
 func Open(n store.Name) (*Bucket, error) {
 	b := &Bucket{Name: n.Name, ID: n.ID, Owner: n.Owner, Created: n.Created, Gen: n.Gen, Deleting: n.State == store.NameDeleting}
-	if err := b.docs.decode(n.Attrs); err != nil {
+	if err := b.decode(n.Attrs); err != nil {
 		return nil, err
 	}
 	return b, nil
@@ -42,8 +43,20 @@ func (b *Bucket) NS() store.NS { return store.MakeNS(store.KindObject, b.ID) }
 // ARN returns the bucket's name as AWS writes it.
 func (b *Bucket) ARN() string { return "arn:aws:s3:::" + b.Name }
 
-// Doc returns a document, nil if it is not set. It must not be changed.
-func (b *Bucket) Doc(f Field) []byte { return b.docs[f] }
+// Doc returns a document, nil if it is not set. It must not be changed. One that has a [Setting] is there
+// once that has returned it.
+func (b *Bucket) Doc(f Field) []byte {
+	doc, _ := b.Load(f)
+	return doc
+}
+
+// Load is [Bucket.Doc] for a document that may have to be read.
+func (b *Bucket) Load(f Field) ([]byte, error) {
+	if s := b.stored[f]; s != nil {
+		return s.load(f)
+	}
+	return b.docs[f], nil
+}
 
 // Has reports whether a document is set.
 func (b *Bucket) Has(f Field) bool { return len(b.docs[f]) > 0 }
@@ -56,14 +69,22 @@ type Setting[T any] struct {
 	Parse func(doc []byte) (*T, error)
 }
 
-// Of returns the setting of a bucket, nil if it has none. Error: [store.KindCorrupt].
+// Of returns the setting of a bucket, nil if it has none. Errors: [store.KindCorrupt], and those
+// of reading the bucket's rows.
 func (s Setting[T]) Of(b *Bucket) (*T, error) {
 	if !b.Has(s.Field) {
 		return nil, nil
 	}
+	doc, err := b.Load(s.Field)
+	if err != nil {
+		return nil, err
+	}
 	p := &b.parsed[s.Field]
+	if stored := b.stored[s.Field]; stored != nil {
+		p = &stored.parsed
+	}
 	p.once.Do(func() {
-		if p.value, p.err = s.Parse(b.docs[s.Field]); p.err != nil {
+		if p.value, p.err = s.Parse(doc); p.err != nil {
 			p.err = corrupt(p.err)
 		}
 	})

@@ -81,6 +81,6 @@ func TestAChangeDoesNotReachASuccessorOfTheSameName(t *testing.T) {
 	}
 	_, err := r.Update(t.Context(), old, set(1))
 	require.Equal(t, machine.ReasonBucket, store.ReasonOf(err))
-	_, err = r.Update(t.Context(), fresh, set(maxAttrs))
+	_, err = r.Update(t.Context(), fresh, set(DefaultRoom+1))
 	require.Equal(t, ReasonSettings, store.ReasonOf(err))
 }

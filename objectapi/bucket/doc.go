@@ -7,6 +7,7 @@
 //
 // A [Bucket] never changes and may be shared, and so must what is parsed from it. A change
 // ([Registry.Update]) is one compare-and-swap on the name, durable in the root group when it
-// returns. The gateway that made it sees it at once, the others within milliseconds. All
-// settings of a bucket together have at most 256 KiB.
+// returns. The gateway that made it sees it at once, the others within milliseconds. Large
+// documents are rows of the bucket, which a gateway reads when it needs them (stored.go). All
+// settings of a bucket together have at most 256 KiB, unless its account's quota allows more.
 package bucket

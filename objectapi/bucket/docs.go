@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"github.com/cairn-storage/cairn/store"
@@ -60,9 +61,10 @@ func (d *Docs) Encode() []byte {
 	return b
 }
 
-// decode reads what Encode wrote, which the documents then alias. An unknown format or field
+// decode reads what Encode or [Registry.encode] wrote, which the documents then alias. An unknown format or field
 // gives [store.KindUnknownFormat]: to drop it would lose a setting at the next change.
-func (d *Docs) decode(b []byte) error {
+func (k *Bucket) decode(b []byte) error {
+	d := &k.docs
 	if len(b) == 0 {
 		return nil
 	}
@@ -70,13 +72,16 @@ func (d *Docs) decode(b []byte) error {
 		return unknown()
 	}
 	for b = b[1:]; len(b) > 0; {
-		f := b[0]
+		f, isStored := b[0]&^storedFlag, b[0]&storedFlag != 0
 		if f == 0 || f >= fields {
 			return unknown()
 		}
 		var ok bool
-		if d[f], b, ok = cutBytes(b[1:]); !ok {
+		if d[f], b, ok = cutBytes(b[1:]); !ok || isStored && len(d[f]) != refLen {
 			return corrupt(nil)
+		}
+		if isStored {
+			k.stored[f] = &stored{ref: bytes.Clone(d[f])}
 		}
 	}
 	return nil

@@ -2,7 +2,10 @@ package bucket
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -13,7 +16,8 @@ const (
 	// ReasonSettings refines [store.KindTooLarge]: the settings would exceed their room.
 	ReasonSettings = "settings"
 
-	maxAttrs = 256 << 10
+	// DefaultRoom is how many bytes the settings of a bucket may have.
+	DefaultRoom = 256 << 10
 	// maxOpen bounds the bytes of the buckets that are remembered: nobody tells of those deleted
 	// elsewhere. Each counts with its settings and openBytes.
 	maxOpen, openBytes = 32 << 20, 2 << 10
@@ -25,16 +29,24 @@ const (
 // Registry finds and changes buckets. Its methods may be called concurrently. A bucket that is
 // not there is [store.KindNotFound], [machine.ReasonBucket].
 type Registry struct {
+	// Room, if set, returns how many bytes the settings of an owner's buckets may have; 0: [DefaultRoom].
+	Room func(ctx context.Context, owner string) (int64, error)
+
 	names store.Names
+	rows  *machine.Client // nil: large documents can be neither stored nor read
 
 	mu    sync.RWMutex
 	open  map[uint64]*Bucket // the newest generation seen, by id
 	bytes int                // of all that was added since open was last empty
 }
 
-// NewRegistry returns the buckets among names.
+// NewRegistry returns the buckets among names, which should be a [store.Store].
 func NewRegistry(names store.Names) *Registry {
-	return &Registry{names: names, open: map[uint64]*Bucket{}}
+	r := &Registry{names: names, open: map[uint64]*Bucket{}}
+	if rows, ok := names.(store.Rows); ok {
+		r.rows = machine.NewClient(rows)
+	}
+	return r
 }
 
 // Lookup answers from this node's copy of the names.
@@ -72,7 +84,7 @@ func (r *Registry) Each(ctx context.Context, owner string, f func(*Bucket) error
 }
 
 // Update changes the documents of a bucket and returns its new generation. change gets the
-// newest one and a copy of its documents, in which it replaces some; it is called again if
+// newest one and a copy of its documents, in which it replaces some and reads none; it is called again if
 // another change comes in between, and its error ends the update. A bucket that is being
 // deleted is [store.KindConflict].
 func (r *Registry) Update(ctx context.Context, b *Bucket, change func(now *Bucket, docs *Docs) error) (*Bucket, error) {
@@ -107,18 +119,45 @@ func (r *Registry) changed(ctx context.Context, b *Bucket, change func(*Bucket, 
 	if err := change(now, &docs); err != nil {
 		return n, err
 	}
-	switch attrs := docs.Encode(); {
-	case len(attrs) > maxAttrs:
-		return n, &store.Error{
-			Op: op, Kind: store.KindTooLarge, Reason: ReasonSettings, Resource: b.Name,
-			Hint: "The settings of a bucket can have at most 256 KiB in total. Use fewer or shorter rules.",
-		}
+	if err := r.checkRoom(ctx, now, &docs); err != nil {
+		return n, err
+	}
+	switch attrs, err := r.encode(ctx, now, &docs); {
+	case err != nil:
+		return n, err
+	case len(attrs) > store.MaxNameAttrs:
+		return n, noRoom(now, store.MaxNameAttrs)
 	case bytes.Equal(attrs, n.Attrs):
 		n.Attrs = nil
 	default:
 		n.Attrs = attrs
 	}
 	return n, nil
+}
+
+// checkRoom lets settings shrink, whatever their size.
+func (r *Registry) checkRoom(ctx context.Context, b *Bucket, docs *Docs) (err error) {
+	var room int64
+	if r.Room != nil {
+		if room, err = r.Room(ctx, b.Owner); err != nil {
+			return err
+		}
+	}
+	room = cmp.Or(room, DefaultRoom)
+	if size := b.size(docs); int64(size) > room && size > b.size(&b.docs) {
+		return noRoom(b, room)
+	}
+	if slices.ContainsFunc(docs[:], func(doc []byte) bool { return len(doc) > machine.MaxSetting }) {
+		return noRoom(b, machine.MaxSetting)
+	}
+	return nil
+}
+
+func noRoom(b *Bucket, room int64) error {
+	return &store.Error{
+		Op: "change bucket settings", Kind: store.KindTooLarge, Reason: ReasonSettings, Resource: b.Name,
+		Hint: fmt.Sprintf("The settings of a bucket can have at most %d KiB in total. Use fewer or shorter rules.", room>>10),
+	}
 }
 
 // remember returns the bucket of a name, the same one for the same generation.
@@ -135,18 +174,25 @@ func (r *Registry) remember(n store.Name, err error) (*Bucket, error) {
 	if b != nil && b.Gen >= n.Gen {
 		return b, nil
 	}
+	older := b
 	if b, err = Open(n); err != nil {
 		return nil, err
 	}
+	r.share(b, older)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.addLocked(openBytes + len(n.Attrs))
+	r.open[n.ID] = b
+	return b, nil
+}
+
+// addLocked counts what is about to be remembered.
+func (r *Registry) addLocked(bytes int) {
 	if r.bytes >= maxOpen {
 		clear(r.open)
 		r.bytes = 0
 	}
-	r.bytes += openBytes + len(n.Attrs)
-	r.open[n.ID] = b
-	return b, nil
+	r.bytes += bytes
 }
 
 func gone(cause error) error {

@@ -26,7 +26,7 @@ const (
 	// colEvents and colReplication are the outbox: suffix u64 number, a Change.
 	colEvents      store.Col = 0x17
 	colReplication store.Col = 0x18
-	// colJob has, under the empty key, the Turn of each job: suffix its name.
+	// colJob has, under the empty key, the Turn of each job: suffix its name. It also has large settings.
 	colJob store.Col = 0x19
 	// colTally has, under the range's first key, a tallyRec if the range is counted.
 	colTally store.Col = 0x1E

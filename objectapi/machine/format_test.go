@@ -261,6 +261,7 @@ func plainCommands(t *testing.T) (out []format) {
 			to := store.Ref{Blob: store.MakeBlobID(1, 2, 3, store.PackSeq(4, store.PackUnit)).Member(64), Len: 5, CRC: 6}
 			return c.Repack(ctx, 7, string(testKey), store.ClassWide, []store.Copy{{Of: store.MakeBlobID(1, 2, 3, 4), Placed: store.Placed{Ref: to}}})
 		}},
+		{"command put setting", func() error { return c.PutSetting(ctx, 7, 3, SettingID{Field: 5, Digest: [32]byte{9}}, []byte("doc")) }},
 		{"command seal", func() error { return c.Seal(ctx, 7) }},
 		{"command unseal", func() error { _, err := c.walkRanges(ctx, 7, opUnseal); return err }},
 		{"command discard", func() error {

@@ -46,7 +46,8 @@ const (
 	opLeft    opcode = 49
 	opRelease opcode = 50
 
-	opRepack opcode = 51
+	opRepack     opcode = 51
+	opPutSetting opcode = 52
 )
 
 // The queries.
@@ -75,6 +76,7 @@ const (
 	askLeaving   opcode = 164
 	askTickets   opcode = 165
 	askReleases  opcode = 166
+	askSetting   opcode = 167
 )
 
 // Machine implements [store.Machine] for objects. It has no state.
@@ -138,6 +140,8 @@ var commands = map[opcode]command{
 	opDone:   {apply: plain(applyDone), frees: true},
 	opTurn:   {apply: plain(applyTurn), frees: true},
 	opCount:  {apply: (*Machine).applyCount, frees: true},
+
+	opPutSetting: {apply: plain(applyPutSetting), frees: true},
 
 	opEnqueue:  {apply: plain(applyEnqueue)},
 	opClear:    {apply: plain(applyClear), frees: true, sealed: true},
@@ -205,6 +209,9 @@ func (m *Machine) Read(rd store.Reader, query []byte) ([]byte, error) {
 	}
 	if op == askDead {
 		return readDead(rd, d)
+	}
+	if op == askSetting {
+		return readSetting(rd, d)
 	}
 	if err := checkOpen(rd); err != nil {
 		return nil, err

@@ -90,6 +90,7 @@ func New(cfg Config) (*Gateway, error) {
 		return nil, err
 	}
 	buckets := bucket.NewRegistry(cfg.Store)
+	buckets.Room = settingsRoom(cfg.IAM)
 	observer, err := newObserver(cfg.Logger, cfg.Registerer, buckets)
 	if err != nil {
 		return nil, err

@@ -27,7 +27,11 @@ func (s setting[T]) get(q *request) error {
 	case err != nil:
 		return err
 	case b.Has(s.Field):
-		return q.replyElement(b.Doc(s.Field))
+		doc, err := b.Load(s.Field)
+		if err != nil {
+			return err
+		}
+		return q.replyElement(doc)
 	case s.absent != "":
 		return s3err.New(s.absent)
 	}

@@ -2,6 +2,7 @@ package s3api
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 
@@ -122,4 +123,15 @@ func (r *reserving) reserve(write usage.Count) error {
 		r.q.reserved = append(r.q.reserved, release)
 	}
 	return err
+}
+
+// settingsRoom returns a [bucket.Registry.Room] that follows the accounts' quotas.
+func settingsRoom(accounts *iam.Service) func(context.Context, string) (int64, error) {
+	return func(ctx context.Context, owner string) (int64, error) {
+		account, err := accounts.Settings(ctx, owner)
+		if store.Is(err, store.KindNotFound) {
+			err = nil
+		}
+		return account.Quota.SettingsBytes, err
+	}
 }

@@ -33,10 +33,10 @@ func (s *Server) changeQuota(r *http.Request) (any, error) {
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
-	if q.Buckets != 0 {
+	if max(q.Buckets, q.Users, q.AccessKeys, q.KMSKeys, q.SettingsBytes) != 0 { // older nodes would drop them
 		n, err := s.firstReady()
 		if err == nil {
-			err = n.Root().Require(r.Context(), "set a quota of buckets", version.V3)
+			err = n.Root().Require(r.Context(), "set a quota of buckets, users, keys or settings", version.V3)
 		}
 		if err != nil {
 			return nil, err

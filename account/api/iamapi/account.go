@@ -66,14 +66,14 @@ func getAccountSummary(c *call, _ *none) (*summaryOutput, error) {
 		return nil, err
 	}
 	m := map[string]int{
-		"AccessKeysPerUserQuota": maxKeysOfUser, "GroupsPerUserQuota": maxGroupsOfUser, "VersionsPerPolicyQuota": maxVersions,
+		"AccessKeysPerUserQuota": c.keyLimit(), "GroupsPerUserQuota": maxGroupsOfUser, "VersionsPerPolicyQuota": maxVersions,
 		"PolicySizeQuota": maxManagedSize, "AssumeRolePolicySizeQuota": maxTrustSize,
 		"AccountAccessKeysPresent": min(len(c.accessKeys(nil)), 1), "PolicyVersionsInUse": len(c.usages()),
 		"Providers":         len(slices.Collect(c.scan(store.NameProvider, c.account.Owner, "", ""))),
 		"AccountMFAEnabled": 0, "MFADevices": 0, "MFADevicesInUse": 0,
 	}
 	for name, k := range map[string]*kind{"Users": users, "Groups": groups, "Roles": roles, "Policies": policies, "InstanceProfiles": profiles} {
-		m[name], m[name+"Quota"] = c.ledger.Counts[k.row], k.max
+		m[name], m[name+"Quota"] = c.ledger.Counts[k.row], c.limit(k)
 		if k.maxInline > 0 {
 			m[k.title+"PolicySizeQuota"], m["AttachedPoliciesPer"+k.title+"Quota"] = k.maxInline, maxAttached
 		}

@@ -170,8 +170,8 @@ func (c *call) add(e *entity) error {
 	if c.named(k, e.Name) != nil {
 		return k.taken(e.Name)
 	}
-	if c.ledger.Counts[k.row] >= k.max {
-		return overQuota(k.quota, k.max)
+	if c.ledger.Counts[k.row] >= c.limit(k) {
+		return overQuota(k.quota, c.limit(k))
 	}
 	c.ledger.Counts[k.row]++
 	c.save(e)

@@ -238,6 +238,16 @@ func TestLimits(t *testing.T) {
 	c.fails("LimitExceeded", "CreateUser", "UserName=more")
 	c.do("DeleteUser", "UserName=last")
 	c.do("CreateUser", "UserName=more")
+
+	account, err := c.IAM.Find(t.Context(), c.Identity(c.caller).CanonicalID)
+	require.NoError(t, err)
+	require.NoError(t, c.IAM.SetQuota(t.Context(), account, iam.Quota{Users: int64(users.max) + 1, AccessKeys: 3}))
+	c.do("CreateUser", "UserName=last")
+	c.fails("LimitExceeded", "CreateUser", "UserName=beyond")
+	for range 3 {
+		c.do("CreateAccessKey", "UserName=last")
+	}
+	c.fails("LimitExceeded", "CreateAccessKey", "UserName=last")
 }
 
 var badDocuments = []string{

@@ -126,8 +126,8 @@ func (m *importer) open(c *call, k *kind, name string) (*entity, error) {
 		return nil, notImported(fmt.Sprintf("a name has at most %d letters, digits and _+=,.@-", longest))
 	}
 	switch e := c.named(k, name); {
-	case e == nil && c.ledger.Counts[k.row] >= k.max:
-		return nil, notImported(fmt.Sprintf("the account has reached its limit of %d", k.max))
+	case e == nil && c.ledger.Counts[k.row] >= c.limit(k):
+		return nil, notImported(fmt.Sprintf("the account has reached its limit of %d", c.limit(k)))
 	case e == nil:
 		return c.draft(k, m.Path, name), nil
 	case e.Path != m.Path:

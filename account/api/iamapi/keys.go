@@ -82,8 +82,8 @@ func createAccessKey(c *call, in *subject) (*keyOutput, error) {
 		return nil, err
 	}
 	have := c.accessKeys(owner)
-	if len(have) >= maxKeysOfUser {
-		return nil, overQuota("AccessKeysPerUser", maxKeysOfUser)
+	if len(have) >= c.keyLimit() {
+		return nil, overQuota("AccessKeysPerUser", c.keyLimit())
 	}
 	var user *iam.Entity
 	if owner != nil {

@@ -1,6 +1,7 @@
 package iamapi
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 	"time"
@@ -48,6 +49,17 @@ var (
 	// builtIn are the policies of package managed. They have no rows.
 	builtIn = &kind{word: "aws"}
 )
+
+// limit returns how many entities of a kind the account may have.
+func (c *call) limit(k *kind) int {
+	if quota := iam.QuotaOf(c.account).Users; quota > 0 && (k == users || k == devices) {
+		return int(quota)
+	}
+	return k.max
+}
+
+// keyLimit returns how many access keys each user may have.
+func (c *call) keyLimit() int { return cmp.Or(int(iam.QuotaOf(c.account).AccessKeys), maxKeysOfUser) }
 
 // entity is one of any kind, as it was read or is to be written.
 type entity struct {

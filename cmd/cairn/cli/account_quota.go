@@ -17,7 +17,7 @@ type quotaLimit struct {
 	of         func(*client.Quota) int64
 	set        func(*client.QuotaUpdate, *int64)
 	bytes      bool
-	budget     bool // of requests: nothing is held
+	budget     bool // its use is not measured
 }
 
 var quotaLimits = []quotaLimit{
@@ -35,6 +35,14 @@ var quotaLimits = []quotaLimit{
 		func(q *client.Quota) int64 { return q.Filesystems }, func(u *client.QuotaUpdate, n *int64) { u.Filesystems = n }, false, false},
 	{"file-bytes", "bytes in all filesystems",
 		func(q *client.Quota) int64 { return q.FileBytes }, func(u *client.QuotaUpdate, n *int64) { u.FileBytes = n }, true, false},
+	{"users", "number of IAM users; without a quota, 5,000",
+		func(q *client.Quota) int64 { return q.Users }, func(u *client.QuotaUpdate, n *int64) { u.Users = n }, false, true},
+	{"access-keys", "access keys per IAM user; without a quota, 2",
+		func(q *client.Quota) int64 { return q.AccessKeys }, func(u *client.QuotaUpdate, n *int64) { u.AccessKeys = n }, false, true},
+	{"kms-keys", "number of KMS keys; without a quota, 1,000",
+		func(q *client.Quota) int64 { return q.KMSKeys }, func(u *client.QuotaUpdate, n *int64) { u.KMSKeys = n }, false, true},
+	{"settings-bytes", "size of the configuration of each bucket; without a quota, 256 KiB",
+		func(q *client.Quota) int64 { return q.SettingsBytes }, func(u *client.QuotaUpdate, n *int64) { u.SettingsBytes = n }, true, true},
 	{"requests", "requests per second, per gateway",
 		func(q *client.Quota) int64 { return q.Requests }, func(u *client.QuotaUpdate, n *int64) { u.Requests = n }, false, true},
 	{"bandwidth", "bytes per second in and out, per gateway",
