@@ -44,7 +44,7 @@ func TestChecksMissInBothDirections(t *testing.T) {
 func TestBaseReplacesThePeer(t *testing.T) {
 	var ran []string
 	note := func(_ context.Context, s *system) error { ran = append(ran, s.binary); return nil }
-	g := group{[]setup{{"Cairn", note}, cephRBD, qemuNBD}, []row{{id: "read", target: 0.3}, {id: "write"}}}
+	g := group{setups: []setup{{"Cairn", note}, cephRBD, qemuNBD}, rows: []row{{id: "read", target: 0.3}, {id: "write"}}}
 	o := options{binary: "new", base: "old", dir: t.TempDir(), rows: regexp.MustCompile("read")}
 	selected := g.selected(o)
 	require.Equal(t, []row{{id: "read", target: slower}}, selected.rows)
