@@ -113,7 +113,7 @@ func runAccountQuota(g *global, c *cobra.Command, account string) error {
 func newAccountUsageCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "usage ACCOUNT", Short: "Show an account's usage and quota",
-		Long: `Show an account's usage and quota. The command reads the metadata of every object in
+		Long: `Show an account's usage and quota. The command asks each bucket, volume and filesystem of
 the account, so it can take a while.`,
 		Example: "  cairn account usage acme", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
