@@ -35,11 +35,12 @@
 //
 // # Orphans
 //
-// Each placement group's first live holder lists the shards of all of them once a
-// day, takes the blobs older than 24 hours, and asks the key each was written for. Only a
-// committed "dead" (see package meta) deletes one. An owner that cannot be asked
-// keeps its blobs. A scan that missed an owner or a live disk is repeated after 10
-// seconds, and then ever more rarely, up to every 10 minutes.
+// Each placement group's first live holder lists the shards of all of them once a day,
+// takes the blobs older than 24 hours, and asks the key each was written for. Only a
+// committed "dead" (see package meta) deletes one, once the reads that ran by then have
+// ended. An owner that cannot be asked keeps its blobs. A scan that missed an owner or a
+// live disk is repeated after 10 seconds, and then ever more rarely, up to every 10
+// minutes.
 //
 // # Strays
 //

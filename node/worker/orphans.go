@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -41,7 +42,10 @@ func (w *Worker) diskPass(ctx context.Context) (complete bool) {
 				return false
 			}
 			err := w.evict(ctx, topo, id, d, pg)
-			if pg.Has(id) && w.firstLive(topo, pg) == id && !w.onHold() {
+			if u, waits := w.unread[pg.ID]; waits && !w.onHold() {
+				err = errors.Join(err, w.deleteUnread(ctx, topo, pg, u))
+			}
+			if _, waits := w.unread[pg.ID]; !waits && pg.Has(id) && w.firstLive(topo, pg) == id && !w.onHold() {
 				err = errors.Join(err, w.daily(pg.ID, func() error { return w.scanned(w.collectOrphans(ctx, topo, pg)) }))
 			}
 			if err != nil && ctx.Err() == nil {
@@ -50,7 +54,8 @@ func (w *Worker) diskPass(ctx context.Context) (complete bool) {
 			}
 		}
 	}
-	return complete
+	maps.DeleteFunc(w.unread, func(id placement.PGID, _ unreferenced) bool { return w.cfg.Root.View().PG(id) == nil })
+	return complete && len(w.unread) == 0
 }
 
 // daily looks a group through for orphans if the last scan that succeeded began
@@ -109,10 +114,7 @@ func each(ctx context.Context, d *disk.Disk, pg placement.PGID, f func([]disk.En
 func (w *Worker) collectOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG) error {
 	old, deleted, unlisted := w.listGroup(ctx, topo, pg)
 	dead, err := w.deadOf(ctx, old, deleted)
-	for batch := range slices.Chunk(dead, deleteBatch) {
-		err = cmp.Or(err, w.deleteOrphans(ctx, topo, pg, batch))
-	}
-	return errors.Join(unlisted, err)
+	return errors.Join(unlisted, err, w.deleteUnread(ctx, topo, pg, unreferenced{dead, time.Now(), w.cfg.Clock().Add(maxHorizon)}))
 }
 
 // listGroup returns the blobs of which a shard is listed and that are old enough

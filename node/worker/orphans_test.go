@@ -94,6 +94,24 @@ func TestOnlyDeadBlobsAreCollected(t *testing.T) {
 	require.Equal(t, map[store.BlobID]bool{kept.Blob: true, young.Blob: true}, o.stored())
 }
 
+// An old object is deleted during a read, and the scan comes by before its row in the delete queue is due.
+func TestScanSparesWhatARunningReadNeeds(t *testing.T) {
+	t.Parallel()
+	o, ctx := startOne(t), t.Context()
+	old := o.blob(o.ns, "k")
+	o.object("k", old)
+	o.Advance(25 * time.Hour)
+	done := o.st.Reading()
+	_, err := machine.NewClient(o.st).Delete(ctx, o.ns, "k", machine.Removal{})
+	require.NoError(t, err)
+	pass := func() bool { return o.Node("a1").Worker().DiskPassWith(ctx, func(*worker.Config) {}) }
+
+	require.Eventually(t, func() bool { return !pass() }, time.Minute, 20*time.Millisecond)
+	require.True(t, o.stored()[old.Blob])
+	done()
+	require.Eventually(t, func() bool { return pass() && !o.stored()[old.Blob] }, time.Minute, 20*time.Millisecond)
+}
+
 // A scan that cannot list a live disk, or read an owner, does not count for the day.
 func TestIncompleteScanFails(t *testing.T) {
 	t.Parallel()

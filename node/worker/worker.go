@@ -55,7 +55,8 @@ type Worker struct {
 
 	orphanScan progress.Job
 
-	sweeps map[share]*sweep // owned by diskPass
+	sweeps map[share]*sweep                // owned by diskPass
+	unread map[placement.PGID]unreferenced // the same
 	loose  looseScan
 
 	mu    sync.Mutex
@@ -91,7 +92,7 @@ func Start(cfg Config) *Worker {
 		cfg: cfg, cancel: cancel, stats: map[raftgroup.GroupID]*GroupStats{},
 		sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{},
 		retries: map[heldKey]nextTry{}, counts: map[raftgroup.GroupID]queueCount{},
-		early: map[raftgroup.GroupID]reclaiming{},
+		early: map[raftgroup.GroupID]reclaiming{}, unread: map[placement.PGID]unreferenced{},
 	}
 	w.done.Go(func() { w.every(ctx, w.leaderPass) })
 	w.done.Go(func() { w.every(ctx, w.paced(w.diskPass)) })
