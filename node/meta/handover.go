@@ -59,7 +59,7 @@ func (f *fsm) ingest(tx *raftgroup.Txn, at store.Time, c *pb.MetaIngest) error {
 		default:
 			tx.Put(row.Key, row.Value)
 		}
-		if p := (pin{key: row.Key}); f.mirror.pins(store.Col(row.Key[0])) {
+		if p := (pin{key: row.Key}); f.mirror.pins(r.ns, store.Col(row.Key[0])) {
 			if !row.Deleted {
 				p.value = append([]byte{}, row.Value...)
 			}

@@ -3,6 +3,7 @@ package meta
 import (
 	"bytes"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,7 +24,7 @@ import (
 // far as pinned rows go, and cannot see more of what they did. That does not hold
 // for a range that has just arrived, so queries watch reshapes.
 type mirror struct {
-	cols  uint64                   // the pinned columns, a bit each
+	cols  [kinds]uint64            // the pinned columns of each kind of namespace, a bit each
 	state atomic.Pointer[sync.Map] // *mirrored, by store.NS
 	// reshapes grows when ranges change, and is odd until the rows show that.
 	reshapes atomic.Uint64
@@ -37,6 +38,9 @@ type mirrored struct {
 }
 
 var nothing mirrored
+
+// kinds is how many kinds of namespaces there are.
+const kinds = store.KindTable + 1
 
 // of returns the state of a namespace.
 func (m *mirror) of(ns store.NS) *mirrored {
@@ -60,7 +64,7 @@ func newMirror(machines map[store.Kind]store.Machine) *mirror {
 	for _, x := range machines {
 		if p, ok := x.(store.Pinner); ok {
 			for _, col := range p.Pinned() {
-				m.cols |= 1 << col
+				m.cols[x.Kind()] |= 1 << col
 			}
 		}
 	}
@@ -68,8 +72,8 @@ func newMirror(machines map[store.Kind]store.Machine) *mirror {
 	return m
 }
 
-// pins reports whether rows of col are here.
-func (m *mirror) pins(col store.Col) bool { return col < 64 && m.cols>>col&1 == 1 }
+// pins reports whether a namespace's rows of col are here. Machines give the same number to different columns.
+func (m *mirror) pins(ns store.NS, col store.Col) bool { return m.cols[ns.Kind()]>>col&1 == 1 }
 
 // load reads everything from the rows.
 func (m *mirror) load(rows raftgroup.Rows) error {
@@ -90,9 +94,14 @@ func (m *mirror) load(rows raftgroup.Rows) error {
 			return err
 		})
 	}
-	for col := store.Col(0); col < 64 && err == nil; col++ {
-		if m.pins(col) {
-			err = eachRow(rows, byte(col), func(key, value []byte) error {
+	for kind := range m.cols {
+		for col := firstCol; col <= lastCol && err == nil; col++ {
+			first := store.MakeNS(store.Kind(kind), 0)
+			if !m.pins(first, col) {
+				continue
+			}
+			lower, upper := appendPrefix(nil, col, first), appendPrefix(nil, col, store.MakeNS(store.Kind(kind), math.MaxUint64))
+			err = eachRowBetween(rows, lower, upper, func(key, value []byte) error {
 				s := all[store.NS(be64(key[1:9]))]
 				if s == nil {
 					return store.Errorf(store.KindCorrupt, "load ranges", "row % x is in none", key)
@@ -120,7 +129,11 @@ func (m *mirror) load(rows raftgroup.Rows) error {
 
 // eachRow calls f for every row of a column.
 func eachRow(rows raftgroup.Rows, col byte, f func(key, value []byte) error) error {
-	it, err := rows.Iter([]byte{col}, []byte{col + 1})
+	return eachRowBetween(rows, []byte{col}, []byte{col + 1}, f)
+}
+
+func eachRowBetween(rows raftgroup.Rows, lower, upper []byte, f func(key, value []byte) error) error {
+	it, err := rows.Iter(lower, upper)
 	if err != nil {
 		return err
 	}

@@ -53,3 +53,10 @@ func (b *bench) pinned(key string) string {
 	require.NoError(b.t, err)
 	return string(v)
 }
+
+// The event queues of buckets have the numbers of a filesystem's pinned columns, and must stay out of memory.
+func TestColumnsArePinnedForOneKind(t *testing.T) {
+	m := newMirror(map[store.Kind]store.Machine{store.KindObject: oneRef{}})
+	require.True(t, m.pins(store.MakeNS(store.KindObject, 1), pinCol))
+	require.False(t, m.pins(store.MakeNS(store.KindFile, 1), pinCol))
+}

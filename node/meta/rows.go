@@ -35,7 +35,7 @@ func (r *reader) Get(col store.Col, key, suffix []byte) ([]byte, bool, error) {
 	if err := r.rng.check(col, key); err != nil {
 		return nil, false, err
 	}
-	if !r.mirror.pins(col) {
+	if !r.mirror.pins(r.rng.ns, col) {
 		return r.rows.Get(rowKey(col, r.rng.ns, key, suffix))
 	}
 	if len(r.state.pinned) == 0 {
@@ -131,7 +131,7 @@ type receipt struct {
 // Get reads a row of a key inside the range. The transaction's own changes of
 // pinned rows are not in the mirror yet.
 func (t *txn) Get(col store.Col, key, suffix []byte) ([]byte, bool, error) {
-	if len(t.pins) > 0 && t.mirror.pins(col) && t.rng.check(col, key) == nil {
+	if len(t.pins) > 0 && t.mirror.pins(t.rng.ns, col) && t.rng.check(col, key) == nil {
 		return t.tx.Get(rowKey(col, t.rng.ns, key, suffix))
 	}
 	return t.reader.Get(col, key, suffix)
@@ -144,7 +144,7 @@ func (t *txn) Put(col store.Col, key, suffix, value []byte) {
 	}
 	row := rowKey(col, t.rng.ns, key, suffix)
 	t.tx.Put(row, value)
-	if t.mirror.pins(col) {
+	if t.mirror.pins(t.rng.ns, col) {
 		t.pins = append(t.pins, pin{row, append([]byte{}, value...)})
 	}
 }
@@ -156,7 +156,7 @@ func (t *txn) Delete(col store.Col, key, suffix []byte) {
 	}
 	row := rowKey(col, t.rng.ns, key, suffix)
 	t.tx.Delete(row)
-	if t.mirror.pins(col) {
+	if t.mirror.pins(t.rng.ns, col) {
 		t.pins = append(t.pins, pin{key: row})
 	}
 }
