@@ -54,6 +54,18 @@ func (s *Store) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...
 // DoNamed implements [store.NamedRows].
 func (s *Store) DoNamed(ctx context.Context, name store.CommandName, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
 	id := store.CommandName{Client: name.Client, Seq: name.Seq}
+	send := func(ctx context.Context, key, cmd []byte) ([]byte, error) { return s.do(ctx, id, ns, key, cmd, placed) }
+	if c, ok := s.machines[ns.Kind()].(store.Coordinator); ok {
+		return c.Do(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Killpoint: noKillpoint{}}, cmd)
+	}
+	return send(ctx, key, cmd)
+}
+
+type noKillpoint struct{}
+
+func (noKillpoint) At(string) {}
+
+func (s *Store) do(ctx context.Context, id store.CommandName, ns store.NS, key, cmd []byte, placed []store.Placed) ([]byte, error) {
 	for {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -74,7 +86,9 @@ func (s *Store) commit(id store.CommandName, ns store.NS, key, cmd []byte, place
 	}
 	s.mu.time = max(s.mu.time, store.TimeOf(s.clock()))
 	o := s.applyLocked(ns, key, cmd, placed)
-	s.mu.dedupe.put(id, s.mu.time, o)
+	if o.err == nil { // as in the engine, a command that failed is evaluated anew
+		s.mu.dedupe.put(id, s.mu.time, o)
+	}
 	return o
 }
 
@@ -103,6 +117,14 @@ func (s *Store) applyLocked(ns store.NS, key, cmd []byte, placed []store.Placed)
 
 // Ask implements [store.Rows].
 func (s *Store) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
+	send := func(ctx context.Context, key, query []byte) ([]byte, error) { return s.ask(ctx, ns, key, query) }
+	if c, ok := s.machines[ns.Kind()].(store.Coordinator); ok {
+		return c.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Killpoint: noKillpoint{}}, query)
+	}
+	return send(ctx, key, query)
+}
+
+func (s *Store) ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -144,4 +166,11 @@ func (s *Store) readerLocked(ns store.NS, key []byte, rows *rowTree) *reader {
 		r.start = b
 	}
 	return r
+}
+
+// AllRows returns the rows of a namespace as they are now, whatever its ranges.
+func (s *Store) AllRows(ns store.NS) store.Reader {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return &reader{ns: ns, rows: s.mu.rows.Clone()}
 }

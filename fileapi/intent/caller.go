@@ -1,0 +1,157 @@
+package intent
+
+import (
+	"context"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// A request that met a lock is repeated after these pauses.
+const (
+	firstPause = time.Millisecond
+	mostPause  = 50 * time.Millisecond
+)
+
+// caller sends the steps of one request.
+type caller struct {
+	ctx  context.Context
+	p    *Protocol
+	call store.Call
+
+	awaited id // the attempt that was last in the way
+	since   time.Time
+	backoff retry.Backoff
+}
+
+// do sends a command to the range of an address. reply may be nil.
+func (c *caller) do(address string, op opcode, cmd, reply wirer) error {
+	b, err := c.call.Rows.Do(c.ctx, c.call.NS, keyOf(address), message(op, cmd))
+	if err != nil || reply == nil {
+		return err
+	}
+	return decode(b, reply, store.KindInternal, "reply")
+}
+
+func (c *caller) ask(address string, op opcode, q, reply wirer) error {
+	b, err := c.call.Rows.Ask(c.ctx, c.call.NS, keyOf(address), message(op, q))
+	if err != nil {
+		return err
+	}
+	return decode(b, reply, store.KindInternal, "reply")
+}
+
+// await gives an intent time to end, or ends it if it has had enough.
+func (c *caller) await(l *locked) error {
+	if c.awaited != l.id {
+		c.awaited, c.since, c.backoff = l.id, time.Now(), retry.Jittered(firstPause, mostPause, 0.5)
+	}
+	if time.Since(c.since) >= c.p.Patience {
+		return c.resolve(l.holder, []span{point(ownColumns, l.address)})
+	}
+	return c.backoff.Wait(c.ctx)
+}
+
+// resolve ends an attempt of which it is not known whether it has committed, and that may have locks.
+func (c *caller) resolve(h holder, locks []span) error {
+	if err := c.do(h.home, opAbort, &abort{h}, nil); err != nil {
+		return err
+	}
+	c.call.Killpoint.At("intent/aborted")
+	return c.complete(h, locks)
+}
+
+// complete ends an attempt that can no longer commit, or has.
+func (c *caller) complete(h holder, locks []span) error {
+	d, err := c.decision(h)
+	if err != nil {
+		return err
+	}
+	if d == nil {
+		return c.finish(&finish{id: h.id, unlock: true}, locks)
+	}
+	changes := d.changes
+	for head(changes, change.size) < len(changes) {
+		some := changes[:head(changes, change.size)]
+		spans := make([]span, len(some))
+		for i, c := range some {
+			spans[i] = c.span()
+		}
+		if err := c.finish(&finish{id: h.id, changes: some}, spans); err != nil {
+			return err
+		}
+		changes = changes[len(some):]
+	}
+	if err := c.finish(&finish{h.id, changes, true}, d.locks); err != nil {
+		return err
+	}
+	return c.do(h.home, opForget, &forget{h}, nil)
+}
+
+// decision returns an attempt's decision. It is nil if there is none, or none any more.
+func (c *caller) decision(h holder) (*decision, error) {
+	var b []byte
+	for e := (excerpt{more: true}); e.more; b = append(b, e.bytes...) {
+		if err := c.ask(h.home, queryDecision, &askDecision{h, uint64(len(b))}, &e); err != nil || len(e.bytes) == 0 {
+			return nil, err
+		}
+	}
+	d := &decision{}
+	return d, decode(b, d, store.KindCorrupt, "decision row")
+}
+
+// finish sends x to the ranges of the spans.
+func (c *caller) finish(x *finish, spans []span) error {
+	for len(spans) > 0 {
+		var r reached
+		if err := c.do(spans[0].lo, opFinish, x, &r); err != nil {
+			return err
+		}
+		c.call.Killpoint.At("intent/finished")
+		_, spans = divide(spans, r.interval)
+	}
+	return nil
+}
+
+// fetch adds the rows of spans to ps.
+func (c *caller) fetch(ps *pages, q askRows) error {
+	for todo := q.spans; ; {
+		q.spans = nil
+		for _, s := range todo {
+			q.spans = append(q.spans, ps.unknown(s)...)
+		}
+		if todo = q.spans; len(todo) == 0 {
+			return nil
+		}
+		if !q.instant {
+			q.spans = todo[:head(todo, span.size)]
+		}
+		var got pages
+		if err := c.ask(todo[0].lo, queryRows, &q, &got); err != nil {
+			return err
+		}
+		for _, p := range got {
+			ps.add(p)
+		}
+	}
+}
+
+// Sweep ends the attempts whose coordinator has left them long ago.
+func (p *Protocol) Sweep(ctx context.Context, call store.Call) error {
+	c := &caller{ctx: ctx, p: p, call: call}
+	for d := (described{interval: interval{hi: bottom}}); d.hi != top; {
+		if err := c.ask(d.hi, queryRange, &askRange{open: true}, &d); err != nil {
+			return err
+		}
+		for _, l := range d.open {
+			if time.Since(l.id.began.Std()).Abs() < 10*p.Patience {
+				continue
+			}
+			if err := c.resolve(l.holder, []span{point(ownColumns, l.address)}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

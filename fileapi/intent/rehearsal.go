@@ -1,0 +1,115 @@
+package intent
+
+import "github.com/cairn-storage/cairn/store"
+
+// How many rows a rehearsal reads ahead: at first, and when it reads on.
+const (
+	firstAhead = 16
+	laterAhead = 512
+)
+
+// rehearsal runs a request at its coordinator, to learn which spans of other ranges it needs.
+// It stands in for the request's home, ignores locks and changes nothing.
+type rehearsal struct {
+	*caller
+	home   interval
+	locked *pages // are preferred, if not nil
+	seen   pages
+
+	changes changes
+	needs   []span
+	err     error // of a read
+}
+
+var _ store.Txn = (*rehearsal)(nil)
+
+// needed runs f and returns the spans. Its result does not count: the rows are of different instants.
+func (r *rehearsal) needed(tx store.Txn, f func(*Txn)) ([]span, error) {
+	r.changes, r.needs = changes{}, nil
+	t := &Txn{Reader: r, tx: tx, p: r.p, home: r.home, away: r}
+	t.wrote = func(s span) { r.needs = append(r.needs, s) }
+	f(t)
+	return joined(r.needs), r.err
+}
+
+// first implements [source].
+func (r *rehearsal) first(s span) (found *row, err error) {
+	if r.locked != nil {
+		found, err = r.locked.first(s)
+	}
+	if r.locked == nil || err != nil {
+		found, err = r.read(s)
+	}
+	if !r.home.has(s.lo) {
+		r.needs = append(r.needs, passed(s, found))
+	}
+	return found, err
+}
+
+func (r *rehearsal) read(s span) (*row, error) {
+	for r.err == nil {
+		found, err := r.seen.first(s)
+		m, ok := err.(*missing)
+		if !ok {
+			return found, nil
+		}
+		q := &askRows{spans: []span{point(m.col, m.lo)}, ahead: firstAhead}
+		if i, _ := r.seen.find(m.col, m.lo); i > 0 && r.seen[i-1].col == m.col && r.seen[i-1].hi == m.lo {
+			q.ahead = laterAhead
+		}
+		var got pages
+		r.err = r.ask(m.lo, queryRows, q, &got)
+		for _, p := range got {
+			r.seen.add(p)
+		}
+	}
+	return nil, r.err
+}
+
+// NS implements [store.Reader].
+func (r *rehearsal) NS() store.NS { return r.call.NS }
+
+// RangeStart implements [store.Reader].
+func (r *rehearsal) RangeStart() []byte { return bound(r.home.lo, bottom) }
+
+// RangeEnd implements [store.Reader].
+func (r *rehearsal) RangeEnd() []byte { return bound(r.home.hi, top) }
+
+func bound(address, none string) []byte {
+	if address == none {
+		return nil
+	}
+	return []byte(address)
+}
+
+// Get implements [store.Reader].
+func (r *rehearsal) Get(col store.Col, key, suffix []byte) ([]byte, bool, error) {
+	return r.changes.get(col, address(key, suffix), r.read)
+}
+
+// Iter implements [store.Reader].
+func (r *rehearsal) Iter(col store.Col, lower, upper []byte) (store.Iterator, error) {
+	return &cursor{source: r, span: span{col: col, interval: between(lower, upper).and(r.home)}}, nil
+}
+
+// Put implements [store.Txn].
+func (r *rehearsal) Put(col store.Col, key, suffix, value []byte) {
+	r.changes.set(change{col, row{address(key, suffix), value}})
+}
+
+// Delete implements [store.Txn].
+func (r *rehearsal) Delete(col store.Col, key, suffix []byte) { r.Put(col, key, suffix, nil) }
+
+// Ref implements [store.Txn].
+func (*rehearsal) Ref(store.BlobID) error { return nil }
+
+// Unref implements [store.Txn].
+func (*rehearsal) Unref(store.Ref) {}
+
+// Ring implements [store.Txn].
+func (*rehearsal) Ring(store.Bell) {}
+
+// certain returns the part of a missing span that the request is sure to need.
+func (m *missing) certain() span {
+	return span{m.col, point(m.col, m.lo).interval, m.write}
+}
