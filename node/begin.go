@@ -66,6 +66,7 @@ func (n *Node) openClients(writer uint32) {
 	sessions, view := raftgroup.NewSessions(writer), n.root.View()
 	remote := data.NewClient(n.fabric)
 	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
+	n.rows.Killpoint = n.opts.Killpoint
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	repackers := map[store.Kind]store.Repacker{}
 	for _, m := range n.opts.Machines {

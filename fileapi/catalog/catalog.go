@@ -144,6 +144,9 @@ func (c *Catalog) format(ctx context.Context, f *Filesystem) error {
 	if err == nil { // from the first write on, not from the first pass of compaction
 		_, err = c.Rows(f).IndexBlobs(ctx)
 	}
+	if err == nil {
+		err = c.divide(ctx, f)
+	}
 	if store.ReasonOf(err) == machine.ReasonDeleted { // and its entry is not marked yet
 		return taken(f.Name, onItsWay)
 	}

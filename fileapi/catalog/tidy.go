@@ -46,6 +46,9 @@ func (c *Catalog) Tidy(ctx context.Context) error {
 
 func (c *Catalog) tidy(ctx context.Context, f *Filesystem) error {
 	s, err := c.Rows(f).Status(ctx)
+	if err == nil && !s.Ended {
+		err = c.divide(ctx, f)
+	}
 	switch {
 	case store.ReasonOf(err) == machine.ReasonStale:
 		return c.format(ctx, f)

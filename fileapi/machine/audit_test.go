@@ -16,6 +16,7 @@ func (e *env) audit() {
 			entries: map[Ino]uint64{}, users: map[uint32]Usage{}, blobs: map[blobAddress]*blobRec{},
 		}
 		a.read()
+		a.ranges()
 		a.names()
 		a.data()
 		a.blobIndex()

@@ -89,10 +89,13 @@ func (x *Batch) apply(c *change) (wirer, error) {
 
 // each applies the parts in their order.
 func (x *Batch) each(c *change, apply func(*Part) (version uint64, err error)) (*Batched, error) {
-	if _, err := c.live(x.Session); err != nil {
+	now, several := c.now, len(x.Parts) > 1
+	if several && slices.ContainsFunc(x.Parts, func(p Part) bool { return !c.local(p.home()) }) {
+		return nil, refuse(store.KindConflict, ReasonAlone, "parts in several ranges")
+	}
+	if err := c.alive(x.Session); err != nil {
 		return nil, err
 	}
-	now, several := c.now, len(x.Parts) > 1
 	if several {
 		c.rd = parts{c.tx}
 	}
@@ -198,28 +201,18 @@ func (r *Reserved) All() []Ino {
 func (r *Reserved) wire(c *wire.Coder) { wire.Uvarint(c, &r.First) }
 
 func (x *Reserve) apply(c *change) (wirer, error) {
-	if _, err := c.live(x.Session); err != nil {
-		return nil, err
-	}
-	f, err := c.filesystem()
-	if err != nil {
-		return nil, err
-	}
-	first := f.block + 1
-	f.block += ReservedDirs
-	f.changed = true
-	return &Reserved{Ino(first << blockBits)}, nil
+	return (&ReserveIn{x.Session, Root, ReservedDirs}).apply(c)
 }
 
 // reserved checks the number of a new directory: it was drawn, and nothing has it. That nobody
 // else is to use it, or again, is left to the session: else it harms files that it may change
 // anyway.
 func (c *change) reserved(n Ino) error {
-	f, err := c.filesystem()
+	drawn, err := c.drawn(n)
 	if err != nil {
 		return err
 	}
-	if n&blockMask != 0 || n <= Root || uint64(n>>blockBits) > f.block {
+	if n&blockMask != 0 || n <= Root || !drawn {
 		return refuse(store.KindInvalid, ReasonArgument, "%v for a directory", n)
 	}
 	if _, err = c.inode(n); store.ReasonOf(err) == ReasonStale {

@@ -126,7 +126,7 @@ func (d *data) commitBlob(b *blobChange) error {
 		if !slices.ContainsFunc(d.placed, func(p store.Placed) bool { return p.Ref == b.ref }) {
 			return hinted(refuse(store.KindInvalid, ReasonBlob, "blob %s", id), "store the data again")
 		}
-		if err := d.c.tx.Ref(id); err != nil {
+		if err := d.c.ref(b.home, id); err != nil {
 			return err
 		}
 		r, b.fresh = &blobRec{len: b.ref.Len, crc: b.ref.CRC}, true
@@ -138,7 +138,7 @@ func (d *data) commitBlob(b *blobChange) error {
 		d.c.put(colBlob, b.home, id[:], r)
 		return nil
 	}
-	d.c.tx.Unref(store.Ref{Blob: id, Len: r.len, CRC: r.crc})
+	d.c.unref(b.home, store.Ref{Blob: id, Len: r.len, CRC: r.crc})
 	d.c.delete(colBlob, b.home, id[:])
 	return nil
 }

@@ -113,15 +113,15 @@ func (t *tracker) mark(key BlobKey, r *blobRec) (err error) {
 			return err
 		}
 	}
-	t.c.put(colCandidate, Root, key.candidateSuffix(), &candidateRec{t.state.Round, uint8(min(100, 100*r.bytes/uint64(r.len)))})
+	t.c.put(colCandidate, t.c.layout.Region(key.Home), key.candidateSuffix(), &candidateRec{t.state.Round, uint8(min(100, 100*r.bytes/uint64(r.len)))})
 	return nil
 }
 
 // dropCandidate removes a blob from the candidates if it last changed before a round.
 func (c *change) dropCandidate(key BlobKey, before uint64) error {
-	r, err := load[candidateRec](c.view, colCandidate, Root, key.candidateSuffix(), "candidate row")
+	r, err := load[candidateRec](c.view, colCandidate, c.layout.Region(key.Home), key.candidateSuffix(), "candidate row")
 	if r != nil && r.round < before {
-		c.delete(colCandidate, Root, key.candidateSuffix())
+		c.delete(colCandidate, c.layout.Region(key.Home), key.candidateSuffix())
 	}
 	return err
 }

@@ -41,7 +41,7 @@ func (l *Candidates) wire(c *wire.Coder) {
 
 func (x *ListCandidates) read(v view) (wirer, error) {
 	out, seen := &Candidates{}, 0
-	return out, v.walk(colCandidate, Root, x.From.candidateSuffix(), func(suffix, value []byte) (bool, error) {
+	return out, v.eachIndexed(colCandidate, x.From.candidateSuffix(), func(suffix, value []byte) (bool, error) {
 		key := BlobKey{inoOf(suffix), store.BlobID(suffix[8:])}
 		if seen++; seen > stepPaths || len(out.List) == MaxCandidates {
 			out.Next = key

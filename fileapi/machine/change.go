@@ -29,6 +29,8 @@ type change struct {
 	recalls []*inode // leases of others that are in the way
 	holders []holder
 	newest  *newestRec // see snapshots
+	ledger  *ledgerRec // see debtTo
+	posting bool       // usage goes to its rows, in whatever range
 }
 
 // inode is an inode that a command looks at.
@@ -61,8 +63,8 @@ type row struct {
 // nobody is who gives the commands that no user gives.
 var nobody Caller
 
-func newChange(tx store.Txn, at store.Time) *change {
-	c := &change{view: view{tx}, tx: tx, at: at, now: int64(at) * int64(time.Millisecond), who: &nobody}
+func newChange(v view, tx store.Txn, at store.Time) *change {
+	c := &change{view: v, tx: tx, at: at, now: int64(at) * int64(time.Millisecond), who: &nobody}
 	c.data.c = c
 	return c
 }
@@ -99,6 +101,11 @@ func (c *change) of(x *inode) view {
 
 // dir returns a directory for looking at.
 func (c *change) dir(n Ino) (*inode, error) {
+	if c.ranges != nil {
+		if err := c.ranges.Step(); err != nil {
+			return nil, err
+		}
+	}
 	x, err := c.inode(n)
 	if err == nil {
 		err = x.directory()
@@ -147,6 +154,9 @@ func (c *change) commit() (recalled bool, err error) {
 	if err := c.settleUsers(); err != nil {
 		return false, err
 	}
+	if err := c.settleLedger(); err != nil {
+		return false, err
+	}
 	for _, x := range c.inodes {
 		switch {
 		case x.ended:
@@ -176,6 +186,9 @@ func (c *change) write() error {
 			}
 		}
 		if r.value == nil {
+			if err := c.updateCopies(r.col, r.suffix, nil); err != nil {
+				return err
+			}
 			c.tx.Delete(r.col, r.n.Key(), r.suffix)
 			continue
 		}
@@ -185,6 +198,9 @@ func (c *change) write() error {
 			wire.Uvarint(&w, &born)
 		}
 		r.value.wire(&w)
+		if err := c.updateCopies(r.col, r.suffix, w.B); err != nil {
+			return err
+		}
 		c.tx.Put(r.col, r.n.Key(), r.suffix, w.B)
 	}
 	return nil
@@ -232,14 +248,3 @@ func (c *change) filesystem() (*fsRec, error) {
 }
 
 func notMade() error { return hinted(stale(Root), "the filesystem has not been made") }
-
-// newBlock draws a block of inode numbers.
-func (c *change) newBlock() (Ino, error) {
-	f, err := c.filesystem()
-	if err != nil {
-		return 0, err
-	}
-	f.block++
-	f.changed = true
-	return Ino(f.block << blockBits), nil
-}

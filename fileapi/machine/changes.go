@@ -160,7 +160,7 @@ func (x *askChanges) changed(v view, out *Changes) error {
 		from = be64(uint64(x.Since))
 	}
 	first := SnapshotID(0)
-	return v.walk(colKept, Root, from, func(suffix, _ []byte) (bool, error) {
+	return v.eachIndexed(colKept, from, func(suffix, _ []byte) (bool, error) {
 		id := SnapshotID(suffix64(suffix, 0))
 		if first == 0 {
 			first = id

@@ -12,13 +12,13 @@ func (c *Client) Owner(n Ino) store.Owner { return store.Owner{NS: c.fs, Key: n.
 // Write puts new bytes into a file.
 func (c *Client) Write(ctx context.Context, x *Write) (*Written, error) {
 	var w Written
-	return &w, c.do(ctx, x.Ino, opWrite, x, &w, x.Blobs...)
+	return &w, c.do(ctx, x.home(), opWrite, x, &w, x.Blobs...)
 }
 
 // WriteAttr puts new bytes into a file, and then sets attributes, but not its size.
 func (c *Client) WriteAttr(ctx context.Context, x *WriteAttr) (*Written, error) {
 	var w Written
-	return &w, c.do(ctx, x.Ino, opWriteAttr, x, &w, x.Blobs...)
+	return &w, c.do(ctx, x.home(), opWriteAttr, x, &w, x.Blobs...)
 }
 
 // Punch makes a stretch of a file a hole. One with more than 16 GiB of data is

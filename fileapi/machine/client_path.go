@@ -7,7 +7,11 @@ import (
 // Put makes a file at a path, with all that is in it.
 func (c *Client) Put(ctx context.Context, x *Put) (*Attr, error) {
 	var a Attr
-	return &a, c.do(ctx, x.Dir, opPut, x, &a, x.Blobs...)
+	home := x.Dir
+	if len(x.Blobs) > 0 && x.Home != 0 {
+		home = x.Home
+	}
+	return &a, c.do(ctx, home, opPut, x, &a, x.Blobs...)
 }
 
 // Drop removes what a path leads to.

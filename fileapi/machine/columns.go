@@ -8,7 +8,8 @@ import (
 )
 
 // The columns of the file machine. Numbers are stored. The key of a row is
-// [Ino.Key] of the inode that it belongs to, else of the root.
+// [Ino.Key] of the inode that it belongs to, else of the root. In a filesystem with regions, the rows of
+// colHeld, colOrphan, colKept, colTrash and colCandidate are under the inode's region instead; see index.go.
 const (
 	// colInode has an inode: no suffix, an inodeRec.
 	colInode store.Col = 0x20
@@ -87,6 +88,23 @@ const (
 	// colCandidate has the blobs that may be worth rewriting, under the root: suffix home u64,
 	// BlobID; a candidateRec.
 	colCandidate store.Col = 0x32
+
+	// colLayout has one row in each range, if the filesystem has regions or was split: no suffix, a
+	// [Layout]. It is pinned.
+	colLayout store.Col = 0x33
+	// colAllocator has one row under each region that has given out a block: no suffix, an allocatorRec.
+	colAllocator store.Col = 0x34
+	// colCopy has a range's copies of shared rows: suffix column u8, the row's suffix; a valueRec.
+	colCopy store.Col = 0x35
+	// colCopies finds them, under the root: the same suffix, a copiesRec.
+	colCopies store.Col = 0x36
+	// colLedger has the usage that a range owes to others: no suffix, a ledgerRec.
+	colLedger store.Col = 0x37
+	// colHorizon has one row, under the root of a filesystem that was split: no suffix, a horizonRec.
+	colHorizon store.Col = 0x38
+	// colIntents and colDecisions belong to package intent.
+	colIntents   store.Col = 0x39
+	colDecisions store.Col = 0x3A
 )
 
 // Ino numbers an inode: 40 bits of a block, 24 bits within it. A directory is

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 )
@@ -88,6 +89,12 @@ const (
 	opDropCandidates  opcode = 83
 	opRelocate        opcode = 84
 	opDiscard         opcode = 85
+
+	opDivide    opcode = 96
+	opReserveIn opcode = 97
+	opSurvey    opcode = 98
+	opTidy      opcode = 99
+	opConclude  opcode = 100
 )
 
 // The queries.
@@ -130,6 +137,8 @@ const (
 	queryBacklog    opcode = 170
 	queryCandidates opcode = 171
 	queryBlobUse    opcode = 172
+
+	queryLayout opcode = 180
 )
 
 // commands are all commands by their number. Those that only let go of something
@@ -215,6 +224,12 @@ var commands = wire.Table[opcode, command]{
 		opDropCandidates:  {Name: "drop candidates", Frees: true, Make: func() command { return &DropCandidates{} }},
 		opRelocate:        {Name: "relocate extents", Frees: true, Make: func() command { return &Relocate{} }},
 		opDiscard:         {Name: "discard blobs", Frees: true, Make: func() command { return &Discard{} }},
+
+		opDivide:    {Name: "make regions", Make: func() command { return &divide{} }},
+		opReserveIn: {Name: "reserve numbers in a region", Make: func() command { return &ReserveIn{} }},
+		opSurvey:    {Name: "begin to reap", Frees: true, Make: func() command { return &survey{} }},
+		opTidy:      {Name: "reap a range", Frees: true, Make: func() command { return &tidy{} }},
+		opConclude:  {Name: "finish reaping", Frees: true, Make: func() command { return &conclude{} }},
 	},
 }
 
@@ -259,6 +274,8 @@ var queries = wire.Table[opcode, query]{
 		queryBacklog:    {Name: "read compaction backlog", Make: func() query { return &askBacklog{} }},
 		queryCandidates: {Name: "list blobs to compact", Make: func() query { return &ListCandidates{} }},
 		queryBlobUse:    {Name: "examine blob", Make: func() query { return &askBlobUse{} }},
+
+		queryLayout: {Name: "read layout", Make: func() query { return &askLayout{} }},
 	},
 }
 
@@ -271,13 +288,14 @@ var administrative = []opcode{
 	opFollow, opNext, opMakeReplica, opAttend, opReceive, opReveal, opRelease, opSpend,
 	opSetRules, opPass, opMoveChunk, opSettle,
 	opClaimCompaction, opIndexBlobs, opSweep, opDropCandidates, opRelocate,
+	opDivide, opSurvey, opTidy, opConclude,
 }
 
 // Administrative reports whether a command is for those who run the cluster. Whoever
 // passes on commands of mounts must refuse it.
 func Administrative(cmd []byte) bool {
 	_, op := open(cmd)
-	return slices.Contains(administrative, op)
+	return slices.Contains(administrative, op) || intent.Owns(cmd)
 }
 
 // MovesData reports whether a command, of which the first [Prefix] bytes are enough, brings what is
@@ -291,7 +309,7 @@ var _ version.Gated = (*Machine)(nil)
 
 // Requires implements [version.Gated].
 func (*Machine) Requires(cmd []byte) version.Cluster {
-	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive {
+	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive || op >= opDivide || intent.Owns(cmd) {
 		return version.V3
 	}
 	return 0

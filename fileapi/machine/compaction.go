@@ -31,7 +31,7 @@ func (s *Compaction) wire(c *wire.Coder) {
 }
 
 func (v view) compaction() (*Compaction, error) {
-	s, err := load[Compaction](v, colCompaction, Root, nil, "compaction row")
+	s, err := loadShared[Compaction](v, colCompaction, nil, "compaction row")
 	if s == nil {
 		s = &Compaction{}
 	}
@@ -91,7 +91,7 @@ func (*sweep) apply(c *change) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.sessions == 0 {
+	if f.sessions == 0 || c.layout.Split {
 		return (&reap{}).apply(c)
 	}
 	more, err := c.forgetSnapshot()
@@ -110,7 +110,7 @@ func (v view) sweepable(f *fsRec) (found bool, err error) {
 	if err != nil || found || f.sessions > 0 || s.replica {
 		return found, err
 	}
-	err = v.walk(colOrphan, Root, nil, func(suffix, _ []byte) (bool, error) {
+	err = v.eachIndexed(colOrphan, nil, func(suffix, _ []byte) (bool, error) {
 		r, err := v.inode(inoOf(suffix[8:]))
 		found = err == nil && r.flags&flagStage == 0 // stages wait for their time, and sort last
 		return true, err
@@ -151,7 +151,7 @@ func (*askBacklog) read(v view) (wirer, error) {
 	if out.Sweepable, err = v.sweepable(f); err != nil {
 		return nil, err
 	}
-	return out, v.walk(colCandidate, Root, nil, func(_, _ []byte) (bool, error) {
+	return out, v.eachIndexed(colCandidate, nil, func(_, _ []byte) (bool, error) {
 		out.Candidates = true
 		return true, nil
 	})

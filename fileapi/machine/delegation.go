@@ -34,7 +34,7 @@ func (n *Numbers) wire(c *wire.Coder) {
 
 // drawFiles reserves up to count numbers; fewer at the end of a block.
 func (c *change) drawFiles(dir *inode, count uint32) (*Numbers, error) {
-	first, err := c.number(dir, TypeFile)
+	first, err := c.fileNumber(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -97,11 +97,20 @@ func (x *Delegate) apply(c *change) (wirer, error) {
 // anyLimit returns the largest limits that apply to a user's files in a directory. A field is 0
 // if no limit of that kind applies.
 func (c *change) anyLimit(dir Ino, uid uint32) (Usage, error) {
-	u, err := c.user(uid)
-	if err != nil {
-		return Usage{}, err
+	var limit Usage
+	if free, err := c.debtTo(debtee{uid: uid}); err != nil {
+		return limit, err
+	} else if free == nil {
+		u, err := c.user(uid)
+		if err != nil {
+			return limit, err
+		}
+		limit = u.limit
 	}
-	for limit := u.limit; ; {
+	for {
+		if free, err := c.debtTo(debtee{dir: dir}); err != nil || free != nil {
+			return limit, err
+		}
 		d, err := c.dir(dir)
 		if err != nil {
 			return Usage{}, err
@@ -295,5 +304,5 @@ func (c *Client) Commit(ctx context.Context, x *Commit) (*Committed, error) {
 		}
 	}
 	var r Committed
-	return &r, c.do(ctx, Root, opCommit, x, &r, placed...)
+	return &r, c.do(ctx, x.home(), opCommit, x, &r, placed...)
 }

@@ -31,6 +31,9 @@ func (x *Discard) apply(c *change) (wirer, error) {
 
 // discardBlob queues a blob that the command brings for deletion, unless it has a row.
 func (c *change) discardBlob(home Ino, ref store.Ref) error {
+	if !c.local(home) { // it is left to the orphan scan
+		return nil
+	}
 	_, used, err := c.rd.Get(colBlob, home.Key(), ref.Blob[:])
 	if err != nil || used {
 		return err

@@ -22,7 +22,7 @@ func (x *Drop) wire(c *wire.Coder) {
 
 func (x *Drop) apply(c *change) (wirer, error) {
 	c.who = x.user()
-	if _, err := c.filesystem(); err != nil {
+	if err := c.usable(); err != nil {
 		return nil, err
 	}
 	places, err := c.reach(&x.Path, func(p *place) (Ino, error) { return 0, noEntry(p.dir.Ino, p.name) })

@@ -69,6 +69,7 @@ func deleted() error {
 var erased = []store.Col{
 	colSession, colNewest, colTrashTime, colMeter, colLifecycle, colTrash, colSnapshot, colKept, colOld, colInode, colEntry, colOrder, colChunk, colInline, colBlob, colXattr, colParent,
 	colLock, colLease, colOpen, colHeld, colOrphan, colUser, colCompaction, colBlobIndex, colCandidate,
+	colAllocator, colHorizon, colLedger, colCopy, colCopies,
 }
 
 // erase removes up to Max rows, from a place on. What is before that is gone for good.
@@ -124,6 +125,9 @@ func (x *erase) apply(c *change) (wirer, error) {
 			return &erasing{*next}, nil
 		}
 		if at++; at == len(erased) {
+			if c.layout.First != 0 && !c.layout.Split { // the ranges of a split one need it until they are dropped
+				c.delete(colLayout, Root, nil)
+			}
 			return &erasing{}, nil
 		}
 		from = rowPlace{col: erased[at]}
@@ -152,7 +156,7 @@ func (c *change) eraseColumn(from rowPlace, left *int) (next *rowPlace, err erro
 			if err := decodeRow(it.Value(), &r, "blob row"); err != nil {
 				return nil, err
 			}
-			c.tx.Unref(store.Ref{Blob: store.BlobID(p.suffix), Len: r.len, CRC: r.crc})
+			c.unref(p.ino, store.Ref{Blob: store.BlobID(p.suffix), Len: r.len, CRC: r.crc})
 		}
 		c.delete(p.col, p.ino, p.suffix)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -26,14 +27,13 @@ type env struct {
 	blobs map[store.BlobID][]byte // that were read
 	// sealed says that small writes are as those of an encrypted filesystem: see small.
 	sealed bool
+	shaker *shaker // nil: the ranges stay as they are
 }
 
-// probe is the machine, with a clock that moves and a query that runs a function of
-// the test on the rows.
+// probe is the machine, with a clock that moves.
 type probe struct {
 	Machine
 	e  *env
-	f  func(view) error
 	at store.Time // of the last command
 	// cost counts what commands do, if it is set.
 	cost *counted
@@ -42,23 +42,21 @@ type probe struct {
 }
 
 func (p *probe) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error) {
+	if intent.Owns(cmd) {
+		if inner, _ := intent.Inspect(cmd); inner == nil {
+			return p.Machine.Apply(tx, at, cmd)
+		}
+	}
 	p.e.now, p.at = p.e.now.Add(time.Millisecond), at
 	if f := p.before; f != nil {
 		p.before = nil
-		f(newChange(tx, at))
+		f(newChange(view{rd: tx}, tx, at))
 	}
 	if p.cost != nil {
 		p.cost.Txn = tx
 		tx = p.cost
 	}
 	return p.Machine.Apply(tx, at, cmd)
-}
-
-func (p *probe) Read(rd store.Reader, query []byte) ([]byte, error) {
-	if len(query) == 0 {
-		return nil, p.f(view{rd})
-	}
-	return p.Machine.Read(rd, query)
 }
 
 // newEnv makes a filesystem that everybody may write to, and a session.
@@ -71,6 +69,7 @@ func newEnv(t require.TestingT) *env {
 	_, err := e.c.Format(ctx, &Format{Mode: 0o777})
 	require.NoError(t, err)
 	e.first = e.session("host")
+	e.arrange(*layoutFlag)
 	return e
 }
 
@@ -82,9 +81,10 @@ func (e *env) session(host string) SessionID {
 
 // inspect runs f on the rows.
 func (e *env) inspect(f func(view) error) {
-	e.probe.f = f
-	_, err := e.s.Ask(ctx, e.ns, Root.Key(), nil)
+	rd := e.s.AllRows(e.ns)
+	l, err := layoutOf(rd)
 	require.NoError(e.t, err)
+	require.NoError(e.t, f(view{rd: rd, layout: l}))
 }
 
 // as is a user of the first session; his group has his number.

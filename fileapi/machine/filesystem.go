@@ -63,6 +63,9 @@ func (x *SetLimit) wire(c *wire.Coder) {
 }
 
 func (x *SetLimit) apply(c *change) (wirer, error) {
+	if err := c.postAll(); err != nil {
+		return nil, err
+	}
 	d, err := c.dir(x.Dir)
 	if err != nil {
 		return nil, err
@@ -84,6 +87,9 @@ func (x *SetUserLimit) wire(c *wire.Coder) {
 
 func (x *SetUserLimit) apply(c *change) (wirer, error) {
 	if _, err := c.filesystem(); err != nil {
+		return nil, err
+	}
+	if err := c.postAll(); err != nil {
 		return nil, err
 	}
 	r, err := c.user(x.UID)
@@ -122,7 +128,11 @@ func (x *askSpace) read(v view) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Space{d.below, d.limit}, d.directory()
+	if err := d.directory(); err != nil {
+		return nil, err
+	}
+	used, err := v.usageBelow(d)
+	return &Space{used, d.limit}, err
 }
 
 // User is what the inodes of a user take.
@@ -154,10 +164,16 @@ func (x *askUsers) wire(c *wire.Coder) {
 
 func (x *askUsers) read(v view) (wirer, error) {
 	out := &Users{}
-	return out, v.walk(colUser, Root, be32(x.From), func(suffix, value []byte) (bool, error) {
+	err := v.walk(colUser, Root, be32(x.From), func(suffix, value []byte) (bool, error) {
 		var r userRec
 		err := decodeRow(value, &r, "user row")
 		out.List = append(out.List, User{suffix32(suffix), Space{r.used, r.limit}})
 		return len(out.List) == int(x.Max), err
 	})
+	if err != nil {
+		return nil, err
+	}
+	out.List, err = v.addDebts(out.List, x.From, len(out.List) == 0 || len(out.List) < int(x.Max))
+	out.List = out.List[:min(len(out.List), int(x.Max))]
+	return out, err
 }

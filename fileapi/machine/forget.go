@@ -10,45 +10,58 @@ import (
 // whether there are more. Each version that the snapshot had goes to the one before it, if
 // that is older than its death and younger than its birth, and else for good.
 func (c *change) forgetSnapshot() (more bool, err error) {
-	s, err := c.snapshots()
-	if err != nil || s.last == 0 {
+	first, gone, err := c.forgettableSnapshot(0)
+	if err != nil || gone == nil {
 		return false, err
 	}
-	var gone *snapshotRec
-	first := uint32(0)
+	rest, err := c.passVersions(gone.id)
+	if err == nil && !rest {
+		c.dropSnapshot(first, gone)
+	}
+	return true, err
+}
+
+// forgettableSnapshot returns a snapshot that can be forgotten and its first slot: the one with a number, or with 0 any.
+func (c *change) forgettableSnapshot(id SnapshotID) (first uint32, gone *snapshotRec, err error) {
+	s, err := c.snapshots()
+	if err != nil || s.last == 0 {
+		return 0, nil, err
+	}
 	err = c.eachSnapshot(func(slot uint32, r *snapshotRec) (bool, error) {
-		if s.forgettable(r) {
+		if s.forgettable(r) && (id == 0 || r.id == id) {
 			gone, first = r, slot
 		}
 		return gone != nil, nil
 	})
-	if err != nil || gone == nil {
-		return false, err
-	}
-	heir, err := c.before(gone.id)
+	return first, gone, err
+}
+
+// passVersions takes a step in passing on a deleted snapshot's versions in this range, and reports whether there are more.
+func (c *change) passVersions(gone SnapshotID) (rest bool, err error) {
+	heir, err := c.before(gone)
 	if err != nil {
 		return false, err
 	}
-	work, rest := 0, false
-	err = c.walk(colKept, Root, be64(uint64(gone.id)), func(suffix, _ []byte) (bool, error) {
-		if SnapshotID(suffix64(suffix, 0)) != gone.id {
+	work := 0
+	err = c.eachIndexedHere(colKept, be64(uint64(gone)), func(suffix, _ []byte) (bool, error) {
+		if SnapshotID(suffix64(suffix, 0)) != gone {
 			return true, nil
 		}
 		if rest = work >= stepKept; rest {
 			return true, nil
 		}
 		suffix = bytes.Clone(suffix)
-		n, err := c.pass(gone.id, heir, inoOf(suffix[8:]), store.Col(suffix[16]), suffix[17:])
+		n, err := c.pass(gone, heir, inoOf(suffix[8:]), store.Col(suffix[16]), suffix[17:])
 		work += n
 		return false, err
 	})
-	if err != nil || rest {
-		return true, err
-	}
+	return rest, err
+}
+
+func (c *change) dropSnapshot(first uint32, gone *snapshotRec) {
 	for high := range gone.slots {
 		c.delete(colSnapshot, Root, slotRow(first, high))
 	}
-	return true, nil
 }
 
 // forgettable reports whether a snapshot is deleted and no replication needs it; see follow.go.
@@ -66,7 +79,7 @@ func (c *change) pass(from, to SnapshotID, n Ino, col store.Col, suffix []byte) 
 	}
 	work = 1
 	if !ok { // the row came behind the snapshot
-		c.delete(colKept, Root, keptSuffix(from, n, col, suffix))
+		c.delete(colKept, c.layout.Region(n), keptSuffix(from, n, col, suffix))
 		return work, nil
 	}
 	if bornOf(old) < to {
@@ -80,6 +93,6 @@ func (c *change) pass(from, to SnapshotID, n Ino, col store.Col, suffix []byte) 
 		work += len(r.extents) / FewExtents
 	}
 	c.delete(colOld, n, at)
-	c.delete(colKept, Root, keptSuffix(from, n, col, suffix))
+	c.delete(colKept, c.layout.Region(n), keptSuffix(from, n, col, suffix))
 	return work, nil
 }

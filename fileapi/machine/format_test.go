@@ -122,6 +122,9 @@ func rowFormats() []wiretest.Format {
 		rowFormat("lifecycle", &Lifecycle{testRules, 1, 2, Tiers{3, 4, 5}, 6, Tiers{7, 8, 9}, 10, 11, "no space"}),
 		bornFormat("entry behind a snapshot", &entryRec{Root + 1, TypeFile, 3}, 300),
 		rowFormat("compaction", &Compaction{1, 300, 2, true, Place{Root + 1, 3}}), rowFormat("candidate", &candidateRec{300, 50}),
+		rowFormat("layout", &Layout{regionSize, true}), rowFormat("allocator", &allocatorRec{2 * Root, regionSize}),
+		rowFormat("copies", &copiesRec{[]Ino{regionSize, 2 * regionSize}}), rowFormat("horizon", &horizonRec{300, 2}),
+		rowFormat("ledger", &ledgerRec{debts: []*debt{{debtee{dir: Root}, -300, 1}, {debtee{uid: 7}, 300, -1}}}),
 	}
 }
 
@@ -183,6 +186,9 @@ var samples = map[opcode]wirer{
 	opDropCandidates: &DropCandidates{300, []BlobKey{testKey}}, queryBacklog: &askBacklog{},
 	opRelocate:      &Relocate{testPlaced[0], Root + 2, []Move{{testKey, Spans{{1, 2}, {300, 4}}}}, relocateCursor{1, Place{Root + 1, 2}}},
 	queryCandidates: &ListCandidates{testKey, 300, 50}, queryBlobUse: &askBlobUse{testKey, Place{Root + 1, 2}},
+
+	opDivide: &divide{}, opReserveIn: &ReserveIn{1, regionSize, 32}, queryLayout: &askLayout{},
+	opSurvey: &survey{true}, opTidy: &tidy{chores{1, 2, 3, 300}}, opConclude: &conclude{chores{1, 2, 3, 300}, true},
 }
 
 func messageFormats(t require.TestingT) []wiretest.Format {

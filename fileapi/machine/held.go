@@ -25,8 +25,16 @@ func heldSuffix(s SessionID, k heldKind, n Ino) []byte {
 	return append(b, n.Key()...)
 }
 
+// heldKey returns the key of a row of colHeld. Notices and waits are at the root, where they are looked for.
+func (v view) heldKey(k heldKind, n Ino) Ino {
+	if k <= heldGrant || k == heldWait {
+		return Root
+	}
+	return v.layout.Region(n)
+}
+
 func (c *change) hold(s SessionID, k heldKind, n Ino) {
-	c.put(colHeld, Root, heldSuffix(s, k, n), &mark{})
+	c.put(colHeld, c.heldKey(k, n), heldSuffix(s, k, n), &mark{})
 }
 
 // tell leaves a notice, and has the session hear of it.
@@ -36,17 +44,26 @@ func (c *change) tell(s SessionID, k heldKind, n Ino) {
 }
 
 func (c *change) letGo(s SessionID, k heldKind, n Ino) {
-	c.delete(colHeld, Root, heldSuffix(s, k, n))
+	c.delete(colHeld, c.heldKey(k, n), heldSuffix(s, k, n))
 }
 
 // eachHeld calls f for what a session holds, from a kind on.
 func (v view) eachHeld(s SessionID, from heldKind, f func(heldKind, Ino) (stop bool, err error)) error {
-	return v.walk(colHeld, Root, heldSuffix(s, from, 0), func(suffix, _ []byte) (bool, error) {
+	return v.eachIndexed(colHeld, heldSuffix(s, from, 0), heldBy(s, f))
+}
+
+// eachHeldAtRoot is eachHeld for notices and waits.
+func (v view) eachHeldAtRoot(s SessionID, from heldKind, f func(heldKind, Ino) (stop bool, err error)) error {
+	return v.walk(colHeld, Root, heldSuffix(s, from, 0), heldBy(s, f))
+}
+
+func heldBy(s SessionID, f func(heldKind, Ino) (stop bool, err error)) visitor {
+	return func(suffix, _ []byte) (bool, error) {
 		if SessionID(suffix64(suffix, 0)) != s {
 			return true, nil
 		}
 		return f(heldKind(suffix[8]), inoOf(suffix[9:]))
-	})
+	}
 }
 
 // Notices are what a session is to be told.
@@ -77,7 +94,7 @@ func (x *askNotices) read(v view) (wirer, error) {
 		return nil, err
 	}
 	out := &Notices{}
-	return out, v.eachHeld(x.Session, heldRecall, func(k heldKind, n Ino) (bool, error) {
+	return out, v.eachHeldAtRoot(x.Session, heldRecall, func(k heldKind, n Ino) (bool, error) {
 		switch k {
 		case heldRecall:
 			out.Recalled = append(out.Recalled, n)
@@ -151,7 +168,7 @@ func (a *Announced) wire(c *wire.Coder) {
 }
 
 func (x *Announce) apply(c *change) (wirer, error) {
-	if _, err := c.live(x.Session); err != nil {
+	if err := c.alive(x.Session); err != nil {
 		return nil, err
 	}
 	out := &Announced{}
@@ -197,7 +214,7 @@ func (c *change) closed(n Ino, s SessionID) error {
 	}
 	x.flags &^= flagOpen
 	x.changed = true
-	c.put(colOrphan, Root, be64(0, uint64(n)), &mark{})
+	c.put(colOrphan, c.layout.Region(n), be64(0, uint64(n)), &mark{})
 	return nil
 }
 

@@ -250,7 +250,7 @@ func (x *Yield) wire(c *wire.Coder) {
 }
 
 func (x *Yield) apply(c *change) (wirer, error) {
-	if _, err := c.live(x.Session); err != nil {
+	if err := c.alive(x.Session); err != nil {
 		return nil, err
 	}
 	for _, n := range x.Inos {

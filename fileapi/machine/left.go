@@ -29,7 +29,7 @@ func (x *askLeft) wire(c *wire.Coder) { c.Bytes(&x.From, maxText) }
 
 func (x *askLeft) read(v view) (wirer, error) {
 	out := &Left{}
-	return out, v.walk(colKept, Root, x.From, func(suffix, _ []byte) (bool, error) {
+	return out, v.eachIndexed(colKept, x.From, func(suffix, _ []byte) (bool, error) {
 		if out.Rows == stepLeft {
 			return true, nil
 		}

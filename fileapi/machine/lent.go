@@ -76,21 +76,8 @@ func (c *change) lendable(n *inode) (bool, error) {
 	if n.Type != TypeDir {
 		return true, nil
 	}
-	u, err := c.user(c.who.UID)
-	if err != nil || u.limit != (Usage{}) {
-		return false, err
-	}
-	for {
-		if n.limit != (Usage{}) {
-			return false, nil
-		}
-		if n.Ino == Root || n.Links == 0 {
-			return true, nil
-		}
-		if n, err = c.dir(n.Parent); err != nil {
-			return false, err
-		}
-	}
+	limit, err := c.anyLimit(n.Ino, c.who.UID)
+	return limit == Usage{}, err
 }
 
 // reclaim recalls the lease to write to an inode, so that it can be looked at.

@@ -45,7 +45,7 @@ func (l *Locked) wire(c *wire.Coder) {
 }
 
 func (x *SetLock) apply(c *change) (wirer, error) {
-	if _, err := c.live(x.Lock.Session); err != nil {
+	if err := c.alive(x.Lock.Session); err != nil {
 		return nil, err
 	}
 	if _, err := c.inode(x.Ino); err != nil && !x.Unlock {
@@ -147,7 +147,7 @@ func (c *change) deadlock(n Ino, r *lockRec, l *Lock) error {
 
 // eachWait calls f for the locks that the owner of h waits for.
 func (c *change) eachWait(rows map[Ino]*lockRec, h *Lock, f func(Ino, Lock)) error {
-	return c.eachHeld(h.Session, heldWait, func(k heldKind, n Ino) (bool, error) {
+	return c.eachHeldAtRoot(h.Session, heldWait, func(k heldKind, n Ino) (bool, error) {
 		if k != heldWait {
 			return true, nil
 		}

@@ -3,6 +3,7 @@ package machine
 import (
 	"errors"
 
+	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -39,7 +40,7 @@ func New() *Machine { return &Machine{} }
 func (*Machine) Kind() store.Kind { return store.KindFile }
 
 // Pinned implements [store.Pinner]. What a query sees of snapshots it has from other rows.
-func (*Machine) Pinned() []store.Col { return []store.Col{colNewest, colTrashTime} }
+func (*Machine) Pinned() []store.Col { return []store.Col{colNewest, colTrashTime, colLayout} }
 
 // open begins to read a command or query: behind the format byte is its number.
 func open(b []byte) (c *wire.Coder, op opcode) {
@@ -50,17 +51,37 @@ func open(b []byte) (c *wire.Coder, op opcode) {
 
 // Inspect implements [store.Machine].
 func (*Machine) Inspect(cmd []byte) (frees bool, err error) {
+	if intent.Owns(cmd) {
+		if cmd, err = intent.Inspect(cmd); err != nil || cmd == nil {
+			return err == nil, err
+		}
+	}
 	k, err := commands.Find(open(cmd))
 	return k.Frees || err == nil && runsWhenFull(cmd), err
 }
 
 // Apply implements [store.Machine].
 func (*Machine) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error) {
+	if intent.Owns(cmd) {
+		return protocol.Apply(tx, at, cmd)
+	}
 	name, x, err := commands.Read(open(cmd))
 	if err != nil {
 		return nil, err
 	}
-	reply, err := run(newChange(tx, at), x)
+	l, err := layoutOf(tx)
+	if err != nil {
+		return nil, err
+	}
+	if l.Split {
+		return protocol.Apply(tx, at, cmd)
+	}
+	return newChange(view{rd: tx, layout: l}, tx, at).reply(name, x)
+}
+
+// reply applies a command, and encodes its reply.
+func (c *change) reply(name string, x command) ([]byte, error) {
+	reply, err := run(c, x)
 	if err != nil {
 		return nil, named(name, err)
 	}
@@ -75,7 +96,7 @@ func run(c *change, x command) (*answer, error) {
 	}
 	if u, ok := x.(called); ok {
 		c.who = u.caller()
-		if _, err := c.live(c.who.Session); err != nil {
+		if err := c.alive(c.who.Session); err != nil {
 			return nil, err
 		}
 	}
@@ -103,11 +124,26 @@ func (a *answer) wire(c *wire.Coder) {
 
 // Read implements [store.Machine].
 func (*Machine) Read(rd store.Reader, q []byte) ([]byte, error) {
+	if intent.Owns(q) {
+		return protocol.Read(rd, q)
+	}
 	name, x, err := queries.Read(open(q))
 	if err != nil {
 		return nil, err
 	}
-	reply, err := view{rd}.answer(x)
+	l, err := layoutOf(rd)
+	if err != nil {
+		return nil, err
+	}
+	if l.Split {
+		return protocol.Read(rd, q)
+	}
+	return view{rd: rd, layout: l}.reply(name, x)
+}
+
+// reply answers a query, and encodes its reply.
+func (v view) reply(name string, x query) ([]byte, error) {
+	reply, err := v.answer(x)
 	if err != nil {
 		return nil, named(name, err)
 	}

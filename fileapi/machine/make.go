@@ -173,20 +173,20 @@ func (x *Make) number(c *change, dir *inode) (Ino, error) {
 	if x.Type == TypeDir && x.promised != 0 {
 		return x.promised, c.reserved(x.promised)
 	}
-	no, err := c.number(dir, x.Type)
+	if x.Type == TypeDir {
+		return c.drawBlocks(c.layout.RegionFor(&dir.Attr, x.Name), 1)
+	}
+	no, err := c.fileNumber(dir)
 	if err == nil && x.promised != 0 && no != x.promised {
 		err = refuse(store.KindConflict, ReasonVersion, "%v, not %v", no, x.promised)
 	}
 	return no, err
 }
 
-// number draws the number of a new inode.
-func (c *change) number(dir *inode, t Type) (Ino, error) {
-	if t == TypeDir {
-		return c.newBlock()
-	}
+// fileNumber draws the number of a new inode that is no directory.
+func (c *change) fileNumber(dir *inode) (Ino, error) {
 	if dir.next&blockMask == 0 {
-		b, err := c.newBlock()
+		b, err := c.drawBlocks(c.layout.Region(dir.Ino), 1)
 		if err != nil {
 			return 0, err
 		}

@@ -76,7 +76,7 @@ type dataModel struct {
 func TestDataModel(t *testing.T) {
 	setRapid(t, "50", "50")
 	rapid.Check(t, func(t *rapid.T) {
-		m := &dataModel{env: newEnv(t), past: map[string][]frozen{}}
+		m := &dataModel{env: newEnvInAnyLayout(t), past: map[string][]frozen{}}
 		m.sealed = rapid.Bool().Draw(t, "sealed")
 		m.s.LoseReplies(rapid.IntRange(0, 20).Draw(t, "lost replies"))
 		m.create(t)
@@ -97,6 +97,7 @@ func TestDataModel(t *testing.T) {
 			m.forget(t)
 			m.checkPast(t)
 		}
+		m.freeOrphans()
 		m.audit()
 		require.Zero(t, m.s.Stats().Referenced, "blobs of removed files")
 	})

@@ -124,7 +124,7 @@ func (c *copying[T]) release(t *rapid.T) {
 func TestReplicaModel(t *testing.T) {
 	setRapid(t, "40", "80")
 	rapid.Check(t, func(t *rapid.T) {
-		m := &model{env: newEnv(t), past: map[string]*node{}}
+		m := &model{env: newEnvInAnyLayout(t), past: map[string]*node{}}
 		m.root = &node{ino: Root, typ: TypeDir, mode: 0o777, links: 2, entries: map[string]*node{}}
 		m.root.parent = m.root
 		if rapid.Bool().Draw(t, "trash") {
@@ -163,7 +163,7 @@ func TestReplicaModel(t *testing.T) {
 func TestReplicaDataModel(t *testing.T) {
 	setRapid(t, "25", "50")
 	rapid.Check(t, func(t *rapid.T) {
-		m := &dataModel{env: newEnv(t), past: map[string][]frozen{}}
+		m := &dataModel{env: newEnvInAnyLayout(t), past: map[string][]frozen{}}
 		m.create(t)
 		c := newCopying(m.env, func() (files []frozen) {
 			for _, f := range m.files {

@@ -37,7 +37,7 @@ type sessionModel struct {
 func TestSessionModel(t *testing.T) {
 	setRapid(t, "150", "60")
 	rapid.Check(t, func(t *rapid.T) {
-		e := newEnv(t)
+		e := newEnvInAnyLayout(t)
 		m := &sessionModel{env: e, locks: map[Ino]*mount{}}
 		m.mounts = []*mount{{id: e.first, renewed: e.now}}
 		t.Repeat(map[string]func(*rapid.T){
@@ -286,7 +286,7 @@ func (m *sessionModel) end(t *rapid.T) {
 	require.Zero(t, s.Used, "what is left")
 	m.audit()
 	m.inspect(func(v view) error {
-		return v.walk(colHeld, Root, nil, func(suffix, _ []byte) (bool, error) {
+		return v.eachIndexed(colHeld, nil, func(suffix, _ []byte) (bool, error) {
 			require.Fail(t, "something is held", "%x", suffix)
 			return true, nil
 		})

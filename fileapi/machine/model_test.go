@@ -271,7 +271,7 @@ type model struct {
 func TestModel(t *testing.T) {
 	setRapid(t, "150", "100")
 	rapid.Check(t, func(t *rapid.T) {
-		m := &model{env: newEnv(t), past: map[string]*node{}}
+		m := &model{env: newEnvInAnyLayout(t), past: map[string]*node{}}
 		m.root = &node{ino: Root, typ: TypeDir, mode: 0o777, links: 2, entries: map[string]*node{}}
 		m.root.parent = m.root
 		if rapid.Bool().Draw(t, "trash") {
@@ -429,6 +429,7 @@ func (m *model) chown(t *rapid.T) {
 func (m *model) check(t *rapid.T) {
 	m.nodes = slices.DeleteFunc(m.nodes, func(n *node) bool {
 		if n.links == 0 && m.trash == nil {
+			m.freeOrphans()
 			_, err := m.c.Attr(ctx, n.ino)
 			requireFails(t, err, store.KindNotFound, ReasonStale)
 		}

@@ -9,8 +9,7 @@ import (
 // Without a trash, other sessions may have opened it and not said so yet, so it waits
 // until they have; see Reap. With one session there is nobody to wait for.
 func (c *change) abandon(x *inode, p *place, open bool) error {
-	f, err := c.filesystem()
-	if err != nil {
+	if err := c.usable(); err != nil {
 		return err
 	}
 	if open {
@@ -26,12 +25,11 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 		own = 0
 	}
 	// What a directory counts may be on its way still; see vacate.
-	if !open && f.sessions == own && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
+	if !open && !c.layout.Split && c.fs.sessions == own && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
 		return c.finish(x)
 	}
 	c.recharge(x, Root)
-	c.put(colOrphan, Root, be64(uint64(c.at), uint64(x.Ino)), &mark{})
-	return nil
+	return c.orphan(x.Ino, c.at)
 }
 
 // finish removes an inode with all it has. It has at most stepChunks chunks.
@@ -83,6 +81,9 @@ func (*reap) wire(*wire.Coder) {}
 // apply does one of them, because it finds rows as they were before the
 // command.
 func (*reap) apply(c *change) (wirer, error) {
+	if c.layout.Split {
+		return nil, refuse(store.KindConflict, reasonSplit, "filesystem")
+	}
 	f, err := c.filesystem()
 	if err != nil {
 		return nil, err
@@ -132,7 +133,7 @@ func (c *change) census() (said store.Time, over SessionID, err error) {
 
 // eachOrphan calls f for the inodes that lost their name before a time.
 func (v view) eachOrphan(before store.Time, f func(store.Time, Ino) (stop bool, err error)) error {
-	return v.walk(colOrphan, Root, nil, func(suffix, _ []byte) (bool, error) {
+	return v.eachIndexedHere(colOrphan, nil, func(suffix, _ []byte) (bool, error) {
 		if at := store.Time(suffix64(suffix, 0)); at < before {
 			return f(at, inoOf(suffix[8:]))
 		}
@@ -143,8 +144,17 @@ func (v view) eachOrphan(before store.Time, f func(store.Time, Ino) (stop bool, 
 // release lets go of what a session held that is over; with the last of it, of
 // the session's row.
 func (c *change) release(id SessionID) error {
-	seen, more := 0, false
-	err := c.eachHeld(id, heldRecall, func(k heldKind, n Ino) (bool, error) {
+	more, err := c.releaseHeld(id)
+	if err == nil && !more {
+		c.delete(colSession, Root, be64(uint64(id)))
+	}
+	return err
+}
+
+// releaseHeld takes a step in letting go of what a session held in this range.
+func (c *change) releaseHeld(id SessionID) (more bool, err error) {
+	seen := 0
+	err = c.eachIndexedHere(colHeld, heldSuffix(id, heldRecall, 0), heldBy(id, func(k heldKind, n Ino) (bool, error) {
 		if seen++; seen > stepHeld {
 			more = true
 			return true, nil
@@ -159,11 +169,8 @@ func (c *change) release(id SessionID) error {
 		}
 		c.letGo(id, k, n)
 		return false, nil
-	})
-	if err == nil && !more {
-		c.delete(colSession, Root, be64(uint64(id)))
-	}
-	return err
+	}))
+	return more, err
 }
 
 // reapOrphans removes inodes whose name was gone before a time, unless a session
@@ -189,7 +196,7 @@ func (c *change) reapOrphans(before store.Time) (*Reaped, error) {
 		if open {
 			x.flags |= flagOpen
 			x.changed = true
-			c.delete(colOrphan, Root, row)
+			c.delete(colOrphan, c.layout.Region(n), row)
 			return false, nil
 		}
 		c.dropLeases(x)
@@ -202,7 +209,7 @@ func (c *change) reapOrphans(before store.Time) (*Reaped, error) {
 			return true, c.truncate(x, 0)
 		}
 		work += int(x.Mapped / ChunkSize)
-		c.delete(colOrphan, Root, row)
+		c.delete(colOrphan, c.layout.Region(n), row)
 		out.Inodes++
 		return false, c.finish(x)
 	})

@@ -105,7 +105,8 @@ func (v view) as(id SnapshotID) view {
 	if m, ok := v.rd.(*moment); ok {
 		v.rd = m.Reader
 	}
-	return view{&moment{v.rd, id}}
+	v.rd = &moment{v.rd, id}
+	return v
 }
 
 // source returns a regular file for reading its data, which may be in a snapshot.

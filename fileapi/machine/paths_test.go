@@ -50,7 +50,7 @@ func listed(all []string, x ListPaths) (out []string) {
 func TestListPathsModel(t *testing.T) {
 	name := rapid.StringOfN(rapid.SampledFrom([]rune("-0!a\x7fé")), 1, 3, -1)
 	rapid.Check(t, func(t *rapid.T) {
-		e := newEnv(t)
+		e := newEnvInAnyLayout(t)
 		paths := map[string]bool{}
 		for range rapid.IntRange(0, 25).Draw(t, "files") {
 			names := rapid.SliceOfN(name, 1, 4).Draw(t, "path")

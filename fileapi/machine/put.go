@@ -48,7 +48,7 @@ func (x *Put) wire(c *wire.Coder) {
 
 func (x *Put) apply(c *change) (wirer, error) {
 	c.who = x.user()
-	if _, err := c.filesystem(); err != nil { // it may have been ended
+	if err := c.usable(); err != nil { // it may have been ended
 		return nil, err
 	}
 	places, err := c.reach(&x.Path, c.imply)

@@ -274,7 +274,7 @@ func TestPutAfterTheEnd(t *testing.T) {
 // of another's path. Directories come and go with what is in them.
 func TestPutModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		e := newEnv(t)
+		e := newEnvInAnyLayout(t)
 		if rapid.Bool().Draw(t, "trash") {
 			e.setTrash(testKeep)
 		}

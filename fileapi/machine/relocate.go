@@ -98,7 +98,7 @@ func (x *Relocate) layout() (map[BlobKey]copiedSpans, error) {
 }
 
 func (x *Relocate) apply(c *change) (wirer, error) {
-	if _, err := c.filesystem(); err != nil {
+	if err := c.usable(); err != nil {
 		return nil, err
 	}
 	copies, err := x.layout()

@@ -46,6 +46,9 @@ func (x *Rename) apply(c *change) (wirer, error) {
 	if x.NoReplace && x.Exchange {
 		return nil, refuse(store.KindInvalid, ReasonArgument, "exchange without replacing")
 	}
+	if err := c.postBeforeRename(x); err != nil {
+		return nil, err
+	}
 	from, moved, err := c.existing(x.Dir, x.Name)
 	if err != nil {
 		return nil, err

@@ -11,11 +11,11 @@ var _ store.Repacker = (*Machine)(nil)
 // Movable implements [store.Repacker]. Only the ends of large files are small blobs of a colder tier, so all
 // copies are of the standard class.
 func (*Machine) Movable(rd store.Reader, key []byte, blobs []store.BlobID) ([]store.Movable, error) {
-	found, v := make([]store.Movable, len(blobs)), view{rd}
+	found, v := make([]store.Movable, len(blobs)), view{rd: rd}
 	if len(key) != len(Root.Key()) {
 		return found, nil
 	}
-	if s, err := v.compaction(); err != nil || !s.Indexed {
+	if indexed, err := v.indexedHere(); err != nil || !indexed {
 		return found, err
 	}
 	for i, b := range blobs {
@@ -43,4 +43,21 @@ func (*Machine) Repack(ctx context.Context, rows store.Rows, o store.Owner, _ st
 		}
 	}
 	return nil
+}
+
+// indexedHere reports whether the blob index is complete, as far as this range knows.
+func (v view) indexedHere() (bool, error) {
+	if len(v.rd.RangeStart()) == 0 {
+		s, err := v.compaction()
+		return s.Indexed, err
+	}
+	r, err := load[valueRec](v, colCopy, inoOf(rangeKey(v.rd)), copySuffix(colCompaction, nil), "copy row")
+	if err != nil || r == nil { // the range has written no blob since it was split; a relocation finds out
+		return err == nil, err
+	}
+	var s Compaction
+	if len(r.value) > 0 {
+		err = decodeRow(r.value, &s, "compaction row")
+	}
+	return s.Indexed, err
 }

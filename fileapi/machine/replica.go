@@ -90,6 +90,9 @@ func (x *MakeReplica) apply(c *change) (wirer, error) {
 		}
 		return nil, err
 	}
+	if err := c.undivide(); err != nil {
+		return nil, err
+	}
 	if err := c.blank(s); err != nil {
 		return nil, err
 	}

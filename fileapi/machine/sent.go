@@ -81,6 +81,8 @@ func (s *Sent) Session() SessionID {
 		return x.Session
 	case *Reserve:
 		return x.Session
+	case *ReserveIn:
+		return x.Session
 	case *askEntries:
 		return x.Session
 	case *askNotices:

@@ -18,7 +18,7 @@ func TestCommandsOfMounts(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, b, s.Bytes())
 		_, _, err = s.Uses()
-		whole := op == opBatch || op == opReserve || op == opLease // to write
+		whole := op == opBatch || op == opReserve || op == opReserveIn || op == opLease // to write
 		whole = whole || op == opDelegate || op == opReserveFiles || op == opCommit
 		require.Equal(t, Administrative(b) || whole, err != nil, "%q: say in sent.go what it is about, or in commands.go that it is administrative", k.Name)
 		require.Len(t, s.Callers(), callersIn(reflect.ValueOf(samples[op])), k.Name)
@@ -27,7 +27,7 @@ func TestCommandsOfMounts(t *testing.T) {
 		}
 	}
 	whole := map[opcode]bool{queryRagged: true, querySessions: true, queryUsers: true, queryHoldings: true, queryBelow: true, querySnapshots: true, queryTrash: true, queryFile: true, queryPaths: true, queryStages: true, queryChanges: true, queryReplica: true, queryLeft: true, queryLoad: true, queryLifecycle: true, queryTransitions: true}
-	whole[queryBacklog], whole[queryCandidates], whole[queryBlobUse] = true, true, true
+	whole[queryBacklog], whole[queryCandidates], whole[queryBlobUse], whole[queryLayout] = true, true, true, true
 	for op, k := range queries.Kinds {
 		s, err := ReadQuery(message(op, samples[op]))
 		require.NoError(t, err)

@@ -222,19 +222,20 @@ func (c *change) press(id SessionID) (over bool, err error) {
 // pressed ends a session whose lease has run out, after a third of the lease in
 // which it could have renewed it: all leases run out when the group was away.
 func (c *change) pressed(id SessionID, r *sessionRec) (over bool, err error) {
-	if !r.over && r.rewind(c.at) {
+	at := c.sessionTime()
+	if !r.over && r.rewind(at) {
 		c.putSession(id, r)
 	}
 	switch {
 	case r.over:
 		return true, nil
-	case c.at < r.renewed+store.Time(r.Lease+r.rest):
+	case at < r.renewed+store.Time(r.Lease+r.rest):
 		return false, nil
 	case r.wanted == 0:
-		r.wanted = c.at
+		r.wanted = at
 		c.putSession(id, r)
 		return false, nil
-	case c.at < r.wanted+store.Time(r.Lease/3):
+	case at < r.wanted+store.Time(r.Lease/3):
 		return false, nil
 	}
 	return true, c.end(id, r)
@@ -252,7 +253,7 @@ func (r *sessionRec) rewind(at store.Time) bool {
 
 // isOver reports whether a session is over.
 func (v view) isOver(id SessionID) (bool, error) {
-	r, err := v.session(id)
+	r, err := loadShared[sessionRec](v, colSession, be64(uint64(id)), "session row")
 	return r == nil || r.over, err
 }
 

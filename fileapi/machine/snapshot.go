@@ -102,6 +102,9 @@ func (c *change) takeSnapshot(name string) (*Snapshot, error) {
 	if count >= MaxSnapshots {
 		return nil, tooManySnapshots()
 	}
+	if err := c.postAll(); err != nil {
+		return nil, err
+	}
 	root, err := c.inode(Root)
 	if err != nil {
 		return nil, err

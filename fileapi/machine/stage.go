@@ -57,7 +57,7 @@ func (x *Stage) apply(c *change) (wirer, error) {
 	c.chargeUser(n.UID, 0, 1)
 	c.put(colXattr, n.Ino, []byte(xattrNote), &valueRec{x.Note})
 	id := &StageID{c.at + store.Time(x.Keep), n.Ino}
-	c.put(colOrphan, Root, id.row(), &mark{})
+	c.put(colOrphan, c.layout.Region(n.Ino), id.row(), &mark{})
 	return id, nil
 }
 
@@ -77,7 +77,7 @@ func (c *change) unstage(id StageID) error {
 	if err != nil {
 		return err
 	}
-	r, err := load[mark](c.view, colOrphan, Root, id.row(), "orphan row")
+	r, err := load[mark](c.view, colOrphan, c.layout.Region(id.Dir), id.row(), "orphan row")
 	if err != nil {
 		return err
 	}
@@ -86,8 +86,8 @@ func (c *change) unstage(id StageID) error {
 	}
 	n.flags &^= flagStage
 	n.changed = true
-	c.delete(colOrphan, Root, id.row())
-	c.put(colOrphan, Root, be64(0, uint64(id.Dir)), &mark{})
+	c.delete(colOrphan, c.layout.Region(id.Dir), id.row())
+	c.put(colOrphan, c.layout.Region(id.Dir), be64(0, uint64(id.Dir)), &mark{})
 	return nil
 }
 
@@ -112,7 +112,7 @@ func (c *change) clear(d *inode) error {
 		if err == nil {
 			n.Links, n.changed = 0, true
 			c.recharge(n, Root)
-			c.put(colOrphan, Root, be64(0, uint64(n.Ino)), &mark{})
+			c.put(colOrphan, c.layout.Region(n.Ino), be64(0, uint64(n.Ino)), &mark{})
 		}
 	}
 	return err
@@ -160,7 +160,7 @@ func (x *askStages) wire(c *wire.Coder) {
 
 func (x *askStages) read(v view) (wirer, error) {
 	out, seen, size := &Stages{}, 0, 0
-	err := v.walk(colOrphan, Root, x.From.row(), func(suffix, _ []byte) (bool, error) {
+	err := v.eachIndexed(colOrphan, x.From.row(), func(suffix, _ []byte) (bool, error) {
 		id := StageID{store.Time(suffix64(suffix, 0)), inoOf(suffix[8:])}
 		if seen++; len(out.List) == int(x.Max) || seen > stepPaths || size > pageBytes {
 			out.Next = &id

@@ -147,7 +147,7 @@ func (x *Spend) apply(c *change) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := RatesOf(root.below.Bytes, x.Provisioned)
+	r := RatesOf(root.below.sane().Bytes, x.Provisioned)
 	m, err := c.meter()
 	if err != nil {
 		return nil, err
@@ -195,6 +195,9 @@ func (*askLoad) wire(*wire.Coder) {}
 
 func (*askLoad) read(v view) (wirer, error) {
 	root, err := v.inode(Root)
+	if err == nil {
+		root.below, err = v.usageBelow(root)
+	}
 	if err != nil {
 		return nil, err
 	}

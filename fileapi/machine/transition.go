@@ -145,7 +145,7 @@ func (r *inodeRec) unsettled(l *Lifecycle) bool {
 type MoveChunk struct{ ChunkCopy }
 
 func (x *MoveChunk) apply(c *change) (wirer, error) {
-	if _, err := c.filesystem(); err != nil { // it may have been ended
+	if err := c.usable(); err != nil { // it may have been ended
 		return nil, err
 	}
 	return nil, x.lay(c)
@@ -166,7 +166,7 @@ func (x *Settle) wire(c *wire.Coder) {
 }
 
 func (x *Settle) apply(c *change) (wirer, error) {
-	if _, err := c.filesystem(); err != nil {
+	if err := c.usable(); err != nil {
 		return nil, err
 	}
 	n, err := c.file(x.Ino)

@@ -33,7 +33,7 @@ func (r *trashTimeRec) expired(now store.Time) store.Time {
 func (r *trashTimeRec) over(at store.Time) bool { return r.keep == 0 || at < r.emptied }
 
 func (v view) trashTime() (*trashTimeRec, error) {
-	r, err := load[trashTimeRec](v, colTrashTime, Root, nil, "trash time row")
+	r, err := loadShared[trashTimeRec](v, colTrashTime, nil, "trash time row")
 	if r == nil {
 		r = &trashTimeRec{}
 	}
@@ -59,12 +59,15 @@ func (c *change) discard(x *inode, p *place) (kept bool, err error) {
 	if err != nil || t.keep == 0 {
 		return false, err
 	}
-	if t.emptied > c.at+1 { // group time was rewound; that emptying must not take this inode
+	at := c.at
+	if !c.local(Root) { // emptied is by the clock of another group
+		at = max(at, t.emptied)
+	} else if t.emptied > c.at+1 { // group time was rewound; that emptying must not take this inode
 		t.emptied = c.at
 		c.put(colTrashTime, Root, nil, t)
 	}
 	c.recharge(x, Root)
-	c.put(colTrash, Root, be64(uint64(c.at), uint64(x.Ino)), &trashRec{p.dir.Ino, p.name})
+	c.put(colTrash, c.layout.Region(x.Ino), be64(uint64(at), uint64(x.Ino)), &trashRec{p.dir.Ino, p.name})
 	return true, nil
 }
 
@@ -76,16 +79,14 @@ func (c *change) emptyTrash() (some bool, err error) {
 		return false, err
 	}
 	over, work := t.expired(c.at), 0
-	err = c.walk(colTrash, Root, nil, func(suffix, _ []byte) (bool, error) {
+	err = c.eachIndexedHere(colTrash, nil, func(suffix, _ []byte) (bool, error) {
 		at, n := store.Time(suffix64(suffix, 0)), inoOf(suffix[8:])
 		if work++; at >= over || work > stepHeld {
 			return true, nil
 		}
-		row := be64(uint64(at), uint64(n))
-		c.delete(colTrash, Root, row)
-		c.put(colOrphan, Root, row, &mark{})
+		c.delete(colTrash, c.layout.Region(n), be64(uint64(at), uint64(n)))
 		some = true
-		return false, nil
+		return false, c.orphan(n, at)
 	})
 	return some, err
 }
@@ -139,7 +140,7 @@ func (x *Restore) wire(c *wire.Coder) {
 
 func (x *Restore) apply(c *change) (wirer, error) {
 	row := be64(uint64(x.Removed), uint64(x.Ino))
-	r, err := load[trashRec](c.view, colTrash, Root, row, "trash row")
+	r, err := load[trashRec](c.view, colTrash, c.layout.Region(x.Ino), row, "trash row")
 	if err != nil {
 		return nil, err
 	}
@@ -149,6 +150,11 @@ func (x *Restore) apply(c *change) (wirer, error) {
 	}
 	if r == nil || t.over(x.Removed) {
 		return nil, refuse(store.KindNotFound, ReasonName, "%v in the trash", x.Ino)
+	}
+	if c.ranges != nil && x.Ino == x.Ino.Home() {
+		if err := c.postBeforeMove(Root, r.dir); err != nil {
+			return nil, err
+		}
 	}
 	p, err := c.place(r.dir, r.name)
 	if err != nil {
@@ -168,7 +174,7 @@ func (x *Restore) apply(c *change) (wirer, error) {
 	if err := c.enter(p, n); err != nil {
 		return nil, err
 	}
-	c.delete(colTrash, Root, row)
+	c.delete(colTrash, c.layout.Region(x.Ino), row)
 	return nil, c.alter(n)
 }
 
@@ -217,7 +223,7 @@ func (x *askTrash) read(v view) (wirer, error) {
 		return nil, err
 	}
 	out := &Trash{Keep: t.keep, End: true}
-	return out, v.walk(colTrash, Root, be64(uint64(x.After), uint64(x.Ino+1)), func(suffix, value []byte) (bool, error) {
+	return out, v.eachIndexed(colTrash, be64(uint64(x.After), uint64(x.Ino+1)), func(suffix, value []byte) (bool, error) {
 		if len(out.List) == int(x.Max) {
 			out.End = false
 			return true, nil

@@ -93,14 +93,14 @@ func (c *change) rescue(n *inode) error {
 		return nil
 	}
 	row := be64(0, uint64(n.Ino))
-	orphan, err := load[mark](c.view, colOrphan, Root, row, "orphan row")
+	orphan, err := load[mark](c.view, colOrphan, c.layout.Region(n.Ino), row, "orphan row")
 	if err != nil {
 		return err
 	}
 	if orphan == nil {
 		return refuse(store.KindNotFound, ReasonName, "%v was removed", n.Ino)
 	}
-	c.delete(colOrphan, Root, row)
+	c.delete(colOrphan, c.layout.Region(n.Ino), row)
 	return nil
 }
 

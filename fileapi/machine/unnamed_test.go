@@ -9,10 +9,11 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func TestOnlyUnnamedFilesAndKeepAlivesNeedV3(t *testing.T) {
+func TestCommandsThatNeedV3(t *testing.T) {
 	for op := range commands.Kinds {
 		var want version.Cluster
-		if op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive {
+		switch op {
+		case opMakeUnnamed, opLinkUnnamed, opKeepAlive, opDivide, opReserveIn, opSurvey, opTidy, opConclude:
 			want = version.V3
 		}
 		require.Equal(t, want, New().Requires(message(op, samples[op])), commands.Kinds[op].Name)

@@ -31,6 +31,11 @@ func (c *change) settle() error {
 			continue
 		}
 		for at := x.dir; ; {
+			if owed, err := c.owe(debtee{dir: at}, x.bytes, x.inodes); err != nil {
+				return err
+			} else if owed {
+				break
+			}
 			d, err := c.dir(at)
 			if err != nil {
 				return err
@@ -96,6 +101,11 @@ func (c *change) settleUsers() error {
 	}
 	for _, x := range c.users {
 		if x.bytes == 0 && x.inodes == 0 {
+			continue
+		}
+		if owed, err := c.owe(debtee{uid: x.uid}, x.bytes, x.inodes); err != nil {
+			return err
+		} else if owed {
 			continue
 		}
 		r, err := c.user(x.uid)

@@ -47,7 +47,7 @@ func (r *newestRec) wire(c *wire.Coder) {
 const hasBase = 1 << 32
 
 func (v view) snapshots() (*newestRec, error) {
-	r, err := load[newestRec](v, colNewest, Root, nil, "newest snapshot's row")
+	r, err := loadShared[newestRec](v, colNewest, nil, "newest snapshot's row")
 	if r == nil {
 		r = &newestRec{}
 	}
@@ -112,7 +112,7 @@ func (c *change) keep(r *row) (born SnapshotID, err error) {
 	}
 	old, ok, err := c.tx.Get(r.col, r.n.Key(), r.suffix)
 	if err == nil && !ok && s.base > 0 && r.value != nil {
-		c.tx.Put(colKept, Root.Key(), keptSuffix(s.newest, r.n, r.col, r.suffix), []byte{formatV1})
+		c.tx.Put(colKept, c.layout.Region(r.n).Key(), keptSuffix(s.newest, r.n, r.col, r.suffix), []byte{formatV1})
 	}
 	if err != nil || !ok {
 		return s.newest, err
@@ -129,5 +129,5 @@ func (c *change) keep(r *row) (born SnapshotID, err error) {
 // putOld stores a version that is true up to a snapshot.
 func (c *change) putOld(n Ino, col store.Col, suffix []byte, s SnapshotID, version []byte) {
 	c.tx.Put(colOld, n.Key(), oldSuffix(col, suffix, s), version)
-	c.tx.Put(colKept, Root.Key(), keptSuffix(s, n, col, suffix), []byte{formatV1})
+	c.tx.Put(colKept, c.layout.Region(n).Key(), keptSuffix(s, n, col, suffix), []byte{formatV1})
 }

@@ -1,12 +1,17 @@
 package machine
 
 import (
+	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // view reads the rows of a filesystem.
-type view struct{ rd store.Reader }
+type view struct {
+	rd     store.Reader
+	layout Layout
+	ranges *intent.Txn // what rd reads from, if the filesystem was split
+}
 
 // load reads a row; it returns nil if there is none.
 func load[T any, P interface {

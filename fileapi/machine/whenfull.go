@@ -11,7 +11,7 @@ import (
 // needs it, or because it only changes a row in place.
 func runsWhenFull(cmd []byte) bool {
 	switch _, op := open(cmd); op {
-	case opOpenSession, opLease, opReserve, opSetAttr, opRename, opSetLimit, opSetUserLimit, opCompact, opMoveChunk:
+	case opOpenSession, opLease, opReserve, opReserveIn, opSetAttr, opRename, opSetLimit, opSetUserLimit, opCompact, opMoveChunk:
 		return true
 	case opBatch, opCommit, opShift, opSetXattr:
 		s, err := ReadCommand(cmd)

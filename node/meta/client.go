@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/internal/killpoint"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -45,6 +46,9 @@ type Client struct {
 	finder   *leader.Finder
 	gated    map[store.Kind]version.Gated
 	waiters  map[store.Kind]store.Waiter
+
+	coordinators map[store.Kind]store.Coordinator
+	Killpoint    killpoint.Hook // nil but in tests
 }
 
 var _ store.NamedRows = (*Client)(nil)
@@ -53,8 +57,11 @@ var _ store.NamedRows = (*Client)(nil)
 // machines that needs a later version than the cluster's.
 func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, machines ...store.Machine) *Client {
 	c := &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f), gated: map[store.Kind]version.Gated{}}
-	c.waiters = map[store.Kind]store.Waiter{}
+	c.waiters, c.coordinators = map[store.Kind]store.Waiter{}, map[store.Kind]store.Coordinator{}
 	for _, m := range machines {
+		if co, ok := m.(store.Coordinator); ok {
+			c.coordinators[m.Kind()] = co
+		}
 		if w, ok := m.(store.Waiter); ok {
 			c.waiters[m.Kind()] = w
 		}
@@ -88,10 +95,29 @@ func (c *Client) do(ctx context.Context, run *pb.MetaRun, company int) ([]byte, 
 	if err := c.checkVersion(ctx, store.NS(run.Ns), run.Cmd); err != nil {
 		return nil, err
 	}
-	return c.named(ctx, store.NS(run.Ns), run.Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
+	n := &naming{sessions: c.sessions}
+	defer n.end()
+	return c.coordinated(ctx, run, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
+		name := n.get(r)
 		name.Company = company
 		return c.run(ctx, r, to, name, run)
 	})
+}
+
+// coordinated runs try as [Client.routed] does. A [store.Coordinator] may have that repeated with other contents of run.
+func (c *Client) coordinated(ctx context.Context, run *pb.MetaRun,
+	try func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error),
+) ([]byte, error) {
+	ns := store.NS(run.Ns)
+	co := c.coordinators[ns.Kind()]
+	if co == nil {
+		return c.routed(ctx, ns, run.Key, try)
+	}
+	send := func(ctx context.Context, key, cmd []byte) ([]byte, error) {
+		run.Key, run.Cmd = key, cmd
+		return c.routed(ctx, ns, key, try)
+	}
+	return co.Do(ctx, store.Call{NS: ns, Key: run.Key, Send: send, Rows: c, Killpoint: c.Killpoint}, run.Cmd)
 }
 
 // DoNamed replicates a machine's command that another process has named.
@@ -100,7 +126,7 @@ func (c *Client) DoNamed(ctx context.Context, name store.CommandName, ns store.N
 		return nil, err
 	}
 	run := newRun(ns, key, cmd, placed)
-	return c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
+	return c.coordinated(ctx, run, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
 		return c.run(ctx, r, to, raftgroup.Command{Client: name.Client, Seq: name.Seq, Low: name.Low}, run)
 	})
 }
@@ -120,6 +146,15 @@ func (c *Client) run(ctx context.Context, r *pb.RangeRow, to placement.NodeID, n
 
 // Ask answers a query at the leader of the owning group.
 func (c *Client) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
+	co := c.coordinators[ns.Kind()]
+	if co == nil {
+		return c.ask(ctx, ns, key, query)
+	}
+	send := func(ctx context.Context, key, query []byte) ([]byte, error) { return c.ask(ctx, ns, key, query) }
+	return co.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: c, Killpoint: c.Killpoint}, query)
+}
+
+func (c *Client) ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
 	if w := c.waiters[ns.Kind()]; w != nil {
 		if _, patience := w.Waits(query); patience > store.Patience {
 			ctx = leader.Held(ctx, patience)
@@ -271,20 +306,32 @@ func (c *Client) routed(ctx context.Context, ns store.NS, key []byte,
 func (c *Client) named(ctx context.Context, ns store.NS, key []byte,
 	try func(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error),
 ) ([]byte, error) {
-	var name raftgroup.Command
-	var session *raftgroup.Session // with the first group that is tried
-	defer func() {
-		if session != nil {
-			session.End(name.Seq)
-		}
-	}()
+	n := &naming{sessions: c.sessions}
+	defer n.end()
 	return c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		if session == nil {
-			session = c.sessions.With(raftgroup.GroupID(r.Group))
-			name = session.Begin()
-		}
-		return try(ctx, r, to, name)
+		return try(ctx, r, to, n.get(r))
 	})
+}
+
+// naming gives a command its name, in the session with the first group that is tried.
+type naming struct {
+	sessions *raftgroup.Sessions
+	session  *raftgroup.Session
+	name     raftgroup.Command
+}
+
+func (n *naming) get(r *pb.RangeRow) raftgroup.Command {
+	if n.session == nil {
+		n.session = n.sessions.With(raftgroup.GroupID(r.Group))
+		n.name = n.session.Begin()
+	}
+	return n.name
+}
+
+func (n *naming) end() {
+	if n.session != nil {
+		n.session.End(n.name.Seq)
+	}
 }
 
 // locate finds the range of a key and the voters of its group. A namespace

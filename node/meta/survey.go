@@ -89,10 +89,39 @@ func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error
 			}
 		}
 	}
-	if !q.Listing {
-		load.Ranges = notable(load.Ranges, q.SmallBytes)
+	if q.Listing {
+		return load, nil
+	}
+	load.Ranges = notable(load.Ranges, q.SmallBytes)
+	for _, x := range load.Ranges {
+		if err := g.alignSplitKeys(x); err != nil {
+			return nil, err
+		}
 	}
 	return load, nil
+}
+
+// alignSplitKeys replaces a range's split keys by those that a [store.Coordinator] prefers.
+func (g *replica) alignSplitKeys(x *pb.RangeLoad) error {
+	co, ok := g.machines[store.NS(x.Ns).Kind()].(store.Coordinator)
+	if !ok || x.BySize == nil && x.ByLoad == nil {
+		return nil
+	}
+	snap, err := g.ReadLocal()
+	if err != nil {
+		return err
+	}
+	defer snap.Close()
+	state := g.mirror.of(store.NS(x.Ns))
+	rd := &reader{rows: snap, rng: state.find(x.Start), mirror: g.mirror, state: state}
+	for _, key := range []*[]byte{&x.BySize, &x.ByLoad} {
+		if rd.rng == nil {
+			*key = nil
+		} else if *key, err = co.SplitKey(rd, *key); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // notable returns the ranges that the balancer may want to change.

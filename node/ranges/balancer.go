@@ -113,7 +113,7 @@ func planned(x *pb.RangeLoad, row *pb.RangeRow) rangeplan.Range {
 		NS: x.Ns, Start: string(x.Start), End: string(x.End), Bytes: x.Bytes, Writes: x.Writes, Sustained: x.Sustained,
 		Settled: x.Settled, Quiet: x.Quiet, Manual: row.Manual,
 	}
-	if store.NS(x.Ns).Kind() == store.KindObject {
+	if kind := store.NS(x.Ns).Kind(); kind == store.KindObject || kind == store.KindFile {
 		r.BySize, r.ByLoad = string(x.BySize), string(x.ByLoad)
 	}
 	return r

@@ -98,9 +98,11 @@ func (ch *change) changeRange(c *pb.ChangeRange) (proto.Message, error) {
 func (ch *change) putRange(r *pb.RangeRow) { ch.put(keyRange(store.NS(r.Ns), r.Start), r) }
 
 func (ch *change) split(all []*pb.RangeRow, r *pb.RangeRow, at []byte, manual bool) error {
-	switch {
-	case store.NS(r.Ns).Kind() != store.KindObject:
-		return rejectChange(store.KindInvalid, "move it as a whole", "only buckets can be split")
+	switch kind := store.NS(r.Ns).Kind(); {
+	case kind != store.KindObject && kind != store.KindFile:
+		return rejectChange(store.KindInvalid, "move it as a whole", "only buckets and filesystems can be split")
+	case kind == store.KindFile && len(at) != 8:
+		return rejectChange(store.KindInvalid, "", "%q is not an inode number", at)
 	case len(at) > MaxSplitKey:
 		return rejectChange(store.KindTooLarge, "", "a key has at most %d bytes", MaxSplitKey)
 	case bytes.Compare(at, r.Start) <= 0 || len(r.End) > 0 && bytes.Compare(at, r.End) >= 0:

@@ -1,0 +1,470 @@
+package machine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/intent"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
+)
+
+// ranged is a filesystem whose directories a and b are each in a range of their own.
+type ranged struct {
+	*env
+	a, b Ino
+	host *rangeHost
+}
+
+// rangeHost is the machine, with a clock for each range and a hook before each step of a coordinator.
+type rangeHost struct {
+	Machine
+	mu    sync.Mutex
+	skew  map[string]time.Duration // by the start of a range
+	steps int                      // of the intent protocol
+	step  func(n int) error        // may be nil; with an error the coordinator is dead
+}
+
+func (h *rangeHost) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error) {
+	if len(cmd) > 1<<20 {
+		return nil, store.Errorf(store.KindTooLarge, "propose", "%d bytes", len(cmd))
+	}
+	return h.Machine.Apply(tx, at+store.Time(h.skew[string(tx.RangeStart())].Milliseconds()), cmd)
+}
+
+func (h *rangeHost) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte, error) {
+	send := call.Send
+	call.Send = func(ctx context.Context, key, msg []byte) ([]byte, error) {
+		if intent.Owns(msg) {
+			h.mu.Lock()
+			h.steps++
+			n, step := h.steps, h.step
+			h.mu.Unlock()
+			if step != nil {
+				if err := step(n); err != nil {
+					return nil, err
+				}
+			}
+		}
+		return send(ctx, key, msg)
+	}
+	return h.Machine.Do(ctx, call, cmd)
+}
+
+// inRanges runs a test in its own time.
+func inRanges(t *testing.T, f func(t *testing.T, e *ranged)) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(26 * 366 * 24 * time.Hour) // no blob is from before 2020
+		e := &ranged{env: &env{t: t, ns: store.MakeNS(store.KindFile, 7), blobs: map[store.BlobID][]byte{}}, host: &rangeHost{}}
+		e.s = memstore.New(e.host)
+		e.c = NewClient(e.s, e.ns)
+		_, err := e.c.Format(ctx, &Format{Mode: 0o777})
+		require.NoError(t, err)
+		require.NoError(t, e.c.Divide(ctx))
+		e.first = e.session("host")
+		e.a, e.b = e.make(Root, "a", TypeDir, 0o777), e.make(Root, "b", TypeDir, 0o777)
+		require.NotEqual(t, e.a, e.b)
+		for _, dir := range []Ino{e.a, e.b} {
+			require.Zero(t, dir%regionSize, "a directory at the top begins a region")
+			e.s.Split(e.ns, dir.Key())
+		}
+		f(t, e)
+		e.audit()
+	})
+}
+
+// deep makes a directory whose subdirectories stay in its region, and gives that a range.
+func (e *ranged) deep(parent Ino, name string) Ino {
+	dir := e.make(parent, name, TypeDir, 0o777)
+	e.s.Split(e.ns, (dir &^ (regionSize - 1)).Key())
+	return dir
+}
+
+func (e *ranged) move(dir Ino, name string, to Ino) error {
+	_, err := e.c.Rename(ctx, &Rename{Caller: e.as(0), Dir: dir, Name: name, ToDir: to, ToName: name})
+	return err
+}
+
+func (e *ranged) put(n Ino, off uint64, text string) error {
+	_, err := e.c.Write(ctx, &Write{Caller: e.as(0), Ino: n, Slices: []Slice{{Off: off, Data: []byte(text)}}})
+	return err
+}
+
+func (e *ranged) used(dir Ino) Usage {
+	s, err := e.c.Space(ctx, dir)
+	require.NoError(e.t, err)
+	return s.Used
+}
+
+// announce renews a session that has announced all that it has open.
+func (e *ranged) announce(s SessionID) {
+	time.Sleep(time.Second)
+	e.renew(s, e.renew(s, 0).Now)
+}
+
+func TestWorkInsideASubtreeNeedsNoIntent(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		work := e.deep(e.a, "work")
+		_, err := e.c.TakeSnapshot(ctx, &TakeSnapshot{"s"})
+		require.NoError(t, err)
+		for round := range 2 { // the first takes copies
+			e.host.steps = 0
+			dir := e.make(work, fmt.Sprint(round), TypeDir, 0o777)
+			n := e.make(dir, "file", TypeFile, 0o666)
+			e.writeText(n, 0, "in a blob")
+			require.NoError(t, e.put(n, 9, "inline"))
+			require.NoError(t, e.lease(e.first, n, false))
+			require.True(t, e.lock(n, Lock{Session: e.first, Kind: LockPOSIX, Write: true, End: 9}, false).Granted)
+			_, err := e.c.Delegate(ctx, &Delegate{e.as(0), dir})
+			require.NoError(t, err)
+			_, err = e.c.Link(ctx, &Link{e.as(0), n, dir, "link"})
+			require.NoError(t, err)
+			require.NoError(t, e.move(dir, "file", work))
+			require.NoError(t, e.remove(work, "file", false))
+			require.NoError(t, e.remove(dir, "link", false))
+		}
+		require.Zero(t, e.host.steps)
+	})
+}
+
+// The coordinator of a rename dies before each of its steps. The file then has exactly one name, and keeps that.
+func TestRenameAcrossRangesSurvivesItsCoordinator(t *testing.T) {
+	outcomes := map[bool]int{}
+	for last, died := 0, true; died; last++ {
+		for _, reader := range []bool{true, false} {
+			inRanges(t, func(t *testing.T, e *ranged) {
+				n := e.make(e.a, "file", TypeFile, 0o666)
+				e.writeText(n, 0, "text")
+				e.make(e.b, "file", TypeFile, 0o666)
+				e.host.steps, died = 0, false
+				e.host.step = func(n int) error {
+					if died = n > last; died {
+						return &store.Error{Kind: store.KindTimeout}
+					}
+					return nil
+				}
+				err := e.move(e.a, "file", e.b)
+				e.host.step = nil
+				if !reader { // then only housekeeping finds the intent
+					time.Sleep(time.Minute)
+					e.announce(e.first)
+					e.reap()
+					e.audit()
+				}
+				there, lerr := e.c.Lookup(ctx, &Caller{}, e.b, "file")
+				require.NoError(t, lerr)
+				moved := there.Ino == n
+				require.Equal(t, moved, len(e.names(e.a)) == 0)
+				require.Equal(t, moved, err == nil, "%v", err)
+				outcomes[moved]++
+				time.Sleep(time.Minute)
+				e.announce(e.first)
+				e.reap()
+			})
+		}
+	}
+	require.Greater(t, outcomes[true], 4)
+	require.Greater(t, outcomes[false], 2)
+}
+
+// A coordinator stalls before its commit, and a waiter ends its intent. The commit must not use the rows that it read.
+func TestLateCommitIsRejected(t *testing.T) {
+	for stall := 1; stall <= 4; stall++ {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			e.make(e.a, "file", TypeFile, 0o666)
+			e.make(e.b, "warm", TypeFile, 0o666)
+			e.host.steps = 0
+			e.host.step = func(n int) error {
+				if n == stall {
+					e.make(e.b, "meanwhile", TypeFile, 0o666)
+				}
+				return nil
+			}
+			require.NoError(t, e.move(e.a, "file", e.b))
+			require.Subset(t, e.names(e.b), []string{"warm", "file"})
+			require.Equal(t, uint64(len(e.names(e.b))), e.attr(e.b).Size)
+		})
+	}
+}
+
+// A range that has finished is merged with one that has not. Its later changes must survive.
+func TestFinishAfterAMerge(t *testing.T) {
+	for at := 1; at <= 8; at++ {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			lo, hi := min(e.a, e.b), max(e.a, e.b)
+			n := e.make(lo, "file", TypeFile, 0o666)
+			require.NoError(t, e.move(lo, "file", Root))
+			e.host.steps = 0
+			e.host.step = func(step int) error {
+				if step == at {
+					require.NoError(t, e.put(n, 0, "meanwhile"))
+					e.s.Merge(e.ns, hi.Key())
+				}
+				return nil
+			}
+			require.NoError(t, e.move(Root, "file", hi))
+			require.Equal(t, hi, e.attr(n).Parent)
+			require.Equal(t, e.host.steps >= at, e.attr(n).Size == 9)
+		})
+	}
+}
+
+// Files and directories go back and forth between ranges, while snapshots are taken. Each snapshot has every file once.
+func TestConcurrentRenamesAndSnapshots(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		const files = 8
+		dirs := []Ino{e.a, e.b, Root, e.deep(e.a, "x"), e.deep(e.b, "y")}
+		e.host.step = func(int) error { time.Sleep(rand.N(2 * time.Millisecond)); return nil }
+		var all sync.WaitGroup
+		for i := range files {
+			name, at := fmt.Sprint("file", i), e.a
+			n := e.make(at, name, TypeFile, 0o666)
+			all.Go(func() {
+				for k := range uint64(15) {
+					to := dirs[rand.N(len(dirs))]
+					assert.NoError(t, errors.Join(e.move(at, name, to), e.put(n, k, "x")))
+					at = to
+				}
+			})
+		}
+		for _, pair := range [][2]Ino{{e.a, dirs[4]}, {e.b, dirs[3]}} { // together they would make a loop
+			name := map[Ino]string{e.a: "a", e.b: "b"}[pair[0]]
+			all.Go(func() {
+				for range 10 {
+					if err := e.move(Root, name, pair[1]); store.ReasonOf(err) != ReasonLoop {
+						assert.NoError(t, errors.Join(err, e.move(pair[1], name, Root)))
+					}
+				}
+			})
+		}
+		for i := range 6 {
+			time.Sleep(50 * time.Millisecond)
+			s, err := e.c.TakeSnapshot(ctx, &TakeSnapshot{fmt.Sprint(i)})
+			require.NoError(t, err)
+			found, used := e.walkPast(e.in(s.Name).Ino)
+			require.Equal(t, files, found)
+			require.Equal(t, used, s.Used)
+		}
+		all.Wait()
+		require.Equal(t, Usage{files * 15, files + 4}, e.used(Root))
+	})
+}
+
+// walkPast counts the files below a directory, and what is there.
+func (e *ranged) walkPast(dir Ino) (files int, used Usage) {
+	l, err := e.c.Entries(ctx, dir, 0, 100, true)
+	require.NoError(e.t, err)
+	for _, x := range l.List {
+		if used.add(int64(x.Attr.Mapped), 1); x.Type == TypeFile {
+			files++
+			continue
+		}
+		n, u := e.walkPast(x.Ino)
+		files += n
+		used.add(int64(u.Bytes), int64(u.Inodes))
+	}
+	return files, used
+}
+
+func TestLimitsAreExactAcrossRanges(t *testing.T) {
+	for name, limit := range map[string]func(*ranged){
+		"filesystem": func(e *ranged) { require.NoError(t, e.c.SetLimit(ctx, &SetLimit{Root, Usage{Bytes: 10}})) },
+		"directory":  func(e *ranged) { require.NoError(t, e.c.SetLimit(ctx, &SetLimit{e.a, Usage{Bytes: 10}})) },
+		"user":       func(e *ranged) { require.NoError(t, e.c.SetUserLimit(ctx, &SetUserLimit{0, Usage{Bytes: 10}})) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRanges(t, func(t *testing.T, e *ranged) {
+				x, y := e.make(e.deep(e.a, "x"), "file", TypeFile, 0o666), e.make(e.deep(e.a, "y"), "file", TypeFile, 0o666)
+				require.NoError(t, errors.Join(e.put(x, 0, "1234"), e.put(y, 0, "123")))
+				require.Equal(t, Usage{7, 4}, e.used(e.a))
+				limit(e)
+				require.NoError(t, e.put(x, 4, "56"))
+				require.Equal(t, store.KindNoSpace, store.KindOf(e.put(y, 3, "45")))
+				require.NoError(t, e.put(y, 3, "4"))
+				users, err := e.c.Users(ctx, 0, 10)
+				require.NoError(t, err)
+				require.Equal(t, Usage{10, 7}, users.List[0].Used)
+			})
+		})
+	}
+}
+
+func TestDirectoryThatMovesUnderALimit(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		require.NoError(t, e.c.SetLimit(ctx, &SetLimit{e.b, Usage{Bytes: 5}}))
+		n := e.make(e.deep(e.a, "x"), "file", TypeFile, 0o666)
+		require.NoError(t, e.put(n, 0, "1234"))
+		require.NoError(t, e.move(Root, "a", e.b))
+		requireFails(t, e.put(n, 4, "56"), store.KindNoSpace, ReasonQuota)
+	})
+}
+
+func TestLedgerIsBounded(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		const users = 3 * maxDebts
+		for uid := range uint32(users) {
+			_, err := e.c.Make(ctx, &Make{Caller: e.as(1 + uid), Dir: e.a, Name: fmt.Sprint(uid), Type: TypeFile})
+			require.NoError(t, err)
+		}
+		var all []User
+		for from, more := uint32(1), true; more; from = all[len(all)-1].UID + 1 {
+			l, err := e.c.Users(ctx, from, 50)
+			require.NoError(t, err)
+			all, more = append(all, l.List...), len(l.List) == 50
+		}
+		require.Len(t, all, users)
+		for _, u := range all {
+			require.Equal(t, Usage{Inodes: 1}, u.Used)
+		}
+	})
+}
+
+// The groups' clocks differ by a minute. No open file is freed, and no session is ended in its lease.
+func TestRangesWithDifferentClocks(t *testing.T) {
+	for _, skew := range []time.Duration{-time.Minute, time.Minute} {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			e.host.skew = map[string]time.Duration{string(e.a.Key()): skew}
+			other := e.session("other")
+			n, held := e.make(e.a, "open", TypeFile, 0o666), e.make(e.a, "held", TypeFile, 0o666)
+			e.announce(other) // and then it opens the file
+			time.Sleep(time.Second)
+			require.NoError(t, e.remove(e.a, "open", false))
+			e.announce(e.first)
+			require.Zero(t, e.reap())
+			e.attr(n)
+
+			require.True(t, e.lock(held, Lock{Session: other, Kind: LockOFD, Write: true, End: 9}, false).Granted)
+			for range 2 {
+				require.False(t, e.lock(held, Lock{Session: e.first, Kind: LockOFD, Write: true, End: 9}, false).Granted)
+				time.Sleep(testLease / 3 * time.Millisecond)
+			}
+			e.announce(other)
+			e.announce(e.first)
+			require.Equal(t, 1, e.reap())
+		})
+	}
+}
+
+// A command needs more rows of other ranges, and changes more, than one Raft entry holds.
+func TestLargeCommandAcrossRanges(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		const chunks = 100
+		from, to := e.make(e.a, "from", TypeFile, 0o666), e.make(e.b, "to", TypeFile, 0o666)
+		text := strings.Repeat("x", MaxInline)
+		for k := range uint64(chunks) {
+			require.NoError(t, e.put(from, k*ChunkSize, text))
+			e.writeText(from, k*ChunkSize+MaxInline, "in a blob")
+		}
+		x := &Copy{e.as(0), from, 0, to, 0, chunks * ChunkSize}
+		require.NoError(t, e.c.do(ctx, to, opCopy, x, &Copied{}))
+		require.NoError(t, e.c.do(ctx, from, opCopy, &Copy{e.as(0), from, 0, to, chunks * ChunkSize, x.Len}, &Copied{}))
+		require.Equal(t, 2*e.attr(from).Mapped, e.attr(to).Mapped)
+		e.audit()
+
+		require.NoError(t, e.remove(e.a, "from", false))
+		require.NoError(t, e.c.CloseSession(ctx, &CloseSession{e.first}))
+		time.Sleep(time.Second)
+		require.Equal(t, 1, e.reap())
+		require.Equal(t, chunks, e.s.Stats().Referenced)
+		time.Sleep(time.Second)
+		require.NoError(t, e.c.Drop(ctx, &Drop{Path: Path{e.b, []string{"to"}}}))
+		require.Equal(t, 1, e.reap())
+		require.Zero(t, e.s.Stats().Referenced)
+	})
+}
+
+func TestRecallReachesAMountThatWaits(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		other, n := e.session("other"), e.make(e.a, "file", TypeFile, 0o666)
+		require.NoError(t, e.lease(other, n, false))
+		time.AfterFunc(time.Millisecond, func() { assert.Equal(t, ReasonRecall, store.ReasonOf(e.put(n, 0, "x"))) })
+		began := time.Now()
+		l, err := e.c.Await(ctx, other)
+		require.NoError(t, err)
+		require.Equal(t, []Ino{n}, l.Recalled)
+		require.Less(t, time.Since(began), store.Patience/2)
+		synctest.Wait()
+	})
+}
+
+func TestEraseOfASplitFilesystem(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		e.writeText(e.make(e.a, "file", TypeFile, 0o666), 0, "text")
+		require.NoError(t, e.move(e.a, "file", e.b))
+		require.NoError(t, e.c.End(ctx, &End{Force: true}))
+		require.NoError(t, e.c.Erase(ctx))
+		requireFails(t, e.put(e.a+1, 0, "x"), store.KindPrecondition, ReasonSession)
+		require.Zero(t, e.s.Stats().Referenced)
+		e.inspect(func(v view) error {
+			for _, col := range erased {
+				(&audit{t: t, v: v}).each(col, func(Ino, []byte, []byte) { t.Errorf("a row is left in column %#x", col) })
+			}
+			return nil
+		})
+		e.ns++ // for the audit
+		_, err := NewClient(e.s, e.ns).Format(ctx, &Format{})
+		require.NoError(t, err)
+	})
+}
+
+func TestFullRegionHasASuccessor(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		work, seen := e.deep(e.a, "work"), map[Ino]bool{}
+		l, err := e.c.Layout(ctx)
+		require.NoError(t, err)
+		for range 2*regionSize>>blockBits/ReservedDirs + 1 {
+			numbers, err := e.c.ReserveIn(ctx, &ReserveIn{e.first, l.Region(work), ReservedDirs})
+			require.NoError(t, err)
+			require.False(t, seen[numbers[0]])
+			seen[numbers[0]] = true
+		}
+		dir := e.make(work, "dir", TypeDir, 0o777)
+		require.Equal(t, l.First+(spreadRegions+1)*regionSize, l.Region(dir))
+		require.Equal(t, l.Region(dir), l.Region(e.make(dir, "below", TypeDir, 0o777)))
+		_, err = e.c.TakeSnapshot(ctx, &TakeSnapshot{"s"})
+		require.NoError(t, err)
+		_, used := e.walkPast(e.in("s").Ino)
+		require.Equal(t, uint64(5), used.Inodes)
+		_, err = e.c.ReserveIn(ctx, &ReserveIn{e.first, l.Region(dir) + regionSize, 1})
+		requireFails(t, err, store.KindInvalid, ReasonArgument)
+	})
+}
+
+// A filesystem of an earlier version keeps its inodes, and what refers to them, in the root's region.
+func TestDivideAnOldFilesystem(t *testing.T) {
+	e := newEnv(t)
+	e.fill()
+	old, err := e.c.Reserve(ctx, &Reserve{e.first})
+	require.NoError(t, err)
+	key := func(of Ino) []byte {
+		key, err := New().SplitKey(e.s.AllRows(e.ns), of.Key())
+		require.NoError(t, err)
+		return key
+	}
+	require.Nil(t, key(Root))
+	for range 2 {
+		require.NoError(t, e.c.Divide(ctx))
+	}
+	require.Nil(t, key(Root), "all inodes are on one side")
+	fresh := e.make(Root, "new", TypeDir, 0o777)
+	require.Equal(t, regionSize.Key(), key(Root))
+	require.Equal(t, fresh.Key(), key(fresh+1))
+	e.s.Split(e.ns, fresh.Key())
+	mkdir := &Make{Caller: e.as(0), Dir: fresh, Name: "of an older mount", Type: TypeDir}
+	require.NoError(t, e.c.do(ctx, Root, opBatch, &Batch{e.first, []Part{{Ino: old.First, Command: mkdir}}}, &Batched{}))
+	require.Equal(t, fresh, e.attr(old.First).Parent)
+	e.audit()
+	require.NoError(t, e.c.Yield(ctx, &Yield{e.first, []Ino{Root + 1}}))
+	require.NoError(t, e.c.SetUserLimit(ctx, &SetUserLimit{7, Usage{Bytes: 1}}))
+	require.Nil(t, key(fresh))
+}
