@@ -27,6 +27,8 @@ type behind struct {
 	fs   *FS
 	poke chan struct{} // has run look at the queue again
 
+	layout machine.Layout // see learnSplit; only run uses it
+
 	mu      sync.Mutex
 	queue   []*promise    // promises number ended+1 to made
 	made    uint64        // promises, since the mount began
@@ -54,6 +56,7 @@ type promise struct {
 	queued   time.Time
 	replayed bool  // it was sent in a later session
 	err      error // why it failed
+	result   *result
 }
 
 func (b *behind) init(fs *FS) {
@@ -201,7 +204,7 @@ func (b *behind) due() bool {
 			delay = linger
 		}
 		delay -= time.Since(b.queue[0].queued)
-		if delay <= 0 || max(b.wanted, b.alone) > b.ended || len(b.queue) >= machine.MaxBatch || b.fs.ctx.Err() != nil {
+		if delay <= 0 || b.queue[0].result != nil || max(b.wanted, b.alone) > b.ended || len(b.queue) >= machine.MaxBatch || b.fs.ctx.Err() != nil {
 			return true
 		}
 		b.mu.Unlock()
@@ -221,9 +224,15 @@ func (b *behind) due() bool {
 // step sends the head of the queue once. It returns false if that is to be repeated after a pause.
 func (b *behind) step() bool {
 	fs := b.fs
+	if b.endKnown() {
+		return true
+	}
 	batch, x, err := b.next(fs.session.id())
 	if err != nil {
 		b.fail(batch, err)
+		return true
+	}
+	if b.commitRegions(batch, x) {
 		return true
 	}
 	sent := time.Now()
@@ -243,6 +252,7 @@ func (b *behind) step() bool {
 		if err := fs.session.replace(fs.ctx, x.Session); err != nil {
 			b.fail(batch[:1], err)
 		}
+	case b.learnSplit(err):
 	case len(batch) > 1:
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -273,7 +283,7 @@ func (b *behind) next(s machine.SessionID) ([]*promise, *machine.Commit, error) 
 			blobs += len(w.Blobs)
 		}
 		size += p.bytes
-		if i > 0 && (i == machine.MaxBatch || size > batchBytes || blobs > machine.MaxBlobs || b.alone > b.ended) || !b.sendableLocked(p, s) {
+		if i > 0 && (i == machine.MaxBatch || size > batchBytes || blobs > machine.MaxBlobs || b.alone > b.ended || !b.joins(p, b.queue[0])) || !b.sendableLocked(p, s) {
 			break
 		}
 		if p.session != s {

@@ -54,7 +54,6 @@ func (l *leases) borrowed(t ticket, r *machine.Delegated) {
 	if t.k.lent = true; t.validLocked() {
 		t.k.is(&r.Dir)
 	}
-	l.draw = len(l.drawn) < machine.ReservedDirs/2
 }
 
 // reserveFiles draws more numbers for files if a delegated directory has used up its own, twice as
@@ -97,16 +96,4 @@ func (l *leases) unlendable() {
 	l.Lock()
 	defer l.Unlock()
 	l.confined = true
-}
-
-func (l *leases) wantsDrawn() bool {
-	l.Lock()
-	defer l.Unlock()
-	return l.draw
-}
-
-func (l *leases) draws(all []machine.Ino) {
-	l.Lock()
-	defer l.Unlock()
-	l.drawn, l.draw = append(l.drawn, all...), false
 }

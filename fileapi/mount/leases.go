@@ -50,8 +50,7 @@ type leases struct {
 
 	borrow   map[machine.Ino]uint32 // directories to be lent, and who works there: see lent.go
 	confined bool                   // none ever is
-	drawn    []machine.Ino          // numbers for directories
-	draw     bool                   // more of these are wanted
+	dirs     dirNumbers             // for those that are made there
 	forgot   uint64                 // so many promises may be missing in what is known
 	removed  uint64                 // and so many in the attributes of what has no name any more
 	stale    bool                   // some of known are: see discard

@@ -102,7 +102,7 @@ func kept(who machine.Caller) machine.Caller {
 // now returns a time for a change that is behind that of the last one.
 func (l *leases) now(a *machine.Attr) int64 { return max(l.fs.session.groupTime(), a.Ctime) }
 
-// make reports dry if only a number for the file is missing.
+// make reports dry if only a number for the inode is missing.
 func (l *leases) make(x *machine.Make) (_ *machine.Made, _ *promise, dry bool) {
 	l.Lock()
 	defer l.Unlock()
@@ -114,15 +114,18 @@ func (l *leases) make(x *machine.Make) (_ *machine.Made, _ *promise, dry bool) {
 		return nil, nil, false
 	}
 	var no machine.Ino
+	var pool *dirPool
 	if x.Type == machine.TypeDir {
-		no = l.drawnLocked()
+		if pool, _ = l.dirs.pool(d.attr, x.Name); len(pool.numbers) > 0 {
+			no = pool.numbers[0]
+		}
 	} else if d.files.Count > 0 {
 		no = d.files.First
 	}
 	dir := *d.attr
 	at := l.now(&dir)
 	if no == 0 {
-		return nil, nil, x.Type != machine.TypeDir
+		return nil, nil, true
 	}
 	a := x.Expect(&dir, no, at)
 	if a == nil {
@@ -130,7 +133,7 @@ func (l *leases) make(x *machine.Make) (_ *machine.Made, _ *promise, dry bool) {
 	}
 	k := &known{granted: true, used: l.useLocked(), home: d}
 	if x.Type == machine.TypeDir {
-		l.drawn = l.drawn[1:]
+		pool.numbers = pool.numbers[1:]
 		k.whole, k.files, k.drew = true, machine.Numbers{First: no + 1, Count: machine.FirstFiles}, machine.FirstFiles
 	} else {
 		d.files.First, d.files.Count = no+1, d.files.Count-1
@@ -151,18 +154,6 @@ func (l *leases) make(x *machine.Make) (_ *machine.Made, _ *promise, dry bool) {
 func (k *known) changedLocked(a *machine.Attr) {
 	c := *a
 	k.attr, k.list, k.changes = &c, nil, k.changes+1
-}
-
-// drawnLocked returns the number of the next directory, 0 if none was drawn for it.
-func (l *leases) drawnLocked() machine.Ino {
-	if len(l.drawn) < machine.ReservedDirs/2 {
-		l.draw = true
-		l.fs.listener.wake()
-	}
-	if len(l.drawn) == 0 {
-		return 0
-	}
-	return l.drawn[0]
 }
 
 // set answers for the command that f returns for the inode as it is, which may be nil.

@@ -44,6 +44,9 @@ func TestLentModel(t *testing.T) {
 				}
 			}()
 			m.behind = rapid.Bool().Draw(t, "write-behind")
+			if rapid.Bool().Draw(t, "split") {
+				m.split()
+			}
 			m.mount(func(f *memstore.Faulty) {
 				if rapid.Bool().Draw(t, "slow") {
 					pause := randomPauses(rapid.Uint64().Draw(t, "pauses"))

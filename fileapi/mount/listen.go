@@ -182,7 +182,7 @@ func (l *listener) lease(ctx context.Context, x *machine.Lease) (*machine.Leased
 	return l.fs.rows.Lease(ctx, x)
 }
 
-// borrow asks for directories to be lent, and for numbers of what is made in them.
+// borrow asks for directories to be lent.
 func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
 	for _, t := range l.fs.leases.toBorrow(s) {
 		if err := l.fs.behind.settle(ctx); err != nil { // see lease
@@ -203,18 +203,7 @@ func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
 			l.fs.leases.borrowed(t.ticket, r)
 		}
 	}
-	if !l.fs.leases.wantsDrawn() {
-		return nil
-	}
-	r, err := l.fs.rows.Reserve(ctx, &machine.Reserve{Session: s})
-	if err == nil {
-		l.fs.leases.draws(r.All())
-	}
-	if store.Is(err, store.KindNoSpace) { // leases to read are still to be had
-		l.fs.leases.draws(nil)
-		return nil
-	}
-	return err
+	return nil
 }
 
 // ask asks for the leases that are wanted, many with one command.

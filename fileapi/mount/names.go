@@ -120,7 +120,8 @@ func (fs *FS) makeBehind(ctx context.Context, x *machine.Make) (*machine.Made, *
 	// One caller that falls back to a command makes all others in the directory do so, for as long
 	// as their commands overlap. Running out of numbers is no reason for that.
 	for {
-		if m, p, dry := fs.leases.make(x); !dry || !fs.reserveFiles(ctx, x.Dir) {
+		m, p, dry := fs.leases.make(x)
+		if !dry || x.Type == machine.TypeDir && !fs.reserveDirs(ctx, x) || x.Type != machine.TypeDir && !fs.reserveFiles(ctx, x.Dir) {
 			return m, p, nil
 		}
 	}
