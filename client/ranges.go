@@ -8,7 +8,8 @@ func (c *Client) Ranges(ctx context.Context, name string) (*RangeList, error) {
 	return fetch[RangeList](ctx, c, newRequest("GET /v1/ranges").param("name", name))
 }
 
-// SplitRange makes a range of a bucket begin at a key. The balancer does not undo it. It is safe to repeat.
+// SplitRange makes a range of a bucket begin at a key, or gives the region of a filesystem's directory a range
+// of its own. The balancer does not undo it. It is safe to repeat.
 func (c *Client) SplitRange(ctx context.Context, req RangeRequest) (*RangeList, error) {
 	return fetch[RangeList](ctx, c, newRequest("POST /v1/ranges/split").json(req))
 }
@@ -27,14 +28,16 @@ func (c *Client) MoveRange(ctx context.Context, req RangeRequest) (*RangeList, e
 
 // RangeRequest names a range and a change of it.
 type RangeRequest struct {
-	Name  string `json:"name"` // as for [Client.Ranges]
-	Key   string `json:"key,omitempty"`
+	Name  string `json:"name"`            // as for [Client.Ranges]
+	Key   string `json:"key,omitempty"`   // of a filesystem: a directory's path, or a range's start
 	Group uint32 `json:"group,omitempty"` // the target of a move
 }
 
 // RangeList is a list of ranges.
 type RangeList struct {
 	Ranges []Range `json:"ranges"`
+	// Key is, in the reply to a change, the request's key in the form of [Range.Start].
+	Key string `json:"key,omitempty"`
 }
 
 // Range is an interval of keys whose metadata is in one Raft group.

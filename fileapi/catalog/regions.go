@@ -28,8 +28,8 @@ func unlessTooEarly(err error) error {
 	return err
 }
 
-// Region returns the inode numbers of the region that a directory is in.
-func (c *Catalog) Region(ctx context.Context, f *Filesystem, path string) (start, end machine.Ino, err error) {
+// RegionOf returns the inode numbers of the region that a directory is in.
+func (c *Catalog) RegionOf(ctx context.Context, f *Filesystem, path string) (start, end machine.Ino, err error) {
 	dir, err := c.Directory(ctx, f, path)
 	if err != nil {
 		return 0, 0, err

@@ -69,7 +69,7 @@ func describeRanges(ctx context.Context, n *node.Node, namespaces ...store.NS) c
 	list, entries := client.RangeList{Ranges: []client.Range{}}, n.Root().View().Namespaces()
 	for _, r := range n.Ranges().List(ctx, namespaces...) {
 		list.Ranges = append(list.Ranges, client.Range{
-			Name: namespaceName(store.NS(r.Ns), entries[store.NS(r.Ns)]), Start: string(r.Start), End: string(r.End),
+			Name: namespaceName(store.NS(r.Ns), entries[store.NS(r.Ns)]), Start: showKey(store.NS(r.Ns), r.Start), End: showKey(store.NS(r.Ns), r.End),
 			Group: r.Group, MovingTo: r.To, Manual: r.Manual, Measured: r.Load != nil, Bytes: r.Load.GetBytes(), Writes: r.Load.GetWrites(),
 		})
 	}
@@ -100,8 +100,18 @@ func (s *Server) changeRange(r *http.Request) (any, error) {
 			return c.Move(ctx, ns, key, req.Group)
 		}
 	}
-	if err := change(n.Ranges(), r.Context(), ns, []byte(req.Key)); err != nil {
-		return nil, err
+	keys := [][]byte{[]byte(req.Key)}
+	if ns.Kind() == store.KindFile {
+		if keys, err = s.fileKeys(r.Context(), req.Name, req.Key, path.Base(r.URL.Path) == "split"); err != nil {
+			return nil, err
+		}
 	}
-	return describeRanges(r.Context(), n, ns), nil
+	for _, key := range keys {
+		if err := change(n.Ranges(), r.Context(), ns, key); err != nil {
+			return nil, err
+		}
+	}
+	list := describeRanges(r.Context(), n, ns)
+	list.Key = showKey(ns, keys[0])
+	return list, nil
 }

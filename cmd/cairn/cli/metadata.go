@@ -16,9 +16,10 @@ import (
 
 func newMetadataCommand(g *global) *cobra.Command {
 	c := group("metadata", "Show and steer how metadata is spread over the Raft groups")
-	c.Long = `The metadata of a bucket is divided into ranges of keys, each in one Raft group. The
-cluster splits, moves and merges ranges by itself. A filesystem or a volume is one
-range, which can move. NAME is a bucket, fs:FILESYSTEM or volume:VOLUME.`
+	c.Long = `The metadata of a bucket or filesystem is divided into ranges, each in one Raft group.
+The cluster splits, moves and merges ranges by itself. A volume is one range, which can
+move. NAME is a bucket, fs:FILESYSTEM or volume:VOLUME. The KEY of a filesystem is the
+path of a directory, or the start of a range as listed.`
 	c.Example = "  cairn metadata ranges"
 	run := func(call func(context.Context, *client.Client, client.RangeRequest) (*client.RangeList, error)) func(*cobra.Command, []string) error {
 		return func(c *cobra.Command, args []string) error {
@@ -54,14 +55,14 @@ first range. The move goes on if this command is interrupted.`,
 			return api.Ranges(ctx, req.Name)
 		}),
 	}, &cobra.Command{
-		Use: "split BUCKET KEY", Short: "Make a range of a bucket begin at a key",
+		Use: "split NAME KEY", Short: "Make a range begin at a key, or give a directory its own",
 		Long:    "Split a range, for example before a load that you expect. The cluster does not merge the two again.",
-		Example: "  cairn metadata split photos 2026/", Args: cobra.ExactArgs(2),
+		Example: "  cairn metadata split photos 2026/\n  cairn metadata split fs:home /alice", Args: cobra.ExactArgs(2),
 		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
 			return api.SplitRange(ctx, req)
 		}),
 	}, &cobra.Command{
-		Use: "merge BUCKET KEY", Short: "Add the range that begins at a key to the one before it",
+		Use: "merge NAME KEY", Short: "Add the range that begins at a key to the one before it",
 		Long:    "Merge two ranges. They must be in the same group.",
 		Example: "  cairn metadata merge photos 2026/", Args: cobra.ExactArgs(2),
 		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
@@ -75,6 +76,9 @@ first range. The move goes on if this command is interrupted.`,
 func (g *global) moveRange(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
 	const tellEvery = 5 * time.Second
 	list, err := api.MoveRange(ctx, req)
+	if err == nil {
+		req.Key = list.Key
+	}
 	pause := retry.Exponential(20*time.Millisecond, time.Second)
 	for began, told := time.Now(), time.Now(); err == nil; list, err = api.Ranges(ctx, req.Name) {
 		i := slices.IndexFunc(list.Ranges, func(r client.Range) bool { return r.End == "" || req.Key < r.End })
