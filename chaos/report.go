@@ -118,7 +118,8 @@ func (r *Report) save(ops []history.Op) error {
 func (r *Report) String() string {
 	b := &strings.Builder{}
 	r.writeTables(b)
-	fmt.Fprintf(b, "ranges: %d splits, %d moves, %d merges; %d pages of listings checked\n", r.Ranges.Splits, r.Ranges.Moves, r.Ranges.Merges, r.Ranges.Pages)
+	fmt.Fprintf(b, "ranges: %d splits (%d of the filesystem), %d moves, %d merges; %d pages of listings checked\n",
+		r.Ranges.Splits, r.Ranges.FileSplits, r.Ranges.Moves, r.Ranges.Merges, r.Ranges.Pages)
 	if o := r.Orphans; o != nil {
 		fmt.Fprintf(b, "orphans: %d (%d after the faults; counted again on day %d of the cluster's clocks)\n", o.After, o.Before, o.Days)
 	}

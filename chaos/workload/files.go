@@ -52,7 +52,7 @@ func (d files) call(dir string, op *history.Op) (err error) {
 	case op.Value == history.Absent:
 		err = unlessAbsent(os.NewSyscallError("unlink", syscall.Unlink(name)))
 	default:
-		err = d.publish(name, op)
+		err = d.publish(dir, name, op)
 	}
 	if err != nil || op.Refused {
 		return err
@@ -60,8 +60,15 @@ func (d files) call(dir string, op *history.Op) (err error) {
 	return fsync(dir)
 }
 
-func (d files) publish(name string, op *history.Op) error {
-	draft := fmt.Sprintf("%s.%d", name, op.Value)
+// draftDirs are where new files are written. The [Reshaper] puts them into other ranges than the files' names.
+var draftDirs = []string{".", "drafts1", "drafts2"}
+
+func (d files) publish(dir, name string, op *history.Op) error {
+	dir = filepath.Join(dir, draftDirs[op.Key%len(draftDirs)])
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	draft := filepath.Join(dir, fmt.Sprintf("%d.%d", op.Key, op.Value))
 	if err := errors.Join(os.WriteFile(draft, content(d, op.Value), 0o600), fsync(draft)); err != nil {
 		return err
 	}

@@ -42,6 +42,8 @@ type RangeCounts struct {
 	Moves  int `json:"moves"`
 	Merges int `json:"merges"`
 	Pages  int `json:"listed_pages"`
+	// FileSplits are those of Splits that divided the filesystem.
+	FileSplits int `json:"filesystem_splits"`
 }
 
 // NewReshaper adds its landmarks to the bucket of objects.
@@ -81,7 +83,7 @@ func (r *Reshaper) change(ctx context.Context, api *client.Client, rng *rand.Ran
 	const groups = 3 // the default
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTime)
 	defer cancel()
-	name := []string{"", "", "", "fs:", "volume:"}[rng.IntN(5)] + resource
+	name := []string{"", "", "", "fs:", "fs:", "volume:"}[rng.IntN(6)] + resource
 	list, err := api.Ranges(ctx, name)
 	if err != nil {
 		return
@@ -91,6 +93,9 @@ func (r *Reshaper) change(ctx context.Context, api *client.Client, rng *rand.Ran
 		key = strconv.Itoa(int(r.objects.turns.Load() / opsPerKey))
 	}
 	x := NextRangeChange(list.Ranges, key, groups, rng)
+	if name == "fs:"+resource {
+		x = nextFileChange(list.Ranges, groups, rng)
+	}
 	req := client.RangeRequest{Name: name, Key: x.Key, Group: x.To}
 	switch {
 	case x.To != 0:
@@ -104,6 +109,9 @@ func (r *Reshaper) change(ctx context.Context, api *client.Client, rng *rand.Ran
 	default:
 		if _, err := api.SplitRange(ctx, req); err == nil {
 			r.Counts.Splits++
+			if name != resource {
+				r.Counts.FileSplits++
+			}
 		}
 	}
 }
@@ -142,6 +150,18 @@ func NextRangeChange(ranges []client.Range, key string, groups uint32, rng *rand
 		return RangeChange{Key: key}
 	}
 	return RangeChange{Key: key, To: 1 + (busy.Group+rng.Uint32N(groups-1))%groups}
+}
+
+// nextFileChange is NextRangeChange for the filesystem, which is split at the directories that its clients use.
+func nextFileChange(ranges []client.Range, groups uint32, rng *rand.Rand) RangeChange {
+	if len(ranges) < 4 {
+		return RangeChange{Key: "/" + []string{draftDirs[1], draftDirs[2], smallHome(0), smallHome(1)}[rng.IntN(4)]}
+	}
+	i := rng.IntN(len(ranges))
+	if rng.IntN(2) == 0 {
+		return RangeChange{Key: ranges[i].Start, To: 1 + (ranges[i].Group+rng.Uint32N(groups-1))%groups}
+	}
+	return NextRangeChange(ranges, ranges[i].Start, groups, rng)
 }
 
 func rangeOf(ranges []client.Range, key string) client.Range {

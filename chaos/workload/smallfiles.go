@@ -66,6 +66,8 @@ type writer struct {
 	current *directory
 }
 
+func smallHome(writer int) string { return fmt.Sprintf("small%d", writer+1) }
+
 // NewSmallFiles returns a writer for each of the mounts of one filesystem. They end with ctx.
 // No command may be started during the call.
 func NewSmallFiles(ctx context.Context, mounts []*MountPoint) (*SmallFiles, error) {
@@ -76,7 +78,7 @@ func NewSmallFiles(ctx context.Context, mounts []*MountPoint) (*SmallFiles, erro
 			return nil, err
 		}
 		s.writers = append(s.writers, &writer{
-			all: s, home: fmt.Sprintf("small%d", i+1), own: m, other: mounts[(i+1)%len(mounts)],
+			all: s, home: smallHome(i), own: m, other: mounts[(i+1)%len(mounts)],
 			thread: t, interrupts: make(chan func(string)),
 		})
 	}

@@ -23,6 +23,10 @@ func (b *bubble) startClients() (stop func()) {
 		wg.Go(func() { b.client(ctx, id) })
 	}
 	wg.Go(func() { b.reshape(ctx) })
+	if b.files != nil {
+		wg.Go(func() { b.files.run(ctx) })
+		wg.Go(func() { b.files.reshape(ctx) })
+	}
 	return func() { cancel(); wg.Wait() }
 }
 

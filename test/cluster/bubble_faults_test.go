@@ -105,7 +105,7 @@ func (b *bubble) inflict(f fault) {
 	b.backups.Wait()
 }
 
-// provoke makes the protocol of a point run. The clients see to put, commit, move and range.
+// provoke makes the protocol of a point run. The clients see to put, commit, move, range and intent.
 func (b *bubble) provoke(f fault, round int) {
 	switch path.Dir(f.point) {
 	case "leader":

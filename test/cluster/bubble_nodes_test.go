@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/semaphore"
 
+	files "github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -39,6 +40,7 @@ type bubble struct {
 
 	backups  sync.WaitGroup
 	history  *history
+	files    *bubbleFiles        // nil: no fault of the seed concerns intents
 	requests *semaphore.Weighted // one for each that is under way
 }
 
@@ -48,7 +50,8 @@ func startBubble(t *testing.T, seed int, grows bool) *bubble {
 	time.Sleep(time.Until(store.Epoch2020.AddDate(5, 0, 0))) // a bubble begins in 2000
 	t.Cleanup(func() { time.Sleep(time.Minute) })            // for calls that wait for an answer that was lost
 	b.Cluster = testcluster.Start(t, testcluster.Options{
-		Zones: 3, Nodes: 3, Machines: objects, DownOut: 8 * time.Second, Equip: b.equip,
+		Zones: 3, Nodes: 3, DownOut: 8 * time.Second, Equip: b.equip,
+		Machines: func() []store.Machine { return append(objects(), files.New()) },
 		Configure: func(c *config.Config) {
 			c.MetaGroups, c.NodesPerMetaGroup = 2, 0
 			if strings.HasSuffix(c.Name, "1") || grows && strings.HasSuffix(c.Name, "3") {

@@ -22,7 +22,7 @@ import (
 
 var (
 	firstSeed = flag.Int("seed", 0, "the first seed of TestBubble")
-	seeds     = flag.Int("seeds", 110, "how many seeds TestBubble tries")
+	seeds     = flag.Int("seeds", 118, "how many seeds TestBubble tries")
 )
 
 // pointsVariable hands the kill points to the process of a seed.
@@ -77,7 +77,7 @@ func TestBubble(t *testing.T) {
 // killPoints returns the points that the source of the engine names, in order.
 func killPoints(t *testing.T) (points []string) {
 	call := regexp.MustCompile(`[kK]illpoint\.At\("([^"]+)"\)`)
-	require.NoError(t, filepath.WalkDir("../../node", func(path string, _ fs.DirEntry, err error) error {
+	search := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".go" {
 			return err
 		}
@@ -86,7 +86,10 @@ func killPoints(t *testing.T) (points []string) {
 			points = append(points, string(m[1]))
 		}
 		return err
-	}))
+	}
+	for _, dir := range []string{"../../node", "../../fileapi/intent"} {
+		require.NoError(t, filepath.WalkDir(dir, search))
+	}
 	require.NotEmpty(t, points)
 	slices.Sort(points)
 	return slices.Compact(points)
@@ -94,6 +97,9 @@ func killPoints(t *testing.T) (points []string) {
 
 func runSeed(t *testing.T, seed int, points []string) {
 	b := startBubble(t, seed, strings.HasPrefix(schedule(seed, points)[0].point, "reencode/"))
+	if slices.ContainsFunc(schedule(seed, points), func(f fault) bool { return strings.HasPrefix(f.point, "intent/") }) {
+		b.files = b.makeFilesystem()
+	}
 	stop := b.startClients()
 	defer stop()
 	for _, f := range schedule(seed, points) {
@@ -104,6 +110,9 @@ func runSeed(t *testing.T, seed int, points []string) {
 	b.await("all nodes serve", b.serving)
 	b.await("the cluster is healthy", b.healthy)
 	b.readBack()
+	if b.files != nil {
+		b.await("the files are checked", b.files.check)
+	}
 	b.await("all blobs have all their shards", b.withLive(b.whole))
 	b.Advance(25 * time.Hour)
 	b.await("no orphan is left", func() error {
