@@ -139,10 +139,10 @@ func (c *change) recallOne(n Ino, l *lease) error {
 		return err
 	}
 	if l.recalled == 0 {
-		l.recalled = c.at
+		l.recalled = c.sessionTime()
 		c.tell(l.session, heldRecall, n)
 	}
-	if c.at >= l.recalled+store.Time(s.Lease) {
+	if c.sessionTime() >= l.recalled+store.Time(s.Lease) {
 		return c.end(l.session, s)
 	}
 	_, err = c.press(l.session)

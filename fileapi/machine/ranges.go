@@ -87,7 +87,8 @@ func (c *change) unref(home Ino, ref store.Ref) {
 	}
 }
 
-// sessionTime returns the time to compare with those in a session's row, after that has been read.
+// sessionTime returns the time of the root's group, by which sessions and recalls are timed. The command
+// must use a row under the root.
 func (c *change) sessionTime() store.Time {
 	if c.local(Root) {
 		return c.at

@@ -199,22 +199,44 @@ func TestLateCommitIsRejected(t *testing.T) {
 
 // A range that has finished is merged with one that has not. Its later changes must survive.
 func TestFinishAfterAMerge(t *testing.T) {
-	for at := 1; at <= 8; at++ {
+	for at, reached := 1, true; reached; at++ {
 		inRanges(t, func(t *testing.T, e *ranged) {
 			lo, hi := min(e.a, e.b), max(e.a, e.b)
 			n := e.make(lo, "file", TypeFile, 0o666)
 			require.NoError(t, e.move(lo, "file", Root))
-			e.host.steps = 0
+			e.host.steps, reached = 0, false
 			e.host.step = func(step int) error {
 				if step == at {
-					require.NoError(t, e.put(n, 0, "meanwhile"))
+					reached = true
+					_, err := e.c.SetAttr(ctx, &SetAttr{Caller: e.as(0), Ino: n, Set: SetMode, Mode: 0o600})
+					require.NoError(t, err)
 					e.s.Merge(e.ns, hi.Key())
 				}
 				return nil
 			}
 			require.NoError(t, e.move(Root, "file", hi))
 			require.Equal(t, hi, e.attr(n).Parent)
-			require.Equal(t, e.host.steps >= at, e.attr(n).Size == 9)
+			require.Equal(t, reached, e.attr(n).Mode == 0o600)
+		})
+	}
+}
+
+func TestSplitAtAnyStepOfARename(t *testing.T) {
+	for at := 1; at <= 6; at++ {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			lo, hi := min(e.a, e.b), max(e.a, e.b)
+			e.s.Merge(e.ns, hi.Key())
+			e.make(Root, "file", TypeFile, 0o666)
+			e.host.steps = 0
+			e.host.step = func(step int) error {
+				if step == at {
+					e.s.Split(e.ns, hi.Key())
+				}
+				return nil
+			}
+			require.NoError(t, e.move(Root, "file", hi))
+			require.Equal(t, []string{"file"}, e.names(hi))
+			require.Empty(t, e.names(lo))
 		})
 	}
 }
@@ -351,6 +373,14 @@ func TestRangesWithDifferentClocks(t *testing.T) {
 			e.announce(other)
 			e.announce(e.first)
 			require.Equal(t, 1, e.reap())
+
+			require.NoError(t, e.lease(other, held, false))
+			for range 2 { // the lease is recalled from two ranges in turn
+				requireFails(t, e.put(held, 0, "x"), store.KindConflict, ReasonRecall)
+				_, err := e.c.Link(ctx, &Link{e.as(0), held, e.b, "link"})
+				requireFails(t, err, store.KindConflict, ReasonRecall)
+			}
+			e.announce(other)
 		})
 	}
 }

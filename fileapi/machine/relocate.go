@@ -202,7 +202,7 @@ func (c *change) invalidateMaps(n Ino) error {
 			return err
 		}
 		if !over && l.recalled == 0 {
-			l.recalled = c.at
+			l.recalled = c.sessionTime()
 			c.tell(l.session, heldRecall, n)
 		}
 	}
