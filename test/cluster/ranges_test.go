@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/workload"
 	"github.com/cairn-storage/cairn/client"
+	files "github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/backup"
@@ -189,6 +191,39 @@ func TestBalancerSplitsSpreadsAndMerges(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.Eventually(t, func() bool { return len(view.Ranges(d.ns)) < before }, patience, 100*time.Millisecond)
+}
+
+// A filesystem that outgrows a range is split between its subtrees, and those spread over the groups.
+func TestBalancerSplitsAFilesystem(t *testing.T) {
+	t.Parallel()
+	d := startDrillWith(t, testcluster.Options{Zones: 1, Configure: func(c *config.Config) {
+		c.Ranges.Size, c.Ranges.Window = "48KiB", time.Second
+	}})
+	ctx, ns := t.Context(), store.MakeNS(store.KindFile, d.name(store.NameFilesystem, "fs"))
+	c := files.NewClient(d.st, ns)
+	_, err := c.Format(ctx, &files.Format{Mode: 0o777})
+	require.NoError(t, err)
+	require.NoError(t, c.Divide(ctx))
+	const dirs, each = 12, 10
+	for i := range dirs * each {
+		_, err := c.Put(ctx, &files.Put{Path: files.Path{Dir: files.Root, Names: []string{fmt.Sprint(i % dirs), fmt.Sprint(i)}}, Data: make([]byte, 1500)})
+		require.NoError(t, err)
+	}
+	layout, err := c.Layout(ctx)
+	require.NoError(t, err)
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		groups := map[uint32]bool{}
+		for _, r := range d.Node("a1").Root().View().Ranges(ns) {
+			if groups[r.Group] = true; len(r.Start) > 0 {
+				start := files.Ino(binary.BigEndian.Uint64(r.Start))
+				assert.Equal(t, start, layout.Region(start))
+			}
+		}
+		require.Len(c, groups, 3)
+	}, patience, 100*time.Millisecond)
+	l, err := c.ListPaths(ctx, &files.ListPaths{Dir: files.Root, Max: files.MaxPage})
+	require.NoError(t, err)
+	require.Len(t, l.List, dirs*each)
 }
 
 // fillingFS is a metadata disk of 100 GiB that reports 5 GiB free once filling is set.

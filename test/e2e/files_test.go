@@ -23,7 +23,7 @@ func TestFiles(t *testing.T) {
 	require.NoError(t, err)
 	here, there := mountFiles(t, c, t.TempDir()), mountFiles(t, c, t.TempDir())
 	t.Cleanup(func() { requireNothingNameless(t, c, here) })
-	for _, test := range []struct {
+	for i, test := range []struct {
 		name string
 		run  func(t *testing.T, c *testproc.Cluster, here, there string)
 	}{
@@ -44,9 +44,13 @@ func TestFiles(t *testing.T) {
 		{"AWS", testFilesAWS},
 		{"Tiers", testFilesTiers},
 		{"Deleted", testFilesystemDeleted},
+		{"Split", testFilesSplit},
 	} {
 		sub := filepath.Join(here, test.name)
 		require.NoError(t, os.Mkdir(sub, 0o755))
+		if *splitFiles {
+			isolate(t, c, filesystem, test.name, 1+i%3)
+		}
 		t.Run(test.name, func(t *testing.T) {
 			if test.name != "NodesDie" {
 				t.Parallel() // most of the time one of them waits for a lease to run out
