@@ -19,6 +19,7 @@
 // # On the nodes
 //
 //	machine     the state machine of inodes, sessions and snapshots, and its typed client
+//	intent      runs its commands across the ranges of a filesystem that was split
 //	catalog     ids, names and settings of filesystems in the name registry
 //	efs         the EFS API
 //	guard       authorizes mounts and confines them to their access points

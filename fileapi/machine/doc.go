@@ -42,6 +42,8 @@
 // the same queries, under inode numbers of its own ([SnapshotsOf], [Ino.Past]), and changed by
 // nothing.
 //
+// All of this holds when the filesystem has several ranges; see docs/internals/file-ranges.md.
+//
 // # Costs
 //
 // A command's work is bounded. Its price in rows is in TestCost: a change of size or
