@@ -64,7 +64,7 @@ func (d files) call(dir string, op *history.Op) (err error) {
 var draftDirs = []string{".", "drafts1", "drafts2"}
 
 func (d files) publish(dir, name string, op *history.Op) error {
-	dir = filepath.Join(dir, draftDirs[op.Key%len(draftDirs)])
+	dir = filepath.Join(dir, draftDirs[op.Client%len(draftDirs)])
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
