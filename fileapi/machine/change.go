@@ -30,7 +30,7 @@ type change struct {
 	holders []holder
 	newest  *newestRec // see snapshots
 	ledger  *ledgerRec // see debtTo
-	posting bool       // usage goes to its rows, in whatever range
+	owners  []*owner
 }
 
 // inode is an inode that a command looks at.
@@ -149,12 +149,6 @@ func (c *change) commit() (recalled bool, err error) {
 		return false, err
 	}
 	if err := c.settle(); err != nil {
-		return false, err
-	}
-	if err := c.settleUsers(); err != nil {
-		return false, err
-	}
-	if err := c.settleLedger(); err != nil {
 		return false, err
 	}
 	for _, x := range c.inodes {

@@ -98,24 +98,24 @@ func (x *Delegate) apply(c *change) (wirer, error) {
 // if no limit of that kind applies.
 func (c *change) anyLimit(dir Ino, uid uint32) (Usage, error) {
 	var limit Usage
-	if free, err := c.debtTo(debtee{uid: uid}); err != nil {
+	if known, err := c.debtTo(debtee{uid: uid}); err != nil {
 		return limit, err
-	} else if free == nil {
-		u, err := c.user(uid)
-		if err != nil {
-			return limit, err
-		}
-		limit = u.limit
+	} else if known != nil {
+		limit = known.limit
+	} else if limit, err = c.limitsOf(debtee{uid: uid}); err != nil {
+		return limit, err
 	}
 	for {
-		if free, err := c.debtTo(debtee{dir: dir}); err != nil || free != nil {
+		if known, err := c.debtTo(debtee{dir: dir}); err != nil {
 			return limit, err
+		} else if known != nil {
+			return limit.larger(known.limit), nil
 		}
 		d, err := c.dir(dir)
 		if err != nil {
 			return Usage{}, err
 		}
-		limit = Usage{Bytes: max(limit.Bytes, d.limit.Bytes), Inodes: max(limit.Inodes, d.limit.Inodes)}
+		limit = limit.larger(d.limit)
 		if dir == Root || d.Links == 0 {
 			return limit, nil
 		}

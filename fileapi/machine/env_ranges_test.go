@@ -139,7 +139,7 @@ func (a *audit) post(d *debt) {
 	if d.dir == 0 {
 		u, err := a.v.user(d.uid)
 		require.NoError(a.t, err)
-		require.Zero(a.t, u.limit, "user %d has a limit and is owed", d.uid)
+		a.withinLimit(d, u.limit)
 		used := a.users[d.uid] // what the row should have
 		used.add(-d.bytes, -d.inodes)
 		a.users[d.uid] = used
@@ -149,9 +149,13 @@ func (a *audit) post(d *debt) {
 		if at == nil {
 			at = a.inodes[Root]
 		}
-		require.Zero(a.t, at.limit, "%v has a limit and is owed", at.Ino)
+		a.withinLimit(d, at.limit)
 		if at.below.add(d.bytes, d.inodes); at.Ino == Root {
 			return
 		}
 	}
+}
+
+func (a *audit) withinLimit(d *debt, limit Usage) {
+	require.False(a.t, limit.Bytes > 0 && d.bytes > 0 || limit.Inodes > 0 && d.inodes > 0, "%+v is owed under the limit %+v", d, limit)
 }

@@ -124,7 +124,7 @@ func rowFormats() []wiretest.Format {
 		rowFormat("compaction", &Compaction{1, 300, 2, true, Place{Root + 1, 3}}), rowFormat("candidate", &candidateRec{300, 50}),
 		rowFormat("layout", &Layout{regionSize, true}), rowFormat("allocator", &allocatorRec{2 * Root, regionSize}),
 		rowFormat("copies", &copiesRec{[]Ino{regionSize, 2 * regionSize}}), rowFormat("horizon", &horizonRec{300, 2}),
-		rowFormat("ledger", &ledgerRec{debts: []*debt{{debtee{dir: Root}, -300, 1}, {debtee{uid: 7}, 300, -1}}}),
+		rowFormat("ledger", &ledgerRec{debts: []*debt{{debtee{dir: Root}, -300, 1, Usage{400, 0}, true}, {debtee: debtee{uid: 7}, bytes: 300}}}),
 	}
 }
 

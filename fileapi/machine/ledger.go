@@ -2,7 +2,7 @@ package machine
 
 import (
 	"cmp"
-	"maps"
+	"math"
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/wire"
@@ -10,14 +10,18 @@ import (
 )
 
 // A change of usage counts in all directories above, and for the owner. Where those rows are in another range, the
-// command notes the change in its range's ledger instead, and queries add the ledgers. An entry exists only while no
-// limit applies to it, so limits stay exact: setting one first posts all ledgers. So does a snapshot.
+// command notes the change in its range's ledger instead, and queries add the ledgers.
+//
+// Under a limit the rows never count too little. A range adds a credit to them in advance, which is a negative debt,
+// and uses that up. A command that finds a limit exceeded takes all credits back before it fails, so limits are exact.
 
 const (
 	// maxDebts is how many entries a ledger keeps. The oldest is posted to make room.
 	maxDebts = 64
 	// maxDebt is the number of bytes at which an entry is posted, because throughput limits follow the root's row.
 	maxDebt = 1 << 30
+	// A credit is a quarter of what the limits leave, but at most so many bytes and inodes.
+	creditBytes, creditInodes = 256 << 20, 4096
 )
 
 // debtee is a directory with all above it, or else a user.
@@ -30,37 +34,39 @@ type debtee struct {
 type debt struct {
 	debtee
 	bytes, inodes int64
+	limit         Usage // see limitsOf; whatever changes it posts all ledgers first
+	credited      bool  // the rows were within their limits with the credit
+}
+
+// takes reports whether a change of usage can be added to the debt.
+func (d *debt) takes(bytes, inodes int64) bool {
+	return d.limit == Usage{} || d.credited && (d.limit.Bytes == 0 || d.bytes+bytes <= 0) && (d.limit.Inodes == 0 || d.inodes+inodes <= 0)
 }
 
 // ledgerRec is the debts of a range, the oldest first.
 //
-// Format 1: u8 format | uvarint debts, each uvarint directory, user, varint bytes, inodes.
+// Format 1: u8 format | uvarint debts, each uvarint directory, user, varint bytes, inodes, uvarint their limits, u8 credited.
 type ledgerRec struct {
 	debts   []*debt
 	changed bool // not stored
 }
 
 func (r *ledgerRec) wire(c *wire.Coder) {
-	wire.List(c, &r.debts, maxDebts, func(d **debt) {
-		if c.Reading {
-			*d = &debt{}
-		}
-		wire.Uvarint(c, &(*d).dir)
-		wire.Uvarint(c, &(*d).uid)
-		wire.Varint(c, &(*d).bytes)
-		wire.Varint(c, &(*d).inodes)
+	wire.List(c, &r.debts, maxDebts, func(p **debt) {
+		d := cmp.Or(*p, &debt{})
+		wire.Uvarint(c, &d.dir)
+		wire.Uvarint(c, &d.uid)
+		wire.Varint(c, &d.bytes)
+		wire.Varint(c, &d.inodes)
+		d.limit.wire(c)
+		c.Bool(&d.credited)
+		*p = d
 	})
 }
 
-func (u *Usage) add(bytes, inodes int64) {
-	u.Bytes += uint64(bytes)
-	u.Inodes += uint64(inodes)
-}
-
-// debtTo returns the ledger's entry for a directory or user in another range. It is nil if the row is in this range,
-// or if a limit applies.
+// debtTo returns the ledger's entry for a directory or user, or nil if the row is in this range.
 func (c *change) debtTo(to debtee) (*debt, error) {
-	if c.posting || c.local(cmp.Or(to.dir, Root)) {
+	if c.local(cmp.Or(to.dir, Root)) {
 		return nil, nil
 	}
 	if c.ledger == nil {
@@ -73,36 +79,101 @@ func (c *change) debtTo(to debtee) (*debt, error) {
 	if i := slices.IndexFunc(c.ledger.debts, func(d *debt) bool { return d.debtee == to }); i >= 0 {
 		return c.ledger.debts[i], nil
 	}
-	if limited, err := c.limits(to); err != nil || limited {
-		return nil, err
-	}
-	d := &debt{debtee: to}
+	limit, err := c.limitsOf(to)
+	d := &debt{debtee: to, limit: limit}
 	c.ledger.debts, c.ledger.changed = append(c.ledger.debts, d), true
-	return d, nil
+	return d, err
 }
 
-// limits reports whether a limit applies to a directory or user.
-func (c *change) limits(to debtee) (bool, error) {
+// eachTotal calls f for the rows in which a change of usage counts, in whatever range.
+func (c *change) eachTotal(to debtee, f func(used *Usage, limit Usage, changed *bool)) error {
 	if to.dir == 0 {
-		u, err := c.user(to.uid)
-		return u.limit != Usage{}, err
+		u, err := c.owner(to.uid)
+		if err == nil {
+			f(&u.used, u.limit, &u.changed)
+		}
+		return err
 	}
 	for at := to.dir; ; {
 		d, err := c.dir(at)
-		if err != nil || d.limit != (Usage{}) || at == Root {
-			return err == nil && d.limit != Usage{}, err
+		if err != nil {
+			return err
+		}
+		if f(&d.below, d.limit, &d.changed); at == Root {
+			return nil
 		}
 		at = d.Parent
 	}
 }
 
-// owe notes a change of usage in the ledger, and reports whether it could.
-func (c *change) owe(to debtee, bytes, inodes int64) (bool, error) {
+// limitsOf returns the largest limits that apply to a directory or user. A field is 0 if none of its kind does.
+func (c *change) limitsOf(to debtee) (most Usage, err error) {
+	err = c.eachTotal(to, func(_ *Usage, limit Usage, _ *bool) { most = most.larger(limit) })
+	return most, err
+}
+
+// owe notes a change of usage in the ledger, unless the row is in this range.
+func (c *change) owe(to debtee, bytes, inodes int64) (noted bool, err error) {
 	d, err := c.debtTo(to)
-	if d != nil {
-		d.bytes, d.inodes, c.ledger.changed = d.bytes+bytes, d.inodes+inodes, true
+	if d == nil || err != nil {
+		return false, err
 	}
-	return d != nil, err
+	takes := d.takes(bytes, inodes)
+	d.bytes, d.inodes, c.ledger.changed = d.bytes+bytes, d.inodes+inodes, true
+	if takes {
+		return true, nil
+	}
+	return true, c.renewCredit(d)
+}
+
+// renewCredit posts a debt together with a new credit.
+func (c *change) renewCredit(d *debt) error {
+	bytes, inodes := int64(math.MaxInt64), int64(math.MaxInt64)
+	left := func(limit, used uint64, debt int64) int64 {
+		if limit == 0 {
+			return math.MaxInt64
+		}
+		return int64(min(limit, math.MaxInt64/2)) - int64(used) - debt
+	}
+	err := c.eachTotal(d.debtee, func(used *Usage, limit Usage, _ *bool) {
+		bytes, inodes = min(bytes, left(limit.Bytes, used.Bytes, d.bytes)), min(inodes, left(limit.Inodes, used.Inodes, d.inodes))
+	})
+	if err != nil {
+		return err
+	}
+	d.credited, bytes, inodes = min(bytes, inodes) >= 0, min(bytes/4, creditBytes), min(inodes/4, creditInodes)
+	if !d.credited || d.limit.Bytes == 0 {
+		bytes = 0
+	}
+	if !d.credited || d.limit.Inodes == 0 {
+		inodes = 0
+	}
+	d.bytes, d.inodes = d.bytes+bytes, d.inodes+inodes
+	err = c.post(d)
+	d.bytes, d.inodes = -bytes, -inodes
+	return err
+}
+
+// post adds debts to their rows, and clears them. What a directory that has gone was owed counts at the root, as all that it had.
+func (c *change) post(debts ...*debt) error {
+	for _, d := range debts {
+		if d.bytes == 0 && d.inodes == 0 {
+			continue
+		}
+		add := func(used *Usage, _ Usage, changed *bool) {
+			used.add(d.bytes, d.inodes)
+			*changed = true
+		}
+		err := c.eachTotal(d.debtee, add)
+		if store.ReasonOf(err) == ReasonStale {
+			err = c.eachTotal(debtee{dir: Root}, add)
+		}
+		if err != nil {
+			return err
+		}
+		d.bytes, d.inodes = 0, 0
+	}
+	return nil
 }
 
 // settleLedger stores the ledger, after the command's own charges.
@@ -112,86 +183,70 @@ func (c *change) settleLedger() error {
 		return nil
 	}
 	extra := max(len(l.debts)-maxDebts, 0)
-	due := slices.Clone(l.debts[:extra])
-	l.debts = l.debts[extra:]
 	for i, d := range l.debts {
-		if max(d.bytes, -d.bytes) >= maxDebt {
-			due, l.debts[i] = append(due, d), &debt{debtee: d.debtee}
+		if i < extra || max(d.bytes, -d.bytes) >= maxDebt {
+			if err := c.post(d); err != nil {
+				return err
+			}
 		}
 	}
-	if err := c.post(due); err != nil {
-		return err
-	}
+	l.debts = l.debts[extra:]
 	c.put(colLedger, inoOf(c.ranges.RangeKey()), nil, l)
 	return nil
 }
 
-// post adds debts to their rows. What a directory that has gone was owed counts at the root, as all that it had.
-func (c *change) post(debts []*debt) error {
-	c.posting, c.charges, c.users = true, nil, nil
-	for _, d := range debts {
-		if d.bytes == 0 && d.inodes == 0 {
-			continue
-		}
-		if d.dir == 0 {
-			c.chargeUser(d.uid, d.bytes, d.inodes)
-			continue
-		}
-		switch _, err := c.dir(d.dir); {
-		case store.ReasonOf(err) == ReasonStale:
-			c.charge(Root, d.bytes, d.inodes)
-		case err != nil:
-			return err
-		default:
-			c.charge(d.dir, d.bytes, d.inodes)
-		}
-	}
-	err := cmp.Or(c.settle(), c.settleUsers())
-	c.charges, c.users = nil, nil
-	return err
-}
-
-// debts returns those of all ledgers, and the keys of these. A snapshot has none.
-func (v view) debts() (all []*debt, keys []Ino, err error) {
+// eachLedger calls f for the stored ledgers of all ranges. A snapshot has none.
+func (v view) eachLedger(f func(key Ino, l *ledgerRec) error) error {
 	if _, past := v.rd.(*moment); past || v.ranges == nil {
-		return nil, nil, nil
+		return nil
 	}
 	it, err := v.rd.Iter(colLedger, nil, nil)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	for err == nil && it.Next() {
-		var r ledgerRec
-		err = decodeRow(it.Value(), &r, "ledger row")
-		all, keys = append(all, r.debts...), append(keys, inoOf(it.Key()))
+		var l *ledgerRec // read again, because the command may have removed it
+		if l, err = load[ledgerRec](v, colLedger, inoOf(it.Key()), nil, "ledger row"); l != nil && err == nil {
+			err = f(inoOf(it.Key()), l)
+		}
 	}
-	return all, keys, cmp.Or(err, it.Close())
+	return cmp.Or(err, it.Close())
 }
 
-// postAll posts and removes all ledgers. The command must not have changed an inode or a ledger yet.
+// postLedgers posts and removes all ledgers.
+func (c *change) postLedgers() error {
+	own := c.ledger
+	err := c.eachLedger(func(key Ino, l *ledgerRec) error {
+		if c.delete(colLedger, key, nil); own != nil && key == inoOf(c.ranges.RangeKey()) {
+			return nil
+		}
+		return c.post(l.debts...)
+	})
+	if c.ledger = nil; err != nil || own == nil {
+		return err
+	}
+	return c.post(own.debts...)
+}
+
+// postAll is postLedgers as if it were the command before. This one must not have changed an inode or a ledger yet.
 func (c *change) postAll() error {
-	all, keys, err := c.debts()
-	if err != nil || len(keys) == 0 {
+	if c.ranges == nil {
+		return nil
+	}
+	before := newChange(c.view, c.tx, c.at)
+	if err := before.postLedgers(); err != nil {
 		return err
 	}
-	first := newChange(c.view, c.tx, c.at)
-	for _, key := range keys {
-		first.delete(colLedger, key, nil)
-	}
-	if err := first.post(all); err != nil {
-		return err
-	}
-	c.inodes, c.ledger = nil, nil
-	_, err = first.commit()
+	c.inodes, c.owners, c.ledger = nil, nil, nil
+	_, err := before.commit()
 	return err
 }
 
-// postBeforeMove posts all ledgers if a directory is about to come under a limit, by a move from one directory
-// to another or back.
+// postBeforeMove posts all ledgers if a directory comes under other limits by a move between two directories.
 func (c *change) postBeforeMove(a, b Ino) error {
 	probe := newChange(c.view, c.tx, c.at)
-	here, err := probe.limits(debtee{dir: a})
-	there, err2 := probe.limits(debtee{dir: b})
+	here, err := probe.limitsOf(debtee{dir: a})
+	there, err2 := probe.limitsOf(debtee{dir: b})
 	if err != nil || err2 != nil || here == there {
 		return nil // the command finds the error again
 	}
@@ -208,51 +263,4 @@ func (c *change) postBeforeRename(x *Rename) error {
 		return err
 	}
 	return c.postBeforeMove(x.Dir, x.ToDir)
-}
-
-// usageBelow returns what is below a directory, with what ledgers owe it.
-func (v view) usageBelow(d *inodeRec) (Usage, error) {
-	used := d.below
-	all, _, err := v.debts()
-	for _, x := range all {
-		counts := x.dir != 0 && (x.bytes != 0 || x.inodes != 0)
-		if counts && d.Ino != Root && err == nil {
-			counts, err = v.dirBelow(x.dir, d.Ino)
-		}
-		if counts {
-			used.add(x.bytes, x.inodes)
-		}
-	}
-	return used.sane(), err
-}
-
-// sane returns 0 for a total that is negative, as one may be that was read while a ledger was posted.
-func (u Usage) sane() Usage {
-	return Usage{uint64(max(int64(u.Bytes), 0)), uint64(max(int64(u.Inodes), 0))}
-}
-
-// addDebts adds what ledgers owe to a page of users that begins at one. Unless it is the last, it ends with its last user.
-func (v view) addDebts(page []User, from uint32, last bool) ([]User, error) {
-	all, _, err := v.debts()
-	if err != nil || len(all) == 0 {
-		return page, err
-	}
-	users := map[uint32]Space{}
-	for _, u := range page {
-		users[u.UID] = u.Space
-	}
-	for _, d := range all {
-		if d.dir == 0 && d.uid >= from && (last || d.uid <= page[len(page)-1].UID) {
-			s := users[d.uid]
-			s.Used.add(d.bytes, d.inodes)
-			users[d.uid] = s
-		}
-	}
-	var out []User
-	for _, uid := range slices.Sorted(maps.Keys(users)) {
-		if s := users[uid]; s != (Space{}) || !last { // a short page would be taken for the last
-			out = append(out, User{uid, Space{s.Used.sane(), s.Limit}})
-		}
-	}
-	return out, nil
 }

@@ -199,19 +199,13 @@ func (*Machine) Merge(tx store.Txn, at []byte) error {
 	return protocol.Merge(tx, at)
 }
 
-// SplitKey implements [store.Coordinator]: a bound of the key's region that has inodes on both sides. A filesystem with a limit
-// on the whole or on a user has none, because every write in another range would need an intent.
+// SplitKey implements [store.Coordinator]: a bound of the key's region that has inodes on both sides.
 func (*Machine) SplitKey(rd store.Reader, key []byte) ([]byte, error) {
 	l, err := layoutOf(rd)
 	if err != nil || l.First == 0 || len(key) != intent.KeySize {
 		return nil, err
 	}
 	v := view{rd: rd, layout: l}
-	if len(rd.RangeStart()) == 0 {
-		if limited, err := v.limitedAsWhole(); err != nil || limited {
-			return nil, err
-		}
-	}
 	region := l.Region(inoOf(key))
 	for _, at := range []Ino{region, l.End(region)} {
 		if at == Root || bytes.Compare(at.Key(), rd.RangeStart()) <= 0 {
@@ -226,21 +220,4 @@ func (*Machine) SplitKey(rd store.Reader, key []byte) ([]byte, error) {
 		}
 	}
 	return nil, nil
-}
-
-func (v view) limitedAsWhole() (limited bool, err error) {
-	root, err := v.inode(Root)
-	if store.ReasonOf(err) == ReasonStale { // it is being erased
-		return true, nil
-	}
-	if err != nil || root.limit != (Usage{}) {
-		return true, err
-	}
-	err = v.walk(colUser, Root, nil, func(_, value []byte) (bool, error) {
-		var r userRec
-		err := decodeRow(value, &r, "user row")
-		limited = r.limit != Usage{}
-		return limited, err
-	})
-	return limited, err
 }

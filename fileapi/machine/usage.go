@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"math"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -49,16 +51,71 @@ func (c *change) settle() error {
 			at = d.Parent
 		}
 	}
-	for _, d := range c.inodes {
-		if d.row == nil || !exceeds(d.row.below, d.below, d.limit) {
-			continue
+	if err := c.settleUsers(); err != nil {
+		return err
+	}
+	if err := c.checkLimits(); err != nil {
+		return err
+	}
+	if err := c.settleLedger(); err != nil {
+		return err
+	}
+	for _, u := range c.owners {
+		if u.changed {
+			c.putUser(u.uid, &u.userRec)
 		}
-		if d.Ino == Root {
-			return hinted(refuse(store.KindNoSpace, ReasonSpace, "filesystem"), "remove files, or raise the filesystem's limit")
-		}
-		return hinted(refuse(store.KindNoSpace, ReasonQuota, "directory %v", d.Ino), "remove files below it, or raise its limit")
 	}
 	return nil
+}
+
+// excess is a total that has grown beyond its limit.
+type excess struct {
+	was   Usage // for a kind that has grown, 0
+	now   *Usage
+	limit Usage
+	err   error
+}
+
+// checkLimits fails if a total has grown beyond its limit, and not only by credits. A replica's users get what there is.
+func (c *change) checkLimits() error {
+	var all []excess
+	note := func(was Usage, now *Usage, limit Usage, err error) {
+		x := excess{Usage{math.MaxUint64, math.MaxUint64}, now, limit, err}
+		if now.Bytes > was.Bytes {
+			x.was.Bytes = 0
+		}
+		if now.Inodes > was.Inodes {
+			x.was.Inodes = 0
+		}
+		all = append(all, x)
+	}
+	for _, d := range c.inodes {
+		switch {
+		case d.row == nil || !exceeds(d.row.below, d.below, d.limit):
+		case d.Ino == Root:
+			note(d.row.below, &d.below, d.limit, hinted(refuse(store.KindNoSpace, ReasonSpace, "filesystem"), "remove files, or raise the filesystem's limit"))
+		default:
+			note(d.row.below, &d.below, d.limit, hinted(refuse(store.KindNoSpace, ReasonQuota, "directory %v", d.Ino), "remove files below it, or raise its limit"))
+		}
+	}
+	s, err := c.snapshots()
+	if err != nil {
+		return err
+	}
+	for _, u := range c.owners {
+		if !s.replica && exceeds(u.was, u.used, u.limit) {
+			note(u.was, &u.used, u.limit, hinted(refuse(store.KindNoSpace, ReasonQuota, "user %d", u.uid), "remove files of the user, or raise the limit"))
+		}
+	}
+	if len(all) > 0 {
+		err = c.postLedgers()
+	}
+	for _, x := range all {
+		if err == nil && exceeds(x.was, *x.now, x.limit) {
+			err = x.err
+		}
+	}
+	return err
 }
 
 // exceeds reports whether something grew that is beyond its limit.
@@ -93,12 +150,29 @@ func (c *change) chargeUser(uid uint32, bytes, inodes int64) {
 	c.users = append(c.users, userCharge{uid, bytes, inodes})
 }
 
-// settleUsers stores the owners' charges within their limits. A replica gets what there is.
-func (c *change) settleUsers() error {
-	s, err := c.snapshots()
-	if err != nil {
-		return err
+// owner is a user's row that a command looks at.
+type owner struct {
+	userRec
+	uid     uint32
+	was     Usage
+	changed bool
+}
+
+// owner returns a user's row. Who asks again gets the same.
+func (c *change) owner(uid uint32) (*owner, error) {
+	for _, u := range c.owners {
+		if u.uid == uid {
+			return u, nil
+		}
 	}
+	r, err := c.user(uid)
+	u := &owner{userRec: *r, uid: uid, was: r.used}
+	c.owners = append(c.owners, u)
+	return u, err
+}
+
+// settleUsers adds the owners' charges to their rows.
+func (c *change) settleUsers() error {
 	for _, x := range c.users {
 		if x.bytes == 0 && x.inodes == 0 {
 			continue
@@ -108,17 +182,12 @@ func (c *change) settleUsers() error {
 		} else if owed {
 			continue
 		}
-		r, err := c.user(x.uid)
+		u, err := c.owner(x.uid)
 		if err != nil {
 			return err
 		}
-		was := r.used
-		r.used.Bytes += uint64(x.bytes)
-		r.used.Inodes += uint64(x.inodes)
-		if !s.replica && exceeds(was, r.used, r.limit) {
-			return hinted(refuse(store.KindNoSpace, ReasonQuota, "user %d", x.uid), "remove files of the user, or raise the limit")
-		}
-		c.putUser(x.uid, r)
+		u.used.add(x.bytes, x.inodes)
+		u.changed = true
 	}
 	return nil
 }
