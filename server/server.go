@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -132,7 +133,8 @@ func (s *Server) Addresses() (a Addresses) {
 		a.Files = s.files.Addr()
 	}
 	if s.s3 != nil {
-		a.S3 = s.s3.URL()
+		host, _, _ := net.SplitHostPort(s.cfg.Settings.Advertise)
+		a.S3 = s.s3.URLAt(host)
 	}
 	return a
 }

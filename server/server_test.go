@@ -110,6 +110,14 @@ func TestStartVariants(t *testing.T) {
 		require.NoError(t, s.Close())
 		require.NoFileExists(t, filepath.Join(cfg.Settings.Dir, server.CredentialsFile), "only the founder has the root key")
 	})
+	t.Run("a wildcard is shown as the advertised host", func(t *testing.T) {
+		cfg := base
+		cfg.Settings.S3, cfg.Settings.Advertise = ":0", "localhost:7000"
+		s, err := server.Start(t.Context(), cfg)
+		require.NoError(t, err)
+		require.Regexp(t, `^http://localhost:\d+$`, s.Addresses().S3)
+		require.NoError(t, s.Close())
+	})
 	t.Run("a taken port falls back", func(t *testing.T) {
 		cfg := base
 		cfg.Settings.NBD, cfg.Settings.Files = taken.Addr().String(), taken.Addr().String()

@@ -127,6 +127,11 @@ func Start(cfg Config) (*Server, error) {
 // URL returns where clients reach the gateway.
 func (s *Server) URL() string { return s.scheme + "://" + s.listener.Addr().String() }
 
+// URLAt is [Server.URL] with a host in the place of a wildcard address.
+func (s *Server) URLAt(host string) string {
+	return s.scheme + "://" + dialable(s.listener.Addr().String(), host)
+}
+
 // Lifecycle returns the worker of the buckets' lifecycle.
 func (s *Server) Lifecycle() *lifecycle.Worker { return s.gateway.Lifecycle() }
 
