@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -118,4 +119,36 @@ func TestCommitsGoToRangesAtOnce(t *testing.T) {
 			require.EqualValues(t, 4+each+min(i, 1)*each, a.Size)
 		}
 	})
+}
+
+// What a mount announces and reaps waits for a range that is away. Its session is renewed all the same.
+func TestSessionOutlivesTheOutageOfARange(t *testing.T) {
+	for _, announces := range []bool{false, true} {
+		bubble(t, func(t *testing.T, e *env) {
+			e.split()
+			var away atomic.Bool
+			fs := e.mount(func(f *memstore.Faulty) {
+				f.BeforeDo = func(ctx context.Context, _, cmd []byte) error {
+					s, _ := machine.ReadCommand(cmd)
+					uses, _, _ := s.Uses()
+					for away.Load() && (machine.Reaps(cmd) || len(uses) > 0) {
+						if err := retry.Sleep(ctx, time.Second); err != nil {
+							return err
+						}
+					}
+					return nil
+				}
+			})
+			if announces {
+				defer e.create(fs, "open", 0).Close()
+			}
+			away.Store(true)
+			defer away.Store(false)
+			for range 60 {
+				time.Sleep(time.Second)
+				_, until := fs.session.lease()
+				require.True(t, toCome(until), "the lease has run out")
+			}
+		})
+	}
 }

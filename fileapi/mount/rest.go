@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -47,6 +48,27 @@ func (s *session) keepAlive(ctx context.Context, x machine.Renew) (*machine.Kept
 	}
 	r, err := s.fs.rows.Renew(ctx, &x)
 	return &machine.KeptAlive{Renewed: *r}, err
+}
+
+// renewDuring keeps the session alive while f takes long, without announcing anything. In a split filesystem
+// f may wait for a range that is away, which must not cost the mount its locks in the others.
+func (s *session) renewDuring(ctx context.Context, number machine.SessionID, f func(context.Context, machine.SessionID) error) error {
+	waiting, stop := context.WithCancel(ctx)
+	ended := make(chan struct{})
+	timer := time.AfterFunc(s.fs.cfg.Lease/6, func() {
+		defer close(ended)
+		for err := error(nil); err == nil; err = retry.Sleep(waiting, s.fs.cfg.Lease/3) {
+			began := time.Now()
+			if r, err := s.fs.rows.Renew(waiting, &machine.Renew{Session: number}); err == nil {
+				s.note(number, number, began, r.Now)
+			}
+		}
+	})
+	err := f(ctx, number)
+	if stop(); !timer.Stop() {
+		<-ended
+	}
+	return err
 }
 
 func (l *locks) none() bool {

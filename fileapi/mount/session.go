@@ -179,7 +179,7 @@ func (s *session) renew(ctx context.Context, number machine.SessionID) (rest tim
 	s.mu.Lock()
 	said := s.said
 	s.mu.Unlock()
-	if err := s.announce(ctx, number); err != nil {
+	if err := s.renewDuring(ctx, number, s.announce); err != nil {
 		return 0, err
 	}
 	began := time.Now()
@@ -200,6 +200,8 @@ func (s *session) renew(ctx context.Context, number machine.SessionID) (rest tim
 // the next renewal. It reports whether there is more.
 func (s *session) reap(ctx context.Context) (more bool) {
 	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, s.fs.cfg.Lease/3) // a range may be away
+	defer cancel()
 	for range reapSteps {
 		if r, err := s.fs.rows.Reap(ctx); err != nil || !r.More || time.Since(began) > s.fs.cfg.Lease/6 {
 			return err == nil && r.More
