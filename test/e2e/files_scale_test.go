@@ -64,6 +64,8 @@ func TestManyMounts(t *testing.T) {
 	}
 	if *mountCount >= 1000 {
 		logIdleCPU(t, c, len(mounts))
+		time.Sleep(140 * time.Second) // until they have returned their unused leases
+		logIdleCPU(t, c, len(mounts))
 	}
 	began, before := time.Now(), signIns()
 	c.Node("a1").Kill()

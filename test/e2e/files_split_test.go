@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/client"
@@ -55,4 +57,46 @@ func testFilesSplit(t *testing.T, c *testproc.Cluster, _, _ string) {
 	program(t, "cp", "--archive", filepath.Join(there, ".snapshots", "before", "a"), filepath.Join(there, "b", "restored"))
 	cairn("fs", "delete", "spread@before")
 	requireSame(t, was, filepath.Join(here, "b", "restored"))
+}
+
+// TestSplitCosts times the same work through a mount before and after its filesystem is split over three groups.
+func TestSplitCosts(t *testing.T) {
+	if needFUSE(t); !*long {
+		t.Skip("needs -long")
+	}
+	const dirs, each = 6, 300
+	c := startCluster(t, testproc.Options{})
+	_, err := c.Node("a1").Cairn(t.Context(), "fs", "create", filesystem)
+	require.NoError(t, err)
+	root := mountFiles(t, c, t.TempDir())
+	at := func(dir int, name ...any) string { return filepath.Join(root, fmt.Sprint(dir), fmt.Sprint(name...)) }
+	timed := func(what string, threads int, op func(thread, i int) error) {
+		var g errgroup.Group
+		began := time.Now()
+		for thread := range threads {
+			g.Go(func() (err error) {
+				for i := 0; i < each && err == nil; i++ {
+					err = op(thread, i)
+				}
+				return err
+			})
+		}
+		require.NoError(t, g.Wait(), what)
+		t.Logf("%s: %.0f a second", what, float64(threads*each)/time.Since(began).Seconds())
+	}
+	work := func(layout string) {
+		timed(layout+", create", 1, func(_, i int) error { return os.WriteFile(at(0, layout, i), []byte("text"), 0o644) })
+		timed(layout+", create in six directories", dirs, func(dir, i int) error { return os.WriteFile(at(dir, layout, "-", i), []byte("text"), 0o644) })
+		timed(layout+", rename to another directory", 1, func(_, i int) error { return os.Rename(at(0, layout, i), at(1, layout, i)) })
+		require.FileExists(t, at(1, layout, each-1))
+	}
+	for dir := range dirs {
+		require.NoError(t, os.Mkdir(at(dir), 0o755))
+	}
+	work("warm")
+	work("whole")
+	for dir := range dirs {
+		isolate(t, c, filesystem, fmt.Sprint("/", dir), 1+dir%3)
+	}
+	work("split")
 }
