@@ -192,7 +192,7 @@ func (r *run) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.workloads = append(r.workloads, files)
+	r.workloads, r.reshaper.Files = append(r.workloads, files), files
 	if r.clients.SmallFiles, err = workload.NewSmallFiles(ctx, points); err != nil {
 		return err
 	}

@@ -60,11 +60,18 @@ func (d files) call(dir string, op *history.Op) (err error) {
 	return fsync(dir)
 }
 
-// draftDirs are where new files are written. The [Reshaper] puts them into other ranges than the files' names.
-var draftDirs = []string{".", "drafts1", "drafts2"}
+// draftDir returns where a client writes a new file. The [Reshaper] puts these directories into other ranges than the
+// files' names. New ones keep coming, because those from before an upgrade cannot be split off.
+func draftDir(client, key int) string {
+	const keysEach, most = 8, 100
+	if client%3 == 0 {
+		return "."
+	}
+	return fmt.Sprintf("drafts%d-%d", client%3, max(key, 0)/keysEach%most)
+}
 
 func (d files) publish(dir, name string, op *history.Op) error {
-	dir = filepath.Join(dir, draftDirs[op.Client%len(draftDirs)])
+	dir = filepath.Join(dir, draftDir(op.Client, op.Key))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}

@@ -29,6 +29,8 @@ const (
 type Reshaper struct {
 	// Counts may be read after Run has returned.
 	Counts RangeCounts
+	// Files are the clients of the filesystem, if there is one. Set it before Run.
+	Files *Workload
 
 	cluster   *testproc.Cluster
 	objects   *Workload
@@ -93,8 +95,8 @@ func (r *Reshaper) change(ctx context.Context, api *client.Client, rng *rand.Ran
 		key = strconv.Itoa(int(r.objects.turns.Load() / opsPerKey))
 	}
 	x := NextRangeChange(list.Ranges, key, groups, rng)
-	if name == "fs:"+resource {
-		x = nextFileChange(list.Ranges, groups, rng)
+	if name == "fs:"+resource && r.Files != nil {
+		x = nextFileChange(list.Ranges, int(r.Files.turns.Load()/opsPerKey), groups, rng)
 	}
 	req := client.RangeRequest{Name: name, Key: x.Key, Group: x.To}
 	switch {
@@ -153,9 +155,9 @@ func NextRangeChange(ranges []client.Range, key string, groups uint32, rng *rand
 }
 
 // nextFileChange is NextRangeChange for the filesystem, which is split at the directories that its clients use.
-func nextFileChange(ranges []client.Range, groups uint32, rng *rand.Rand) RangeChange {
+func nextFileChange(ranges []client.Range, key int, groups uint32, rng *rand.Rand) RangeChange {
 	if len(ranges) < 4 {
-		return RangeChange{Key: "/" + []string{draftDirs[1], draftDirs[2], smallHome(0), smallHome(1)}[rng.IntN(4)]}
+		return RangeChange{Key: "/" + []string{draftDir(1, key), draftDir(2, key), smallHome(0), smallHome(1)}[rng.IntN(4)]}
 	}
 	i := rng.IntN(len(ranges))
 	if rng.IntN(2) == 0 {
