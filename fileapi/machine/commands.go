@@ -90,11 +90,11 @@ const (
 	opRelocate        opcode = 84
 	opDiscard         opcode = 85
 
-	opDivide    opcode = 96
-	opReserveIn opcode = 97
-	opSurvey    opcode = 98
-	opTidy      opcode = 99
-	opConclude  opcode = 100
+	opDivide    opcode = 86
+	opReserveIn opcode = 87
+	opSurvey    opcode = 88
+	opTidy      opcode = 89
+	opConclude  opcode = 90
 )
 
 // The queries.
