@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
-	"log"
+	"math"
 	"math/rand/v2"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
@@ -34,21 +34,16 @@ func manyKeys(keys int) group {
 	}
 }
 
-// nthKey scatters its numbers, so that keys arrive in no order.
-func nthKey(i int) string { return fmt.Sprintf("%016x", uint64(i)*0x9e3779b97f4a7c15) }
+// nthKey spaces n keys evenly over the hexadecimal numbers of 16 digits.
+func nthKey(i, n int) string { return fmt.Sprintf("%016x", uint64(i)*(math.MaxUint64/uint64(n))) }
 
 func cairnWithKeys(keys int) setup {
 	return setup{fmt.Sprintf("Cairn, nine processes, %d keys", keys), func(ctx context.Context, s *system) error {
-		err := startSix(ctx, s, testproc.Options{Zones: 3, Nodes: 3, Settings: []string{fmt.Sprintf("memory: %dMiB", memoryBudget)}})
-		for s.keys < keys && err == nil {
-			step := min(keys-s.keys, 100_000)
-			err = work{clients: 128, ops: step, do: func(ctx context.Context, i int) error {
-				return s.s3.Put(ctx, bucket, nthKey(s.keys+i), 100)
-			}}.run(ctx)
-			s.keys += step
-			log.Printf("stored %d of %d keys", s.keys, keys)
+		settings := []string{fmt.Sprintf("memory: %dMiB", memoryBudget), "encryption: {default: none}"}
+		if err := startSix(ctx, s, testproc.Options{Zones: 3, Nodes: 3, Settings: settings}); err != nil {
+			return err
 		}
-		return err
+		return fill(ctx, s, keys)
 	}}
 }
 
@@ -56,7 +51,7 @@ func cairnWithKeys(keys int) setup {
 func amongKeys(clients, ops int, do func(ctx context.Context, s *system, key string) error) workload {
 	return func(_ context.Context, s *system) (work, error) {
 		return work{clients: clients, ops: ops, do: func(ctx context.Context, _ int) error {
-			return do(ctx, s, nthKey(rand.IntN(s.keys)))
+			return do(ctx, s, nthKey(rand.IntN(s.keys), s.keys))
 		}}, nil
 	}
 }
