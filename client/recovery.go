@@ -2,7 +2,7 @@ package client
 
 import "context"
 
-// PlanOutage predicts what happens if zones or nodes fail. It changes nothing.
+// PlanOutage predicts what happens if zones, nodes or disks fail. It changes nothing.
 func (c *Client) PlanOutage(ctx context.Context, req OutageRequest) (*Outage, error) {
 	return fetch[Outage](ctx, c, newRequest("POST /v1/plan/outage").json(req))
 }
@@ -23,7 +23,7 @@ func (c *Client) Recover(ctx context.Context, req RecoveryRequest) (*RecoveryPla
 	return fetch[RecoveryPlan](ctx, c, newRequest("POST /v1/recover").json(req))
 }
 
-// OutageRequest names the zones and nodes that fail.
+// OutageRequest names the zones and nodes that fail, and the disks as "disk:NUMBER".
 type OutageRequest struct {
 	Without []string `json:"without"`
 }
@@ -31,9 +31,13 @@ type OutageRequest struct {
 // Outage is the predicted result of a failure. Nodes that are down count as failed too.
 type Outage struct {
 	Nodes    []string     `json:"nodes"`
-	Readable bool         `json:"readable"` // all data and metadata
-	Writable bool         `json:"writable"` // all metadata, and the standard class
+	Disks    []uint32     `json:"disks,omitempty"` // those that were named by number
+	Readable bool         `json:"readable"`        // all data and metadata
+	Writable bool         `json:"writable"`        // all metadata, and the standard class
 	Parts    []OutagePart `json:"parts"`
+	// Nines is the lowest modelled durability of the standard class and the Raft groups, for a year in
+	// which nothing that failed is replaced. It is 0 if some of them cannot be read.
+	Nines float64 `json:"nines"`
 
 	RebuildBytes int64   `json:"rebuild_bytes"`
 	WaitingBytes int64   `json:"waiting_bytes"`    // of RebuildBytes, those that need new nodes

@@ -136,7 +136,7 @@ type Disk struct {
 	ID        uint32     `json:"id"`
 	Path      string     `json:"path,omitempty"`
 	State     string     `json:"state"`           // in, draining, out or retired
-	Health    string     `json:"health"`          // ok, slow, full, failed or unknown
+	Health    string     `json:"health"`          // healthy, slow, full, failed or unknown
 	Reason    string     `json:"why,omitempty"`   // explains Health
 	Since     *time.Time `json:"since,omitempty"` // when State last changed
 	Class     string     `json:"class"`

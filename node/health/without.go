@@ -7,25 +7,28 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 )
 
-// Serves returns a test of whether a disk serves its shards now and is on none of the nodes. It
-// relies on the nodes' reports alone, so it needs no root leader.
-func (f *Facts) Serves(without []uint32) func(placement.DiskID) bool {
+// Serves returns a test of whether a disk serves its shards now and is neither on one of the
+// nodes nor one of the disks. It relies on the nodes' reports alone, so it needs no root leader.
+func (f *Facts) Serves(without []uint32, disks ...uint32) func(placement.DiskID) bool {
 	serves := map[placement.DiskID]bool{}
 	for _, d := range f.Disks {
 		id := placement.DiskID(d.Id)
-		serves[id] = !slices.Contains(without, d.Node) && f.diskReport(d) != nil && counts(f.Beats[id].GetHealth())
+		serves[id] = !slices.Contains(without, d.Node) && !slices.Contains(disks, d.Id) && f.diskReport(d) != nil && counts(f.Beats[id].GetHealth())
 	}
 	return func(id placement.DiskID) bool { return serves[id] }
 }
 
-// PoliciesWithout returns the state that each policy would be in without the nodes.
-func (f *Facts) PoliciesWithout(nodes []uint32) ([]Policy, error) {
+// InUse returns a test of whether a placement group holds shards, may do so, or takes the next ones.
+func (f *Facts) InUse() func(*placement.PG) bool { return f.used() }
+
+// PoliciesWithout returns the state that each policy would be in without the nodes and disks.
+func (f *Facts) PoliciesWithout(nodes []uint32, disks ...uint32) ([]Policy, error) {
 	topo, err := f.Topology()
 	if err != nil {
 		return nil, err
 	}
 	policies := []Policy{}
-	for i, h := range placement.Margins(topo, f.Policies, f.PGs, f.Serves(nodes), f.used()) {
+	for i, h := range placement.Margins(topo, f.Policies, f.PGs, f.Serves(nodes, disks...), f.used()) {
 		policies = append(policies, policyOf(topo, f.Policies[i], h))
 	}
 	return policies, nil

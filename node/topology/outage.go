@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
@@ -12,12 +14,16 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Outage is what would happen if some nodes died now.
+// Outage is what would happen if some nodes and disks died now.
 type Outage struct {
 	Nodes    []string `json:"nodes"`
-	Readable bool     `json:"readable"` // all data and metadata
-	Writable bool     `json:"writable"` // all metadata, and the standard class
+	Disks    []uint32 `json:"disks,omitempty"` // those that were named by number
+	Readable bool     `json:"readable"`        // all data and metadata
+	Writable bool     `json:"writable"`        // all metadata, and the standard class
 	Parts    []Part   `json:"parts"`
+	// Nines is the lowest durability of the standard class and the Raft groups, for a year in which
+	// nothing that failed is replaced. It is 0 if some of them cannot be read.
+	Nines float64 `json:"nines"`
 
 	RebuildBytes int64 `json:"rebuild_bytes"`
 	// WaitingBytes is the part of RebuildBytes for which no remaining disk is suitable.
@@ -35,16 +41,17 @@ type Part struct {
 	State    string `json:"state"` // in words
 }
 
-// Without predicts the outage of zones and nodes, given by name. Nodes that are down count too.
+// Without predicts the outage of zones and nodes, given by name, and of disks, given by number.
+// Nodes that are down count too.
 func Without(f *health.Facts, names []string) (*Outage, error) {
 	if !f.Cluster.GetFormed() {
 		return nil, errNotFormed
 	}
-	dead, err := nodesOf(f, names)
+	dead, disks, err := failedParts(f, names)
 	if err != nil {
 		return nil, err
 	}
-	o := &Outage{Readable: true, Writable: true}
+	o := &Outage{Nodes: []string{}, Disks: disks, Readable: true, Writable: true}
 	for _, id := range dead {
 		o.Nodes = append(o.Nodes, nodeByID(f, id).Name)
 	}
@@ -56,15 +63,19 @@ func Without(f *health.Facts, names []string) (*Outage, error) {
 	if err == nil {
 		err = o.addRebuild(f, topo, dead)
 	}
+	if err == nil {
+		o.Nines, err = ninesWithout(f, topo, dead, disks)
+	}
 	return o, err
 }
 
-// nodesOf resolves names of nodes and zones. A name that is both means the zone and the node.
-func nodesOf(f *health.Facts, names []string) ([]uint32, error) {
+// failedParts returns the nodes and disks that names stand for. A name of both a zone and a node means
+// both, and a number means a disk only if it is neither. "disk:NUMBER" is always one.
+func failedParts(f *health.Facts, names []string) (_, _ []uint32, err error) {
 	if len(names) == 0 {
-		return nil, store.Errorf(store.KindInvalid, "plan", "name at least one zone or node")
+		return nil, nil, store.Errorf(store.KindInvalid, "plan", "name at least one zone, node or disk")
 	}
-	nodes := map[uint32]bool{}
+	nodes, disks := map[uint32]bool{}, map[uint32]bool{}
 	for _, name := range names {
 		known := false
 		for _, n := range f.Nodes {
@@ -72,11 +83,17 @@ func nodesOf(f *health.Facts, names []string) ([]uint32, error) {
 				nodes[n.Id], known = true, true
 			}
 		}
+		number, err := strconv.ParseUint(strings.TrimPrefix(name, "disk:"), 10, 32)
+		for _, d := range f.Disks {
+			if !known && err == nil && uint64(d.Id) == number {
+				disks[d.Id], known = true, true
+			}
+		}
 		if !known {
-			return nil, &store.Error{Op: "plan", Kind: store.KindNotFound, Resource: fmt.Sprintf("zone or node %q", name), Hint: "`cairn node list` shows the names"}
+			return nil, nil, &store.Error{Op: "plan", Kind: store.KindNotFound, Resource: fmt.Sprintf("zone, node or disk %q", name), Hint: "`cairn node list` shows the names"}
 		}
 	}
-	return slices.Sorted(maps.Keys(nodes)), nil
+	return slices.Sorted(maps.Keys(nodes)), slices.Sorted(maps.Keys(disks)), nil
 }
 
 func (o *Outage) addGroups(f *health.Facts, dead []uint32) {
@@ -93,11 +110,11 @@ func (o *Outage) addGroups(f *health.Facts, dead []uint32) {
 }
 
 func (o *Outage) addPolicies(f *health.Facts, topo *placement.Topology, dead []uint32) error {
-	states, err := f.PoliciesWithout(dead)
+	states, err := f.PoliciesWithout(dead, o.Disks...)
 	if err != nil {
 		return err
 	}
-	serves := f.Serves(dead)
+	serves := f.Serves(dead, o.Disks...)
 	for i, policy := range f.Policies {
 		p := Part{Name: fmt.Sprintf("%s, %s class", states[i].Code, states[i].Class), Readable: states[i].Unreadable == 0, State: states[i].Margin}
 		p.Writable = slices.ContainsFunc(f.PGs, func(pg placement.PG) bool {
@@ -119,7 +136,7 @@ func (o *Outage) addPolicies(f *health.Facts, topo *placement.Topology, dead []u
 
 func (o *Outage) addRebuild(f *health.Facts, topo *placement.Topology, dead []uint32) error {
 	after, err := topo.Edit(func(n *placement.Node, d *placement.Disk) {
-		if slices.Contains(dead, uint32(n.ID)) && d.Admin.Counted() {
+		if (slices.Contains(dead, uint32(n.ID)) || slices.Contains(o.Disks, uint32(d.ID))) && d.Admin.Counted() {
 			d.Admin = placement.DiskOut
 		}
 	})
@@ -145,6 +162,6 @@ func (o *Outage) addRebuild(f *health.Facts, topo *placement.Topology, dead []ui
 		intake[n.ID] += sizes[m.PG]
 		o.WaitingBytes, busiest = o.WaitingBytes-sizes[m.PG], max(busiest, intake[n.ID])
 	}
-	o.AtLeast = health.Seconds(max(busiest, o.WaitingBytes/int64(len(dead)))) / fill.Rate
+	o.AtLeast = health.Seconds(max(busiest, o.WaitingBytes/int64(len(dead)+len(o.Disks)))) / fill.Rate
 	return nil
 }

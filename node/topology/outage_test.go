@@ -64,3 +64,21 @@ func TestOutageCountsNodesThatAreDown(t *testing.T) {
 	_, err = Without(f, []string{"d"})
 	require.Equal(t, store.KindNotFound, store.KindOf(err))
 }
+
+func TestOutagesOfDisksAndTheirDurability(t *testing.T) {
+	nines := 100.0
+	for _, without := range [][]string{{"disk:1"}, {"1", "a2"}, {"a", "2"}, {"a", "2", "disk:3"}} {
+		o, err := Without(sixVoters(t), without)
+		require.NoError(t, err)
+		require.Less(t, o.Nines, nines, "%v", without)
+		require.Equal(t, o.Readable, o.Nines > 0, "%v: %+v", without, o)
+		nines = o.Nines
+	}
+	require.Zero(t, nines)
+
+	o, err := Without(sixVoters(t), []string{"1"})
+	require.NoError(t, err)
+	require.Equal(t, []any{[]string{}, []uint32{1}, true}, []any{o.Nodes, o.Disks, o.Writable})
+	require.Equal(t, "6 of 6 voters remain", o.Parts[0].State)
+	require.Greater(t, o.RebuildBytes, int64(100<<20))
+}

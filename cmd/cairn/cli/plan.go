@@ -70,7 +70,7 @@ func newPlanCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "plan",
 		Short:   "Preview a rebalance, drain, replacement, re-encoding or outage",
-		Long:    changeHelp + "\n\n--without shows what stays readable and writable if zones or nodes fail.",
+		Long:    changeHelp + "\n\n--without shows what stays readable and writable if zones, nodes or disks fail.",
 		Example: "  cairn plan\n  cairn plan --reencode\n  cairn plan --drain b2\n  cairn plan --replace c1 --with c4\n  cairn plan --without a,b1",
 		Args: func(c *cobra.Command, args []string) error {
 			if len(without) > 0 {
@@ -93,7 +93,7 @@ func newPlanCommand(g *global) *cobra.Command {
 		},
 	}
 	change.addTo(c)
-	c.Flags().StringSliceVar(&without, "without", nil, "zones and nodes whose failure to predict (default none)")
+	c.Flags().StringSliceVar(&without, "without", nil, "zones, nodes and disk numbers whose failure to predict (default none)")
 	var wait bool
 	status := &cobra.Command{
 		Use:     "status",

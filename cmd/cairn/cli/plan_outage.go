@@ -29,7 +29,11 @@ func renderOutage(o *client.Outage) string {
 	case o.Readable:
 		verdict = "everything stays readable, but writes fail"
 	}
-	fmt.Fprintf(w, "Without %s: %s.\n\n", strings.Join(o.Nodes, ", "), verdict)
+	failed := o.Nodes
+	for _, disk := range o.Disks {
+		failed = append(failed, fmt.Sprint("disk ", disk))
+	}
+	fmt.Fprintf(w, "Without %s: %s.\n\n", strings.Join(failed, ", "), verdict)
 	yes := map[bool]string{true: "yes", false: "no"}
 	printTable(w, func(tw *tabwriter.Writer) {
 		fmt.Fprintln(tw, "PART\tREADS\tWRITES\tSTATE")
@@ -40,6 +44,9 @@ func renderOutage(o *client.Outage) string {
 	fmt.Fprintf(w, "\nTo rebuild: about %s, taking at least %s under load.\n", size(uint64(o.RebuildBytes)), rough(o.MinDuration))
 	if o.WaitingBytes > 0 {
 		fmt.Fprintf(w, "About %s of that needs new nodes: no remaining disk can take it.\n", size(uint64(o.WaitingBytes)))
+	}
+	if o.Nines > 0 {
+		fmt.Fprintf(w, "Durability if nothing is rebuilt: %.1f nines a year.\n", o.Nines)
 	}
 	return w.String()
 }

@@ -1,0 +1,58 @@
+package topology
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/placement/durability"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// ninesWithout models each Raft group, and each placement group of the standard class, as if it had
+// only the members that remain, and returns the lowest result.
+func ninesWithout(f *health.Facts, topo *placement.Topology, nodes, disks []uint32) (lowest float64, err error) {
+	lowest, modelled := math.MaxFloat64, map[string]bool{}
+	consider := func(needed int, byZone map[string]int) {
+		zones, left := slices.Sorted(maps.Values(byZone)), 0
+		for _, n := range zones {
+			left += n
+		}
+		layout, nines := fmt.Sprint(needed, zones), 0.0
+		if modelled[layout] || err != nil {
+			return
+		}
+		if modelled[layout] = true; left >= needed {
+			nines, err = durability.Defaults().Nines(needed, zones)
+		}
+		lowest = min(lowest, nines)
+	}
+	for _, g := range f.Groups {
+		voters := f.Voters(g)
+		left := slices.DeleteFunc(root.Without(voters, nodes), func(n uint32) bool { return f.ReportOf(n) == nil })
+		consider(placement.ReadQuorum(len(voters)), f.VotersByZone(left))
+	}
+	serves, inUse := f.Serves(nodes, disks...), f.InUse()
+	for _, policy := range f.Policies {
+		for _, pg := range f.PGs {
+			if pg.Policy != policy.ID || policy.Class != store.ClassStandard || !inUse(&pg) {
+				continue
+			}
+			byZone := map[string]int{}
+			for slot, d := range pg.Holders {
+				if pg.Prev != nil && pg.Prev[slot] != 0 { // the shard has not arrived yet
+					d = pg.Prev[slot]
+				}
+				if n, ok := topo.NodeOf(d); ok && serves(d) {
+					byZone[n.Zone]++
+				}
+			}
+			consider(int(policy.K), byZone)
+		}
+	}
+	return lowest, err
+}
