@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,6 +50,7 @@ func (s *Server) audited(routes *http.ServeMux) http.Handler {
 			return
 		}
 		_, route := routes.Handler(r)
+		c.ReadOnly = c.ReadOnly || slices.Contains(questions, route)
 		c.Service, c.Name = audit.Admin, strings.Replace(route, "{action}", cmp.Or(r.PathValue("action"), "{action}"), 1)
 		if c.Over(r); rec.admitted {
 			c.Input = map[string]any{"path": r.URL.Path, "query": r.URL.Query(), "body": rec.body}
