@@ -5,6 +5,7 @@ package forwarded
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -98,4 +99,16 @@ func Secure(r *http.Request) bool {
 		return secure
 	}
 	return r.TLS != nil
+}
+
+// Inherit returns a context whose requests are as secure as r, for calls made on its behalf.
+func Inherit(ctx context.Context, r *http.Request) context.Context {
+	return context.WithValue(ctx, secureKey{}, Secure(r))
+}
+
+// FromThisHost reports whether a request has crossed no network.
+func FromThisHost(r *http.Request) bool {
+	remote, err := netip.ParseAddrPort(r.RemoteAddr)
+	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	return err == nil && ok && (remote.Addr().IsLoopback() || remote.Addr().Unmap() == local.AddrPort().Addr().Unmap())
 }

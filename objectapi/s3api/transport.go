@@ -3,11 +3,10 @@ package s3api
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
-	"strconv"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/loopback"
 )
 
 // callerKey is where the context of a request that was made in this process has its *transport.
@@ -50,55 +49,10 @@ func (t *transport) RoundTrip(out *http.Request) (*http.Response, error) {
 	} else if in.ContentLength == 0 && in.Body != http.NoBody {
 		in.ContentLength = unknownSize
 	}
-	body, pipe := io.Pipe()
-	w := &pipedResponse{PipeWriter: pipe, header: http.Header{}, begun: make(chan *http.Response, 1)}
-	t.g.running.Go(func() {
-		defer context.AfterFunc(in.Context(), func() { pipe.CloseWithError(in.Context().Err()) })()
-		err := t.g.handle(w, in)
-		_ = in.Body.Close() // nothing more is wanted of it
-		pipe.CloseWithError(err)
-		if !w.sent && err == nil {
-			w.WriteHeader(http.StatusOK)
-		}
-		close(w.begun)
-	})
-	resp := <-w.begun
+	resp := loopback.Serve(in, t.g.running.Go, t.g.handle)
 	if resp == nil {
 		return nil, fmt.Errorf("%s %s: %w", out.Method, out.URL.Path, errCut)
 	}
-	resp.Request, resp.Body = out, body
+	resp.Request = out
 	return resp, nil
-}
-
-// pipedResponse is an http.ResponseWriter whose body is read from a pipe.
-type pipedResponse struct {
-	*io.PipeWriter
-	header http.Header
-	begun  chan *http.Response
-	sent   bool
-}
-
-// Header implements http.ResponseWriter.
-func (w *pipedResponse) Header() http.Header { return w.header }
-
-// WriteHeader implements http.ResponseWriter.
-func (w *pipedResponse) WriteHeader(status int) {
-	if w.sent {
-		return
-	}
-	w.sent = true
-	resp := &http.Response{StatusCode: status, Status: strconv.Itoa(status) + " " + http.StatusText(status), Header: http.Header{}, ContentLength: -1}
-	for name, values := range w.header {
-		resp.Header[http.CanonicalHeaderKey(name)] = values
-	}
-	if n, err := strconv.ParseInt(resp.Header.Get("Content-Length"), 10, 64); err == nil {
-		resp.ContentLength = n
-	}
-	w.begun <- resp
-}
-
-// Write implements http.ResponseWriter.
-func (w *pipedResponse) Write(b []byte) (int, error) {
-	w.WriteHeader(http.StatusOK)
-	return w.PipeWriter.Write(b)
 }
