@@ -73,6 +73,9 @@ type Config struct {
 	// Encryption is about the objects of S3.
 	Encryption Encryption `koanf:"encryption"`
 
+	// Console configures sign-in to the web console.
+	Console Console `koanf:"console"`
+
 	// Backup schedules backups of the metadata.
 	Backup Backup `koanf:"backup"`
 

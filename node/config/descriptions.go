@@ -125,6 +125,17 @@ var descriptions = map[string]description{
 		details: "Requires `encryption.vault_token_file`.",
 	},
 	"encryption.vault_token_file": {summary: "file that holds the token for the Vault transit key"},
+	"console.oidc_issuer": {
+		summary: "URL of the OpenID Connect provider through which people sign in to the console",
+		details: "Give all nodes the same values of `console`.",
+	},
+	"console.oidc_client_id":          {summary: "client ID of the console at that provider"},
+	"console.oidc_client_secret_file": {summary: "file that holds the console's client secret, unless it is a public client"},
+	"console.oidc_scopes":             {summary: "scopes to request besides `openid`", unset: "`email`"},
+	"console.oidc_roles": {
+		summary: "ARNs of the roles for people who sign in through the provider",
+		details: "Each person gets the first role that trusts them.",
+	},
 	"backup.target": {
 		summary: "directory or `s3://BUCKET/PREFIX` for scheduled metadata backups",
 		details: "A bucket's credentials come from the environment or files of the AWS tools.",

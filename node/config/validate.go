@@ -18,7 +18,7 @@ import (
 func (c *Config) Validate() error { return c.problems().Err() }
 
 func (c *Config) problems() (ps Problems) {
-	for _, check := range []func(*Problems){c.checkIdentity, c.checkDisks, c.checkAddresses, c.checkKeys, c.checkBackup, c.checkTimes, c.checkRanges} {
+	for _, check := range []func(*Problems){c.checkIdentity, c.checkDisks, c.checkAddresses, c.checkKeys, c.checkBackup, c.checkTimes, c.checkRanges, c.checkConsole} {
 		check(&ps)
 	}
 	if _, err := c.memory(); err != nil {

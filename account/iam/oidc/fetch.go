@@ -31,19 +31,31 @@ const (
 
 var errUntrusted = errors.New("its certificate is for another name, or is not signed by a CA that the system or a thumbprint trusts")
 
+// endpoints are those in an issuer's discovery document.
+type endpoints struct {
+	Issuer        string `json:"issuer"`
+	Keys          string `json:"jwks_uri"`
+	Authorization string `json:"authorization_endpoint"`
+	Token         string `json:"token_endpoint"`
+}
+
+func (v *Verifier) discover(ctx context.Context, p Provider) (discovery endpoints, err error) {
+	if err := v.get(ctx, p, strings.TrimSuffix(p.Issuer, "/")+"/.well-known/openid-configuration", &discovery); err != nil {
+		return discovery, fmt.Errorf("%w: its discovery document: %w", ErrUnreachable, err)
+	}
+	if discovery.Issuer != p.Issuer {
+		return discovery, fmt.Errorf("%w: its discovery document names another issuer", ErrUnreachable)
+	}
+	return discovery, nil
+}
+
 // fetch returns the keys that an issuer signs with.
 func (v *Verifier) fetch(ctx context.Context, p Provider) (keys []jose.JSONWebKey, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTime)
 	defer cancel()
-	var discovery struct {
-		Issuer string `json:"issuer"`
-		Keys   string `json:"jwks_uri"`
-	}
-	if err := v.get(ctx, p, strings.TrimSuffix(p.Issuer, "/")+"/.well-known/openid-configuration", &discovery); err != nil {
-		return nil, fmt.Errorf("%w: its discovery document: %w", ErrUnreachable, err)
-	}
-	if discovery.Issuer != p.Issuer {
-		return nil, fmt.Errorf("%w: its discovery document names another issuer", ErrUnreachable)
+	discovery, err := v.discover(ctx, p)
+	if err != nil {
+		return nil, err
 	}
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
@@ -75,11 +87,19 @@ func signs(k jose.JSONWebKey) bool {
 // network or of what was answered.
 func (v *Verifier) get(ctx context.Context, p Provider, url string, into any) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return errors.New("it is not an https URL")
+	}
+	return v.send(r, p, into)
+}
+
+// send is [Verifier.get] for any request.
+func (v *Verifier) send(r *http.Request, p Provider, into any) error {
 	guard, refused := v.guard, "its server does not have a public address"
 	switch {
-	case err == nil && r.URL.Scheme == "http" && strings.HasPrefix(p.Issuer, "http://"):
+	case r.URL.Scheme == "http" && strings.HasPrefix(p.Issuer, "http://"):
 		guard, refused = guard.Named(), "it is an http URL"
-	case err != nil || r.URL.Scheme != "https":
+	case r.URL.Scheme != "https":
 		return errors.New("it is not an https URL")
 	}
 	r.Close = true

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -35,8 +36,9 @@ type Issuer struct {
 	Fetches    atomic.Int32 // of the keys
 	Down       atomic.Bool  // it answers with 503
 
-	t   testing.TB
-	key atomic.Pointer[jose.JSONWebKey]
+	t      testing.TB
+	key    atomic.Pointer[jose.JSONWebKey]
+	grants sync.Map // by authorization code
 }
 
 // New starts an issuer that ends with the test.
@@ -72,7 +74,9 @@ func (i *Issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case i.Down.Load():
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case path == "/.well-known/openid-configuration":
-		_ = json.NewEncoder(w).Encode(map[string]string{"issuer": i.URL, "jwks_uri": i.URL + "/keys"})
+		_ = json.NewEncoder(w).Encode(map[string]string{"issuer": i.URL, "jwks_uri": i.URL + "/keys", "authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token"})
+	case path == "/token":
+		i.redeem(w, r)
 	case path == "/keys":
 		i.Fetches.Add(1)
 		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{i.key.Load().Public()}})
