@@ -10,6 +10,12 @@ func (c *Client) PathUsage(ctx context.Context, fs, path string) (*PathUsage, er
 	return fetch[PathUsage](ctx, c, newRequest("GET /v1/files/{fs}/space", fs).param("path", path))
 }
 
+// ListDirectoryUsage returns the space that each subdirectory of a path uses, largest first. It
+// looks at the first 10,000 entries of the path, and at most 500 subdirectories.
+func (c *Client) ListDirectoryUsage(ctx context.Context, fs, path string) (*DirectoryUsage, error) {
+	return fetch[DirectoryUsage](ctx, c, newRequest("GET /v1/files/{fs}/directories", fs).param("path", path))
+}
+
 // ListUserUsage returns the space that each user's files use, and the users' limits.
 func (c *Client) ListUserUsage(ctx context.Context, fs string) ([]UserUsage, error) {
 	return list[UserUsage](ctx, c, newRequest("GET /v1/files/{fs}/users", fs))
@@ -77,6 +83,12 @@ type PathUsage struct {
 	Bytes  uint64 `json:"bytes"`
 	Inodes uint64 `json:"inodes"`
 	FileLimits
+}
+
+// DirectoryUsage is the result of [Client.ListDirectoryUsage].
+type DirectoryUsage struct {
+	Directories []PathUsage `json:"directories"`
+	Truncated   bool        `json:"truncated"` // there may be more
 }
 
 // UserUsage is the space that the files of one owner use.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -36,7 +36,7 @@ var (
 		"POST /v1/plan", "POST /v1/plan/reencode", "POST /v1/plan/outage", "POST /v1/iam/explain", "POST /v1/buckets/{bucket}/lifecycle/preview",
 	}
 	// revealing are the GET routes that can return users' data, logs or settings, and the prefixes of such routes.
-	revealing = []string{"GET /v1/snapshots/{id}/chunks/", "GET /v1/nodes/{name}/diagnostics", "GET /debug/"}
+	revealing = []string{"GET /v1/snapshots/{id}/chunks/", "GET /v1/nodes/{name}/diagnostics", "GET /v1/trace", "GET /debug/"}
 )
 
 // actionOf returns the action that a route needs. An unknown route has the pattern "/".
@@ -60,7 +60,7 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 	header := r.Header.Get("Authorization")
 	token, bearer := strings.CutPrefix(header, "Bearer ")
 	ownToken := bearer && equal(token, s.token)
-	if r.TLS == nil && !fromThisHost(r) {
+	if r.TLS == nil && !forwarded.FromThisHost(r) && !fromConsole(r) {
 		if !s.cfg.AllowHTTP || !ownToken {
 			return denied(errors.New("other hosts must use TLS"), "use https://, as in `cairn login https://HOST:PORT`; with the setting admin_http: allow, the node's token also works without TLS")
 		}
@@ -87,13 +87,6 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 }
 
 func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
-
-// fromThisHost reports whether a request has crossed no network.
-func fromThisHost(r *http.Request) bool {
-	remote, err := netip.ParseAddrPort(r.RemoteAddr)
-	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	return err == nil && ok && (remote.Addr().IsLoopback() || remote.Addr().Unmap() == local.AddrPort().Addr().Unmap())
-}
 
 // verifySignature returns who signed a request. The signature covers the body unless it says
 // UNSIGNED-PAYLOAD, which a body over [maxBody] must.

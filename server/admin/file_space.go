@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net/http"
+	"path"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -32,6 +33,22 @@ func (s *Server) filesystemSpace(r *http.Request) (any, error) {
 	path := r.URL.Query().Get("path")
 	x, err := c.Space(r.Context(), f, path)
 	return client.PathUsage{Path: path, Bytes: x.Used.Bytes, Inodes: x.Used.Inodes, FileLimits: limitsOf(x.Limit)}, err
+}
+
+func (s *Server) filesystemDirectories(r *http.Request) (any, error) {
+	c, f, err := s.findFilesystem(r)
+	if err != nil {
+		return nil, err
+	}
+	parent := r.URL.Query().Get("path")
+	found, truncated, err := c.Subdirectories(r.Context(), f, parent)
+	out := client.DirectoryUsage{Directories: []client.PathUsage{}, Truncated: truncated}
+	for _, d := range found {
+		out.Directories = append(out.Directories, client.PathUsage{
+			Path: path.Join("/", parent, d.Name), Bytes: d.Used.Bytes, Inodes: d.Used.Inodes, FileLimits: limitsOf(d.Limit),
+		})
+	}
+	return out, err
 }
 
 func (s *Server) filesystemUsers(r *http.Request) (any, error) {

@@ -24,6 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
@@ -67,6 +68,7 @@ type Config struct {
 	Gatherer   prometheus.Gatherer
 	Logger     *slog.Logger
 	Inspector  *inspect.Inspector
+	Console    Console // may be nil
 }
 
 // Server is a running server.
@@ -90,6 +92,7 @@ type Server struct {
 	entities  atomic.Pointer[iamapi.API] // set before s3
 	lifecycle atomic.Pointer[lifecycle.Worker]
 	analyzer  atomic.Pointer[analyzer.Analyzer]
+	metrics   atomic.Pointer[metric.DB]
 }
 
 // volumes are the volumes that the process serves.
@@ -126,7 +129,7 @@ func Start(cfg Config) (*Server, error) {
 	}
 	s.server = &http.Server{
 		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
-		Handler:     s.audited(s.routes()), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		Handler:     s.withConsole(s.audited(s.routes())), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
 	if cfg.AllowHTTP && !isLoopback(l.Addr()) {

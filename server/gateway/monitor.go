@@ -24,11 +24,14 @@ import (
 
 // MonitorConfig is what metrics and alarms need.
 type MonitorConfig struct {
-	Store      store.Store
-	IAM        *iam.Service
-	Targets    *targets.Registry
-	Volumes    *Volumes
-	Files      *Files
+	Store   store.Store
+	IAM     *iam.Service
+	Targets *targets.Registry
+	Volumes *Volumes
+	Files   *Files
+	// Sources and Surveys report on the cluster itself.
+	Sources    []monitor.Source
+	Surveys    []monitor.Survey
 	Region     string
 	Logger     *slog.Logger
 	Requests   *slog.Logger // gets a line for each request of the API
@@ -49,7 +52,7 @@ type Monitor struct {
 func StartMonitor(cfg MonitorConfig) (*Monitor, error) {
 	s, err := monitor.New(monitor.Config{
 		Store: cfg.Store, IAM: cfg.IAM, Targets: alarmTargets{cfg.Targets}, Region: cfg.Region, Now: clustertime.Now,
-		Surveys: []monitor.Survey{sources.Buckets(cfg.Store), sources.Filesystems(cfg.Store, cfg.Files.Catalog)},
+		Surveys: append([]monitor.Survey{sources.Buckets(cfg.Store), sources.Filesystems(cfg.Store, cfg.Files.Catalog)}, cfg.Surveys...),
 		Logger:  cfg.Logger, Registerer: cfg.Registerer,
 	})
 	if err != nil {
@@ -64,11 +67,17 @@ func StartMonitor(cfg MonitorConfig) (*Monitor, error) {
 	if server := cfg.Files.server; server != nil {
 		s.AddSource(sources.Mounts(cfg.Files.Catalog, &server.Traffic))
 	}
+	for _, source := range cfg.Sources {
+		s.AddSource(source)
+	}
 	var life context.Context
 	life, m.end = context.WithCancel(context.Background())
 	m.running.Go(func() { s.Run(life) })
 	return m, nil
 }
+
+// Metrics returns the store of points.
+func (m *Monitor) Metrics() *metric.DB { return m.service.Metrics }
 
 // watch has the monitor report on a gateway's buckets too.
 func (m *Monitor) watch(g *s3api.Gateway) {

@@ -1,5 +1,6 @@
 // Package inspect collects what each process of a cluster knows only about itself: its request
-// counters, for `cairn top`, and its settings, stacks and log, for `cairn support-bundle`.
+// counters, for `cairn top`, its latest requests, for `cairn trace`, and its settings,
+// stacks and log, for `cairn support-bundle`.
 //
 // Calls go straight to the nodes in the local copy of the cluster map, so they need no quorum,
 // and they change nothing. Replies are JSON, so nodes of different versions understand each
@@ -33,6 +34,7 @@ import (
 const (
 	methodLoad        fabric.Method = 0x0630
 	methodDiagnostics fabric.Method = 0x0631
+	methodTrace       fabric.Method = 0x0632
 )
 
 const (
@@ -61,6 +63,7 @@ type Inspector struct {
 
 	process, runtime *prometheus.Registry
 	gathering        singleflight.Group
+	tracer           tracer
 }
 
 // New returns an inspector that responds to other nodes for as long as cfg.Node runs. A node
@@ -70,15 +73,31 @@ func New(cfg Config) *Inspector {
 	in.process.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	in.runtime.MustRegister(collectors.NewGoCollector())
 	if cfg.Node != nil {
-		handle(cfg.Node.Fabric(), methodLoad, in.ownLoad)
+		handle(cfg.Node.Fabric(), methodLoad, in.OwnLoad)
 		handle(cfg.Node.Fabric(), methodDiagnostics, in.ownDiagnostics)
+		handleWith(cfg.Node.Fabric(), methodTrace, in.tracer.latest)
 	}
 	return in
 }
 
 func handle[T any](f fabric.Fabric, m fabric.Method, respond func(context.Context) (T, error)) {
-	f.Handle(m, func(ctx context.Context, _ fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
-		v, err := respond(ctx)
+	handleWith(f, m, ignoring(respond))
+}
+
+func ignoring[T any](f func(context.Context) (T, error)) func(context.Context, struct{}) (T, error) {
+	return func(ctx context.Context, _ struct{}) (T, error) { return f(ctx) }
+}
+
+// handleWith serves a method that takes a query. An empty request is the zero query.
+func handleWith[Q, T any](f fabric.Fabric, m fabric.Method, respond func(context.Context, Q) (T, error)) {
+	f.Handle(m, func(ctx context.Context, _ fabric.Peer, request *fabric.Message) (*fabric.Message, error) {
+		var query Q
+		if body := slices.Concat(request.Body...); len(body) > 0 {
+			if err := json.Unmarshal(body, &query); err != nil {
+				return nil, err
+			}
+		}
+		v, err := respond(ctx, query)
 		if err != nil {
 			return nil, err
 		}
@@ -110,11 +129,19 @@ func (in *Inspector) members() []member {
 	return all
 }
 
-func ask[T any](ctx context.Context, in *Inspector, to member, m fabric.Method, own func(context.Context) (T, error)) (v T, err error) {
+func ask[T any](ctx context.Context, in *Inspector, to member, m fabric.Method, own func(context.Context) (T, error)) (T, error) {
+	return askWith(ctx, in, to, m, struct{}{}, ignoring(own))
+}
+
+func askWith[Q, T any](ctx context.Context, in *Inspector, to member, m fabric.Method, query Q, own func(context.Context, Q) (T, error)) (v T, err error) {
 	if to.self {
-		return own(ctx)
+		return own(ctx, query)
 	}
-	reply, err := in.cfg.Node.Fabric().Call(ctx, to.id, m, &fabric.Message{})
+	body, err := json.Marshal(query)
+	if err != nil {
+		return v, err
+	}
+	reply, err := in.cfg.Node.Fabric().Call(ctx, to.id, m, &fabric.Message{Body: [][]byte{body}})
 	if notServed(err) {
 		return v, &store.Error{Op: "inspect node", Kind: store.KindUnavailable, Resource: to.name, Err: errUnsupported}
 	} else if err != nil {
@@ -139,7 +166,7 @@ func (in *Inspector) Load(ctx context.Context) *client.Load {
 	var wg sync.WaitGroup
 	for i, m := range members {
 		wg.Go(func() {
-			load, err := ask(ctx, in, m, methodLoad, in.ownLoad)
+			load, err := ask(ctx, in, m, methodLoad, in.OwnLoad)
 			if err != nil {
 				load = client.NodeLoad{Error: err.Error(), Unsupported: errors.Is(err, errUnsupported)}
 			}

@@ -42,7 +42,8 @@ var sources = map[string]source{
 // s3Failures are the S3 error codes that are not the client's mistake.
 var s3Failures = map[string]bool{"InternalError": true, "ServiceUnavailable": true, "SlowDown": true}
 
-func (in *Inspector) ownLoad(ctx context.Context) (client.NodeLoad, error) {
+// OwnLoad returns the counters of this process.
+func (in *Inspector) OwnLoad(ctx context.Context) (client.NodeLoad, error) {
 	return gather(ctx, in, "load", in.readLoad)
 }
 

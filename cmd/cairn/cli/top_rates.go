@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/tally"
 )
 
 var topServiceNames = []string{"s3", "volumes", "files"}
@@ -144,23 +143,6 @@ func (u *topUsage) add(before, now client.NodeLoad) {
 
 func (u *topUsage) estimate() {
 	for _, r := range u.Services {
-		r.P50, r.P99 = r.quantile(0.5), r.quantile(0.99)
+		r.P50, r.P99 = tally.Quantile(r.buckets, r.Requests, 0.5), tally.Quantile(r.buckets, r.Requests, 0.99)
 	}
-}
-
-// quantile interpolates within a bucket, as Prometheus does. Beyond the last bucket it returns
-// that bucket's bound.
-func (r *topRates) quantile(q float64) (lower client.Seconds) {
-	if r.Requests == 0 {
-		return 0
-	}
-	rank := q * r.Requests
-	for _, upper := range slices.Sorted(maps.Keys(r.buckets)) {
-		n := r.buckets[upper]
-		if rank <= n {
-			return lower + (upper-lower)*client.Seconds(rank/n)
-		}
-		rank, lower = rank-n, upper
-	}
-	return lower
 }
