@@ -49,4 +49,5 @@ profile: build
 
 generate:
 	go run -C test/tools ./protogen ../../proto
+	test/templ.sh
 	UPDATE_DOCS=1 go test -count=1 -run '^Test(Config|AdminAPI|CLI)Reference$$' ./node/config ./server/admin ./cmd/cairn/cli

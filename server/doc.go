@@ -17,9 +17,10 @@
 // # Folder map
 //
 //	admin       the admin API over HTTP: status, operations, Prometheus metrics
+//	console     the web console, a client of the admin and AWS APIs
 //	inspect     the load and diagnostics of every node, for `cairn top` and support bundles
 //	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
 //	remote      the mount protocol: the store interfaces over the network, both ends
 //	filebucket  a filesystem directory served as an S3 bucket
-//	sources     CloudWatch metrics from the counters of S3, volumes and filesystems
+//	sources     CloudWatch metrics from the counters of the cluster, S3, volumes and filesystems
 package server

@@ -17,7 +17,9 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/server/admin"
+	"github.com/cairn-storage/cairn/server/console"
 	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/server/inspect"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -44,13 +46,15 @@ type Server struct {
 	checks     checks
 
 	// In start order; nil if disabled or not started.
-	admin    *admin.Server
-	audit    *cloudtrail.Service
-	volumes  *gateway.Volumes
-	files    *gateway.Files
-	monitor  *gateway.Monitor
-	identity *gateway.Identity
-	s3       *gateway.Server
+	inspector *inspect.Inspector
+	console   *console.Console
+	admin     *admin.Server
+	audit     *cloudtrail.Service
+	volumes   *gateway.Volumes
+	files     *gateway.Files
+	monitor   *gateway.Monitor
+	identity  *gateway.Identity
+	s3        *gateway.Server
 }
 
 // Start starts all services and returns when they accept requests. ctx bounds only the
@@ -193,6 +197,9 @@ func (s *Server) Close() error {
 		// Log delivery uses S3 and must stop now; recording goes on until the end.
 		s.audit.StopWork()
 		defer s.audit.Close()
+	}
+	if s.console != nil {
+		s.console.StopAWS()
 	}
 	if s.s3 != nil {
 		errs = append(errs, s.s3.Close())

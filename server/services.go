@@ -11,18 +11,22 @@ import (
 	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/account/api/cloudwatch"
 	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/monitor"
 	"github.com/cairn-storage/cairn/fileapi/efs"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/server/sources"
 )
 
 func (s *Server) startAdmin() (err error) {
 	set := &s.cfg.Settings
-	inspector := s.startInspector()
+	s.inspector = s.startInspector()
+	s.cfg.RequestLogger = s.inspector.Traced(s.cfg.RequestLogger)
 	if set.Admin == "" {
 		return nil
 	}
@@ -30,11 +34,14 @@ func (s *Server) startAdmin() (err error) {
 	if err != nil {
 		return err
 	}
+	if s.console, err = s.newConsole(); err != nil {
+		return err
+	}
 	s.admin, err = admin.Start(admin.Config{
 		TLS: tlsConfig, AllowHTTP: s.allowsAdminHTTP(), Region: set.Region,
 		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Targets: s.targets, Probe: gateway.Probe,
-		Gatherer: s.metrics, Logger: s.cfg.Logger, Inspector: inspector,
+		Gatherer: s.metrics, Logger: s.cfg.Logger, Inspector: s.inspector, Console: s.console,
 	})
 	return err
 }
@@ -49,6 +56,7 @@ func (s *Server) startAudit(ctx context.Context) (err error) {
 	}
 	if s.admin != nil {
 		s.admin.ServeAudit(s.audit)
+		s.console.UseAudit(s.audit)
 	}
 	if s.cfg.Dev == nil { // no other process can reach the nodes of a dev cluster
 		s.node.AuditTo(ctx, s.auditRejection)
@@ -124,9 +132,24 @@ func (s *Server) startMonitor() (err error) {
 	s.monitor, err = gateway.StartMonitor(gateway.MonitorConfig{
 		Store: s.cfg.Engine.Store(), Region: s.cfg.Settings.Region,
 		IAM: s.iam, Targets: s.targets, Volumes: s.volumes, Files: s.files,
-		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
+		Sources: []monitor.Source{sources.Load(s.iam, s.inspector.OwnLoad)},
+		Surveys: []monitor.Survey{sources.Space(s.cfg.Names, s.iam, s.measureSpace)},
+		Logger:  s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	})
+	if err == nil && s.admin != nil {
+		s.admin.ServeHistory(s.monitor.Metrics())
+	}
 	return err
+}
+
+// measureSpace returns the raw bytes that are used, and those that the standard class can still take.
+func (s *Server) measureSpace(ctx context.Context) (used, writable float64, err error) {
+	nodes := s.cfg.Nodes()
+	if len(nodes) == 0 {
+		return 0, 0, ErrNoNode
+	}
+	space := health.Compute(health.Collect(ctx, nodes[0].Fabric(), nodes[0].Root())).Space
+	return float64(space.Used), float64(space.Usable) * space.Overhead, nil
 }
 
 func (s *Server) startS3() error {
@@ -162,6 +185,7 @@ func (s *Server) startS3() error {
 	if s.s3, err = gateway.Start(cfg); err != nil || s.admin == nil {
 		return err
 	}
+	s.console.UseAWS(s.s3.Handler(), s.s3.URLAt)
 	s.admin.ServeIAM(s.identity.Entities)
 	s.admin.ServeBuckets(s.s3)
 	s.admin.ServeLifecycle(s.s3.Lifecycle())

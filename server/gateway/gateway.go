@@ -132,6 +132,15 @@ func (s *Server) URLAt(host string) string {
 	return s.scheme + "://" + dialable(s.listener.Addr().String(), host)
 }
 
+// Handler serves the gateway's APIs to signed requests from within the process. None may run
+// when [Server.Close] is called.
+func (s *Server) Handler() http.Handler {
+	recorder := audit.From(s.server.BaseContext(s.listener))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.server.Handler.ServeHTTP(w, r.WithContext(audit.With(r.Context(), recorder)))
+	})
+}
+
 // Lifecycle returns the worker of the buckets' lifecycle.
 func (s *Server) Lifecycle() *lifecycle.Worker { return s.gateway.Lifecycle() }
 

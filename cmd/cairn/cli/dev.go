@@ -38,8 +38,9 @@ func newDevCommand(g *global) *cobra.Command {
 		Use:   "dev [flags] [-- COMMAND [ARG…]]",
 		Short: "Run a whole cluster in this process",
 		Long: `Run a whole cluster in this process, for development and tests. By default it has
-six nodes in three zones, with S3 at 127.0.0.1:9000 and the admin API at
-127.0.0.1:9001. Data stays in --dir and is there again at the next start.
+six nodes in three zones, with S3 at 127.0.0.1:9000 and the admin API and the
+web console at 127.0.0.1:9001. Data stays in --dir and is there again at the next
+start.
 
 With a COMMAND, the cluster starts silently and runs the command with
 AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION,
@@ -159,6 +160,7 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 	if quiet {
 		return runCommand(ctx, g, o.command, run)
 	}
+	run.Console = s.ConsoleLink(keys)
 	if err := run.print(g); err != nil {
 		return err
 	}

@@ -25,6 +25,8 @@ type devRun struct {
 	Files  string       `json:"files"`
 	Admin  string       `json:"admin"`
 	Region string       `json:"region"`
+	// Console is a link that signs in to the web console as the root account, once.
+	Console string `json:"console,omitempty"`
 	// AccessKey and Secret are there at the first start only.
 	AccessKey string `json:"access_key_id,omitempty"`
 	Secret    string `json:"secret_access_key,omitempty"`
@@ -42,6 +44,9 @@ func (r *devRun) print(g *global) error {
 	fmt.Fprintf(&b, "%s\n", p.bold("Cairn is running."))
 	b.WriteString(r.tree())
 	fmt.Fprintf(&b, "\n  S3     %s\n  NBD    %s\n  files  %s\n  admin  %s\n  keys   %s\n", r.S3, r.NBD, r.Files, r.Admin, r.credentials())
+	if r.Console != "" {
+		fmt.Fprintf(&b, "\nSign in to the console (the link works once):\n\n  %s\n", r.Console)
+	}
 	if r.AccessKey != "" {
 		fmt.Fprintf(&b, "\nAccess key of the root account (shown only at the first start):\n\n  access key id      %s\n  secret access key  %s\n", r.AccessKey, r.Secret)
 	}

@@ -1,0 +1,46 @@
+package server
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam/oidc"
+	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/server/console"
+	"github.com/cairn-storage/cairn/server/gateway"
+)
+
+func (s *Server) newConsole() (*console.Console, error) {
+	set := &s.cfg.Settings
+	proxies, err := forwarded.Parse(set.TrustedProxies)
+	if err != nil {
+		return nil, err
+	}
+	cfg := console.Config{
+		IAM: s.iam, ClusterKey: s.node.ClusterKey(), Region: set.Region, Proxies: proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
+	}
+	if o := set.Console; o.Issuer != "" {
+		cfg.OIDC = &console.OIDC{
+			Issuer: o.Issuer, ClientID: o.ClientID, Scopes: o.Scopes, Roles: o.Roles,
+			Names: s.cfg.Names, Verifier: oidc.NewVerifier(s.guard),
+		}
+		if o.ClientSecretFile != "" {
+			secret, err := os.ReadFile(o.ClientSecretFile)
+			if err != nil {
+				return nil, fmt.Errorf("read console.oidc_client_secret_file: %w", err)
+			}
+			cfg.OIDC.ClientSecret = strings.TrimSpace(strings.TrimPrefix(string(secret), "\ufeff"))
+		}
+	}
+	return console.New(cfg), nil
+}
+
+// ConsoleLink returns a URL that signs in to the console with an access key. It works once, and
+// replaces any earlier link. Without an admin address it is empty.
+func (s *Server) ConsoleLink(key gateway.Credentials) string {
+	if s.admin == nil {
+		return ""
+	}
+	return s.admin.URL() + s.console.Link(key.AccessKey)
+}

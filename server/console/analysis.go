@@ -1,0 +1,139 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/console/backend"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+func explainAccess(v *visit) (*ui.Page, error) {
+	q := client.AccessQuery{Principal: strings.TrimSpace(cmp.Or(v.query("as"), v.who.ARN())), Action: strings.TrimSpace(v.query("action")), Resource: v.query("resource")}
+	page := &ui.Page{Title: "Access", Tabs: v.tabs(accessTabs)}
+	question := ui.Card{Title: "Test a request without making it", Body: ui.Filter("Explain",
+		filled(needed("as", "User or role", ""), q.Principal),
+		filled(needed("action", "Action", ""), q.Action, "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListBucket", "ec2:AttachVolume", "elasticfilesystem:ClientMount"),
+		filled(needed("resource", "ARN or s3://BUCKET/KEY", ""), q.Resource),
+	)}
+	if page.Body = question; q.Action == "" {
+		return page, nil
+	}
+	if path, ok := strings.CutPrefix(q.Resource, "s3://"); ok {
+		q.Resource = "arn:aws:s3:::" + path
+	}
+	if !strings.Contains(q.Principal, ":") && !strings.Contains(q.Principal, ".amazonaws.com") && q.Principal != "anonymous" {
+		q.Principal = "arn:aws:iam::" + v.who.AccountID() + ":user/" + q.Principal
+	}
+	evaluate := v.simulate
+	if v.operator {
+		evaluate = v.evaluate
+	}
+	page.Body = []any{question, v.cards(card{title: "Decision", load: func() (any, error) { return evaluate(q) }})}
+	return page, nil
+}
+
+func decision(allowed bool, reason any) any {
+	if allowed {
+		return ui.Verdict(ui.Good, "Allowed", reason)
+	}
+	return ui.Verdict(ui.Bad, "Denied", reason)
+}
+
+// evaluate asks the analyzer, which reads the resource's own policy too.
+func (v *visit) evaluate(q client.AccessQuery) (any, error) {
+	x, err := v.Admin.ExplainAccess(v.ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	table := ui.NewTable("No policy takes part.", "Policy", "Statement", "Effect", "Why")
+	for _, p := range x.Policies {
+		for _, s := range p.Statements {
+			effect := any(ui.Badge("", "does not apply"))
+			if s.Applies {
+				effect = ui.Badge(cmp.Or(when(s.Effect == "Deny", ui.Bad), ui.Good), s.Effect)
+			}
+			table.Add([]any{p.Name, ui.Muted(p.Kind)}, strings.TrimSpace(fmt.Sprint(s.Number, " ", s.Sid)), effect, ui.Prose(s.Reason))
+		}
+	}
+	return []any{decision(x.Allowed, ui.Prose(x.Reason)), ui.List(x.Notes), table, ui.Command(sh("cairn iam explain", flag("--as", q.Principal), q.Action, q.Resource))}, nil
+}
+
+// simulate asks IAM's simulator, which an account may use on its own users and roles.
+func (v *visit) simulate(q client.AccessQuery) (any, error) {
+	if role, ok := strings.CutPrefix(q.Principal, "arn:aws:sts::"+v.who.AccountID()+":assumed-role/"); ok {
+		role, _, _ = strings.Cut(role, "/")
+		q.Principal = "arn:aws:iam::" + v.who.AccountID() + ":role/" + role
+	}
+	if strings.HasSuffix(q.Principal, ":root") {
+		return ui.P("Name a user or a role. An account’s root user may do everything in the account that the resource’s own policy does not deny."), nil
+	}
+	var result struct {
+		Decision string   `xml:"EvaluationResults>member>EvalDecision"`
+		Policies []string `xml:"EvaluationResults>member>MatchedStatements>member>SourcePolicyId"`
+		Missing  []string `xml:"EvaluationResults>member>MissingContextValues>member"`
+	}
+	err := v.Query(v.ctx, backend.IAM, "SimulatePrincipalPolicy", backend.Params{"PolicySourceArn": q.Principal, "ActionNames.member.1": q.Action, "ResourceArns.member.1": q.Resource}, &result)
+	if hasCode(err, "AccessDenied") {
+		return ui.P("You may not test policies, which needs iam:SimulatePrincipalPolicy. Send the address of this page to an administrator of your account."), nil
+	}
+	by := strings.Join(result.Policies, ", ")
+	reason := map[string]string{"allowed": "Allowed by " + by + ".", "explicitDeny": "Explicitly denied by " + by + ".", "implicitDeny": "No policy of this principal allows it."}[result.Decision]
+	return []any{
+		decision(result.Decision == "allowed", reason),
+		ui.List(append(when(len(result.Missing) > 0, []string{"conditions also test " + strings.Join(result.Missing, ", ")}), "the resource’s own policy and ACL are not part of this test")),
+		ui.Command(sh("aws iam simulate-principal-policy", flag("--policy-source-arn", q.Principal), flag("--action-names", q.Action), flag("--resource-arns", q.Resource))),
+	}, err
+}
+
+func showPublic(v *visit) (*ui.Page, error) {
+	c := card{title: "Buckets with a public policy", load: v.publicBuckets}
+	if v.operator {
+		c = card{title: "Reachable from outside their account", load: v.findings}
+	}
+	return &ui.Page{Title: "Access", Tabs: v.tabs(accessTabs), Body: v.cards(c)}, nil
+}
+
+func (v *visit) findings() (any, error) {
+	report, err := v.Admin.AnalyzeAccess(v.ctx, "", "")
+	if err != nil {
+		return nil, err
+	}
+	table := ui.NewTable("None, among "+ui.Counted(report.Examined, "resource")+".", "Resource", "Who", "May", "Through")
+	shown, next := paginate(v, report.Findings)
+	for _, f := range shown {
+		who := any(ui.Code(f.Principal))
+		if f.Public {
+			who = ui.Badge(cmp.Or(when(f.BlockedBy != "", ui.Warning), ui.Bad), "anyone")
+		}
+		table.Add([]any{ui.Code(f.Resource), ui.Muted("Account " + f.Account)}, []any{who, ui.Muted(strings.Join(f.Conditions, ", "))},
+			strings.Join(f.Actions, ", "), []any{f.Via, when(f.BlockedBy != "", ui.Muted("Blocked by "+f.BlockedBy))})
+	}
+	var caveats []string
+	for _, c := range report.Caveats[:min(len(report.Caveats), pageRows)] {
+		caveats = append(caveats, c.Resource+": "+c.Text)
+	}
+	return []any{table, next, when(caveats != nil, ui.More("What was not analyzed", ui.List(caveats))), ui.Command("cairn iam analyze")}, nil
+}
+
+func (v *visit) publicBuckets() (any, error) {
+	out, err := v.S3.ListBuckets(v.ctx, &s3.ListBucketsInput{MaxBuckets: aws.Int32(pageRows), ContinuationToken: optional(v.query("next"))})
+	if err != nil {
+		return nil, err
+	}
+	table := ui.NewTable("None, among "+ui.Counted(len(out.Buckets), "bucket")+".", "Bucket", "Policy")
+	for _, b := range out.Buckets {
+		name := link(*b.Name, bucketURL(*b.Name)+"/settings")
+		if status, err := v.S3.GetBucketPolicyStatus(v.ctx, &s3.GetBucketPolicyStatusInput{Bucket: b.Name}); err == nil && aws.ToBool(status.PolicyStatus.IsPublic) {
+			table.Add(name, ui.Badge(ui.Bad, "public"))
+		} else if unless(err, "NoSuchBucketPolicy") != nil {
+			table.Add(name, v.explain(err))
+		}
+	}
+	return []any{table, v.nextPage(aws.ToString(out.ContinuationToken)), ui.Muted("ACLs are not examined here. An operator’s analysis covers them.")}, nil
+}

@@ -1,0 +1,32 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+func showBackups(v *visit) (*ui.Page, error) {
+	checks, err := v.Admin.Doctor(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	var state any
+	if i := slices.IndexFunc(checks, func(c client.CheckResult) bool { return c.Name == "backup" }); i >= 0 {
+		state = ui.Verdict(ui.Good, "Backed up", ui.Prose(checks[i].Message))
+		for _, c := range checks[i].Conditions {
+			state = ui.Verdict(ui.Warning, "Needs a backup", []any{ui.Prose(c.Message), " ", ui.Prose(c.Remedy)})
+		}
+	}
+	return v.operationsPage([]any{state, ui.Columns(
+		ui.Card{Title: "Metadata", Body: []any{
+			ui.P("With a backup of the metadata and the cluster key, the data on the disks can be read even if all metadata is lost."),
+			ui.Command("cairn backup /mnt/backups"), ui.Muted("On a schedule, in the configuration of the nodes:"), ui.Command("backup: {target: s3://backups/cairn, interval: 6h}"),
+		}},
+		ui.Card{Title: "Data", Body: []any{
+			ui.P("Buckets are copied by replication rules. Volumes and filesystems are exported to any S3 store:"),
+			ui.Command("cairn volume export VOLUME@SNAPSHOT s3://backups/cairn --key-file backup.key"), ui.Command("cairn fs export NAME s3://backups/files --key-file backup.key"),
+		}},
+	)}), nil
+}

@@ -1,0 +1,137 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+func createFilesystem(v *visit) (*action, error) {
+	return &action{title: "Create a filesystem", back: toFilesystems, fields: []ui.Field{
+		needed("name", "Name", "Letters, digits, dots, hyphens and underscores. It is unique in the cluster."),
+		toggle("encrypted", "Encrypt", "This cannot be changed later.", false),
+	}, plan: func(in *input) step {
+		req := client.CreateFilesystemRequest{Name: in.required("name"), Encrypted: in.on("encrypted")}
+		var created *client.Filesystem
+		return step{
+			command: v.either(sh("cairn fs create", req.Name, flag("--encrypted", req.Encrypted)), sh("aws efs create-file-system", flag("--creation-token", req.Name), flag("--encrypted", req.Encrypted))),
+			done:    "Created the filesystem " + req.Name + ".", next: func() string { return filesystemURL(created) },
+			run: func() (err error) {
+				created, err = v.filesystems(v.administrator).CreateFilesystem(v.ctx, req)
+				return err
+			},
+		}
+	}}, nil
+}
+
+// onFilesystem makes an action on the route's filesystem, which leads back to one of its tabs.
+func (v *visit) onFilesystem(tab string, build func(f *client.Filesystem) *action) (*action, error) {
+	f, err := v.filesystems(v.operator).GetFilesystem(v.ctx, v.part("fs"))
+	if err != nil {
+		return nil, err
+	}
+	a := build(f)
+	a.back = link(f.Name, filesystemURL(f)+tab)
+	return a, nil
+}
+
+func deleteFilesystem(v *visit) (*action, error) {
+	return v.onFilesystem("", func(f *client.Filesystem) *action {
+		return &action{title: "Delete the filesystem", name: f.Name, loss: "All " + ui.Bytes(f.Bytes) + " of files in " + f.Name + " are lost, with its snapshots and its trash.", plan: fixed(step{
+			command: v.either(sh("cairn fs delete", f.Name), sh("aws efs delete-file-system", "--file-system-id", f.ID)), done: "Deleted the filesystem.", next: to("/filesystems"),
+			run: func() error {
+				return v.filesystems(v.administrator).DeleteFilesystem(v.ctx, f.ID, client.DeleteFilesystemOptions{})
+			},
+		})}
+	})
+}
+
+func changeFilesystem(v *visit) (*action, error) {
+	return v.onFilesystem("", func(f *client.Filesystem) *action {
+		daily := f.Backup != nil && f.Backup.Enabled
+		return &action{title: "Settings", submit: "Save", fields: []ui.Field{
+			filled(needed("throughput", "Throughput", "elastic has no limit. A number is a limit in MiB/s."), throughputOf(f), "elastic", "bursting"),
+			line("trash", "Days that the trash keeps removed files", "0 turns it off. Leave it empty for no change."),
+			toggle("daily", "Take a snapshot every day", "Each is kept for 35 days.", daily),
+		}, plan: func(in *input) step {
+			update := client.FilesystemUpdate{
+				Throughput: when(in.text("throughput") != throughputOf(f), in.text("throughput")),
+				TrashDays:  when(in.text("trash") != "", new(int(in.small("trash")))), Backup: when(in.on("daily") != daily, new(!daily)),
+			}
+			return step{
+				command: sh("cairn fs modify", f.Name, flag("--throughput", update.Throughput), when(update.TrashDays != nil, flag("--trash", fmt.Sprint(in.small("trash")))),
+					when(update.Backup != nil, flag("--backup", cmp.Or(when(daily, "off"), "on")))),
+				done: "Saved the settings.", run: func() error { return v.Admin.UpdateFilesystem(v.ctx, f.ID, update) },
+			}
+		}}
+	})
+}
+
+func limitDirectory(v *visit) (*action, error) {
+	dir := path.Join("/", v.query("path"))
+	now, err := v.Admin.PathUsage(v.ctx, v.part("fs"), dir)
+	if err != nil {
+		return nil, err
+	}
+	return v.onFilesystem(href("/usage", "path", dir), func(f *client.Filesystem) *action {
+		return &action{title: "Limit " + dir, submit: "Save", fields: []ui.Field{
+			filled(line("bytes", "Size", "Such as 100 GiB. Leave it empty for no limit."), exactSize(int64(now.MaxBytes))),
+			filled(line("inodes", "Inodes", "Files, directories and links."), when(now.MaxInodes > 0, fmt.Sprint(now.MaxInodes))),
+		}, plan: func(in *input) step {
+			update := client.FileLimitsUpdate{Path: dir, MaxBytes: new(uint64(in.size("bytes"))), MaxInodes: new(uint64(in.count("inodes")))}
+			return step{
+				command: sh("cairn fs limit", f.Name+":"+dir, "--data", cmp.Or(exactSize(in.size("bytes")), "0"), "--inodes", *update.MaxInodes),
+				done:    "Saved the limit.", run: func() error { return v.Admin.UpdateFileLimits(v.ctx, f.ID, update) },
+			}
+		}}
+	})
+}
+
+// exactSize writes a size without rounding, for a field or a flag. Zero is "".
+func exactSize(n int64) string {
+	unit := 0
+	for ; n != 0 && n%1024 == 0; unit++ {
+		n /= 1024
+	}
+	return when(n != 0, fmt.Sprint(n, []string{"", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}[unit]))
+}
+
+func snapshotFilesystem(v *visit) (*action, error) {
+	return v.onFilesystem("/snapshots", func(f *client.Filesystem) *action {
+		return &action{title: "Take a snapshot", fields: []ui.Field{line("name", "Name", "Leave it empty for the current time.")}, plan: func(in *input) step {
+			req := client.CreateFilesystemSnapshotRequest{Name: in.text("name")}
+			return step{command: sh("cairn fs snapshot", f.Name, flag("--name", req.Name)), done: "Took the snapshot.", run: func() error {
+				return failure(v.Admin.CreateFilesystemSnapshot(v.ctx, f.ID, req))
+			}}
+		}}
+	})
+}
+
+func deleteFilesystemSnapshot(v *visit) (*action, error) {
+	name := v.query("name")
+	return v.onFilesystem("/snapshots", func(f *client.Filesystem) *action {
+		return &action{title: "Delete the snapshot", name: name, loss: "Files that only the snapshot " + name + " still has are lost.", plan: fixed(step{
+			command: sh("cairn fs delete", f.Name+"@"+name), done: "Deleted the snapshot.", run: func() error { return v.Admin.DeleteFilesystemSnapshot(v.ctx, f.ID, name) },
+		})}
+	})
+}
+
+func restoreFile(v *visit) (*action, error) {
+	req := client.RestoreFileRequest{Path: v.query("path")}
+	return v.onFilesystem("/trash", func(f *client.Filesystem) *action {
+		return &action{title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns to its place, with all that was removed below it."), plan: fixed(step{
+			command: sh("cairn fs restore", f.Name, req.Path), done: "Restored " + req.Path + ".", run: func() error { return failure(v.Admin.RestoreFile(v.ctx, f.ID, req)) },
+		})}
+	})
+}
+
+func emptyTrash(v *visit) (*action, error) {
+	return v.onFilesystem("/trash", func(f *client.Filesystem) *action {
+		return &action{title: "Empty the trash", name: f.Name, loss: "No removed file of " + f.Name + " can be restored from the trash afterwards.", plan: fixed(step{
+			command: sh("cairn fs trash", f.Name, "--empty"), done: "Emptied the trash.", run: func() error { return v.Admin.EmptyTrash(v.ctx, f.ID) },
+		})}
+	})
+}

@@ -1,0 +1,172 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/console/backend"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+var toFilesystems = link("Filesystems", "/filesystems")
+
+// filesystems is to EFS what [visit.volumes] is to EC2.
+func (v *visit) filesystems(admin bool) backend.Filesystems {
+	if admin {
+		return v.Admin
+	}
+	return v.EFS()
+}
+
+func filesystemURL(f *client.Filesystem) string { return under("/filesystems", f.ID) }
+
+func listFilesystems(v *visit) (*ui.Page, error) {
+	all, err := v.filesystems(v.operator).ListFilesystems(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	create := primary("Create a filesystem", "/new/filesystem")
+	table := ui.NewTable(empty("No filesystems yet. Many hosts can mount one at the same time.", create), "Name", "State", ">Size", "Encrypted", "Created")
+	shown, next := paginate(v, all)
+	for _, f := range shown {
+		table.Add([]any{link(f.Name, filesystemURL(&f)), ui.Muted(f.ID, when(f.Account != "", " · "+f.Account))}, badge(f.State),
+			[]any{ui.Bytes(f.Bytes), when(v.operator, ui.Muted(ui.Counted(f.Inodes, "inode")))}, f.Key != "", f.Created)
+	}
+	return &ui.Page{Title: "Filesystems", Actions: []ui.Link{create}, Body: ui.Card{Body: []any{table, next}}}, nil
+}
+
+// filesystemPage returns a tab of the route's filesystem.
+func (v *visit) filesystemPage(fill func(f *client.Filesystem, page *ui.Page) error) (*ui.Page, error) {
+	f, err := v.filesystems(v.operator).GetFilesystem(v.ctx, v.part("fs"))
+	if err != nil {
+		return nil, err
+	}
+	at := under("/filesystems", v.part("fs"))
+	page := &ui.Page{Title: f.Name, Trail: []ui.Link{toFilesystems}, Tabs: when(v.operator, v.tabs([]destination{
+		{text: "Overview", path: at}, {text: "Usage", path: at + "/usage"}, {text: "Snapshots", path: at + "/snapshots"}, {text: "Trash", path: at + "/trash"},
+	}))}
+	return page, fill(f, page)
+}
+
+func showFilesystem(v *visit) (*ui.Page, error) {
+	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
+		page.Actions = append(when(v.operator, []ui.Link{link("Settings", filesystemURL(f)+"/settings")}), danger("Delete", filesystemURL(f)+"/delete"))
+		var replication any
+		if r := f.Replication; r != nil {
+			replication = []any{r.From + " to " + r.To, ui.Muted("Copied up to ", r.RecoveryPoint, " ", r.Blocker)}
+		}
+		details := ui.Card{Title: "Details", Body: ui.Facts(
+			"State", badge(f.State), "ID", ui.Code(f.ID), "Account", f.Account, "Size", ui.Bytes(f.Bytes)+when(v.operator, " in "+ui.Counted(f.Inodes, "inode")),
+			"Throughput", throughputOf(f), "Encryption", cmp.Or(f.Key, "None"), "Created", f.Created,
+			"Daily snapshots", when[any](v.operator, f.Backup != nil && f.Backup.Enabled), "Replication", replication,
+		)}
+		cards := []card{v.chartsOf(f.Account, "AWS/EFS", "FileSystemId", f.ID, resourceChart{"Throughput", bytesPerSecond, "DataReadIOBytes", "DataWriteIOBytes"})}
+		if v.operator {
+			cards = slices.Insert(cards, 0, card{title: "Mounted on", load: func() (any, error) { return v.mounts(f) }})
+		}
+		page.Body = []any{ui.Columns(details, ui.Card{Title: "Mount", Body: mountLines(f)}), v.cards(cards...)}
+		return nil
+	})
+}
+
+// throughputOf returns the limit as `cairn fs modify` takes it.
+func throughputOf(f *client.Filesystem) string {
+	t := cmp.Or(f.Throughput, &client.FilesystemThroughput{Mode: "elastic"})
+	return cmp.Or(when(t.Mode == "provisioned", fmt.Sprint(t.ProvisionedMiB)), t.Mode)
+}
+
+func mountLines(f *client.Filesystem) any {
+	dir := "/mnt/" + f.Name
+	remote := []any{ui.Muted("On any other host, with the addresses and the fingerprint from your operator:"), ui.Command(sh("cairn mount", f.Name, dir) + " --server HOST:9002 --fingerprint FINGERPRINT")}
+	if len(f.Addresses) > 0 {
+		var servers []string
+		for _, a := range f.Addresses[:min(len(f.Addresses), 3)] {
+			servers = append(servers, "--server", a)
+		}
+		remote = []any{ui.Muted("On any other host, with an access key in the environment:"), ui.Command(sh("cairn mount", f.Name, dir, servers, "--fingerprint", f.Fingerprint))}
+	}
+	return []any{ui.Muted("On a node, or after cairn login:"), ui.Command(script(sh("mkdir -p", dir), sh("cairn mount", f.Name, dir))), remote}
+}
+
+func (v *visit) mounts(f *client.Filesystem) (any, error) {
+	all, err := v.Admin.ListFilesystemSessions(v.ctx, f.ID)
+	table := ui.NewTable("No host has it mounted.", "Host", "Since", "Last heard", ">Open files", ">Locks", ">Unwritten")
+	shown, next := paginate(v, all)
+	for _, s := range shown {
+		table.Add([]any{s.Host, " ", when(s.Stalled > 0, ui.Badge(ui.Warning, ui.Counted(s.Stalled, "stalled request"))), ui.Muted(s.Version)},
+			s.Since, s.LastSeen, ui.Count(s.Open), ui.Count(s.Locked), ui.Bytes(s.UnwrittenBytes))
+	}
+	return []any{table, next}, err
+}
+
+func showDirectories(v *visit) (*ui.Page, error) {
+	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
+		at, dir := filesystemURL(f), path.Join("/", v.query("path"))
+		whole, err := v.Admin.PathUsage(v.ctx, f.ID, dir)
+		if err != nil {
+			return err
+		}
+		below, err := v.Admin.ListDirectoryUsage(v.ctx, f.ID, dir)
+		if err != nil {
+			return err
+		}
+		limit := func(u client.PathUsage) string {
+			return cmp.Or(strings.Trim(when(u.MaxBytes > 0, ui.Bytes(u.MaxBytes))+", "+when(u.MaxInodes > 0, ui.Counted(u.MaxInodes, "inode")), ", "), "None")
+		}
+		table := ui.NewTable("The directory has no subdirectories.", "Directory", "Share", ">Size", ">Inodes", "Limit")
+		shown, next := paginate(v, below.Directories)
+		for _, d := range shown {
+			table.Add(ui.Entry(true, link(path.Base(d.Path), href(at+"/usage", "path", d.Path))), ui.Progress("Share of the parent", float64(d.Bytes), float64(whole.Bytes)),
+				ui.Bytes(d.Bytes), ui.Count(d.Inodes), limit(d))
+		}
+		actions := append(when(dir != "/", []ui.Link{link("Up", href(at+"/usage", "path", path.Dir(dir)))}), link("Set a limit", href(at+"/limit", "path", dir)))
+		page.Body = []any{
+			ui.Stats(ui.Stat{Label: "Size", Value: ui.Bytes(whole.Bytes)}, ui.Stat{Label: "Inodes", Value: ui.Count(whole.Inodes)}, ui.Stat{Label: "Limit", Value: limit(*whole)}),
+			ui.Card{Title: f.Name + ":" + dir, Actions: actions, Body: []any{
+				table, next, when(below.Truncated, ui.Muted("The directory is large, and these are only its first entries.")), ui.Command(sh("cairn fs du", f.Name+":"+dir)),
+			}},
+		}
+		return nil
+	})
+}
+
+func showFilesystemSnapshots(v *visit) (*ui.Page, error) {
+	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
+		all, err := v.Admin.ListFilesystemSnapshots(v.ctx, f.ID)
+		slices.SortFunc(all, func(a, b client.FilesystemSnapshot) int { return b.Created.Compare(a.Created) })
+		shown, next := paginate(v, all)
+		var events []ui.Event
+		for _, s := range shown {
+			events = append(events, ui.Event{
+				At: s.Created, Title: s.Name, Detail: ui.Bytes(s.Bytes) + " in " + ui.Counted(s.Inodes, "inode"),
+				Actions: buttons(s.Name, danger("Delete", href(filesystemURL(f)+"/snapshots/delete", "name", s.Name))),
+			})
+		}
+		page.Actions = []ui.Link{primary("Take a snapshot", filesystemURL(f)+"/snapshots/new")}
+		page.Body = []any{ui.Card{Body: []any{ui.Timeline(events, empty("None yet. Take one now, or turn on daily snapshots.", link("Settings", filesystemURL(f)+"/settings"))), next}}}
+		if len(all) > 0 {
+			page.Body = []any{page.Body, ui.Card{Title: "Restore or clone", Body: []any{
+				ui.P("Every mount has the snapshots in ", ui.Code(".snapshots"), ". To bring back a directory without copying its data:"),
+				ui.Command(sh("cairn fs clone", f.Name+"@"+all[0].Name+":/DIRECTORY", "/DIRECTORY.restored")),
+			}}}
+		}
+		return err
+	})
+}
+
+func showTrash(v *visit) (*ui.Page, error) {
+	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
+		all, err := v.Admin.ListTrash(v.ctx, f.ID)
+		table := ui.NewTable(empty("The trash is empty. It keeps removed files only if it is turned on.", link("Settings", filesystemURL(f)+"/settings")), "Path", ">Size", "Removed", "")
+		shown, next := paginate(v, all)
+		for _, e := range shown {
+			table.Add(e.Path, ui.Bytes(e.Bytes), e.Removed, buttons(e.Path, link("Restore", href(filesystemURL(f)+"/trash/restore", "path", e.Path))))
+		}
+		page.Actions, page.Body = when(len(all) > 0, []ui.Link{danger("Empty the trash", filesystemURL(f)+"/trash/empty")}), ui.Card{Body: []any{table, next}}
+		return err
+	})
+}

@@ -1,0 +1,180 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+// historyTime bounds reading the metric store, which needs a quorum while the rest of the page does not.
+const historyTime = 2 * time.Second
+
+func showOverview(v *visit) (*ui.Page, error) {
+	if !v.operator {
+		return nil, redirect("/buckets")
+	}
+	var history *client.History
+	var noHistory error
+	read := make(chan struct{})
+	go func() {
+		defer close(read)
+		ctx, cancel := context.WithTimeout(v.ctx, historyTime)
+		defer cancel()
+		history, noHistory = v.Admin.History(ctx, v.span())
+	}()
+	status, err := v.Admin.Status(v.ctx)
+	if <-read; err != nil {
+		return nil, err
+	}
+	charts := any(ui.Note(ui.Warning, "The history cannot be read now. It needs a quorum of its metadata group."))
+	if noHistory == nil {
+		charts = loadCharts(history)
+	}
+	return &ui.Page{Title: "Overview", Refresh: liveEvery, Body: []any{
+		verdictOf(status),
+		problems(status.Conditions, false),
+		overviewStats(status, when(noHistory == nil, history)),
+		ui.Card{Title: "Zones, nodes and disks", Actions: []ui.Link{link("What if one fails?", "/what-if")}, Body: []any{
+			ui.Map{Zones: status.Zones, URL: func(kind, name string) string { return when(kind == "node", under("/nodes", name)) }},
+			ui.Facts("Data", ui.Prose(status.Data.Margin), "Metadata", ui.Prose(status.Metadata.Margin), "Repair", repairProgress(status)),
+		}},
+		ui.Card{Title: "Load", Actions: v.spans(), Body: charts},
+		problems(status.Conditions, true),
+	}}, nil
+}
+
+func verdictOf(s *client.Status) any {
+	return ui.Verdict(ui.ToneOf(string(s.Verdict)), capital(string(s.Verdict)), ui.Prose(s.Summary))
+}
+
+func capital(s string) string { return strings.TrimSuffix(ui.Sentence(s), ".") }
+
+// problems lists the conditions that are advice, or those that are not. Of each name it shows the
+// first, and folds the others.
+func problems(conditions []client.Condition, advice bool) any {
+	var names []string
+	alike := map[string][]client.Condition{}
+	for _, c := range conditions {
+		if advice == (c.Severity == client.SeverityInfo) {
+			names, alike[c.Name] = append(names, when(alike[c.Name] == nil, []string{c.Name})...), append(alike[c.Name], c)
+		}
+	}
+	var notes []any
+	for _, name := range names {
+		c, rest := alike[name][0], alike[name][1:]
+		var others []string
+		for _, other := range rest[:min(len(rest), pageRows)] {
+			others = append(others, other.Message+". "+ui.Sentence(other.Remedy))
+		}
+		affected := strings.Join(c.Affected[:min(len(c.Affected), 20)], ", ") + when(len(c.Affected) > 20, ", …")
+		notes = append(notes, ui.Note(ui.ToneOf(string(c.Severity)),
+			ui.P(ui.Prose(c.Message)),
+			ui.Facts("Affects", affected, "Since", when[any](c.Since != nil, c.Since), "Next step", when[any](c.Remedy != "", ui.Prose(c.Remedy))),
+			when(others != nil, ui.More(ui.Count(len(rest))+" more of this kind", ui.List(others))),
+		))
+	}
+	if notes == nil {
+		return nil
+	}
+	return ui.Card{Title: map[bool]string{true: "Advice", false: "Problems"}[advice], Body: notes}
+}
+
+func overviewStats(s *client.Status, h *client.History) any {
+	var nodes, up int
+	for _, z := range s.Zones {
+		for _, n := range z.Nodes {
+			nodes, up = nodes+1, up+when(n.State == "up" && n.Reachable, 1)
+		}
+	}
+	full := ui.Stat{Label: "Runs out of space", Value: "Unknown", Below: "Needs three hours of history"}
+	switch {
+	case h == nil:
+		full.Below = "The history cannot be read"
+	case h.FullAt != nil:
+		full.Value, full.Below = h.FullAt, "At the last week’s growth"
+	case len(h.Space) > 3:
+		full.Value, full.Below = "Not in sight", "At the last week’s growth"
+	}
+	c := s.Capacity
+	return ui.Stats(
+		ui.Stat{Label: "Nodes up", Value: ui.Count(up) + " of " + ui.Count(nodes), Below: "In " + ui.Counted(len(s.Zones), "zone")},
+		ui.Stat{Label: "Used on disks", Value: ui.Bytes(c.Used), Below: []any{"Of " + ui.Bytes(c.Raw), ui.Meter("Used space", float64(c.Used), float64(c.Raw))}},
+		ui.Stat{Label: "Room for data", Value: ui.Bytes(c.Usable), Below: fmt.Sprintf("After %.3g× for redundancy", c.Overhead)},
+		full,
+	)
+}
+
+// repairProgress says what is being rebuilt, or is nil if nothing is.
+func repairProgress(s *client.Status) any {
+	r := s.Repairs
+	var parts []any
+	if r.SlotsMoving+r.SlotsLost > 0 {
+		parts = append(parts, ui.P(fmt.Sprintf("%s of %s are complete. ", ui.Count(r.GroupsDone), ui.Counted(r.GroupsTotal, "placement group")), pace(r.Pace)),
+			ui.Progress("Repair", float64(r.GroupsDone), float64(r.GroupsTotal)), ui.List(r.Blockers))
+	}
+	if s.Backlog.Blobs > 0 {
+		parts = append(parts, ui.P("Missing shards: "+ui.Counted(s.Backlog.Blobs, "blob")+". ", ui.Prose(s.Backlog.Reason)))
+	}
+	return when[any](parts != nil, parts)
+}
+
+func pace(p client.Pace) string {
+	return when(p.BytesPerSecond > 0, ui.Bytes(p.BytesPerSecond)+"/s. ") + remaining(p.Remaining)
+}
+
+func remaining(estimate []client.Seconds) string {
+	if len(estimate) < 2 {
+		return ""
+	}
+	return ui.Seconds(estimate[0]) + " to " + ui.Seconds(estimate[1]) + " left."
+}
+
+func showNode(v *visit) (*ui.Page, error) {
+	zones, err := v.Admin.ListZones(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, z := range zones {
+		for _, n := range z.Nodes {
+			if n.Name == v.part("node") {
+				return v.nodePage(n), nil
+			}
+		}
+	}
+	return nil, notFound("The node " + v.part("node"))
+}
+
+func (v *visit) nodePage(n client.Node) *ui.Page {
+	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "State", "Class", "Used", ">Shards", ">Damaged", "")
+	for _, d := range n.Disks {
+		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(ui.DiskState(d)), ui.Muted(d.Reason)}, d.Class,
+			[]any{ui.Bytes(d.Used) + " of " + ui.Bytes(d.Bytes), ui.Meter(fmt.Sprint("Use of disk ", d.ID), float64(d.Used), float64(d.Used+d.Free))},
+			ui.Count(d.Shards), ui.Count(d.BadShards), buttons(fmt.Sprint("disk ", d.ID), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
+	}
+	facts := ui.Card{Title: "Node", Body: ui.Facts(
+		"State", []any{badge(ui.NodeState(n)), ui.Muted(n.Error)}, "Zone", n.Zone, "Started", when[any](n.Started != nil, n.Started), "Release", n.Build,
+		"Address", n.Addr, "S3", n.S3, "Admin", n.Admin, "Raft groups", fmt.Sprintf("Member of %d, leader of %d", len(n.Replicas), len(n.Leads)),
+	)}
+	stop := v.cards(card{title: "Can it stop now?", load: func() (any, error) {
+		check, err := v.Admin.OKToStop(v.ctx, n.Name)
+		if err != nil {
+			return nil, err
+		}
+		verdict := ui.Note(ui.Good, "Yes. Clients are not interrupted.")
+		if !check.OK {
+			verdict = ui.Note(ui.Warning, ui.P("Not now."), ui.List(check.Reasons))
+		}
+		return []any{verdict, ui.Command(sh("cairn node ok-to-stop", n.Name))}, nil
+	}})
+	return &ui.Page{
+		Title: "Node " + n.Name, Trail: []ui.Link{link("Overview", "/")}, Refresh: liveEvery,
+		Actions: []ui.Link{link("What if it fails?", href("/what-if", "without", n.Name)), link("Drain", href("/operations", "drain", n.Name))},
+		Body:    []any{ui.Columns(facts, stop), ui.Card{Title: "Disks", Body: disks}},
+	}
+}
+
+func badge(state string) any { return ui.Badge(ui.ToneOf(state), state) }

@@ -1,0 +1,171 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"mime"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+)
+
+// passiveTypes are the media types that a browser shows without running anything, by extension.
+// SVG, HTML and PDF are not among them.
+var passiveTypes = map[string]string{
+	".png": "image/png", ".jpg": "image/jpeg", ".jpeg": "image/jpeg", ".gif": "image/gif", ".webp": "image/webp", ".avif": "image/avif",
+	".mp3": "audio/mpeg", ".ogg": "audio/ogg", ".wav": "audio/wav", ".flac": "audio/flac", ".mp4": "video/mp4", ".webm": "video/webm",
+}
+
+// passiveType returns the type with which an object may be shown inline, or "".
+func passiveType(key, stored string) string {
+	for _, known := range passiveTypes {
+		if stored == known {
+			return known
+		}
+	}
+	return passiveTypes[strings.ToLower(path.Ext(key))]
+}
+
+// download sends an object's bytes. None of its stored headers is passed on.
+func download(v *visit) error {
+	o := v.object()
+	request := &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version), Range: optional(v.r.Header.Get("Range"))}
+	if request.Range != nil { // the rest of a download must be of the same object
+		request.IfMatch = optional(v.r.Header.Get("If-Range"))
+	}
+	out, err := v.S3.GetObject(v.ctx, request)
+	if request.IfMatch != nil && hasCode(err, "PreconditionFailed") {
+		request.Range, request.IfMatch = nil, nil
+		out, err = v.S3.GetObject(v.ctx, request)
+	}
+	if err != nil {
+		return err
+	}
+	defer out.Body.Close()
+	h, status := v.w.Header(), http.StatusOK
+	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
+	if passive := passiveType(o.key, aws.ToString(out.ContentType)); v.query("inline") != "" && passive != "" {
+		h.Set("Content-Type", passive)
+	} else {
+		h.Set("Content-Type", "application/octet-stream")
+		h.Set("Content-Disposition", cmp.Or(mime.FormatMediaType("attachment", map[string]string{"filename": o.name()}), "attachment"))
+	}
+	h.Set("Content-Length", strconv.FormatInt(aws.ToInt64(out.ContentLength), 10))
+	h.Set("Accept-Ranges", "bytes")
+	h.Set("ETag", aws.ToString(out.ETag))
+	if out.ContentRange != nil {
+		h.Set("Content-Range", *out.ContentRange)
+		status = http.StatusPartialContent
+	}
+	v.w.WriteHeader(status)
+	if v.r.Method == http.MethodHead {
+		return nil
+	}
+	if _, err := io.Copy(paced{v}, out.Body); err != nil {
+		panic(http.ErrAbortHandler) // the browser must not take a part for the whole
+	}
+	return nil
+}
+
+// paced is the bodies of a visit's request and response. A transfer may take any time, but ends
+// when the browser stalls, so that it does not keep the gateway's buffers.
+type paced struct{ *visit }
+
+func (p paced) Read(b []byte) (int, error) {
+	conn := http.NewResponseController(p.w)
+	_ = conn.SetReadDeadline(time.Now().Add(stallTime))
+	n, err := p.r.Body.Read(b)
+	if err == io.EOF {
+		_ = conn.SetReadDeadline(time.Time{}) // or it would cancel the request while S3 commits
+	}
+	return n, err
+}
+
+func (p paced) Write(b []byte) (int, error) {
+	_ = http.NewResponseController(p.w).SetWriteDeadline(time.Now().Add(stallTime))
+	return p.w.Write(b)
+}
+
+// upload serves transfer.js. PUT stores an object, or with the parameter upload one part. POST begins
+// a multipart upload, or with that parameter completes it from a list of ETags. DELETE aborts it.
+func upload(v *visit) error {
+	o, id, reply := v.object(), v.query("upload"), map[string]string{}
+	var err error
+	switch {
+	case v.r.Method == http.MethodPut:
+		reply["etag"], err = o.store(id)
+	case v.r.Method == http.MethodDelete:
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(v.ctx), actionTime)
+		defer cancel()
+		_, err = v.S3.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &o.bucket, Key: &o.key, UploadId: &id})
+	case id == "":
+		var out *s3.CreateMultipartUploadOutput
+		if out, err = v.S3.CreateMultipartUpload(v.ctx, &s3.CreateMultipartUploadInput{Bucket: &o.bucket, Key: &o.key, ContentType: optional(v.query("type"))}); err == nil {
+			reply["upload"] = aws.ToString(out.UploadId)
+		}
+	default:
+		err = o.complete(id)
+	}
+	if err != nil {
+		// A browser that is still sending would see a broken connection instead of the reason.
+		_, _ = io.CopyN(io.Discard, paced{v}, maxDiscarded)
+		return err
+	}
+	writeJSON(v.w, http.StatusOK, reply)
+	return nil
+}
+
+const (
+	maxDiscarded = 64 << 20
+	maxPartList  = 1 << 20
+)
+
+// store sends the request's body to S3, and does not return before S3 has stopped reading it.
+func (o object) store(uploadID string) (etag string, err error) {
+	size := o.r.ContentLength
+	if size < 0 {
+		return "", &refusal{http.StatusLengthRequired, "The upload has no Content-Length."}
+	}
+	body, pipe := io.Pipe()
+	copied := make(chan struct{})
+	go func() {
+		defer close(copied)
+		pipe.CloseWithError(failure(io.Copy(pipe, paced{o.visit})))
+	}()
+	defer func() {
+		body.Close()
+		<-copied
+	}()
+	// The SDK takes the length of a pipe for unknown.
+	stream := when[io.Reader](size > 0, struct{ io.Reader }{body})
+	if uploadID == "" {
+		return "", failure(o.S3.PutObject(o.ctx, &s3.PutObjectInput{Bucket: &o.bucket, Key: &o.key, Body: stream, ContentLength: &size, ContentType: optional(o.query("type"))}))
+	}
+	number, _ := strconv.ParseInt(o.query("part"), 10, 32) // S3 rejects 0
+	out, err := o.S3.UploadPart(o.ctx, &s3.UploadPartInput{Bucket: &o.bucket, Key: &o.key, UploadId: &uploadID, PartNumber: aws.Int32(int32(number)), Body: stream, ContentLength: &size})
+	if err != nil {
+		return "", err
+	}
+	return aws.ToString(out.ETag), nil
+}
+
+func (o object) complete(uploadID string) error {
+	var etags []string
+	list, err := io.ReadAll(io.LimitReader(paced{o.visit}, maxPartList))
+	if err != nil || json.Unmarshal(list, &etags) != nil {
+		return invalid("The list of parts cannot be read.")
+	}
+	parts := &types.CompletedMultipartUpload{}
+	for i := range etags {
+		parts.Parts = append(parts.Parts, types.CompletedPart{PartNumber: aws.Int32(int32(i + 1)), ETag: &etags[i]})
+	}
+	return failure(o.S3.CompleteMultipartUpload(o.ctx, &s3.CompleteMultipartUploadInput{Bucket: &o.bucket, Key: &o.key, UploadId: &uploadID, MultipartUpload: parts}))
+}

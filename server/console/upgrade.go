@@ -1,0 +1,47 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+func showUpgrade(v *visit) (*ui.Page, error) {
+	s, err := v.Admin.UpgradeStatus(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	verdict := map[string]any{
+		"finalized": ui.Verdict(ui.Good, "No upgrade in progress", fmt.Sprintf("The cluster is at version %d. To upgrade, restart one node after the other with the new binary.", s.Version)),
+		"upgrading": ui.Verdict(ui.Warning, "Upgrading", fmt.Sprintf("Some nodes do not know version %d yet. Restart them with the new binary, one after the other.", s.Target)),
+		"ready":     ui.Verdict(ui.Warning, "Ready to finalize", fmt.Sprintf("All nodes know version %d. Until you finalize, they can return to the earlier release.", s.Target)),
+	}[s.State]
+	slices.SortStableFunc(s.Nodes, func(a, b client.NodeVersion) int { return cmp.Compare(a.MaxVersion, b.MaxVersion) })
+	nodes := ui.NewTable(nil, "Node", "Zone", "State", "Release", "Cluster versions")
+	shown, next := paginate(v, s.Nodes)
+	for _, n := range shown {
+		nodes.Add(link(n.Name, under("/nodes", n.Name)), n.Zone, badge(cmp.Or(when(n.Up, "up"), "down")), n.Build, fmt.Sprint(n.MinVersion, " to ", n.MaxVersion))
+	}
+	builds := map[string]int{}
+	for _, m := range s.Mounts {
+		builds[m.Build]++
+	}
+	mounts := ui.NewTable("No filesystem is mounted.", "Release", ">Mounts")
+	for _, build := range slices.Sorted(maps.Keys(builds)) {
+		mounts.Add(build, ui.Count(builds[build]))
+	}
+	return v.operationsPage([]any{verdict, ui.Card{Title: "Nodes", Body: []any{nodes, next}}, ui.Card{Title: "Mounts", Body: []any{mounts, when(s.MountsError != "", ui.Muted(s.MountsError))}}},
+		when(s.State == "ready", []ui.Link{primary("Finalize", "/operations/upgrade/finalize")})...), nil
+}
+
+func finalizeUpgrade(v *visit) (*action, error) {
+	return &action{
+		title: "Finalize the upgrade", back: link("Upgrade", "/operations/upgrade"), name: "finalize",
+		loss: "Nodes start to write the new formats, and can no longer return to the earlier release.",
+		plan: fixed(step{command: "cairn upgrade finalize", done: "Finalized the upgrade.", run: func() error { return failure(v.Admin.FinalizeUpgrade(v.ctx)) }}),
+	}, nil
+}

@@ -1,0 +1,177 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/a-h/templ"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/server/console/backend"
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+const (
+	pageTime   = 15 * time.Second // for the calls of a screen or form
+	actionTime = time.Minute      // for those of an action
+	stallTime  = 30 * time.Second // how long a browser may neither send nor receive
+	liveEvery  = 3 * time.Second  // between reloads of a live screen
+)
+
+// visit is one request of a user who has signed in.
+type visit struct {
+	*backend.Caller
+	console *Console
+	w       http.ResponseWriter
+	r       *http.Request
+	ctx     context.Context
+	who     *iam.Identity
+	// operator and administrator say whether the admin API will let the user read, and change. They
+	// choose what to show and which API to call, and permit nothing.
+	operator, administrator bool
+}
+
+func (c *Console) signedIn(route Route) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		who, keys, err := c.resume(r)
+		if err != nil {
+			c.askToSignIn(w, r, err)
+			return
+		}
+		v := &visit{Caller: backend.NewCaller(&c.adminAPI, &c.awsAPIs, r, c.cfg.Region, keys), console: c, w: w, r: r, ctx: r.Context(), who: who}
+		v.operator, v.administrator = v.mayAdminister("cairn:Read"), v.mayAdminister("cairn:Administer")
+		if route.Operator && !v.operator {
+			err = &refusal{http.StatusForbidden, "This page is for operators of the cluster: users of the root account with the policy CairnReadOnlyAccess or CairnAdministratorAccess."}
+		} else {
+			err = route.serve(v)
+		}
+		if to, ok := errors.AsType[redirect](err); ok {
+			http.Redirect(w, r, string(to), http.StatusSeeOther)
+		} else if err != nil {
+			v.fail(err)
+		}
+	})
+}
+
+func (v *visit) mayAdminister(action string) bool {
+	request := &iam.Request{Action: action, Resource: "*", Origin: iam.OriginOf(v.r, v.console.cfg.Region, clustertime.Now())}
+	return v.who.DisplayName == iam.RootAccount && v.who.Decide(request).Allowed()
+}
+
+// redirect is returned in place of an error to send the browser to another page.
+type redirect string
+
+func (r redirect) Error() string { return "see " + string(r) }
+
+// limit bounds the visit's further calls.
+func (v *visit) limit(d time.Duration) (release func()) {
+	ctx, cancel := context.WithTimeout(v.r.Context(), d)
+	v.ctx = ctx
+	return cancel
+}
+
+func screen(path string, build func(*visit) (*ui.Page, error)) Route {
+	return Route{Methods: []string{http.MethodGet}, Path: path, serve: func(v *visit) error {
+		defer v.limit(pageTime)()
+		page, err := build(v)
+		if err == nil {
+			v.show(http.StatusOK, page)
+		}
+		return err
+	}}
+}
+
+func (v *visit) show(status int, page *ui.Page) {
+	frame := ui.Frame{Nav: v.navigation(), User: "root user", Account: v.who.DisplayName}
+	if v.who.Principal != nil {
+		frame.User = lastPart(v.who.ARN())
+	}
+	if v.console.cookies.Get(v.r, noticeCookie, &frame.Notice, clustertime.Now()) {
+		v.console.cookies.Clear(v.w, v.r, noticeCookie)
+	}
+	render(v.w, v.r, status, ui.Framed(frame, page))
+}
+
+func render(w http.ResponseWriter, r *http.Request, status int, page templ.Component) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(stallTime))
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_ = page.Render(r.Context(), w) // the browser is gone if this fails
+}
+
+// query returns a parameter of the URL.
+func (v *visit) query(name string) string { return v.r.URL.Query().Get(name) }
+
+// part returns a wildcard of the route.
+func (v *visit) part(name string) string { return v.r.PathValue(name) }
+
+// card is a part of a page whose body has its own calls.
+type card struct {
+	title   string
+	load    func() (any, error)
+	actions []ui.Link
+}
+
+// cards loads cards side by side. One that fails shows its error.
+func (v *visit) cards(all ...card) []any {
+	loaded := make([]any, len(all))
+	var wg sync.WaitGroup
+	for i, c := range all {
+		wg.Go(func() {
+			defer func() {
+				if p := recover(); p != nil { // outside the request's goroutine it would end the node
+					v.console.cfg.Logger.Error("a card of the console failed", "path", v.r.URL.Path, "card", c.title, "panic", p)
+					loaded[i] = ui.Card{Title: c.title, Body: ui.Alert("This part failed. Please report it, with the node’s log.")}
+				}
+			}()
+			body, err := c.load()
+			if err != nil {
+				body, c.actions = ui.Note(ui.Warning, v.explain(err)), nil
+			}
+			loaded[i] = ui.Card{Title: c.title, Actions: c.actions, Body: body}
+		})
+	}
+	wg.Wait()
+	return loaded
+}
+
+// s3Endpoint returns the URL at which the user's host can probably reach S3.
+func (v *visit) s3Endpoint() string {
+	if at := v.console.s3URL.Load(); at != nil {
+		return (*at)(v.hostname())
+	}
+	return ""
+}
+
+func (v *visit) hostname() string {
+	if host, _, err := net.SplitHostPort(v.r.Host); err == nil {
+		return host
+	}
+	return strings.Trim(v.r.Host, "[]")
+}
+
+// href returns the URL of a path with pairs of parameter and value. Empty values are left out.
+func href(path string, pairs ...string) string {
+	query := url.Values{}
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			query.Add(pairs[i], pairs[i+1])
+		}
+	}
+	if len(query) == 0 {
+		return path
+	}
+	return path + "?" + query.Encode()
+}
+
+// under returns the path of a named item in a collection.
+func under(collection, name string) string { return collection + "/" + url.PathEscape(name) }
+
+func lastPart(arn string) string { return arn[strings.LastIndexAny(arn, "/:")+1:] }
