@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs, with apt, the clients and servers that the tests run. Without root it installs nothing.
+# The checkers of the console go into $TEST_CAIRN_WEB, with npm.
 # For `make test-all`, those that Debian lacks go into $TEST_CAIRN_TOOLS, with micromamba and npm.
 set -euo pipefail
 
@@ -25,6 +26,8 @@ install() {
 	command -v ip >/dev/null || want+=(iproute2)
 	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
 	/usr/bin/python3 -c 'import boto3' 2>/dev/null || want+=(python3-boto3)
+	command -v chromium >/dev/null || want+=(chromium fonts-dejavu-core)
+	command -v npm >/dev/null || want+=(npm)
 	command -v sqlite3 >/dev/null || want+=(sqlite3)
 	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
 	if [ -n "${TEST_CAIRN_ALL:-}" ]; then # for the guest of TestVolumeGuest
@@ -59,6 +62,14 @@ install_idle() (
 	! command -v systemctl >/dev/null || systemctl -q disable "$@" || true
 )
 
+# install_web installs the console's accessibility checker and type checker.
+install_web() {
+	local dir=${TEST_CAIRN_WEB:-} packages=(axe-core@4.14.1 typescript@5.9.3)
+	[ -n "$dir" ] && command -v npm >/dev/null || return 0
+	npm ls --silent --prefix "$dir" "${packages[@]}" >/dev/null 2>&1 ||
+		npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir" "${packages[@]}"
+}
+
 install_tools() {
 	local dir=$TEST_CAIRN_TOOLS
 	[ ! -d "$dir/node_modules/@aws-sdk/client-s3" ] || return 0
@@ -87,6 +98,7 @@ install_roots() {
 }
 
 install
+install_web
 if [ -n "${TEST_CAIRN_ALL:-}" ]; then
 	install_tools
 	install_roots

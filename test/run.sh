@@ -14,6 +14,7 @@ for cold in github.com/{aws,redis,twmb,parquet-go,nats-io,rabbitmq,eclipse,prome
 	go.opentelemetry.io github.com/cairn-storage/cairn/{cmd,chaos,test,account/api}; do
 	GOFLAGS+=" '-gcflags=$cold/...=-dwarf=false -l'"
 done
+export TEST_CAIRN_WEB=${TEST_CAIRN_WEB:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-web}
 export GOFLAGS CGO_ENABLED=0 GOGC=400 AWS_EC2_METADATA_DISABLED=true
 
 # The concurrent core, which `make test` runs a second time, with -short, under the race detector.
@@ -48,9 +49,19 @@ format() {
 }
 vet() { go vet ./... && go vet -C test/tools ./... && go vet -C deploy/dist .; }
 
+generated() { go run -C test/tools ./protogen -check ../../proto && test/templ.sh -check; }
+
+# types checks the JSDoc annotations of the console's modules.
+types() {
+	local tsc=$TEST_CAIRN_WEB/node_modules/.bin/tsc
+	[ -x "$tsc" ] || { echo "skipped: make test installs TypeScript, with npm"; return; }
+	nice "$tsc" --project server/console/ui/static
+}
+
 static_checks() {
 	step format format
-	step generated go run -C test/tools ./protogen -check ../../proto
+	step generated generated
+	step types types
 	step vet vet
 	step lint nice test/lint.sh
 }
@@ -77,7 +88,7 @@ build() {
 
 # The tests of these packages read the whole tree, which the test cache does not notice.
 uncached=(./test/layers ./test/sabotage ./test/docs)
-clusters=(./test/cluster ./test/compat ./test/e2e)
+clusters=(./test/cluster ./test/compat ./test/console ./test/e2e)
 
 # Only work of low priority runs beside the end-to-end tests: their dozens of processes would
 # starve other tests. Steps that need the same packages follow each other, because two go
@@ -100,6 +111,7 @@ test)
 	step race racetest -short "${core[@]}" &
 	step unit gotest $(except "${clusters[@]}")
 	wait
+	step console gotest -parallel 2 ./test/console
 	;;
 test-all)
 	export TEST_CAIRN_ALL=1 TEST_CAIRN_TOOLS=${TEST_CAIRN_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-tools}
@@ -110,10 +122,11 @@ test-all)
 	CGO_ENABLED=1 step build-race compile -race ./...
 	static_checks
 	wait
-	step race racetest $(except ./test/e2e) &
+	step race racetest $(except ./test/e2e ./test/console) &
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
 	wait
+	step console gotest -parallel 2 ./test/console
 	step chaos chaos
 	;;
 *)
