@@ -10,6 +10,12 @@ func (c *Client) Status(ctx context.Context) (*Status, error) {
 	return fetch[Status](ctx, c, newRequest("GET /v1/status"))
 }
 
+// RecentStatus is [Client.Status] for callers that poll. Where a status takes more than a second to
+// compute, as in a large cluster, it returns the previous one at once. [Status.At] tells its age.
+func (c *Client) RecentStatus(ctx context.Context) (*Status, error) {
+	return fetch[Status](ctx, c, newRequest("GET /v1/status/recent"))
+}
+
 // ListZones returns the zones with their nodes and disks.
 func (c *Client) ListZones(ctx context.Context) ([]Zone, error) {
 	return list[Zone](ctx, c, newRequest("GET /v1/nodes"))

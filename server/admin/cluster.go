@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"net/http"
 	"time"
 
@@ -50,6 +51,16 @@ func (s *Server) status(r *http.Request) (any, error) {
 		return nil, err
 	}
 	return health.Compute(f), nil
+}
+
+func (s *Server) recentStatus(r *http.Request) (any, error) {
+	return s.lastStatus.Get(r.Context(), func(ctx context.Context) (any, error) {
+		n, err := s.first()
+		if err != nil {
+			return nil, err
+		}
+		return health.Compute(s.collect(ctx, n)), nil
+	})
 }
 
 func (s *Server) nodes(r *http.Request) (any, error) {

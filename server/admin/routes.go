@@ -20,6 +20,7 @@ import (
 func (s *Server) routes() *http.ServeMux {
 	m := http.NewServeMux()
 	m.HandleFunc("GET /v1/status", answer(s.status))
+	m.HandleFunc("GET /v1/status/recent", answer(s.recentStatus))
 	m.HandleFunc("GET /v1/nodes", answer(s.nodes))
 	m.HandleFunc("GET /v1/doctor", answer(s.doctor))
 	m.HandleFunc("GET /v1/census", answer(s.census))

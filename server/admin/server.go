@@ -28,6 +28,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/recent"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -82,6 +83,8 @@ type Server struct {
 	block    atomic.Pointer[volumes] // nil until there are some
 	files    atomic.Pointer[gateway.Files]
 	losses   lossScanner
+
+	lastStatus recent.Value[any]
 
 	signatures *sigv4.Authenticator
 	lastPlain  atomic.Pointer[plainUse]
@@ -154,6 +157,7 @@ func (s *Server) Close() error {
 	if err != nil { // a long profile, say: it is cut off
 		err = s.server.Close()
 	}
+	s.lastStatus.Stop()
 	s.losses.stop()
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
 		err = errors.Join(err, serr)

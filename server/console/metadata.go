@@ -20,7 +20,7 @@ func showMetadata(v *visit) (*ui.Page, error) {
 }
 
 func (v *visit) showRaftGroups() (any, error) {
-	s, err := v.Admin.Status(v.ctx)
+	s, err := v.Admin.RecentStatus(v.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func (v *visit) showRaftGroups() (any, error) {
 		}
 		table.Add([]any{g.Name, " ", when(!g.Quorum, ui.Badge(ui.Bad, "no quorum"))}, replicas, ui.Prose(g.Margin))
 	}
-	return []any{table, when(len(groups) > pageRows, ui.Muted("These are the least healthy of "+ui.Counted(len(groups), "group")+"."))}, nil
+	return []any{ageOf(s), table, when(len(groups) > pageRows, ui.Muted("These are the least healthy of "+ui.Counted(len(groups), "group")+"."))}, nil
 }
 
 func (v *visit) showRanges() (any, error) {

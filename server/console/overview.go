@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -26,7 +27,7 @@ func showOverview(v *visit) (*ui.Page, error) {
 		defer cancel()
 		history, noHistory = v.Admin.History(ctx, v.span())
 	}()
-	status, err := v.Admin.Status(v.ctx)
+	status, err := v.Admin.RecentStatus(v.ctx)
 	if <-read; err != nil {
 		return nil, err
 	}
@@ -48,7 +49,12 @@ func showOverview(v *visit) (*ui.Page, error) {
 }
 
 func verdictOf(s *client.Status) any {
-	return ui.Verdict(ui.ToneOf(string(s.Verdict)), capital(string(s.Verdict)), ui.Prose(s.Summary))
+	return []any{ageOf(s), ui.Verdict(ui.ToneOf(string(s.Verdict)), capital(string(s.Verdict)), ui.Prose(s.Summary))}
+}
+
+// ageOf says so if a status is not of the present.
+func ageOf(s *client.Status) any {
+	return when(clustertime.Now().Sub(s.At) > 5*liveEvery, ui.Note(ui.Warning, ui.P("This is the state of ", s.At, ". The cluster is slow to survey, and a newer one follows.")))
 }
 
 func capital(s string) string { return strings.TrimSuffix(ui.Sentence(s), ".") }
@@ -134,21 +140,21 @@ func remaining(estimate []client.Seconds) string {
 }
 
 func showNode(v *visit) (*ui.Page, error) {
-	zones, err := v.Admin.ListZones(v.ctx)
+	status, err := v.Admin.RecentStatus(v.ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, z := range zones {
+	for _, z := range status.Zones {
 		for _, n := range z.Nodes {
 			if n.Name == v.part("node") {
-				return v.nodePage(n), nil
+				return v.nodePage(n, ageOf(status)), nil
 			}
 		}
 	}
 	return nil, notFound("The node " + v.part("node"))
 }
 
-func (v *visit) nodePage(n client.Node) *ui.Page {
+func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "State", "Class", "Used", ">Shards", ">Damaged", "")
 	for _, d := range n.Disks {
 		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(ui.DiskState(d)), ui.Muted(d.Reason)}, d.Class,
@@ -173,7 +179,7 @@ func (v *visit) nodePage(n client.Node) *ui.Page {
 	return &ui.Page{
 		Title: "Node " + n.Name, Trail: []ui.Link{link("Overview", "/")}, Refresh: liveEvery,
 		Actions: []ui.Link{link("What if it fails?", href("/what-if", "without", n.Name)), link("Drain", href("/operations", "drain", n.Name))},
-		Body:    []any{ui.Columns(facts, stop), ui.Card{Title: "Disks", Body: disks}},
+		Body:    []any{age, ui.Columns(facts, stop), ui.Card{Title: "Disks", Body: disks}},
 	}
 }
 

@@ -20,7 +20,7 @@ func showRepair(v *visit) (*ui.Page, error) {
 }
 
 func (v *visit) showJobs() (any, error) {
-	s, err := v.Admin.Status(v.ctx)
+	s, err := v.Admin.RecentStatus(v.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (v *visit) showJobs() (any, error) {
 		}
 		table.Add(j.name, progress, ui.List(j.Blockers))
 	}
-	return []any{cmp.Or(repairProgress(s), any(ui.Note(ui.Good, "Every shard is on its disk. Nothing needs repair."))), table}, nil
+	return []any{ageOf(s), cmp.Or(repairProgress(s), any(ui.Note(ui.Good, "Every shard is on its disk. Nothing needs repair."))), table}, nil
 }
 
 func (v *visit) showScrubs() (any, error) {

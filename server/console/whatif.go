@@ -23,7 +23,7 @@ func without(path string, names []string) string {
 }
 
 func showWhatIf(v *visit) (*ui.Page, error) {
-	status, err := v.Admin.Status(v.ctx)
+	status, err := v.Admin.RecentStatus(v.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func showWhatIf(v *visit) (*ui.Page, error) {
 		page.Body = []any{ui.Alert(v.explain(err)), picture}
 		return page, nil
 	}
-	page.Body = []any{outageVerdict(outage), picture, outageStats(outage), outageParts(outage, marked)}
+	page.Body = []any{outageVerdict(outage), ageOf(status), picture, outageStats(outage), outageParts(outage, marked)}
 	return page, nil
 }
 
@@ -91,6 +91,8 @@ func outageVerdict(o *client.Outage) any {
 		return ui.Verdict(ui.Bad, "Data would be unavailable", lead+", some data could not be read.")
 	case !o.Writable:
 		return ui.Verdict(ui.Warning, "Writes would fail", lead+", everything would stay readable, but writes would fail.")
+	case slices.ContainsFunc(o.Parts, func(p client.OutagePart) bool { return !p.Writable }):
+		return ui.Verdict(ui.Good, "It would survive", lead+", all reads would continue, and so would writes in the standard class.")
 	}
 	return ui.Verdict(ui.Good, "It would survive", lead+", reads and writes would continue.")
 }
@@ -114,7 +116,9 @@ func outageParts(o *client.Outage, marked []string) any {
 	works := map[bool]any{true: ui.Badge(ui.Good, "continue"), false: ui.Badge(ui.Bad, "fail")}
 	parts := ui.NewTable(nil, "Part", "Reads", "Writes", "State")
 	all := slices.Clone(o.Parts)
-	slices.SortStableFunc(all, func(a, b client.OutagePart) int { return when(a.Writable, 1) - when(b.Writable, 1) })
+	if len(all) > pageRows { // those that fail must be among the first
+		slices.SortStableFunc(all, func(a, b client.OutagePart) int { return when(a.Writable, 1) - when(b.Writable, 1) })
+	}
 	for _, p := range all[:min(len(all), pageRows)] {
 		parts.Add(p.Name, works[p.Readable], works[p.Writable], ui.Prose(p.State))
 	}

@@ -15,11 +15,12 @@ export function startLive() {
   const pause = byID("pause");
   pause.addEventListener("click", () => (pause.ariaPressed = String(pause.ariaPressed !== "true")));
   const tick = async () => {
+    const began = performance.now();
     const typing = document.activeElement?.matches("input, select, textarea");
     if (!document.hidden && pause.ariaPressed !== "true" && !typing && getSelection()?.isCollapsed) {
       await reload();
     }
-    setTimeout(tick, interval);
+    setTimeout(tick, Math.max(interval, 2 * (performance.now() - began))); // a slow page is an expensive one
   };
   setTimeout(tick, interval);
 
