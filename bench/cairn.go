@@ -102,6 +102,7 @@ func connectCairn(ctx context.Context, s *system, dirs ...string) (err error) {
 	if err != nil {
 		return err
 	}
+	s.console = consoleAccess{first.URL, key, secret}
 	return s.connectS3(ctx, first.S3, key, secret)
 }
 

@@ -33,6 +33,14 @@ var checks = []check{
 		{What: "Slowest PUT in ms, while its range is moved again and again", Target: 300},
 	}},
 	{"buckets", cairnSix, manyBuckets, []checkResult{{What: "Peak MiB of a node with 100,000 buckets", Target: 1024}}},
+	{"console-objects", cairnWithKeys(1_000_000), browse, []checkResult{
+		{What: "Console: ms for a page of a bucket with a million keys", Target: 200},
+		{What: "Console: KB of a first visit to the overview", Target: 200},
+	}},
+	{"console-overview", simulatedThousand, overview, []checkResult{
+		{What: "Console: ms for the overview of 1,000 simulated nodes", Target: 200},
+		{What: "Console: KB of a first visit to that overview", Target: 200},
+	}},
 	{"rebuild", cairnRebuilding, rebuildAlone, []checkResult{{What: "Rate of a rebuild without load ÷ rate of the disk", Target: 0.5, AtLeast: true}}},
 	{"rebuild-load", cairnRebuilding, rebuildUnderLoad, []checkResult{{What: "p99 during a rebuild ÷ p99 before it", Target: 1.5}}},
 	{"memory-upload", cairnSix, largeUpload, []checkResult{{What: "Peak MiB of the gateway, one upload of 5 GiB", Target: 512}}},

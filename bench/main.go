@@ -6,7 +6,8 @@
 // reaches no other host.
 //
 // rows.go lists the comparisons and checks.go the measurements of Cairn alone. The work is in
-// objects.go, keys.go, volumes.go and files.go, and cairn.go and peers.go start the servers.
+// objects.go, keys.go, volumes.go, files.go and console.go, and cairn.go and peers.go start
+// the servers.
 package main
 
 import (

@@ -39,6 +39,7 @@ type system struct {
 	nodes   []*client.ServerInfo // of Cairn
 	admin   *client.Client
 	cluster *testproc.Cluster
+	console consoleAccess
 	keys    int // how many the bucket was filled with
 
 	prepared map[string]any
