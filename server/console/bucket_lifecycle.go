@@ -172,7 +172,8 @@ func previewLifecycle(v *visit) (*ui.Page, error) {
 
 func runLifecycle(v *visit) (*action, error) {
 	bucket := v.part("bucket")
-	return &action{title: "Run the lifecycle rules", back: v.toBucketSettings(), intro: ui.P("The actions that are due happen now, instead of at the next daily pass."), plan: fixed(step{
+	const loss = "Objects and versions that the rules expire are deleted now, instead of at the next daily pass."
+	return &action{title: "Run the lifecycle rules", back: v.toBucketSettings(), name: bucket, loss: loss, plan: fixed(step{
 		command: sh("cairn bucket lifecycle", bucket, "--run"), done: "The pass has started.", run: func() error { return failure(v.Admin.RunLifecycle(v.ctx, bucket)) },
 	})}, nil
 }

@@ -77,7 +77,7 @@ func limitDirectory(v *visit) (*action, error) {
 		return nil, err
 	}
 	return v.onFilesystem(href("/usage", "path", dir), func(f *client.Filesystem) *action {
-		return &action{title: "Limit " + dir, submit: "Save", fields: []ui.Field{
+		return &action{title: "Limit of " + f.Name + ":" + dir, submit: "Save", fields: []ui.Field{
 			filled(line("bytes", "Size", "Such as 100 GiB. Leave it empty for no limit."), exactSize(int64(now.MaxBytes))),
 			filled(line("inodes", "Inodes", "Files, directories and links."), when(now.MaxInodes > 0, fmt.Sprint(now.MaxInodes))),
 		}, plan: func(in *input) step {

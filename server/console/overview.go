@@ -159,7 +159,8 @@ func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 	for _, d := range n.Disks {
 		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(ui.DiskState(d)), ui.Muted(d.Reason)}, d.Class,
 			[]any{ui.Bytes(d.Used) + " of " + ui.Bytes(d.Bytes), ui.Meter(fmt.Sprint("Use of disk ", d.ID), float64(d.Used), float64(d.Used+d.Free))},
-			ui.Count(d.Shards), ui.Count(d.BadShards), buttons(fmt.Sprint("disk ", d.ID), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
+			ui.Count(d.Shards), ui.Count(d.BadShards), buttons(fmt.Sprint("disk ", d.ID),
+				link("What if", href("/what-if", "without", ui.DiskName(d))), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
 	}
 	facts := ui.Card{Title: "Node", Body: ui.Facts(
 		"State", []any{badge(ui.NodeState(n)), ui.Muted(n.Error)}, "Zone", n.Zone, "Started", when[any](n.Started != nil, n.Started), "Release", n.Build,

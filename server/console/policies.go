@@ -53,7 +53,7 @@ func showPolicy(v *visit) (*ui.Page, error) {
 		Title: p.PolicyName, Trail: []ui.Link{toPolicies},
 		Actions: when(!builtIn(p.Arn), []ui.Link{primary("Edit", href("/policies/policy/edit", "arn", p.Arn)), danger("Delete", href("/policies/policy/delete", "arn", p.Arn))}),
 		Body: ui.Card{Body: []any{
-			ui.Facts("ARN", ui.Code(p.Arn), "Description", p.Description, "Version", p.DefaultVersionId, "Attached to", ui.Count(p.AttachmentCount)+" users, groups and roles"),
+			ui.Facts("ARN", ui.Code(p.Arn), "Description", p.Description, "Version", p.DefaultVersionId, "Attached to", ui.Counted(p.AttachmentCount, "principal")),
 			ui.Block("Policy", text),
 		}},
 	}, err

@@ -114,7 +114,9 @@ func upload(v *visit) error {
 	default:
 		err = o.complete(id)
 	}
-	if err != nil {
+	if err != nil && v.ctx.Err() != nil { // a failed read of the body ends the context
+		return &refusal{http.StatusServiceUnavailable, "The upload stalled or broke off. Check the network, then retry."}
+	} else if err != nil {
 		// A browser that is still sending would see a broken connection instead of the reason.
 		_, _ = io.CopyN(io.Discard, paced{v}, maxDiscarded)
 		return err

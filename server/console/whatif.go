@@ -65,7 +65,7 @@ func (v *visit) presentState(s *client.Status) any {
 	policies := ui.NewTable("The cluster has not formed yet.", "Storage class", "Code", "Now", "When healthy")
 	for _, p := range s.Data.Policies {
 		if p.Groups > 0 {
-			policies.Add(p.Class, p.Code, ui.Prose(p.Margin), ui.Prose(p.Guarantee))
+			policies.Add(p.Class, strings.ReplaceAll(p.Code, " ", "\u00a0"), ui.Prose(p.Margin), ui.Prose(p.Guarantee))
 		}
 	}
 	return v.cards(card{title: "What the cluster survives now", load: func() (any, error) {

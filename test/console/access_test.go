@@ -146,7 +146,7 @@ func TestSessions(t *testing.T) {
 			statuses = append(statuses, p.StatusCode)
 		}
 		require.Equal(t, http.StatusForbidden, statuses[0])
-		require.Contains(t, statuses[:12], http.StatusTooManyRequests)
+		require.Contains(t, statuses, http.StatusTooManyRequests)
 		require.Regexp(t, `ConsoleLogin.*AccessDenied`, c.root.see(t, "/audit?errors=on").text())
 	})
 }

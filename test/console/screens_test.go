@@ -26,26 +26,28 @@ var (
 	only        = flag.String("screens", "", "regular expression that selects the screens of TestScreens by name")
 )
 
+// visit checks a screen in each look, and saves it if that is asked for.
+func (b *browser) visit(name, path string, looks ...look) {
+	if !regexp.MustCompile(*only).MatchString(name) {
+		return
+	}
+	b.open(path)
+	for _, l := range looks {
+		b.look(l)
+		b.check(name + ", " + l.name)
+		if *screenshots != "" {
+			require.NoError(b.t, os.WriteFile(filepath.Join(*screenshots, name+"-"+l.name+".png"), run(b, chromedp.FullScreenshot(100)), 0o644))
+		}
+	}
+}
+
 func TestScreens(t *testing.T) {
 	c := start(t)
 	b := newBrowser(t, c.Admin)
-	visit := func(name, path string, looks ...look) {
-		if !regexp.MustCompile(*only).MatchString(name) {
-			return
-		}
-		b.open(path)
-		for _, l := range looks {
-			b.look(l)
-			b.check(name + ", " + l.name)
-			if *screenshots != "" {
-				require.NoError(t, os.WriteFile(filepath.Join(*screenshots, name+"-"+l.name+".png"), run(b, chromedp.FullScreenshot(100)), 0o644))
-			}
-		}
-	}
-	visit("sign-in", "/", wide, narrow)
+	b.visit("sign-in", "/", wide, narrow)
 	b.open(strings.TrimPrefix(c.Console, c.Admin))
-	visit("empty-buckets", "/buckets", wide, narrow)
-	visit("empty-volumes", "/volumes", narrow)
+	b.visit("empty-buckets", "/buckets", wide, narrow)
+	b.visit("empty-volumes", "/volumes", narrow)
 
 	w := populate(t, c)
 	for i, route := range console.Routes() {
@@ -55,7 +57,7 @@ func TestScreens(t *testing.T) {
 			looks = looks[i%2:][:1]
 		}
 		if route.Methods[0] == http.MethodGet && !strings.HasSuffix(route.Path, "/download") {
-			visit(name, w.example(route.Path), looks...)
+			b.visit(name, w.example(route.Path), looks...)
 		}
 	}
 	for name, path := range map[string]string{
@@ -63,12 +65,12 @@ func TestScreens(t *testing.T) {
 		"image": "/buckets/photos/object?key=sunset.png", "public-bucket": "/buckets/website/settings", "role": "/access/roles/deploy", "group": "/access/groups/developers",
 		"what-if-nothing": "/what-if", "what-if-loss": "/what-if?without=a&without=b&without=disk:5", "drain": "/operations?drain=a1",
 	} {
-		visit(name, path, wide, narrow)
+		b.visit(name, path, wide, narrow)
 	}
 	b.signIn(w.tenantKey)
-	visit("tenant", "/audit", wide)
+	b.visit("tenant", "/audit", wide)
 	b.expectErrors("status of 403")
-	visit("denied", "/operations", narrow)
+	b.visit("denied", "/operations", narrow)
 }
 
 func TestDailyWork(t *testing.T) {
@@ -212,10 +214,7 @@ func TestKillAZoneAndWatchItHeal(t *testing.T) {
 	b.follow("Overview")
 	b.await(`document.querySelector(".zone.bad")?.innerText.includes("Zone b")`)
 	b.awaitText("Missing shards")
-	b.check("a degraded cluster")
-	if *screenshots != "" {
-		require.NoError(t, os.WriteFile(filepath.Join(*screenshots, "degraded-wide.png"), run(b, chromedp.FullScreenshot(100)), 0o644))
-	}
+	b.visit("degraded", "/", narrow, wide)
 
 	b.follow("What if")
 	b.follow("Start stopped nodes")

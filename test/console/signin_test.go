@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/iam/oidc/oidctest"
@@ -108,5 +109,7 @@ func TestAnyNodeAndNoQuorum(t *testing.T) {
 		nodes.Node(name).Kill()
 	}
 	u = signIn(t, u.base, root)
-	require.Regexp(t, `Unavailable.*Problems.*Next step.*history cannot be read`, u.see(t, "/").text())
+	require.EventuallyWithT(t, func(c *assert.CollectT) { // after a slow survey, the page shows the previous one
+		assert.Regexp(c, `Unavailable.*Problems.*Next step.*history cannot be read`, u.see(t, "/").text())
+	}, time.Minute, 100*time.Millisecond)
 }

@@ -14,11 +14,12 @@ export function startLive() {
   }
   const pause = byID("pause");
   pause.addEventListener("click", () => (pause.ariaPressed = String(pause.ariaPressed !== "true")));
+  const typing = () => document.activeElement?.matches("input, select, textarea");
+  const wanted = () => !document.hidden && pause.ariaPressed !== "true" && !typing() && getSelection()?.isCollapsed !== false;
   const tick = async () => {
     const began = performance.now();
-    const typing = document.activeElement?.matches("input, select, textarea");
-    if (!document.hidden && pause.ariaPressed !== "true" && !typing && getSelection()?.isCollapsed) {
-      await reload();
+    if (wanted()) {
+      await reload("content", wanted);
     }
     setTimeout(tick, Math.max(interval, 2 * (performance.now() - began))); // a slow page is an expensive one
   };
@@ -38,8 +39,9 @@ export function startLive() {
 /**
  * Replaces the content, and keeps the focus and the open details.
  * @param {string} id of the part to replace
+ * @param {() => boolean} wanted is asked again when the response has arrived
  */
-export async function reload(id = "content") {
+export async function reload(id = "content", wanted = () => true) {
   const turn = ++loads;
   const stale = byID("stale");
   try {
@@ -48,7 +50,7 @@ export async function reload(id = "content") {
       return location.assign(response.url); // the session has ended
     }
     const fresh = await partOf(response, id);
-    if (fresh && turn === loads) {
+    if (fresh && turn === loads && wanted()) {
       replace(byID(id), fresh);
     }
     stale.hidden = fresh !== null;
