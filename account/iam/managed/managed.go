@@ -85,6 +85,10 @@ func All() []Policy {
 
 		{"/", "CairnAdministratorAccess", "In the root account, allows the whole admin API, and so, in the end, everything.", allow("cairn:*")},
 		{"/", "CairnReadOnlyAccess", "In the root account, allows reading status, settings and metrics through the admin API.", allow("cairn:Read*")},
+		{"/", "CairnCSIControllerAccess", "In the root account, allows creating, changing and deleting volumes, filesystems and their snapshots through the admin API.",
+			allow("cairn:ProvisionStorage")},
+		{"/", "CairnCSINodeAccess", "In the root account, allows reserving and mapping volumes, and mounting filesystems.",
+			allow(readVolumes, "ec2:ClientWrite cairn:AttachStorage elasticfilesystem:ClientMount elasticfilesystem:ClientWrite elasticfilesystem:ClientRootAccess")},
 
 		{"/", "AmazonS3FullAccess", "Allows everything with buckets and objects.", allow("s3:*")},
 		{"/", "AmazonS3ReadOnlyAccess", "Allows reading buckets and objects.", allow(readS3)},
