@@ -40,6 +40,10 @@ type pipe struct {
 	out   chan raft.AppendFuture
 	prev  chan struct{} // closed when the last call's outcome was delivered
 
+	// answered is closed when all calls so far have ended. A call keeps its slot until then.
+	// Otherwise one lost answer would let later calls pile up behind it without limit.
+	answered chan struct{}
+
 	ctx    context.Context
 	cancel context.CancelFunc
 }
@@ -55,6 +59,7 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, _ raft.ServerAddress
 		t: t, id: id, num: rand.Uint64() | 1,
 		slots: make(chan struct{}, pipeDepth), out: make(chan raft.AppendFuture), prev: make(chan struct{}),
 	}
+	p.answered = p.prev
 	close(p.prev)
 	p.ctx, p.cancel = context.WithCancel(t.ctx)
 	return p, nil
@@ -81,12 +86,15 @@ func (p *pipe) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEn
 	f := &appendFuture{start: time.Now(), req: req, resp: resp, done: make(chan struct{})}
 	prev, delivered := p.prev, make(chan struct{})
 	c := appendCall{req: f.req, pipe: p.num, seq: p.seq}
-	p.prev = delivered
+	earlier, answered := p.answered, make(chan struct{})
+	p.prev, p.answered = delivered, answered
 	p.seq++
 	p.t.h.tasks.run(func() {
 		defer close(delivered)
 		f.err = p.t.sendAppend(p.id, c, resp)
 		close(f.done)
+		<-earlier
+		close(answered)
 		<-p.slots
 		<-prev
 		select {
