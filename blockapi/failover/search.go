@@ -91,11 +91,13 @@ func (v *Volume) learn(from *server) {
 }
 
 // others returns the known servers except one, in random order so that the clients of a failed
-// node spread out.
+// node spread out. Those that the user has named come first.
 func (v *Volume) others(except string) []string {
 	all := slices.DeleteFunc(slices.Clone(v.Status().Servers), func(a string) bool { return a == except })
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return all
+	learned := func(a string) bool { return !slices.Contains(v.cfg.Servers, a) }
+	named := slices.DeleteFunc(slices.Clone(all), learned)
+	return append(named, slices.DeleteFunc(all, func(a string) bool { return !learned(a) })...)
 }
 
 // search returns the first server that offers the volume, or else the most telling error.

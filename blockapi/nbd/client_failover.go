@@ -3,6 +3,7 @@ package nbd
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -37,13 +38,27 @@ type Negotiator struct {
 
 // Dial connects to a server over TCP, with TLS unless secure is nil.
 func Dial(ctx context.Context, address string, secure *tls.Config) (*Negotiator, error) {
+	host, _, _ := net.SplitHostPort(address)
+	n, err := dial(ctx, address, host, secure)
+	if net.ParseIP(host) != nil && errors.As(err, new(x509.HostnameError)) {
+		return dial(ctx, address, anyNode, secure)
+	}
+	return n, err
+}
+
+// anyNode is the name that a client asks for if it dials a translated address, such as that of a
+// Kubernetes Service. TLS does not tell the server which IP address was dialled. The cluster's own
+// authority certifies any name that is asked for, and no public one certifies this one.
+const anyNode = "volumes.cairn.invalid"
+
+func dial(ctx context.Context, address, name string, secure *tls.Config) (*Negotiator, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, store.Errorf(store.KindUnavailable, "connect to NBD", "%w", err)
 	}
 	if secure != nil {
 		secure = secure.Clone()
-		secure.ServerName, _, _ = net.SplitHostPort(address)
+		secure.ServerName = name
 		secure.DynamicRecordSizingDisabled = true
 	}
 	n := &Negotiator{clientOn(conn), address}

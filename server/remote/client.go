@@ -7,6 +7,7 @@ import (
 	mrand "math/rand/v2"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,7 @@ import (
 // ClientConfig says where the cluster is and who asks.
 type ClientConfig struct {
 	Nodes      []string // HOST:PORT of the nodes to use; others stand in while none of these serves
+	Standbys   []string // are added to the standbys that the cluster names
 	CA         []byte   // pki.Fingerprint of the cluster's CA
 	Region     string
 	Key        KeySource
@@ -100,7 +102,7 @@ func newClient(cfg ClientConfig, t *http.Transport) *Client {
 	if copy(c.nonce[:], cfg.Secret) == 0 {
 		_, _ = rand.Read(c.nonce[:]) // never fails
 	}
-	c.known.Store(&cfg.Nodes)
+	c.known.Store(new(slices.Concat(cfg.Nodes, cfg.Standbys)))
 	c.at.Store(uint64(mrand.IntN(len(cfg.Nodes)))) // thousands of clients spread themselves
 	return c
 }

@@ -100,6 +100,11 @@ func (c *Client) askStandbys(ctx context.Context) (offered []string, ok bool) {
 		return nil, false
 	}
 	offered = append([]string{node}, reply.Addresses[:min(len(reply.Addresses), maxStandbys)]...)
+	for _, a := range c.cfg.Standbys {
+		if !slices.Contains(offered, a) {
+			offered = append(offered, a)
+		}
+	}
 	return slices.DeleteFunc(offered, func(a string) bool { return slices.Contains(c.cfg.Nodes, a) }), true
 }
 

@@ -11,6 +11,7 @@ import (
 // mountFlags are the flags of `cairn mount`. All of them can be options of mount(8).
 type mountFlags struct {
 	servers     []string
+	standbys    []string
 	fingerprint string
 	accessPoint string
 	profile     string
@@ -88,6 +89,7 @@ Every flag can be used as a mount option, and "cairn fs show" prints a complete 
 		},
 	}
 	c.Flags().StringSliceVar(&f.servers, "server", nil, "node as HOST:PORT, repeatable; for a bucket, the S3 URL (default from the admin API)")
+	c.Flags().StringSliceVar(&f.standbys, "standby", nil, "further address of a filesystem's nodes, such as a load balancer, for when the nodes have moved (default none)")
 	c.Flags().StringVar(&f.fingerprint, "fingerprint", "", "fingerprint of the cluster's CA (required with --server for a filesystem)")
 	c.Flags().StringVar(&f.accessPoint, "accesspoint", "", "ID of an access point to mount through (default none)")
 	c.Flags().StringVar(&f.profile, "profile", "", "AWS profile (default the environment, the cluster's directory, then the default profile)")

@@ -12,7 +12,7 @@ import (
 // mountConfig finds the cluster and the access key.
 func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (cfg remote.ClientConfig, login mountLogin, err error) {
 	dir := "" // of the cluster
-	cfg = remote.ClientConfig{Nodes: f.servers, Filesystem: name, AccessPoint: f.accessPoint}
+	cfg = remote.ClientConfig{Nodes: f.servers, Standbys: f.standbys, Filesystem: name, AccessPoint: f.accessPoint}
 	fingerprint := f.fingerprint
 	if len(f.servers) == 0 {
 		api, err := g.client()

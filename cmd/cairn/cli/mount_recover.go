@@ -67,7 +67,7 @@ func (m *mounted) recover(ctx context.Context, f *mountFlags, name string) error
 	var files []mount.File
 	err = m.sup.whileMounted(ctx, func(ctx context.Context) (err error) {
 		m.cluster, err = remote.Open(ctx, remote.ClientConfig{
-			Nodes: k.Nodes, CA: k.Terms.Cluster, Region: k.Login.Region, Key: k.Login.source(ctx, f),
+			Nodes: k.Nodes, Standbys: f.standbys, CA: k.Terms.Cluster, Region: k.Login.Region, Key: k.Login.source(ctx, f),
 			Filesystem: name, AccessPoint: k.Terms.AccessPoint, Secret: k.Secret,
 		})
 		if err != nil {
