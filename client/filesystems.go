@@ -69,6 +69,8 @@ type Filesystem struct {
 	Backup      *FilesystemBackup      `json:"backup,omitempty"`      // nil if it never had daily snapshots
 	Replication *FilesystemReplication `json:"replication,omitempty"` // nil unless it is a source or a replica
 	Mounts      uint64                 `json:"mounts"`
+
+	AddressesByZone map[string][]string `json:"addresses_by_zone,omitempty"`
 }
 
 // CreateFilesystemRequest describes a new filesystem.

@@ -51,6 +51,34 @@ func (c *Client) UpdateReservations(ctx context.Context, volume string, req Rese
 	return fetch[Reservations](ctx, c, newRequest("POST /v1/volumes/{volume}/reservations", volume).json(req))
 }
 
+// GetVolumeContent reports whether a volume holds any data. It reads as the given host, which
+// matters if the volume is reserved.
+func (c *Client) GetVolumeContent(ctx context.Context, volume, host string) (*VolumeContent, error) {
+	return fetch[VolumeContent](ctx, c, newRequest("GET /v1/volumes/{volume}/content", volume).param("host", host))
+}
+
+// CreateVolumeCertificate issues an NBD client certificate that stands for the credentials that
+// signed the request.
+func (c *Client) CreateVolumeCertificate(ctx context.Context, req VolumeCertificateRequest) (*VolumeCertificate, error) {
+	return fetch[VolumeCertificate](ctx, c, newRequest("POST /v1/volume-certificates").json(req))
+}
+
+// VolumeContent is the result of [Client.GetVolumeContent].
+type VolumeContent struct {
+	Blank bool `json:"blank"` // no block is allocated, counting every acknowledged write
+}
+
+// VolumeCertificateRequest describes a new NBD client certificate.
+type VolumeCertificateRequest struct {
+	PublicKey []byte `json:"public_key"` // a SubjectPublicKeyInfo
+}
+
+// VolumeCertificate is an NBD client certificate, which is valid for 30 days.
+type VolumeCertificate struct {
+	Certificate string `json:"certificate"` // PEM
+	Authorities string `json:"authorities"` // PEM; they authenticate the nodes
+}
+
 // Volume is a block device.
 type Volume struct {
 	ID       string `json:"id"`
@@ -78,7 +106,7 @@ type Volume struct {
 	ServingNode   string     `json:"serving_node,omitempty"` // set while it is in use
 
 	// JournalNodes hold the replicas of its journal. Only GetVolume and UpdateVolume
-	// set JournalNodes, Connections and NBDHosts.
+	// set JournalNodes, Connections, NBDHosts, NBDByZone and Probes.
 	JournalNodes []string           `json:"journal_nodes,omitempty"`
 	Connections  []VolumeConnection `json:"clients,omitempty"`
 	Attachments  []VolumeAttachment `json:"attachments"`
@@ -87,6 +115,11 @@ type Volume struct {
 	// NBDHosts lists one host per zone that serves it on the same port, starting with
 	// the host in NBD.
 	NBDHosts []string `json:"nbd_hosts,omitempty"`
+	// NBDByZone has the NBD addresses of the nodes that are up.
+	NBDByZone map[string][]string `json:"nbd_by_zone,omitempty"`
+	// Probes has, by host, the time since its `cairn volume map` was last heard from. A live one
+	// is heard every second. Hosts that have been silent for minutes are left out.
+	Probes map[string]Seconds `json:"probes_s,omitempty"`
 }
 
 // VolumeConnection is an NBD connection to a volume.

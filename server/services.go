@@ -101,7 +101,7 @@ func (s *Server) startVolumes() error {
 	if err != nil || s.admin == nil {
 		return err
 	}
-	s.admin.ServeVolumes(s.volumes.Service, s.volumes.Addr(), cfg.TLS != nil)
+	s.admin.ServeVolumes(s.volumes.Service, s.volumes.Addr(), s.volumes.Secured)
 	return s.admin.Announce("")
 }
 

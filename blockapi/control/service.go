@@ -33,6 +33,8 @@ type Host interface {
 	Release(ctx context.Context, id catalog.VolumeID) error
 	// Presences returns the processes that run, and who uses a volume through them.
 	Presences(ctx context.Context, id catalog.VolumeID) ([]host.Presence, error)
+	// Blank reports whether a volume holds no data, reading as a host of its reservations.
+	Blank(ctx context.Context, id catalog.VolumeID, host string) (bool, error)
 	// Disconnect cuts the connections of a volume's clients.
 	Disconnect(ctx context.Context, id catalog.VolumeID) error
 	// Tidy says that something was deleted in a family.

@@ -27,6 +27,9 @@ type Presence struct {
 	Process string // [store.Peers.Self]
 	Address string // where it serves volumes over NBD; empty: nowhere
 	Clients []Client
+	// Probes has, by host, the time since a client with failover last asked this process about
+	// the volume. Such a client asks every second for as long as it lives.
+	Probes map[string]time.Duration `json:",omitempty"`
 }
 
 // Presences asks all processes who uses a volume, in the order of their names. One
@@ -81,7 +84,7 @@ func (h *Host) everyone(ctx context.Context, f func(ctx context.Context, process
 func (p *place) presence() Presence {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	out := Presence{Process: p.host.self, Address: p.host.cfg.Address}
+	out := Presence{Process: p.host.self, Address: p.host.cfg.Address, Probes: p.host.probes.ages(p.id)}
 	for _, c := range p.mu.clients {
 		out.Clients = append(out.Clients, *c)
 	}

@@ -133,6 +133,9 @@ func (e exports) Describe(ctx context.Context, peer nbd.Peer, name string) (nbd.
 	if err != nil {
 		return nbd.Info{}, err
 	}
+	if peer.Failover != nil && f.snapshot == nil {
+		e.host.probes.note(f.volume, f.host)
+	}
 	return f.info, nil
 }
 

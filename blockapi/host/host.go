@@ -66,6 +66,7 @@ type Host struct {
 
 	activities activities
 	addresses  addresses
+	probes     probes
 
 	stop struct { // may be locked inside place.mu, and mu may not
 		sync.Mutex

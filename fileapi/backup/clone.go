@@ -41,7 +41,11 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 	if err != nil {
 		return err
 	}
-	if err = copyTree(ctx, fs, from, &stage.Attr, name, p); err == nil {
+	// The copy is to have the ACLs of its original, not those of its new place.
+	if _, err = fs.SetXattr(ctx, &machine.SetXattr{Ino: stage.Ino, Name: "system.posix_acl_default", Remove: true}); err == nil {
+		err = copyTree(ctx, fs, fs, from, stage.Ino, name, p)
+	}
+	if err == nil {
 		_, err = fs.Rename(ctx, &machine.Rename{Dir: stage.Ino, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
 	}
 	if err == nil {
@@ -51,6 +55,19 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 		return fmt.Errorf("%w; remove the leftover %q", err, path.Join(path.Dir(dst), staged))
 	}
 	return fs.Sync(ctx)
+}
+
+// Copy copies what a snapshot of one filesystem has at src to a new name in the root of
+// another, durably. If both are the same [mount.FS], it shares the data as [Clone] does.
+func Copy(ctx context.Context, source *mount.FS, snapshot, src string, fs *mount.FS, name string) error {
+	from, err := snapshotRoot(ctx, source, snapshot)
+	if err == nil {
+		from, err = resolve(ctx, source, from.Ino, path.Clean("/"+src))
+	}
+	if err != nil {
+		return err
+	}
+	return copyTree(ctx, source, fs, from, machine.Root, name, &Progress{})
 }
 
 // resolve returns what is at a clean path below a directory.
@@ -65,20 +82,16 @@ func resolve(ctx context.Context, fs *mount.FS, dir machine.Ino, at string) (*ma
 	return fs.Attr(ctx, dir)
 }
 
-// copyTree copies by reference into a new directory, durably.
-func copyTree(ctx context.Context, fs *mount.FS, from, stage *machine.Attr, name string, p *Progress) error {
-	// The copy is to have the ACLs of its original, not those of its new place.
-	if _, err := fs.SetXattr(ctx, &machine.SetXattr{Ino: stage.Ino, Name: "system.posix_acl_default", Remove: true}); err != nil {
-		return err
-	}
-	to := newBuilder(fs, stage.Ino, &record{attr: *stage})
+// copyTree copies into a directory, durably, and by reference within one filesystem.
+func copyTree(ctx context.Context, source, fs *mount.FS, from *machine.Attr, dir machine.Ino, name string, p *Progress) error {
+	to := newBuilder(fs, dir, &record{attr: machine.Attr{Type: machine.TypeDir}})
 	defer to.abandon()
-	w := newWalker(fs, func(ctx context.Context, r *record) error {
+	w := newWalker(source, func(ctx context.Context, r *record) error {
 		p.count(r)
 		return to.apply(ctx, r)
 	})
 	w.contents = func(ctx context.Context, f mount.File, a *machine.Attr) error {
-		if a.Mapped <= machine.MaxInline { // so little goes with the command that makes the file
+		if source != fs || a.Mapped <= machine.MaxInline { // so little goes with the command that makes the file
 			return w.read(ctx, f, a)
 		}
 		err := share(ctx, f, to.top(), a.Size)

@@ -99,7 +99,8 @@ func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *ca
 	if err != nil {
 		return nil, err
 	}
-	x.Addresses, x.Fingerprint, x.Region = c.Addresses(ctx), c.Fingerprint(), c.Region()
+	x.Addresses, x.AddressesByZone = c.AddressesByZone(ctx)
+	x.Fingerprint, x.Region = c.Fingerprint(), c.Region()
 	if f.Deleting {
 		return x, nil
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/ec2"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/recent"
@@ -101,14 +102,14 @@ type Server struct {
 // volumes are the volumes that the process serves.
 type volumes struct {
 	*control.Service
-	nbd string // where clients find them; empty: nowhere
-	tls bool   // their connections are encrypted
+	nbd     string   // where clients find them; empty: nowhere
+	secured *ec2.NBD // nil: their connections are not encrypted
 }
 
 // ServeVolumes lets the API offer volumes, and tell where clients find them over NBD,
 // if they do, and whether with TLS. They need a quorum, which the rest does not.
-func (s *Server) ServeVolumes(v *control.Service, nbd string, tls bool) {
-	s.block.Store(&volumes{v, nbd, tls})
+func (s *Server) ServeVolumes(v *control.Service, nbd string, secured *ec2.NBD) {
+	s.block.Store(&volumes{v, nbd, secured})
 }
 
 const drainTime = 5 * time.Second

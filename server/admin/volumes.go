@@ -82,7 +82,16 @@ func (s *Server) showVolume(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	x.NBDByZone, x.Probes = map[string][]string{}, map[string]client.Seconds{}
 	for _, p := range all {
+		if zone := s.nodeRow(p.Process).GetZone(); p.Address != "" {
+			x.NBDByZone[zone] = append(x.NBDByZone[zone], p.Address)
+		}
+		for host, age := range p.Probes {
+			if least, ok := x.Probes[host]; !ok || client.Seconds(age.Seconds()) < least {
+				x.Probes[host] = client.Seconds(age.Seconds())
+			}
+		}
 		for _, u := range p.Clients {
 			x.Connections = append(x.Connections, client.VolumeConnection{Host: u.Host, Address: u.Address, User: u.Principal, Node: s.nodeOf(p.Process), Since: u.Since})
 		}
@@ -193,7 +202,7 @@ func (s *Server) nbdAddress(export string) string {
 	switch {
 	case v.nbd == "":
 		return ""
-	case v.tls:
+	case v.secured != nil:
 		return "nbds://" + v.nbd + "/" + export
 	}
 	return "nbd://" + v.nbd + "/" + export

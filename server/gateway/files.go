@@ -22,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/efs"
 	"github.com/cairn-storage/cairn/fileapi/lifecycle"
 	"github.com/cairn-storage/cairn/fileapi/replica"
+	"github.com/cairn-storage/cairn/fileapi/share"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/server/remote"
@@ -53,6 +54,8 @@ type Files struct {
 	*catalog.Catalog
 	// API is that of Amazon EFS, which [Config.Services] wants.
 	API *efs.Handler
+	// Shares manages the directories that have an access point and a quota.
+	Shares *share.Service
 
 	names   store.Names
 	server  *remote.Server // nil: mounts are not served
@@ -68,6 +71,7 @@ type Files struct {
 func StartFiles(cfg FilesConfig) (*Files, error) {
 	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, creds: cfg.Credentials, region: cfg.Region, targets: targetFinder{peers: cfg.Peers}}
 	f.Day, f.Accounts = cmp.Or(cfg.Day, catalog.Day), cfg.IAM
+	f.Shares = &share.Service{Files: f.Catalog, Store: cfg.Store, Keys: cfg.Keys, Logger: cfg.Logger}
 	var err error
 	f.API, err = efs.New(efs.Config{
 		Files: f.Catalog, IAM: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region, Hosts: cfg.Hosts, Logger: cfg.Requests, Registerer: cfg.Registerer,

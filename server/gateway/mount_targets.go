@@ -98,13 +98,20 @@ func (t *targetFinder) standbys(ctx context.Context) []string {
 }
 
 // Addresses returns where mounts reach the nodes that are up, this one first.
-func (f *Files) Addresses(ctx context.Context) (all []string) {
+func (f *Files) Addresses(ctx context.Context) []string {
+	all, _ := f.AddressesByZone(ctx)
+	return all
+}
+
+// AddressesByZone is [Files.Addresses] that also groups them by zone.
+func (f *Files) AddressesByZone(ctx context.Context) (all []string, zones map[string][]string) {
+	zones = map[string][]string{}
 	for _, x := range f.targets.ask(ctx) {
-		all = append(all, x.addr)
+		all, zones[x.zone] = append(all, x.addr), append(zones[x.zone], x.addr)
 	}
 	slices.Sort(all)
 	if i := slices.Index(all, f.addr); i > 0 {
 		all = slices.Insert(slices.Delete(all, i, i+1), 0, f.addr)
 	}
-	return slices.Compact(all)
+	return slices.Compact(all), zones
 }

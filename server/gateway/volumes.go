@@ -53,6 +53,8 @@ type Volumes struct {
 	*control.Service
 	// APIs are those that [Config.Services] wants.
 	APIs map[string]http.Handler
+	// Secured issues client certificates; nil if NBD is not served with TLS.
+	Secured *ec2.NBD
 
 	host     *host.Host
 	name     string       // that clients dial, see VolumesConfig.Host
@@ -121,12 +123,11 @@ func (cfg *VolumesConfig) quota(ctx context.Context, owner string) (iam.Quota, e
 }
 
 func (v *Volumes) serveAPIs(cfg *VolumesConfig, authority *nbdauth.Authority) error {
-	var secured *ec2.NBD
 	if cfg.TLS != nil && v.listener != nil {
-		secured = &ec2.NBD{Address: v.Addr(), Authority: authority, Roots: func() []*x509.Certificate { return cfg.TLS.roots(authority) }}
+		v.Secured = &ec2.NBD{Address: v.Addr(), Authority: authority, Roots: func() []*x509.Certificate { return cfg.TLS.roots(authority) }}
 	}
 	e, err := ec2.New(ec2.Config{
-		Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, NBD: secured, Logger: cfg.Requests, Registerer: cfg.Registerer,
+		Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, NBD: v.Secured, Logger: cfg.Requests, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return err

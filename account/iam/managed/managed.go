@@ -76,7 +76,7 @@ func All() []Policy {
 	return []Policy{
 		{"/", "AdministratorAccess", "Allows everything.", allow("*")},
 		{"/", "PowerUserAccess", "Allows everything but the management of users, groups and roles.",
-			append([]statement{{Effect: "Allow", NotAction: []string{"iam:*", "cairn:Administer"}, Resource: "*"}}, allow("iam:ListRoles")...)},
+			append([]statement{{Effect: "Allow", NotAction: []string{"iam:*", "cairn:Administer", "cairn:ProvisionStorage", "cairn:AttachStorage"}, Resource: "*"}}, allow("iam:ListRoles")...)},
 		{"/", "ReadOnlyAccess", "Allows reading all settings, objects and audit records.",
 			allow(readS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, readCloudWatch, "sts:GetAccessKeyInfo cairn:Read*")},
 		{"/", "SecurityAudit", "Allows reading all settings and audit records, and no data.",
