@@ -81,6 +81,7 @@ build() {
 	step install test/install.sh &
 	step build go build -ldflags=-w -o "$tmp/bin/cairn" ./cmd/cairn
 	step build-e2e go test -c -vet=off -o "$tmp/e2e.test" ./test/e2e
+	step build-csi go tool -C test/tools -n csi-sanity # into the cache, as its test has no network
 	wait
 	export TEST_CAIRN_BINARY=$tmp/bin/cairn
 	! grep -q FAILED "$tmp/summary"

@@ -11,7 +11,7 @@ import (
 var floors = map[string]int{
 	"test": 7, "bench": 7,
 	"cmd":    6,
-	"server": 5, "chaos": 5,
+	"server": 5, "chaos": 5, "csi": 5,
 	"objectapi": 4, "blockapi": 4, "fileapi": 4,
 	"account": 3, "node": 3,
 	"placement": 2, "internal": 2, "client": 2,

@@ -1,0 +1,215 @@
+package csi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+
+	spec "github.com/container-storage-interface/spec/lib/go/csi"
+	"github.com/moby/sys/mountinfo"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/cairn-storage/cairn/client"
+)
+
+type node struct {
+	spec.UnimplementedNodeServer
+	NodeConfig
+	api         *client.Client
+	log         *slog.Logger
+	host        *host
+	certificate *certificate
+}
+
+func newNode(cfg Config) (n *node, err error) {
+	if formats[cfg.Node.FSType] == nil {
+		return nil, fmt.Errorf("the filesystem type %q is not supported; use ext4 or xfs", cfg.Node.FSType)
+	}
+	dir := filepath.Dir(cfg.Socket)
+	n = &node{NodeConfig: *cfg.Node, api: cfg.API, log: cfg.Logger, certificate: &certificate{api: cfg.API, dir: dir}}
+	if n.host, err = newHost(dir, n.Host); err != nil {
+		return nil, err
+	}
+	return n, writeKey(n.keyFile(), n.Key)
+}
+
+func (n *node) keyFile() string { return filepath.Join(n.host.dir, "credentials") }
+
+func (n *node) NodeGetInfo(context.Context, *spec.NodeGetInfoRequest) (*spec.NodeGetInfoResponse, error) {
+	topology := &spec.Topology{Segments: map[string]string{zoneKey: cmp.Or(n.Zone, "default")}}
+	return &spec.NodeGetInfoResponse{NodeId: n.ID, AccessibleTopology: topology}, nil
+}
+
+func (*node) NodeGetCapabilities(context.Context, *spec.NodeGetCapabilitiesRequest) (*spec.NodeGetCapabilitiesResponse, error) {
+	resp := &spec.NodeGetCapabilitiesResponse{}
+	for _, t := range []spec.NodeServiceCapability_RPC_Type{
+		spec.NodeServiceCapability_RPC_STAGE_UNSTAGE_VOLUME, spec.NodeServiceCapability_RPC_EXPAND_VOLUME, spec.NodeServiceCapability_RPC_GET_VOLUME_STATS,
+		spec.NodeServiceCapability_RPC_SINGLE_NODE_MULTI_WRITER, spec.NodeServiceCapability_RPC_GET_VOLUME_HEALTH,
+		spec.NodeServiceCapability_RPC_GET_STORAGE_HEALTH,
+	} {
+		rpc := &spec.NodeServiceCapability_Rpc{Rpc: &spec.NodeServiceCapability_RPC{Type: t}}
+		resp.Capabilities = append(resp.Capabilities, &spec.NodeServiceCapability{Type: rpc})
+	}
+	return resp, nil
+}
+
+// inTurn runs do with the right to change a volume.
+func (n *node) inTurn(id string, do func(*turn, handle) error) error {
+	h, err := parseHandle(id)
+	if err != nil {
+		return err
+	}
+	t, err := n.host.takeTurn(id)
+	if err != nil {
+		return err
+	}
+	defer t.end()
+	return do(t, h)
+}
+
+// stage makes a volume ready on this node, and returns the directory or device that pods get.
+func (n *node) stage(ctx context.Context, t *turn, h handle, dir string, c *spec.VolumeCapability, secrets map[string]string) (source string, err error) {
+	if err := checkCapabilities(h.prefix, c); err != nil {
+		return "", err
+	}
+	if h.prefix == blockPrefix {
+		return n.stageBlock(ctx, t, h.name, dir, c)
+	}
+	return dir, n.stageFiles(ctx, t, h, dir, c, secrets)
+}
+
+func (n *node) NodeStageVolume(ctx context.Context, req *spec.NodeStageVolumeRequest) (*spec.NodeStageVolumeResponse, error) {
+	if err := cmp.Or(required("staging path", req.GetStagingTargetPath()), checkPresent(req.GetVolumeCapability())); err != nil {
+		return nil, err
+	}
+	return &spec.NodeStageVolumeResponse{}, n.inTurn(req.GetVolumeId(), func(t *turn, h handle) error {
+		_, err := n.stage(ctx, t, h, req.GetStagingTargetPath(), req.GetVolumeCapability(), req.GetSecrets())
+		if err == nil || status.Code(asStatus(err)) == codes.Unavailable {
+			return err
+		}
+		// After most errors the kubelet assumes that nothing is staged, and never unstages.
+		if used, failed := n.inUseHere(ctx, t, h, req.GetStagingTargetPath()); failed == nil && !used {
+			if failed := n.unstage(ctx, t, h, req.GetStagingTargetPath()); failed != nil {
+				return status.Errorf(codes.Unavailable, "%s; and cleaning up: %v", status.Convert(asStatus(err)).Message(), failed)
+			}
+		}
+		return err
+	})
+}
+
+// inUseHere reports whether a volume is mounted or published on this node.
+func (n *node) inUseHere(ctx context.Context, t *turn, h handle, dir string) (bool, error) {
+	if m, err := mountAt(dir); m != nil || err != nil || h.prefix != blockPrefix {
+		return m != nil, err
+	}
+	m, err := t.mapping(ctx, h.name)
+	if m == nil {
+		return false, err
+	}
+	binds, err := bindsOf(m.Device, true)
+	return len(binds) > 0, err
+}
+
+func checkPresent(c *spec.VolumeCapability) error {
+	if c == nil {
+		return invalid("the request has no volume capability")
+	}
+	return nil
+}
+
+func (n *node) unstage(ctx context.Context, t *turn, h handle, dir string) error {
+	if h.prefix != blockPrefix {
+		return n.unstageFiles(ctx, t, dir)
+	}
+	if err := t.detach(ctx, h.name, dir); err != nil {
+		return err
+	}
+	return n.release(ctx, h.name)
+}
+
+func (n *node) NodeUnstageVolume(ctx context.Context, req *spec.NodeUnstageVolumeRequest) (*spec.NodeUnstageVolumeResponse, error) {
+	if err := required("staging path", req.GetStagingTargetPath()); err != nil {
+		return nil, err
+	}
+	err := n.inTurn(req.GetVolumeId(), func(t *turn, h handle) error { return n.unstage(ctx, t, h, req.GetStagingTargetPath()) })
+	return &spec.NodeUnstageVolumeResponse{}, ignoreNotFound(err)
+}
+
+// NodePublishVolume stages the volume again if it must. The kubelet does not know when this node
+// was fenced, or a mount has died.
+func (n *node) NodePublishVolume(ctx context.Context, req *spec.NodePublishVolumeRequest) (*spec.NodePublishVolumeResponse, error) {
+	c := req.GetVolumeCapability()
+	if err := cmp.Or(required("target path", req.GetTargetPath(), "staging path", req.GetStagingTargetPath()), checkPresent(c)); err != nil {
+		return nil, err
+	}
+	return &spec.NodePublishVolumeResponse{}, n.inTurn(req.GetVolumeId(), func(t *turn, h handle) error {
+		source, err := n.stage(ctx, t, h, req.GetStagingTargetPath(), c, nil)
+		if err != nil {
+			return err
+		}
+		return t.publish(ctx, source, req.GetTargetPath(), c, req.GetReadonly() || readerOnly(c))
+	})
+}
+
+func (t *turn) publish(ctx context.Context, source, target string, c *spec.VolumeCapability, readOnly bool) error {
+	raw := c.GetBlock() != nil
+	binds, err := bindsOf(source, raw)
+	if err != nil {
+		return err
+	}
+	m, err := mountAt(target)
+	switch {
+	case err != nil:
+		return err
+	case m != nil && slices.ContainsFunc(binds, func(b *mountinfo.Info) bool { return b.ID == m.ID }):
+		if isReadOnly(m) != readOnly && !slices.Contains(c.GetMount().GetMountFlags(), "ro") {
+			return status.Errorf(codes.AlreadyExists, "the volume is already published at %s with another read-only setting", target)
+		}
+		return nil
+	case len(binds) > 0 && c.GetAccessMode().GetMode() == spec.VolumeCapability_AccessMode_SINGLE_NODE_SINGLE_WRITER:
+		return status.Errorf(codes.FailedPrecondition, "the volume is ReadWriteOncePod, and is in use at %s", binds[0].Mountpoint)
+	}
+	if err := t.unmount(ctx, target); err != nil { // what an earlier staging has left
+		return err
+	}
+	if raw {
+		var f *os.File
+		if f, err = os.OpenFile(target, os.O_CREATE, 0o600); err == nil {
+			err = f.Close()
+		}
+	} else {
+		err = os.MkdirAll(target, 0o750)
+	}
+	if err != nil {
+		return err
+	}
+	options := "bind"
+	if readOnly {
+		options = "bind,ro"
+	}
+	_, err = t.run(ctx, nil, "mount", "-o", options, source, target)
+	return err
+}
+
+func (n *node) NodeUnpublishVolume(ctx context.Context, req *spec.NodeUnpublishVolumeRequest) (*spec.NodeUnpublishVolumeResponse, error) {
+	if err := required("target path", req.GetTargetPath()); err != nil {
+		return nil, err
+	}
+	err := n.inTurn(req.GetVolumeId(), func(t *turn, _ handle) error {
+		if err := t.unmount(ctx, req.GetTargetPath()); err != nil {
+			return err
+		}
+		if err := os.Remove(req.GetTargetPath()); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	})
+	return &spec.NodeUnpublishVolumeResponse{}, ignoreNotFound(err)
+}

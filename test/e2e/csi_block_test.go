@@ -1,0 +1,326 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	spec "github.com/container-storage-interface/spec/lib/go/csi"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc/codes"
+
+	"github.com/cairn-storage/cairn/client"
+)
+
+// byID returns the claim with its volume's ID as the handle. Devices are named after the handle, and
+// two nodes on one machine need two names.
+func (c *csiCluster) byID(t *testing.T, x *claim) *claim {
+	v, err := c.admin.GetVolume(t.Context(), x.name)
+	require.NoError(t, err)
+	other := *x
+	other.id = "block/" + v.ID
+	return &other
+}
+
+func (u *use) mapping(t *testing.T) mapping {
+	return (&mapHost{t: t}).mapped(strings.TrimPrefix(u.id, "block/"))
+}
+
+func (u *use) health(t *testing.T) (reason string) {
+	resp, err := u.node.NodeGetVolumeHealth(t.Context(), &spec.NodeGetVolumeHealthRequest{VolumeId: u.id, VolumePublishPath: u.path})
+	require.NoError(t, err)
+	for _, h := range resp.GetVolumeHealth().GetHealthStatuses() {
+		reason += h.GetReason()
+	}
+	return reason
+}
+
+// writeSector writes a device at 900 MiB, past the page cache.
+func writeSector(ctx context.Context, device, text string) error {
+	dd := exec.CommandContext(ctx, "dd", "of="+device, "bs=4096", "seek=230400", "conv=sync,notrunc", "oflag=direct", "status=none")
+	dd.Stdin = strings.NewReader(text)
+	return dd.Run()
+}
+
+func readSector(t *testing.T, device string) string {
+	return strings.TrimRight(program(t, "dd", "if="+device, "bs=4096", "skip=230400", "count=1", "iflag=direct", "status=none"), "\x00")
+}
+
+func TestCSITakeover(t *testing.T) {
+	c := startCSI(t)
+	one, two := c.startNode(t, "one", "--zone", "b"), c.startNode(t, "two", "--zone", "c")
+	ctx := t.Context()
+
+	t.Run("LostNode", func(t *testing.T) {
+		x := c.provision(t, newClaim("ext4", readWriteOnce))
+		old, next := x.on(t, one).started(t), c.byID(t, x).on(t, two)
+		require.NoError(t, old.write("data", "committed"))
+		stale := old.mapping(t)
+		require.Equal(t, c.Node("b1").NBD, stale.Node, "a node of its own zone")
+
+		requireCode(t, next.begin(ctx), codes.FailedPrecondition, "the node one is using the volume")
+		require.Empty(t, next.mapping(t).Device)
+		require.NoError(t, old.write("data", "still committed"))
+
+		// The node hangs with a write on its way.
+		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGSTOP))
+		defer func() { _ = syscall.Kill(stale.Worker, syscall.SIGCONT) }()
+		late := make(chan error, 1)
+		go func() { late <- writeSector(ctx, stale.Device, "late") }()
+		asked := time.Now()
+		next.started(t).requireFile(t, "data", "still committed")
+		require.NoError(t, next.write("data", "moved"))
+		took := time.Since(asked)
+		t.Logf("the volume was usable %v after it was asked for", took.Round(10*time.Millisecond))
+		require.Less(t, took, 10*time.Second)
+
+		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGCONT))
+		require.Error(t, <-late)
+		require.Error(t, old.write("data", "from the old node"))
+		require.Empty(t, readSector(t, next.mapping(t).Device))
+		require.Equal(t, "Fenced", old.health(t))
+		require.Empty(t, next.health(t))
+
+		require.NoError(t, next.end(ctx))
+		require.Error(t, writeSector(ctx, stale.Device, "late"), "it stays fenced while nobody uses the volume")
+
+		// The pod comes back to the old node, whose kubelet believes that the volume is staged.
+		again := *old
+		again.path += "2"
+		requireCode(t, again.publish(ctx), codes.FailedPrecondition, "delete the pods that use it here")
+		require.NoError(t, old.unpublish(ctx))
+		asked = time.Now()
+		require.NoError(t, old.publish(ctx))
+		t.Logf("a volume that was given up was usable after %v", time.Since(asked).Round(10*time.Millisecond))
+		old.requireFile(t, "data", "moved")
+	})
+
+	t.Run("Race", func(t *testing.T) {
+		x := c.provision(t, newClaim("raw", readWriteOnce))
+		uses, errs := []*use{x.on(t, one), c.byID(t, x).on(t, two)}, make(chan error)
+		for _, u := range uses {
+			go func() { errs <- u.begin(ctx) }()
+		}
+		first, second := <-errs, <-errs
+		require.True(t, (first == nil) != (second == nil), "exactly one node gets it: %v; %v", first, second)
+	})
+
+	t.Run("MultiAttach", func(t *testing.T) {
+		x := c.provision(t, newClaim("raw", readWriteMany))
+		a, b := x.on(t, one).started(t), c.byID(t, x).on(t, two).started(t)
+		require.NoError(t, writeSector(ctx, a.path, "from one"))
+		require.Equal(t, "from one", readSector(t, b.path))
+		require.NoError(t, a.end(ctx))
+		require.NoError(t, writeSector(ctx, b.path, "from two"))
+		a.capability = newClaim("raw", readWriteOnce).capability
+		requireCode(t, a.begin(ctx), codes.FailedPrecondition, "the node two is using the volume")
+		require.NoError(t, b.end(ctx))
+		require.Equal(t, "from two", readSector(t, a.started(t).path))
+	})
+
+	t.Run("ReservedByHand", func(t *testing.T) {
+		x := c.provision(t, newClaim("raw", readWriteOnce))
+		for _, action := range []string{"register", "acquire"} {
+			_, err := c.admin.UpdateReservations(ctx, x.name, client.ReservationRequest{Action: action, Host: "vm", Key: "1", Type: "write-exclusive"})
+			require.NoError(t, err)
+		}
+		requireCode(t, x.on(t, one).begin(ctx), codes.FailedPrecondition, "the host vm")
+	})
+
+	t.Run("LostWithItsCairnNode", func(t *testing.T) {
+		x := c.provision(t, newClaim("xfs", readWriteOnce))
+		old, next := x.on(t, one).started(t), c.byID(t, x).on(t, two)
+		require.NoError(t, old.write("data", "committed"))
+		worker := old.mapping(t).Worker
+		require.NoError(t, syscall.Kill(worker, syscall.SIGSTOP))
+		defer func() { _ = syscall.Kill(worker, syscall.SIGCONT) }()
+		require.NoError(t, c.Node("b1").Pause())
+		defer func() { require.NoError(t, c.Node("b1").Resume()) }()
+		time.Sleep(10 * time.Second) // Kubernetes takes longer than this to move a pod
+		asked := time.Now()
+		next.started(t).requireFile(t, "data", "committed")
+		require.NoError(t, next.write("data", "moved"))
+		took := time.Since(asked)
+		t.Logf("the volume was usable %v after it was asked for", took.Round(10*time.Millisecond))
+		require.Less(t, took, 10*time.Second)
+	})
+}
+
+func TestCSIBlock(t *testing.T) {
+	c := startCSI(t)
+	node, ctx := c.startNode(t, "worker"), t.Context()
+
+	t.Run("SnapshotCloneAndGrow", func(t *testing.T) {
+		x := c.provision(t, newClaim("xfs", readWriteOnce, "type", "gp3", "iops", "3000", "throughput", "200", "encrypted", "true"))
+		v, err := c.admin.GetVolume(ctx, x.name)
+		require.NoError(t, err)
+		require.EqualValues(t, 200, v.ThroughputMiB)
+		require.NotEmpty(t, v.Key)
+		u := x.on(t, node).started(t)
+		require.NoError(t, u.write("data", "first"))
+		restored := newClaim("xfs", readWriteOnce).from(c.snapshot(t, x))
+		require.NoError(t, u.write("data", "second"))
+		c.provision(t, newClaim("ext4", readWriteOnce).cloneOf(x)).on(t, node).started(t).requireFile(t, "data", "second")
+
+		to := &spec.CapacityRange{RequiredBytes: 3 << 30}
+		_, err = c.controller.ControllerExpandVolume(ctx, &spec.ControllerExpandVolumeRequest{VolumeId: x.id, CapacityRange: to})
+		require.NoError(t, err)
+		_, err = node.NodeExpandVolume(ctx, &spec.NodeExpandVolumeRequest{VolumeId: x.id, VolumePath: u.path, CapacityRange: to})
+		require.NoError(t, err)
+		require.InEpsilon(t, 3<<30, u.totalBytes(t), 0.05)
+
+		require.NoError(t, u.end(ctx))
+		require.NoError(t, x.delete(ctx, c.controller))
+		restored.bytes = 2 << 30
+		u = c.provision(t, restored).on(t, node).started(t)
+		u.requireFile(t, "data", "first")
+		require.InEpsilon(t, 2<<30, u.totalBytes(t), 0.05)
+	})
+
+	t.Run("DataIsNeverFormatted", func(t *testing.T) {
+		u := c.provision(t, newClaim("raw", readWriteOnce)).on(t, node).started(t)
+		require.NoError(t, writeSector(ctx, u.path, "without a signature"))
+		require.NoError(t, u.end(ctx))
+		raw := u.capability
+		u.capability = newClaim("ext4", readWriteOnce).capability
+		requireCode(t, u.begin(ctx), codes.FailedPrecondition, "is never formatted")
+		require.Empty(t, u.mapping(t).Device)
+		u.capability = raw
+		require.Equal(t, "without a signature", readSector(t, u.started(t).path))
+	})
+
+	for _, fsType := range []string{"ext4", "xfs"} {
+		t.Run("InterruptedMkfs/"+fsType, func(t *testing.T) {
+			own, _ := os.Readlink("/proc/self/ns/mnt")
+			if parent, _ := os.Readlink("/proc/1/ns/mnt"); own == parent {
+				t.Skip("replacing mkfs needs a mount namespace; see test/isolate.sh")
+			}
+			mkfs, dir := "/sbin/mkfs."+fsType, t.TempDir()
+			binary, err := os.ReadFile(mkfs)
+			require.NoError(t, err)
+			require.NoError(t, os.WriteFile(dir+mkfs[5:], binary, 0o700))
+			// It does all but write the superblock.
+			script := "#!/bin/sh\n" + dir + mkfs[5:] + ` "$@"; for a; do [ -b "$a" ] && dd if=/dev/zero of="$a" bs=4096 count=1 conv=fsync; done; kill -9 $$`
+			require.NoError(t, os.WriteFile(dir+"/script", []byte(script), 0o700))
+			require.NoError(t, syscall.Mount(dir+"/script", mkfs, "", syscall.MS_BIND, ""))
+			u := c.provision(t, newClaim(fsType, readWriteOnce)).on(t, node)
+			err = u.begin(ctx)
+			require.NoError(t, syscall.Unmount(mkfs, 0))
+			requireCode(t, err, codes.Internal, "mkfs."+fsType)
+
+			require.NoError(t, u.started(t).write("data", "kept"))
+			require.NoError(t, u.end(ctx))
+			u.started(t).requireFile(t, "data", "kept")
+		})
+	}
+
+	t.Run("WrongParameters", func(t *testing.T) {
+		for message, x := range map[string]*claim{
+			"use block, access-point or filesystem": newClaim("", readWriteOnce, "kind", "disk"),
+			`no parameter "IOPS"`:                   newClaim("", readWriteOnce, "IOPS", "4000"),
+			"use a whole number":                    newClaim("", readWriteOnce, "throughput", "250Mi"),
+			`use "true" or "false"`:                 newClaim("", readWriteOnce, "encrypted", "yes"),
+			"gp3":                                   newClaim("", readWriteOnce, "type", "fast"),
+			"IOPS":                                  newClaim("", readWriteOnce, "iops", "900000"),
+			"use ext4 or xfs":                       newClaim("btrfs", readWriteOnce),
+			"only one node at a time":               newClaim("ext4", readWriteMany),
+			"needs a StorageClass of kind block":    newClaim("raw", readWriteMany, "kind", "filesystem"),
+			"name the filesystem":                   newClaim("", readWriteMany, "kind", "access-point"),
+			"a class of the source's kind":          newClaim("", readWriteMany, "kind", "filesystem").from("block/snap-1"),
+			"nokey":                                 newClaim("", readWriteOnce, "key", "nokey"),
+		} {
+			requireCode(t, x.create(ctx, c.controller), codes.InvalidArgument, message)
+		}
+		huge := newClaim("", readWriteOnce)
+		huge.bytes = 65 << 40
+		requireCode(t, huge.create(ctx, c.controller), codes.OutOfRange, "at most 64 TiB")
+		u := c.provision(t, newClaim("ext4", readWriteOnce)).on(t, node)
+		u.capability.GetMount().MountFlags = []string{"nosuchoption"}
+		requireCode(t, u.begin(ctx), codes.Internal, "bad option")
+		require.Empty(t, u.mapping(t).Device)
+	})
+
+	t.Run("Rights", func(t *testing.T) {
+		env := []string{"CAIRN_ADMIN=" + c.url(t, "a1"), "CAIRN_ADMIN_FINGERPRINT=" + c.fingerprint}
+		asNode, asController := c.as(t, c.nodeKey).with(env...), c.with(c.controller.env...)
+		x := c.provision(t, newClaim("raw", readWriteOnce))
+		requireExit(t, asNode, 6, "not authorized", "volume", "delete", x.name)
+		requireExit(t, asController, 6, "not authorized", "volume", "reserve", x.name, "register", "--host", "h", "--key", "1")
+		for _, who := range []*tool{asNode, asController} {
+			requireExit(t, who, 6, "not authorized", "node", "token")
+			requireExit(t, who, 6, "not authorized", "iam", "key", "list")
+		}
+		rootCaller(t, c.Cluster).as(c.nodeKey).s3("PUT", "/bucket", "").refused("AccessDenied")
+	})
+
+	t.Run("HundredClaims", func(t *testing.T) {
+		for _, parameters := range [][]string{{"kind", "block"}, {"kind", "access-point", "filesystem", "many"}} {
+			var all errgroup.Group // the provisioner has 100 workers
+			began := time.Now()
+			for range 100 {
+				x := newClaim("", readWriteOnce, parameters...)
+				all.Go(func() error { return x.create(ctx, c.controller) })
+			}
+			require.NoError(t, all.Wait())
+			t.Logf("100 claims of kind %s in %v", parameters[1], time.Since(began).Round(10*time.Millisecond))
+		}
+		shares, err := c.admin.ListShares(ctx, "many")
+		require.NoError(t, err)
+		require.Len(t, shares, 100)
+	})
+}
+
+// crashing kills a plugin ever later during a call, and repeats the call until it gets through.
+func crashing(t *testing.T, p *plugin, call func() error) {
+	t.Helper()
+	for delay := time.Millisecond; ; delay += delay/2 + time.Millisecond {
+		done := make(chan error, 1)
+		go func() { done <- call() }()
+		select {
+		case err := <-done:
+			require.NoError(t, err)
+			return
+		case <-time.After(delay):
+			p.kill()
+			<-done
+			p.start(t)
+		}
+	}
+}
+
+func TestCSICrashes(t *testing.T) {
+	c := startCSI(t)
+	node, ctx := c.startNode(t, "worker"), t.Context()
+	for _, parameters := range [][]string{{"kind", "block"}, {"kind", "filesystem"}, {"kind", "access-point", "filesystem", "shared"}} {
+		t.Run(parameters[1], func(t *testing.T) {
+			x := newClaim("ext4", readWriteOnce, parameters...)
+			crashing(t, c.controller, func() error { return x.create(ctx, c.controller) })
+			u := x.on(t, node)
+			crashing(t, node, func() error { return u.begin(ctx) })
+
+			// The pod's I/O does not depend on the driver.
+			text := string(bytes.Repeat([]byte("data"), 1<<18))
+			node.kill()
+			require.NoError(t, u.write("data", text))
+			node.start(t)
+
+			clone := newClaim("ext4", readWriteOnce, parameters...).cloneOf(x)
+			crashing(t, c.controller, func() error { return clone.create(ctx, c.controller) })
+			crashing(t, node, func() error { return u.end(ctx) })
+			crashing(t, c.controller, func() error { return x.delete(ctx, c.controller) })
+			require.Empty(t, u.mapping(t).Device)
+			v := clone.on(t, node).started(t)
+			v.requireFile(t, "data", text)
+			require.NoError(t, v.end(ctx))
+			require.NoError(t, clone.delete(ctx, c.controller))
+			c.requireNothingLeft(t, filepath.Dir(filepath.Dir(u.path)))
+		})
+	}
+}
