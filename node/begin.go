@@ -68,6 +68,10 @@ func (n *Node) openClients(writer uint32) {
 	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
 	n.rows.Killpoint = n.opts.Killpoint
 	n.peers = peers.New(n.fabric, writer, n.nodes)
+	n.peers.Suspected = func(id placement.NodeID) bool {
+		state, _ := n.root.Live().Node(id)
+		return state == root.Suspect || state == root.Down
+	}
 	repackers := map[store.Kind]store.Repacker{}
 	for _, m := range n.opts.Machines {
 		if r, ok := m.(store.Repacker); ok {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/internal/rollcall"
 )
 
 // Client is a connection over which somebody uses a volume.
@@ -39,6 +40,8 @@ func (h *Host) Presences(ctx context.Context, id catalog.VolumeID) ([]Presence, 
 	var mu sync.Mutex
 	var all []Presence
 	h.everyone(ctx, func(ctx context.Context, process string) {
+		ctx, cancel := rollcall.Context(ctx, h.peers, process)
+		defer cancel()
 		var p Presence
 		if h.query(ctx, process, id, opPresence, &p) == nil {
 			mu.Lock()

@@ -28,6 +28,9 @@ const MethodCall fabric.Method = 0x0701
 
 // Peers is one process's end. Its methods may be called concurrently.
 type Peers struct {
+	// Suspected reports whether the cluster considers a node suspect or down. It may be nil.
+	Suspected func(placement.NodeID) bool
+
 	fabric fabric.Fabric
 	writer uint32
 	self   string
@@ -76,6 +79,12 @@ func (p *Peers) Everyone() (names []string) {
 		names = append(names, nameOf(id, anyProcess))
 	}
 	return names
+}
+
+// Silent reports whether the cluster has not heard from the node of a process for seconds.
+func (p *Peers) Silent(process string) bool {
+	node, _, err := parseName(process)
+	return err == nil && p.Suspected != nil && p.Suspected(node)
 }
 
 // Serve implements [store.Peers].

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/rollcall"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -55,6 +56,8 @@ func (t *targetFinder) ask(ctx context.Context) (all []target) {
 	var asked sync.WaitGroup
 	for _, process := range t.peers.Everyone() {
 		asked.Go(func() {
+			ctx, cancel := rollcall.Context(ctx, t.peers, process)
+			defer cancel()
 			m, err := t.peers.Call(ctx, process, store.KindFile, []byte{addressFormat})
 			defer m.Release()
 			if err != nil || len(m.Head) < 2 || m.Head[0] != addressFormat {

@@ -1,0 +1,21 @@
+// Package rollcall keeps a lost node from delaying every question that is put to all nodes.
+package rollcall
+
+import (
+	"context"
+	"time"
+
+	"github.com/cairn-storage/cairn/store"
+)
+
+// silentPatience is what a process gets to answer if the cluster has not heard from it for seconds.
+const silentPatience = 200 * time.Millisecond
+
+// Context bounds a call to one of [store.Peers.Everyone]. It ends soon if peers knows that the
+// process is silent.
+func Context(ctx context.Context, peers store.Peers, process string) (context.Context, context.CancelFunc) {
+	if p, ok := peers.(interface{ Silent(process string) bool }); ok && p.Silent(process) {
+		return context.WithTimeout(ctx, silentPatience)
+	}
+	return context.WithCancel(ctx)
+}
