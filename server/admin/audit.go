@@ -24,7 +24,8 @@ type recording struct {
 	http.ResponseWriter
 	call     audit.Call
 	admitted bool
-	body     any // as readBody has decoded it
+	scope    string // see scopeOf
+	body     any    // as readBody has decoded it
 }
 
 // Unwrap is for http.ResponseController.

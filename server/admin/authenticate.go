@@ -41,33 +41,6 @@ var (
 	revealing = []string{"GET /v1/snapshots/{id}/chunks/", "GET /v1/nodes/{name}/diagnostics", "GET /v1/trace", "GET /debug/"}
 )
 
-// narrowActions are IAM actions that each open some routes, as an alternative to [actionOf].
-var narrowActions = map[string][]string{
-	"cairn:ProvisionStorage": {
-		"GET /v1/status/recent",
-		"GET /v1/volumes", "POST /v1/volumes", "GET /v1/volumes/{volume}", "PATCH /v1/volumes/{volume}", "DELETE /v1/volumes/{volume}",
-		"GET /v1/volumes/{volume}/reservations", "POST /v1/volumes/{volume}/snapshots", "GET /v1/snapshots", "DELETE /v1/snapshots/{id}",
-		"GET /v1/files", "POST /v1/files", "GET /v1/files/{fs}", "DELETE /v1/files/{fs}", "GET /v1/files/{fs}/space", "PATCH /v1/files/{fs}/limits",
-		"GET /v1/files/{fs}/shares", "POST /v1/files/{fs}/shares", "DELETE /v1/files/{fs}/shares/{share}",
-		"GET /v1/files/{fs}/snapshots", "POST /v1/files/{fs}/snapshots", "DELETE /v1/files/{fs}/snapshots/{snapshot}",
-	},
-	"cairn:AttachStorage": {
-		"GET /v1/volumes/{volume}", "GET /v1/volumes/{volume}/content", "GET /v1/volumes/{volume}/reservations", "POST /v1/volumes/{volume}/reservations",
-		"GET /v1/files/{fs}", "GET /v1/files/{fs}/shares",
-	},
-	actionCertificate: {"POST /v1/volume-certificates"},
-}
-
-// barred reports whether a policy explicitly denies an action. That also holds against
-// [narrowActions], which a wildcard in the same policy may allow.
-func (s *Server) barred(who *iam.Identity, r *http.Request, action string) bool {
-	origin := iam.OriginOf(r, s.cfg.Region, clustertime.Now())
-	denies := func(action string) bool {
-		return who.Decide(&iam.Request{Action: action, Resource: "*", Origin: origin}).Decision == policy.Deny
-	}
-	return denies(action) || action == actionAdminister && denies("iam:CreateAccessKey")
-}
-
 // actionOf returns the action that a route needs. An unknown route has the pattern "/".
 func actionOf(pattern string) string {
 	switch {
@@ -110,12 +83,11 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 			return err
 		}
 		call.Who = who
-		for action, routes := range narrowActions {
-			if slices.Contains(routes, pattern) && s.authorize(who, r, action) == nil && !s.barred(who, r, actionOf(pattern)) {
-				return nil
-			}
+		if err = s.authorize(who, r, actionOf(pattern)); err != nil && s.narrowlyAllowed(who, r, pattern) {
+			r.Context().Value(recordingKey{}).(*recording).scope = who.CanonicalID
+			return nil
 		}
-		return s.authorize(who, r, actionOf(pattern))
+		return err
 	}
 	return denied(errors.New("no valid token"), "use `cairn login`, or send `Authorization: Bearer TOKEN` with the token from the file admin-token in the node's directory")
 }

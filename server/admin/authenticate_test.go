@@ -52,3 +52,9 @@ func TestReadOnlyRoutes(t *testing.T) {
 		"GET /v1/nodes/{name}/diagnostics", "GET /v1/trace",
 	}, closed)
 }
+
+func TestNarrowActionsNameRoutes(t *testing.T) {
+	for _, routes := range narrowActions {
+		require.Subset(t, routePatterns(t), routes)
+	}
+}

@@ -31,7 +31,7 @@ func (s *Server) createShare(r *http.Request) (any, error) {
 	}
 	spec := share.Spec{Name: q.Name, MaxBytes: q.MaxBytes, Origin: q.Origin}
 	if q.From != nil {
-		if spec.From, err = c.Find(r.Context(), q.From.Filesystem); err != nil {
+		if spec.From, err = findInScope(r, c, q.From.Filesystem); err != nil {
 			return nil, err
 		}
 		spec.Snapshot, spec.Path = q.From.Snapshot, q.From.Path

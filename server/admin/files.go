@@ -30,7 +30,7 @@ func (s *Server) findFilesystem(r *http.Request) (*gateway.Files, *catalog.Files
 	if err != nil {
 		return nil, nil, err
 	}
-	f, err := c.Find(r.Context(), r.PathValue("fs"))
+	f, err := findInScope(r, c, r.PathValue("fs"))
 	return c, f, err
 }
 
@@ -62,7 +62,7 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.List(r.Context(), "")
+	all, err := c.List(r.Context(), scopeOf(r))
 	if err != nil {
 		return nil, err
 	}
@@ -154,6 +154,9 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 		return nil, err
 	}
 	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.Account, iam.RootAccount))
+	if err == nil {
+		err = checkScope(r, u.CanonicalID, q.Name)
+	}
 	if err != nil {
 		return nil, err
 	}

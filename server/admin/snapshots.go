@@ -45,7 +45,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 	}
 	var only *control.Volume
 	if name := r.URL.Query().Get("volume"); name != "" {
-		if only, err = c.Resolve(r.Context(), control.Operator, name); err != nil {
+		if only, err = c.Resolve(r.Context(), scopeOf(r), name); err != nil {
 			return nil, err
 		}
 	}
@@ -58,7 +58,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 		return nil, err
 	}
 	out := []client.Snapshot{}
-	for x, err := range c.Snapshots(r.Context(), control.Operator, false, catalog.SnapshotID{}) {
+	for x, err := range c.Snapshots(r.Context(), scopeOf(r), false, catalog.SnapshotID{}) {
 		if err != nil {
 			return nil, err
 		}
@@ -112,7 +112,7 @@ func (s *Server) deleteSnapshot(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return OK{true}, c.DeleteSnapshot(r.Context(), control.Operator, id, days)
+	return OK{true}, c.DeleteSnapshot(r.Context(), scopeOf(r), id, days)
 }
 
 func (s *Server) restoreSnapshot(r *http.Request) (any, error) {
@@ -128,6 +128,6 @@ func (s *Server) findSnapshot(r *http.Request) (*control.Service, catalog.Snapsh
 	if err != nil {
 		return nil, catalog.SnapshotID{}, err
 	}
-	id, err := c.ResolveSnapshot(r.Context(), control.Operator, r.PathValue("id"))
+	id, err := c.ResolveSnapshot(r.Context(), scopeOf(r), r.PathValue("id"))
 	return c, id, err
 }

@@ -36,17 +36,17 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	}
 	switch {
 	case isSnapshot(body.From):
-		x.Snapshot, err = c.ResolveSnapshot(r.Context(), control.Operator, body.From)
+		x.Snapshot, err = c.ResolveSnapshot(r.Context(), scopeOf(r), body.From)
 	case body.From != "":
 		var src *control.Volume
-		if src, err = c.Resolve(r.Context(), control.Operator, body.From); err == nil {
+		if src, err = c.Resolve(r.Context(), scopeOf(r), body.From); err == nil {
 			x.Volume, x.Alike = src.ID, body.Type == ""
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	v, err := c.Create(r.Context(), control.Operator, x)
+	v, err := c.Create(r.Context(), scopeOf(r), x)
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (s *Server) findVolume(r *http.Request) (*control.Service, *control.Volume,
 	if err != nil {
 		return nil, nil, err
 	}
-	v, err := c.Resolve(r.Context(), control.Operator, r.PathValue("volume"))
+	v, err := c.Resolve(r.Context(), scopeOf(r), r.PathValue("volume"))
 	return c, v, err
 }
 
@@ -49,7 +49,7 @@ func (s *Server) listVolumes(r *http.Request) (any, error) {
 	}
 	out := []client.Volume{}
 	for _, state := range []machine.VolumeState{machine.VolumeActive, machine.VolumeRecoverable} {
-		for v, err := range c.Volumes(r.Context(), control.Operator, state, catalog.VolumeID{}) {
+		for v, err := range c.Volumes(r.Context(), scopeOf(r), state, catalog.VolumeID{}) {
 			if err != nil {
 				return nil, err
 			}

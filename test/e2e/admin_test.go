@@ -102,7 +102,13 @@ func (o operator) testPolicies(t *testing.T) {
 		reader.run(t, login...)
 		reader.run(t, "plan", "--without", "a")
 		requireExit(t, reader, 6, "cairn:Administer", "node", "token")
+		requireExit(t, reader, 6, "cairn:Administer", "volume", "create", "db", "--size", "1GiB")
 	}
+	// A policy that was written before the narrow actions existed does not gain their routes.
+	older := root.newUser("older")
+	root.query("iam", "PutUserPolicy", "UserName", "older", "PolicyName", "p", "PolicyDocument", document(t,
+		object{"Effect": "Allow", "Action": "cairn:*", "Resource": "*"}, object{"Effect": "Deny", "Action": "cairn:Administer", "Resource": "*"})).ok()
+	requireExit(t, o.as(t, older).with("CAIRN_ADMIN="+url, "CAIRN_ADMIN_FINGERPRINT="+o.fingerprint), 6, "cairn:Administer", "volume", "create", "db", "--size", "1GiB")
 	admin := user("ada", "CairnAdministratorAccess")
 	admin.run(t, login...)
 	admin.run(t, "account", "add", "acme")
