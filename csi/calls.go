@@ -62,7 +62,7 @@ func (c *calls) intercept(ctx context.Context, req any, info *grpc.UnaryServerIn
 		resp, err = handle(c.life, req)
 		log := c.log.With("call", path.Base(info.FullMethod), "subject", subject, "took", time.Since(began).Round(time.Millisecond))
 		if err = asStatus(err); err != nil {
-			log.Warn("a call failed", "code", status.Code(err), "err", status.Convert(err).Message())
+			log.Warn("a call failed", "code", status.Code(err), "err", messageOf(err))
 		} else if changes {
 			log.Info("a call succeeded")
 		}
@@ -129,6 +129,8 @@ func asStatus(err error) error {
 	}
 	return status.Error(codes.Internal, err.Error())
 }
+
+func messageOf(err error) string { return status.Convert(err).Message() }
 
 func isNotFound(err error) bool { return status.Code(asStatus(err)) == codes.NotFound }
 

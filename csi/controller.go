@@ -106,6 +106,9 @@ func (c *controller) CreateVolume(ctx context.Context, req *spec.CreateVolumeReq
 		return nil, invalid("the source %s does not suit a StorageClass of kind %s; use a class of the source's kind", from, p.kind)
 	}
 	v, err := c.backends[prefix].create(ctx, o)
+	if source == nil && isNotFound(err) { // the code would mean that the source is missing
+		return nil, invalid("the StorageClass names something that does not exist: %s", messageOf(err))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +156,7 @@ func (c *controller) ValidateVolumeCapabilities(ctx context.Context, req *spec.V
 		return nil, err
 	}
 	if err := checkCapabilities(v.prefix, req.GetVolumeCapabilities()...); err != nil {
-		return &spec.ValidateVolumeCapabilitiesResponse{Message: status.Convert(err).Message()}, nil
+		return &spec.ValidateVolumeCapabilitiesResponse{Message: messageOf(err)}, nil
 	}
 	confirmed := &spec.ValidateVolumeCapabilitiesResponse_Confirmed{VolumeCapabilities: req.GetVolumeCapabilities()}
 	return &spec.ValidateVolumeCapabilitiesResponse{Confirmed: confirmed}, nil

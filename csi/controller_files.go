@@ -91,7 +91,7 @@ func (b filesBackend) create(ctx context.Context, o *order) (*volume, error) {
 		} else if code := status.Code(asStatus(err)); code != codes.Unavailable && code != codes.Canceled {
 			// Kubernetes forgets a claim after such an error. If the cleanup fails, it must not.
 			if failed := cmp.Or(b.dropCloneSnapshot(ctx, o), b.dropIfUnused(ctx, h)); failed != nil {
-				return nil, status.Errorf(codes.Unavailable, "%v; and cleaning up: %v", err, failed)
+				return nil, status.Errorf(codes.Unavailable, "%s; and cleaning up: %s", messageOf(err), messageOf(failed))
 			}
 		}
 	}

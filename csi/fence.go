@@ -58,12 +58,13 @@ func (n *node) registrant(r *client.Reservations) client.Registrant {
 func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reservations, asked time.Time) error {
 	var rivals []client.Registrant
 	for _, h := range r.Hosts {
-		if h.Host != n.ID && inUse(h) && (want != shared || r.Type != shared) {
-			rivals = append(rivals, h)
+		if h.Host == n.ID || !inUse(h) || want == shared && r.Type == shared {
+			continue
 		}
-	}
-	if err := n.awaitLost(ctx, volume, rivals, asked); err != nil {
-		return err
+		if h.Key != keyOf(h.Host, true) {
+			return status.Errorf(codes.FailedPrecondition, "the host %s, which is no node of this driver, has reserved the volume; see `cairn volume reserve %s`", h.Host, volume)
+		}
+		rivals = append(rivals, h)
 	}
 	key, now := keyOf(n.ID, true), r
 	var err error
@@ -72,10 +73,14 @@ func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reser
 			now, err = n.api.UpdateReservations(ctx, volume, client.ReservationRequest{Action: action, Host: n.ID, Key: with, OtherKey: other, Type: want})
 		}
 	}
+	// This comes before the wait. If a Cairn node was lost too, it takes the seconds of its failover.
 	if me := n.registrant(r); me.Key == "" {
 		step("register", key, "")
 	} else if me.Key != key {
 		step("replace", me.Key, key)
+	}
+	if err == nil {
+		err = n.awaitLost(ctx, volume, rivals, asked)
 	}
 	holder := slices.IndexFunc(r.Hosts, func(h client.Registrant) bool { return h.Holds })
 	switch {
@@ -112,9 +117,6 @@ func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reser
 func (n *node) awaitLost(ctx context.Context, volume string, rivals []client.Registrant, since time.Time) error {
 	var watched []string
 	for _, h := range rivals {
-		if h.Key != keyOf(h.Host, true) {
-			return status.Errorf(codes.FailedPrecondition, "the host %s, which is no node of this driver, has reserved the volume; see `cairn volume reserve %s`", h.Host, volume)
-		}
 		if n.Lost == nil || !n.Lost(ctx, h.Host) {
 			watched = append(watched, h.Host)
 		}

@@ -44,7 +44,7 @@ func newHost(dir string, leave bool) (*host, error) {
 			return nil, fmt.Errorf("--host: %w (the pod must be privileged, and have hostPID)", err)
 		}
 	}
-	return h, h.install()
+	return h, nil
 }
 
 func (h *host) findCgroups() error {

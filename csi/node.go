@@ -37,7 +37,15 @@ func newNode(cfg Config) (n *node, err error) {
 	if n.host, err = newHost(dir, n.Host); err != nil {
 		return nil, err
 	}
-	return n, writeKey(n.keyFile(), n.Key)
+	// A node with a full disk evicts pods, and needs the driver to unmount their volumes.
+	for path, err := range map[string]error{n.host.binary(): n.host.install(), n.keyFile(): writeKey(n.keyFile(), n.Key)} {
+		if _, missing := os.Stat(path); err != nil && missing != nil {
+			return nil, err
+		} else if err != nil {
+			n.log.Warn("cannot replace a file; using the old one until the driver restarts", "file", path, "err", err)
+		}
+	}
+	return n, nil
 }
 
 func (n *node) keyFile() string { return filepath.Join(n.host.dir, "credentials") }
@@ -97,7 +105,7 @@ func (n *node) NodeStageVolume(ctx context.Context, req *spec.NodeStageVolumeReq
 		// After most errors the kubelet assumes that nothing is staged, and never unstages.
 		if used, failed := n.inUseHere(ctx, t, h, req.GetStagingTargetPath()); failed == nil && !used {
 			if failed := n.unstage(ctx, t, h, req.GetStagingTargetPath()); failed != nil {
-				return status.Errorf(codes.Unavailable, "%s; and cleaning up: %v", status.Convert(asStatus(err)).Message(), failed)
+				return status.Errorf(codes.Unavailable, "%s; and cleaning up: %s", messageOf(err), messageOf(failed))
 			}
 		}
 		return err

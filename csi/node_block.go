@@ -100,7 +100,7 @@ func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.
 	case !held || m.Driver != "nbd": // only an NBD device can be resumed
 		// The kernel's cache of the device is out of date, and must be gone before this node may write.
 		if err := t.detach(ctx, volume, dir); err != nil {
-			return "", status.Errorf(codes.FailedPrecondition, "this node has lost the volume %s, and its old device is still in use; delete the pods that use it here: %v", volume, err)
+			return "", status.Errorf(codes.FailedPrecondition, "this node has lost the volume %s, and its old device is still in use; delete the pods that use it here: %s", volume, messageOf(err))
 		}
 	}
 	flags, err := n.mapFlags(ctx, volume)

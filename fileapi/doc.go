@@ -29,6 +29,7 @@
 //
 // # Background work and backup
 //
+//	share       directories with a quota and an access point, for the CSI driver
 //	compaction  rewrites blobs that have lost many of their bytes
 //	lifecycle   moves idle files between storage tiers
 //	replica     copies a filesystem to its replica

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -94,6 +95,11 @@ func servePipes(t *testing.T, cfg Config, before func()) *pipes {
 
 // openPipes opens the filesystem "fs" at such nodes, beginning with the first.
 func (c *cluster) openPipes(networks map[string]*pipes, nodes ...string) *Client {
+	return c.openPipesWith(networks, ClientConfig{Nodes: nodes})
+}
+
+func (c *cluster) openPipesWith(networks map[string]*pipes, cfg ClientConfig) *Client {
+	cfg.Region, cfg.Key, cfg.Filesystem = region, c.root, "fs"
 	trust := transport(c.print)
 	trust.DialContext = func(ctx context.Context, _, addr string) (net.Conn, error) {
 		if networks[addr] == nil {
@@ -101,9 +107,34 @@ func (c *cluster) openPipes(networks map[string]*pipes, nodes ...string) *Client
 		}
 		return networks[addr].dial(ctx, "", "")
 	}
-	cl := newClient(ClientConfig{Nodes: nodes, Region: region, Key: c.root, Filesystem: "fs"}, trust)
+	cl := newClient(cfg, trust)
 	cl.at.Store(0)
 	require.NoError(c.t, cl.open(c.t.Context()))
 	c.t.Cleanup(cl.Close)
 	return cl
+}
+
+func TestAGivenStandbyOutlastsAllAddresses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, st := inMemory(t)
+		c.filesystem("fs", "somebody")
+		var moved atomic.Bool
+		networks := map[string]*pipes{}
+		for _, node := range []string{"given:1", "far:1", "service:1"} {
+			cfg := c.config(st)
+			cfg.Standbys = func(context.Context) []string { return []string{"far:1"} }
+			networks[node] = servePipes(t, cfg, func() {
+				if moved.Load() && node != "service:1" {
+					panic(http.ErrAbortHandler)
+				}
+			})
+		}
+		cl := c.openPipesWith(networks, ClientConfig{Nodes: []string{"given:1"}, Standbys: []string{"service:1"}})
+		time.Sleep(10 * returnEvery)
+		moved.Store(true)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := cl.Do(ctx, cl.NS(), []byte("k"), add("k"))
+		require.NoError(t, err)
+	})
 }

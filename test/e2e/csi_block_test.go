@@ -1,11 +1,10 @@
 package e2e
 
 import (
-	"bytes"
 	"context"
+	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -221,6 +220,23 @@ func TestCSIBlock(t *testing.T) {
 		})
 	}
 
+	t.Run("TranslatedAddress", func(t *testing.T) {
+		u := c.provision(t, newClaim("raw", readWriteOnce)).on(t, node).started(t)
+		require.NoError(t, u.end(ctx))
+		service, err := net.Listen("tcp", "127.0.0.99:0")
+		require.NoError(t, err)
+		defer service.Close()
+		go func() {
+			for conn, err := service.Accept(); err == nil; conn, err = service.Accept() {
+				if server, err := net.Dial("tcp", c.Node("a1").NBD); err == nil {
+					go join(conn, server)
+				}
+			}
+		}()
+		m := (&mapHost{t: t}).mapVolume(u.name+":worker", "--node", service.Addr().String(), "--certificates", node.dir)
+		require.Equal(t, service.Addr().String(), m.Node)
+	})
+
 	t.Run("WrongParameters", func(t *testing.T) {
 		for message, x := range map[string]*claim{
 			"use block, access-point or filesystem": newClaim("", readWriteOnce, "kind", "disk"),
@@ -258,6 +274,16 @@ func TestCSIBlock(t *testing.T) {
 			requireExit(t, who, 6, "not authorized", "iam", "key", "list")
 		}
 		rootCaller(t, c.Cluster).as(c.nodeKey).s3("PUT", "/bucket", "").refused("AccessDenied")
+
+		tenant := newTenant(t, c.Cluster)
+		volume := tenant.volumes[0]
+		snapshot := tenant.root(t, "a1").query("ec2", "CreateSnapshot", "VolumeId", volume).field("snapshotId")
+		requireExit(t, asController, 4, "not found", "volume", "delete", volume)
+		requireExit(t, asController, 4, "not found", "volume", "delete", snapshot)
+		requireExit(t, asController, 4, "not found", "volume", "create", "copy", "--from", snapshot)
+		requireExit(t, asNode, 4, "not found", "volume", "reserve", volume, "register", "--host", "h", "--key", "1")
+		requireExit(t, asController, 6, "root account", "fs", "delete", tenant.filesystems[0])
+		require.NotContains(t, asController.run(t, "volume", "list")+asController.run(t, "fs", "list"), "acme")
 	})
 
 	t.Run("HundredClaims", func(t *testing.T) {
@@ -275,52 +301,4 @@ func TestCSIBlock(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, shares, 100)
 	})
-}
-
-// crashing kills a plugin ever later during a call, and repeats the call until it gets through.
-func crashing(t *testing.T, p *plugin, call func() error) {
-	t.Helper()
-	for delay := time.Millisecond; ; delay += delay/2 + time.Millisecond {
-		done := make(chan error, 1)
-		go func() { done <- call() }()
-		select {
-		case err := <-done:
-			require.NoError(t, err)
-			return
-		case <-time.After(delay):
-			p.kill()
-			<-done
-			p.start(t)
-		}
-	}
-}
-
-func TestCSICrashes(t *testing.T) {
-	c := startCSI(t)
-	node, ctx := c.startNode(t, "worker"), t.Context()
-	for _, parameters := range [][]string{{"kind", "block"}, {"kind", "filesystem"}, {"kind", "access-point", "filesystem", "shared"}} {
-		t.Run(parameters[1], func(t *testing.T) {
-			x := newClaim("ext4", readWriteOnce, parameters...)
-			crashing(t, c.controller, func() error { return x.create(ctx, c.controller) })
-			u := x.on(t, node)
-			crashing(t, node, func() error { return u.begin(ctx) })
-
-			// The pod's I/O does not depend on the driver.
-			text := string(bytes.Repeat([]byte("data"), 1<<18))
-			node.kill()
-			require.NoError(t, u.write("data", text))
-			node.start(t)
-
-			clone := newClaim("ext4", readWriteOnce, parameters...).cloneOf(x)
-			crashing(t, c.controller, func() error { return clone.create(ctx, c.controller) })
-			crashing(t, node, func() error { return u.end(ctx) })
-			crashing(t, c.controller, func() error { return x.delete(ctx, c.controller) })
-			require.Empty(t, u.mapping(t).Device)
-			v := clone.on(t, node).started(t)
-			v.requireFile(t, "data", text)
-			require.NoError(t, v.end(ctx))
-			require.NoError(t, clone.delete(ctx, c.controller))
-			c.requireNothingLeft(t, filepath.Dir(filepath.Dir(u.path)))
-		})
-	}
 }

@@ -37,7 +37,7 @@ func startCSI(t *testing.T) *csiCluster {
 	if _, err := os.Stat("/dev/fuse"); os.Geteuid() != 0 || err != nil {
 		t.Skip("mounts need root and /dev/fuse")
 	}
-	c := &csiCluster{Cluster: startCluster(t, testproc.Options{Zones: 3, Nodes: 1, Settings: []string{"nbd_tls: {auto: true}"}})}
+	c := &csiCluster{Cluster: startCluster(t, testproc.Options{Zones: 3, Nodes: 1, Settings: []string{"nbd_tls: {auto: true}", "egress_allow: [127.0.0.1]"}})}
 	var ca client.CA
 	cairnJSON(t, c.Node("a1"), &ca, "ca", "show")
 	c.operator = operator{newTool(t, c.Cluster, cairnBinary), c.Cluster, ca.Fingerprint}
@@ -49,6 +49,7 @@ func startCSI(t *testing.T) *csiCluster {
 	return c
 }
 
+// newUser creates a user that is named after its policy.
 func (c *csiCluster) newUser(t *testing.T, policy string) aws.Credentials {
 	root := rootCaller(t, c.Cluster)
 	key := root.newUser(policy)
