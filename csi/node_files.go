@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc/codes"
@@ -110,10 +111,32 @@ func (n *node) unstageFiles(ctx context.Context, t *turn, dir string) error {
 	case m != nil && isDead(dir):
 		err = t.unmount(ctx, dir, "-l")
 	case m != nil:
-		_, err = t.run(ctx, nil, "cairn", "umount", dir)
+		err = t.commitAndUnmount(ctx, dir)
 	}
 	if err != nil {
 		return err
 	}
 	return os.RemoveAll(n.secretDir(dir))
+}
+
+// commitAndUnmount does not wait long for the mount's process to end. That lasts for as long as any
+// container has a private copy of the mount, as monitoring agents do.
+func (t *turn) commitAndUnmount(ctx context.Context, dir string) error {
+	done := make(chan error, 1)
+	go func() {
+		_, err := t.run(ctx, nil, "cairn", "umount", dir)
+		done <- err
+	}()
+	for gone := false; ; {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(2 * time.Second):
+		}
+		if gone {
+			return nil
+		}
+		m, err := mountAt(dir)
+		gone = m == nil && err == nil
+	}
 }

@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 
+	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -92,6 +95,22 @@ func TestCSIFiles(t *testing.T) {
 		require.Eventually(t, func() bool { return reader.health(t) == "MountDied" }, 10*time.Second, 50*time.Millisecond)
 		require.NoError(t, reader.publish(ctx))
 		reader.requireFile(t, "data", "text")
+	})
+
+	t.Run("CopyInAnotherNamespace", func(t *testing.T) {
+		u := c.provision(t, newClaim("", readWriteMany, accessPoint...)).on(t, one).started(t)
+		agent := exec.Command("unshare", "--mount", "--propagation=private", "sh", "-c", "echo; exec sleep 600")
+		started, err := agent.StdoutPipe()
+		require.NoError(t, err)
+		require.NoError(t, testproc.Spawn(agent))
+		defer func() { _, _ = agent.Process.Kill(), agent.Wait() }()
+		_, err = started.Read(make([]byte, 1))
+		require.NoError(t, err)
+		require.NoError(t, u.write("data", "text"))
+		soon, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		require.NoError(t, u.end(soon))
+		u.started(t).requireFile(t, "data", "text")
 	})
 
 	t.Run("Bucket", func(t *testing.T) {
