@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cairn-storage/cairn/internal/kube"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -25,7 +26,8 @@ type serverOptions struct {
 	file  string
 	flags map[string]string // settings by their path in the file
 
-	tokens tokenDir
+	tokenDir, tokenSecret     string
+	kubernetesNode, zoneLabel string
 
 	testClock      string
 	testMaxVersion uint32 // see config.Config.MaxVersion
@@ -50,6 +52,11 @@ Containers that share a directory can use --token-dir instead of "cairn join". E
 node keeps a join token there, and a node with an empty directory joins with one.
 --bootstrap then acts only while no node has ever written to that directory.
 
+In Kubernetes, --token-secret does the same with a Secret. All pods may have
+--bootstrap: it acts only in the one whose name ends in "-0", and only while none of
+its peers responds. With --kubernetes-node, a new node takes its zone from that
+node's label. Without the label, it is in the zone "default".
+
 SIGTERM hands the node's Raft leaderships and volumes to other nodes, lets
 running requests finish, and exits. SIGHUP reloads the TLS certificate files, and
 opens the disks that were added to the configuration file.`,
@@ -68,7 +75,10 @@ opens the disks that were added to the configuration file.`,
 	}
 	o.bind(c)
 	c.Flags().BoolVar(&once, "once", false, "with --bootstrap: create the cluster, print a join token and exit")
-	c.Flags().StringVar((*string)(&o.tokens), "token-dir", "", "directory shared by all nodes, through which they exchange join tokens (default none)")
+	c.Flags().StringVar(&o.tokenDir, "token-dir", "", "directory shared by all nodes, through which they exchange join tokens (default none)")
+	c.Flags().StringVar(&o.tokenSecret, "token-secret", "", "Kubernetes Secret through which the pods of a StatefulSet exchange join tokens (default none)")
+	c.Flags().StringVar(&o.kubernetesNode, "kubernetes-node", "", "Kubernetes node that runs this pod, whose label gives a new node its zone (default none)")
+	c.Flags().StringVar(&o.zoneLabel, "zone-label", kube.ZoneLabel, "with --kubernetes-node: the label that names the zone")
 	return c
 }
 
@@ -146,6 +156,27 @@ func (o *serverOptions) load(warnings io.Writer) (*config.Config, error) {
 	return cfg, nil
 }
 
+// tokenStore returns nil if no flag names one.
+func (o *serverOptions) tokenStore(cfg *config.Config) (tokenStore, error) {
+	switch {
+	case o.tokenDir == "" && o.tokenSecret == "":
+		return nil, nil
+	case o.tokenDir != "" && o.tokenSecret != "":
+		return nil, usagef("give either --token-dir or --token-secret, not both")
+	case cfg.Admin == "" && o.tokenDir != "":
+		return nil, usagef("--token-dir needs the admin API, which creates the tokens: set admin")
+	case cfg.Admin == "":
+		return nil, usagef("--token-secret needs the admin API, which creates the tokens: set admin")
+	case o.tokenDir != "":
+		return tokenDir(o.tokenDir), nil
+	}
+	api, err := kube.InCluster()
+	if err != nil {
+		return nil, usagef("--token-secret: %w; outside Kubernetes, use --token-dir", err)
+	}
+	return tokenSecret{api, o.tokenSecret}, nil
+}
+
 // runServer runs the node of cfg.Dir, founding it first if that is asked for.
 func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOptions) error {
 	// SIGHUP means reload and must never end the node. One that arrives before the
@@ -163,7 +194,14 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 	if err != nil {
 		return err
 	}
-	if err := o.tokens.join(ctx, cfg, log); err != nil {
+	tokens, err := o.tokenStore(cfg)
+	if err != nil {
+		return err
+	}
+	if err := o.adoptZone(ctx, cfg, log); err != nil {
+		return err
+	}
+	if err := joinByTokens(ctx, tokens, cfg, log); err != nil {
 		return err
 	}
 	founded, err := foundIfAsked(ctx, cfg)
@@ -174,7 +212,7 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 	if err != nil {
 		return err
 	}
-	stop, err := o.tokens.publish(ctx, cfg, log)
+	stop, err := publishTokens(ctx, tokens, *cfg, log)
 	if err != nil {
 		return errors.Join(err, lock.release())
 	}

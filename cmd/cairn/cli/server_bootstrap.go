@@ -25,8 +25,8 @@ type bootstrapped struct {
 // runBootstrap creates a cluster and exits. It runs the node until the root Raft group has stored
 // the settings that are read only once. After an interruption, a second run completes the first.
 func runBootstrap(ctx context.Context, g *global, cfg *config.Config, o *serverOptions) (err error) {
-	if !cfg.Found || o.tokens != "" {
-		return usagef("--once needs --bootstrap, and excludes --token-dir")
+	if !cfg.Found || o.tokenDir != "" || o.tokenSecret != "" || o.kubernetesNode != "" {
+		return usagef("--once needs --bootstrap, and excludes --token-dir, --token-secret and --kubernetes-node")
 	}
 	if id, err := node.LoadIdentity(cfg.Dir); err == nil && !(id.Founder && id.NewDir) {
 		return &store.Error{

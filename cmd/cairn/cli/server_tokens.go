@@ -5,70 +5,67 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"strings"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// tokenDir is the directory of `cairn server --token-dir`, or "" without that flag. Each member
-// has a file NAME.token in it, which it creates before it first runs and never removes. Any such
-// file, even an empty one, therefore proves that the cluster exists.
-type tokenDir string
-
-const tokenSuffix = ".token"
-
-// files returns the paths of all members' files.
-func (d tokenDir) files() (paths []string, err error) {
-	entries, err := os.ReadDir(string(d))
-	if err != nil {
-		return nil, usagef("--token-dir: %w", err)
-	}
-	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), tokenSuffix) {
-			paths = append(paths, filepath.Join(string(d), e.Name()))
-		}
-	}
-	return paths, nil
+// tokenStore is where the nodes of a cluster exchange join tokens. Each member has an entry
+// NAME.token, which it creates before it first runs and never removes. Any entry, even an empty
+// one, therefore proves that the cluster exists.
+//
+// An error of [store.KindUnavailable] is temporary.
+type tokenStore interface {
+	fmt.Stringer
+	// read returns the entries by the names of their nodes.
+	read(ctx context.Context) (map[string]string, error)
+	// write sets the entry of the node in cfg.Dir. It is durable on return.
+	write(ctx context.Context, cfg *config.Config, token string) error
+	// checkBootstrap returns why a node with --bootstrap must wait although there is no entry.
+	checkBootstrap(ctx context.Context, cfg *config.Config) error
 }
 
-func (d tokenDir) fileOf(cfg *config.Config) string {
-	return filepath.Join(string(d), cfg.Name+tokenSuffix)
-}
+const (
+	tokenSuffix = ".token"
+	// tokenCheckInterval is how soon a member restores an entry that somebody has removed.
+	tokenCheckInterval = time.Minute
+)
 
-// join returns when cfg.Dir holds a node, or when this node is to bootstrap the cluster.
-func (d tokenDir) join(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
-	if d == "" {
+// joinByTokens returns when cfg.Dir holds a node, or when this node is to bootstrap the cluster.
+func joinByTokens(ctx context.Context, s tokenStore, cfg *config.Config, log *slog.Logger) error {
+	if s == nil {
 		return nil
-	}
-	if cfg.Admin == "" {
-		return usagef("--token-dir needs the admin API, which creates the tokens: set admin")
 	}
 	if _, err := node.LoadIdentity(cfg.Dir); !store.Is(err, store.KindNotFound) {
 		return err
 	}
 	var reported string
 	for backoff := retry.Exponential(100*time.Millisecond, 2*time.Second); ; {
-		files, err := d.files()
-		if err != nil || len(files) == 0 && cfg.Found {
+		tokens, err := s.read(ctx)
+		switch {
+		case store.Is(err, store.KindUnavailable):
+		case err != nil:
 			return err
-		}
-		cfg.Found = false
-		err = d.joinThrough(ctx, cfg, files)
-		if err == nil || store.Is(err, store.KindConflict) {
-			return err
+		case len(tokens) == 0 && cfg.Found:
+			if err = s.checkBootstrap(ctx, cfg); err == nil {
+				return nil
+			}
+		default:
+			cfg.Found = false
+			if err = joinThrough(ctx, cfg, tokens); err == nil || store.Is(err, store.KindConflict) {
+				return err
+			}
 		}
 		if err.Error() != reported {
 			reported = err.Error()
 			log.Warn("waiting to join the cluster", "err", err,
-				"next", "start another node; if the cluster is gone for good, empty "+string(d)+" and restart the node that has --bootstrap")
+				"next", "start another node; if the cluster is gone for good, empty "+s.String()+" and restart the node that has --bootstrap")
 		}
 		if err := backoff.Wait(ctx); err != nil {
 			return err
@@ -77,59 +74,69 @@ func (d tokenDir) join(ctx context.Context, cfg *config.Config, log *slog.Logger
 }
 
 // joinThrough tries the token of each other member.
-func (d tokenDir) joinThrough(ctx context.Context, cfg *config.Config, files []string) error {
+func joinThrough(ctx context.Context, cfg *config.Config, tokens map[string]string) error {
 	last := errors.New("no other node has written a token")
-	for _, file := range files {
-		token, err := os.ReadFile(file)
-		if file == d.fileOf(cfg) || err == nil && len(token) == 0 {
+	for _, member := range slices.Sorted(maps.Keys(tokens)) {
+		if member == cfg.Name || tokens[member] == "" {
 			continue
 		}
-		if err == nil {
-			attempt, cancel := context.WithTimeout(ctx, joinTime)
-			err = node.Join(attempt, cfg, strings.TrimSpace(string(token)))
-			cancel()
-		}
+		attempt, cancel := context.WithTimeout(ctx, joinTime)
+		err := node.Join(attempt, cfg, tokens[member])
+		cancel()
 		if err == nil {
 			return nil
 		}
-		if last = fmt.Errorf("join with %s: %w", file, err); store.Is(err, store.KindConflict) {
+		if last = fmt.Errorf("join with %s%s: %w", member, tokenSuffix, err); store.Is(err, store.KindConflict) {
 			break
 		}
 	}
 	return last
 }
 
-// publish creates the node's file, and keeps a valid token in it until stop is called.
-func (d tokenDir) publish(ctx context.Context, cfg *config.Config, log *slog.Logger) (stop func(), err error) {
-	if d == "" {
+// publishTokens creates the node's entry, and keeps a valid token in it until stop is called.
+func publishTokens(ctx context.Context, s tokenStore, cfg config.Config, log *slog.Logger) (stop func(), err error) {
+	if s == nil {
 		return func() {}, nil
 	}
-	file, dir := d.fileOf(cfg), cfg.Dir
-	if err := durable.WriteFile(file, nil, 0o600); err != nil {
-		return nil, fmt.Errorf("--token-dir: %w", err)
+	id, err := node.LoadIdentity(cfg.Dir)
+	if err != nil {
+		return nil, err
+	}
+	// A node that has run before has its entry, and must be able to start while the store is down.
+	if err := s.write(ctx, &cfg, ""); err != nil && (id.NewDir || !store.Is(err, store.KindUnavailable)) {
+		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
 		for backoff := retry.Exponential(100*time.Millisecond, 10*time.Second); ctx.Err() == nil; {
-			err := writeToken(ctx, dir, file)
+			err := writeToken(ctx, s, &cfg)
 			if err == nil {
 				backoff.Reset()
-				_ = retry.Sleep(ctx, inviteLife/4) // the loop checks ctx
+				awaitRenewal(ctx, s, cfg.Name)
 				continue
 			}
 			delay := backoff.Next()
 			if delay > 5*time.Second { // the first attempts precede the admin API's start
-				log.Warn("cannot write a join token", "file", file, "err", err)
+				log.Warn("cannot write a join token", "to", s.String(), "err", err)
 			}
-			_ = retry.Sleep(ctx, delay)
+			_ = retry.Sleep(ctx, delay) // the loop checks ctx
 		}
 	})
 	return func() { cancel(); running.Wait() }, nil
 }
 
-func writeToken(ctx context.Context, dir, file string) error {
-	api, err := clusterIn(dir)
+// awaitRenewal returns when a member's token is due for renewal or is gone, or ctx ends.
+func awaitRenewal(ctx context.Context, s tokenStore, member string) {
+	for due := time.Now().Add(inviteLife / 4); time.Now().Before(due) && retry.Sleep(ctx, tokenCheckInterval) == nil; {
+		if tokens, err := s.read(ctx); err == nil && tokens[member] == "" {
+			return
+		}
+	}
+}
+
+func writeToken(ctx context.Context, s tokenStore, cfg *config.Config) error {
+	api, err := clusterIn(cfg.Dir)
 	if err != nil {
 		return err
 	}
@@ -139,5 +146,5 @@ func writeToken(ctx context.Context, dir, file string) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(file, []byte(t.Token+"\n"), 0o600)
+	return s.write(ctx, cfg, t.Token+"\n")
 }

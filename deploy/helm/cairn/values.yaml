@@ -7,7 +7,8 @@ image:
   pullSecrets: [] # such as [{name: registry}]
 
 # The label of Kubernetes nodes that names their zone. A Cairn node takes its zone at its first
-# start and keeps it. A Kubernetes node without the label is a zone of its own.
+# start and keeps it. Without the label it is in the zone "default". If there are no zones and
+# a host runs several pods, use kubernetes.io/hostname.
 zoneLabel: topology.kubernetes.io/zone
 
 cluster:
