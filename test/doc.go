@@ -3,13 +3,14 @@
 //
 // It is on floor 7 (see docs/architecture.md): it may import every folder, and none imports it.
 //
-//	cluster   whole clusters in one process, with injected faults and simulated time
-//	e2e       real processes, driven by real S3, NBD and FUSE clients
-//	compat    the data and the interfaces of earlier releases against the current code
-//	docs      the links and commands of the manual
-//	layers    the import rules between folders
-//	sabotage  mutation tests: breaks one line and expects a named test to fail
-//	tools     a separate module that pins the linter and other tools
+//	cluster     whole clusters in one process, with injected faults and simulated time
+//	e2e         real processes, driven by real S3, NBD and FUSE clients
+//	compat      the data and the interfaces of earlier releases against the current code
+//	kubernetes  the Helm chart and the CSI driver on a real control plane and kubelet
+//	docs        the links and commands of the manual
+//	layers      the import rules between folders
+//	sabotage    mutation tests: breaks one line and expects a named test to fail
+//	tools       a separate module that pins the linter and other tools
 //
 // Start with docs/internals/testing.md, which says what each make target runs.
 package test
