@@ -192,6 +192,9 @@ func (p *process) announce(at server.Addresses) error {
 	if err := p.say(e, "node %s serves cluster traffic at %s\n", p.cfg.Name, p.cfg.Listen); err != nil || !p.founded {
 		return err
 	}
+	if p.options.tokenSecret != "" { // a pod's log has more readers than a Secret
+		return nil
+	}
 	token, err := p.node.Token(inviteLife)
 	if err != nil {
 		return err

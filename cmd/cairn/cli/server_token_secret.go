@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/kube"
@@ -17,7 +19,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// peerTimeout bounds the search for a running member.
+// peerTimeout is how long a peer has to accept a connection.
 const peerTimeout = 5 * time.Second
 
 // tokenSecret is the [tokenStore] of `cairn server --token-secret`. Its entries are the keys of a
@@ -68,8 +70,6 @@ func (s tokenSecret) checkBootstrap(ctx context.Context, cfg *config.Config) err
 	if !strings.HasSuffix(cfg.Name, "-0") {
 		return errors.New("the first pod has not bootstrapped it yet")
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-	defer cancel()
 	var addrs []string
 	for _, peer := range cfg.Peers {
 		host, port, _ := net.SplitHostPort(peer)
@@ -82,23 +82,20 @@ func (s tokenSecret) checkBootstrap(ctx context.Context, cfg *config.Config) err
 			addrs = append(addrs, net.JoinHostPort(ip, port))
 		}
 	}
-	found := make(chan error, len(addrs))
+	dialing, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	var dials sync.WaitGroup
+	var answered atomic.Bool
 	for _, addr := range addrs {
-		go func() {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
-			if err != nil {
-				found <- nil
-				return
+		dials.Go(func() {
+			if conn, err := new(net.Dialer).DialContext(dialing, "tcp", addr); err == nil {
+				answered.Store(true)
+				conn.Close()
 			}
-			conn.Close()
-			found <- fmt.Errorf("%s has no token, but a node runs at %s", s, addr)
-		}()
+		})
 	}
-	var member error
-	for range addrs {
-		if err := <-found; member == nil {
-			member = err
-		}
+	if dials.Wait(); answered.Load() {
+		return fmt.Errorf("%s has no token, but other nodes run", s)
 	}
-	return member
+	return ctx.Err()
 }
