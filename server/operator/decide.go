@@ -19,8 +19,9 @@ type pod struct {
 
 // stoppablePods returns the pods of which any one may be evicted.
 func stoppablePods(pods []pod) (names []string) {
-	// A pod on a lost host can be terminating for ever. ok-to-stop accounts for it, as it is down.
-	if slices.ContainsFunc(pods, func(p pod) bool { return p.leaving && p.up }) {
+	// ok-to-stop counts on a node that is up, but one that is leaving or not ready can go at any
+	// time. It does account for a pod on a lost host, which can be terminating for ever.
+	if slices.ContainsFunc(pods, func(p pod) bool { return p.up && (p.leaving || !p.ready) }) {
 		return nil
 	}
 	for _, p := range pods {
@@ -52,7 +53,7 @@ func nextToReplace(pods []pod, replicas int) (next *pod, waiting string) {
 	if failing != nil && slices.ContainsFunc(pods, func(p pod) bool { return p.ready }) {
 		return nil, fmt.Sprintf("the updated pod %s is not ready", failing.name)
 	}
-	// A node that is being drained is not ready, but may still be needed.
+	// A node that is up has a vote before its pod is ready.
 	if p := find(func(p pod) bool { return p.outdated && !p.ready && !p.leaving && (!p.up || p.okToStop) }); p != nil {
 		return p, ""
 	}

@@ -27,7 +27,7 @@ func TestStoppablePods(t *testing.T) {
 		{"the zone of a node that is down", "- ruk ru ru", "p1"},
 		{"a leaving node still counts as up in the answers", "rukl ruk ruk", ""},
 		{"a pod that terminates on a lost host", "l ruk ru ru", "p1"},
-		{"an unready pod would use up the budget", "uk ruk ruk", "p1 p2"},
+		{"no budget protects a starting node that the answers count on", "uk ruk ruk", ""},
 	} {
 		require.Equal(t, c.want, strings.Join(stoppablePods(parsePods(c.pods)), " "), c.name)
 	}
@@ -46,8 +46,8 @@ func TestNextToReplace(t *testing.T) {
 		{name: "a failing revision does not spread", pods: "ruo o -", waiting: "the updated pod p2 is not ready"},
 		{name: "a pod that is down goes at once", pods: "o ruo ruo", next: "p0"},
 		{name: "an updated pod waits for a quorum", pods: "o o -", next: "p1"},
-		{name: "a draining node is still needed", pods: "uo ruko ruko", waiting: "the pod p0 is not ready"},
-		{name: "a draining node is not needed", pods: "uko ruko ruko", next: "p0"},
+		{name: "a starting node is still needed", pods: "uo ruko ruko", waiting: "the pod p0 is not ready"},
+		{name: "a starting node is not needed", pods: "uko ruko ruko", next: "p0"},
 	} {
 		next, waiting := nextToReplace(parsePods(c.pods), 3)
 		name := ""

@@ -13,7 +13,7 @@
 //   - The evicted pod uses up "stoppable" until the operator writes that budget again.
 //   - An eviction changes the budget's resource version, which is read before the answers and is
 //     a precondition of the write.
-//   - All pods are held while one is terminating and its node still responds.
+//   - All pods are held while a node responds whose pod is terminating or not ready.
 //
 // A pod that moves between the budgets is in both for a moment, and never in neither. The API
 // server rejects the eviction of such a pod.

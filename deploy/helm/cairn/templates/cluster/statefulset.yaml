@@ -123,8 +123,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+          # Not /_cairn/health/ready, which fails on a node that `cairn apply` drains. That node still
+          # holds data and votes, and the budgets do not protect a pod that is not ready.
           readinessProbe:
-            httpGet: { path: /_cairn/health/ready, port: s3, scheme: {{ empty .Values.tls.s3Secret | ternary "HTTP" "HTTPS" }} }
+            httpGet: { path: /_cairn/health/live, port: s3, scheme: {{ empty .Values.tls.s3Secret | ternary "HTTP" "HTTPS" }} }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
