@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs, with apt, the clients and servers that the tests run. Without root it installs nothing.
 # The checkers of the console go into $TEST_CAIRN_WEB, with npm.
-# For `make test-all`, those that Debian lacks go into $TEST_CAIRN_TOOLS, with micromamba and npm.
+# For `make test-all`, those that Debian lacks go into $TEST_CAIRN_TOOLS, with micromamba, npm and go.
 set -euo pipefail
 
 install() {
@@ -97,9 +97,30 @@ install_roots() {
 	[ -x "$TEST_CAIRN_TOOLS/compose/bin/docker-compose" ] || micromamba create -y -q -p "$TEST_CAIRN_TOOLS/compose" -c conda-forge docker-compose
 }
 
+# install_kubernetes installs what test/kubernetes runs: the control plane, the CSI sidecars and
+# the root of a node.
+install_kubernetes() {
+	local dir=$TEST_CAIRN_TOOLS module crds
+	[ -x "$dir/kubernetes/bin/helm" ] || micromamba create -y -q -p "$dir/kubernetes" -c conda-forge \
+		kubernetes-{server,client,node}=1.34 kubernetes-helm=4 etcd
+	module=$(dirname "$0")/tools/sidecars
+	if ! cmp -s "$module/go.mod" "$dir/sidecars/go.mod"; then
+		# Without optimization, because compiling them takes longer than the tests do.
+		GOFLAGS= CGO_ENABLED=0 nice go build -C "$module" -buildvcs=false -trimpath -gcflags='all=-N -l -dwarf=false' \
+			-ldflags='-s -w' -o "$dir/sidecars/" tool
+		crds=$(go list -C "$module" -m -f '{{.Dir}}' github.com/kubernetes-csi/external-snapshotter/client/v8)/config/crd
+		cp -rT --no-preserve=mode "$crds" "$dir/sidecars/crd"
+		cp "$module/go.mod" "$dir/sidecars/"
+	fi
+	[ "$(id -u)" = 0 ] || return 0
+	local packages=linux-image-cloud-amd64,tini,bash,dash,coreutils,grep,busybox-static,kmod,iproute2,sqlite3
+	install_root kubelet extract $packages,containerd,runc,containernetworking-plugins,mount,util-linux,e2fsprogs,xfsprogs
+}
+
 install
 install_web
 if [ -n "${TEST_CAIRN_ALL:-}" ]; then
 	install_tools
 	install_roots
+	install_kubernetes
 fi

@@ -89,7 +89,7 @@ build() {
 
 # The tests of these packages read the whole tree, which the test cache does not notice.
 uncached=(./test/layers ./test/sabotage ./test/docs)
-clusters=(./test/cluster ./test/compat ./test/console ./test/e2e)
+clusters=(./test/cluster ./test/compat ./test/console ./test/e2e ./test/kubernetes)
 
 # Only work of low priority runs beside the end-to-end tests: their dozens of processes would
 # starve other tests. Steps that need the same packages follow each other, because two go
@@ -123,11 +123,12 @@ test-all)
 	CGO_ENABLED=1 step build-race compile -race ./...
 	static_checks
 	wait
-	step race racetest $(except ./test/e2e ./test/console) &
+	step race racetest $(except ./test/e2e ./test/console ./test/kubernetes) &
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
 	wait
 	step console gotest -parallel 2 ./test/console
+	step kubernetes gotest ./test/kubernetes
 	step chaos chaos
 	;;
 *)
