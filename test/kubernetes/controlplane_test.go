@@ -73,6 +73,12 @@ func startControlPlane(t *testing.T) *controlPlane {
 	return k
 }
 
+// in returns the control plane for use in a subtest.
+func (k controlPlane) in(t *testing.T) *controlPlane {
+	k.t = t
+	return &k
+}
+
 func (k *controlPlane) start(name string, args ...string) {
 	k.t.Helper()
 	startDaemon(k.t, filepath.Join(k.logs, name+".log"), exec.Command(tool(k.t, name), args...))
@@ -188,7 +194,12 @@ func (k *controlPlane) await(args ...string) {
 // awaitField waits until [controlPlane.field] would return want. The objects need not exist yet.
 func (k *controlPlane) awaitField(want, path string, args ...string) {
 	k.t.Helper()
-	eventually(k.t, settleTime, func() error {
+	k.awaitFieldFor(settleTime, want, path, args...)
+}
+
+func (k *controlPlane) awaitFieldFor(limit time.Duration, want, path string, args ...string) {
+	k.t.Helper()
+	eventually(k.t, limit, func() error {
 		got, err := k.try(append([]string{"get", "--output=jsonpath=" + path}, args...)...)
 		if err == nil && got != want {
 			err = fmt.Errorf("%s of %v is %q, want %q", path, args, got, want)
