@@ -114,7 +114,7 @@ install_kubernetes() {
 	fi
 	[ "$(id -u)" = 0 ] || return 0
 	local packages=linux-image-cloud-amd64,tini,bash,dash,coreutils,grep,busybox-static,kmod,iproute2,sqlite3
-	install_root kubelet extract $packages,containerd,runc,containernetworking-plugins,mount,util-linux,e2fsprogs,xfsprogs
+	install_root kubelet extract $packages,containerd,runc,mount,util-linux,e2fsprogs,xfsprogs
 }
 
 install

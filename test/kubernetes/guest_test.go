@@ -40,9 +40,10 @@ func startGuest(t *testing.T, k *controlPlane, cairn string) *guest {
 	// listens here on the guest's own address. It replaces a source address only if that is loopback.
 	run(t, "ip", "route", "replace", "local", guestHost, "dev", "lo", "src", "127.0.0.1")
 	network := fmt.Sprintf("user,model=virtio-net-pci,net=%s/24,hostfwd=tcp:%s-:7000,hostfwd=tcp:%[1]s:10250-:10250", guestHost, guestShell)
-	// The kernel has NVMe and ext4 built in, so it needs no initrd. On a busy host it would give up
-	// the TSC for a clock that is very slow to emulate.
-	const options = "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 tsc=reliable mitigations=off"
+	// The kernel has NVMe and ext4 built in, so it needs no initrd. The second line avoids what is slow
+	// to emulate: other clocks than the TSC, frequent timers, and code whose address changes.
+	const options = "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 " +
+		"tsc=reliable highres=off norandmaps mitigations=off init_on_alloc=0"
 	startDaemon(t, filepath.Join(k.logs, "guest.log"), exec.Command("qemu-system-x86_64",
 		"-accel", "tcg", "-m", "3072", "-nographic", "-no-reboot", "-nic", network,
 		"-drive", "if=none,id=root,format=raw,cache=unsafe,file="+disk, "-device", "nvme,drive=root,serial=root",

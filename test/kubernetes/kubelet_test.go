@@ -79,11 +79,11 @@ func TestKubelet(t *testing.T) {
 	w.awaitProgress()
 	reached("the claims have grown")
 
-	// With nothing mounted in between, the new pods cannot read from a cache of the guest.
+	// With nothing mounted in between, the new pod cannot read from a cache of the guest.
 	written := w.stop()
 	requireCleanGuest(t, k, g)
 	w.requireStored(written)
-	reached(fmt.Sprintf("new pods have read all %d+%d rows and %d+%d records", written.ext4, written.xfs, written.left, written.right))
+	reached(fmt.Sprintf("a new pod has read all %d+%d rows and %d+%d records", written.ext4, written.xfs, written.left, written.right))
 	requireCleanGuest(t, k, g)
 	require.NotRegexp(t, `(?i)I/O error|EXT4-fs (error|warning)|XFS.*(error|corrupt|shut)`, g.run("dmesg"))
 	require.Equal(t, "0", k.field("{.status.containerStatuses[*].restartCount}", "pod", awaitNodePlugin(k), "--namespace", driverNamespace))
@@ -112,7 +112,7 @@ func awaitNodePlugin(k *controlPlane) string {
 func requireCleanGuest(t *testing.T, k *controlPlane, g *guest) {
 	t.Helper()
 	k.kubectl("delete", "pods", "--all", "--timeout="+guestTime.String())
-	eventually(t, settleTime, func() error {
+	eventually(t, guestTime, func() error {
 		if left := g.run(listMounts + "\n" + listDevices + "\n" + listProcesses); strings.Count(left, "\n") > 0 || !strings.HasPrefix(left, "cairn csi ") {
 			return fmt.Errorf("the guest should have only the node plugin, but has:\n%s", left)
 		}

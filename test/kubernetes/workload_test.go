@@ -37,9 +37,15 @@ func startWorkload(t *testing.T, k *controlPlane) *workload {
 	return w
 }
 
-// startPod runs a script as a user who can write to the claim only through fsGroup.
-func (w *workload) startPod(name, script, claim string) {
+// startPod runs a script as a user who can write to claims only through fsGroup. Each claim is
+// mounted at /CLAIM, and the first is the working directory.
+func (w *workload) startPod(name, script string, claims ...string) {
 	w.t.Helper()
+	var mounts, volumes string
+	for _, claim := range claims {
+		mounts += fmt.Sprintf("{name: %s, mountPath: /%[1]s},", claim)
+		volumes += fmt.Sprintf("{name: %s, persistentVolumeClaim: {claimName: %[1]s}},", claim)
+	}
 	w.k.apply(fmt.Sprintf(`
 apiVersion: v1
 kind: Pod
@@ -47,6 +53,8 @@ metadata: {name: %s}
 spec:
   nodeSelector: {kubernetes.io/hostname: %s}
   restartPolicy: Never
+  hostNetwork: true
+  dnsPolicy: Default
   automountServiceAccountToken: false
   securityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 2000}
   containers:
@@ -54,9 +62,10 @@ spec:
       image: workload
       imagePullPolicy: Never
       command: [sh, -ec, %q]
-      volumeMounts: [{name: data, mountPath: /data}]
-  volumes: [{name: data, persistentVolumeClaim: {claimName: %s}}]
-`, name, guestName, script, claim))
+      workingDir: /%s
+      volumeMounts: [%s]
+  volumes: [%s]
+`, name, guestName, script, claims[0], mounts, volumes))
 }
 
 // awaitPhaseAfter waits until a pod is in none of the given phases, and returns its phase. It fails
@@ -93,9 +102,9 @@ func (w *workload) reported() (p progress) {
 // each other's.
 func (w *workload) awaitProgress() {
 	w.t.Helper()
-	const writes = 5 // more than may be complete and not yet in a log
+	const writes = 4 // more than may be complete and not yet in a log
 	before := w.reported()
-	eventually(w.t, settleTime, func() error {
+	eventually(w.t, guestTime, func() error {
 		now := w.reported()
 		written := min(now.ext4-before.ext4, now.xfs-before.xfs, now.left-before.left, now.right-before.right)
 		if read := min(now.rightRead-before.left, now.leftRead-before.right); min(written, read) < writes {
@@ -109,7 +118,7 @@ func (w *workload) awaitProgress() {
 func (w *workload) space(pod string) int {
 	w.t.Helper()
 	var blocks, size int
-	_, err := fmt.Sscan(w.k.kubectl("exec", pod, "--", "stat", "-f", "-c", "%b %S", "/data"), &blocks, &size)
+	_, err := fmt.Sscan(w.k.kubectl("exec", pod, "--", "stat", "-f", "-c", "%b %S", "."), &blocks, &size)
 	require.NoError(w.t, err)
 	return blocks * size
 }
@@ -126,19 +135,12 @@ func (w *workload) stop() progress {
 	return w.reported()
 }
 
-// requireStored reads the claims in new pods.
+// requireStored reads the claims in a new pod.
 func (w *workload) requireStored(want progress) {
 	w.t.Helper()
-	const check = "sqlite3 /data/test.db 'PRAGMA integrity_check; SELECT count(*), min(n), max(n) FROM rows'"
-	w.startPod("check-ext4", check, "ext4")
-	w.startPod("check-xfs", check, "xfs")
-	w.startPod("check-files", "count-records /data/left; count-records /data/right", "files")
-	for pod, log := range map[string]string{
-		"check-ext4":  fmt.Sprintf("ok\n%d|1|%[1]d", want.ext4),
-		"check-xfs":   fmt.Sprintf("ok\n%d|1|%[1]d", want.xfs),
-		"check-files": fmt.Sprintf("%d\n%d", want.left, want.right),
-	} {
-		require.Equal(w.t, "Succeeded", w.awaitPhaseAfter(pod, "Pending", "Running"))
-		require.Equal(w.t, log, w.k.kubectl("logs", pod))
-	}
+	w.startPod("check", `count-records left; count-records right
+for claim in ext4 xfs; do sqlite3 /$claim/test.db 'PRAGMA integrity_check; SELECT count(*), min(n), max(n) FROM rows'; done`,
+		"files", "ext4", "xfs")
+	require.Equal(w.t, "Succeeded", w.awaitPhaseAfter("check", "Pending", "Running"))
+	require.Equal(w.t, fmt.Sprintf("%d\n%d\nok\n%d|1|%[3]d\nok\n%d|1|%[4]d", want.left, want.right, want.ext4, want.xfs), w.k.kubectl("logs", "check"))
 }

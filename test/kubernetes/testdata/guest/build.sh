@@ -10,8 +10,10 @@ mount -t overlay overlay -o "lowerdir=$1,upperdir=upper,workdir=work" root
 cp -rL "$2"/. root/
 install -D "$here/init.sh" root/init.sh
 install -D "$here/containerd.toml" root/etc/containerd/config.toml
-install -D "$here/network.conflist" root/etc/cni/net.d/10-bridge.conflist
 install -D "$here/kubelet.yaml" root/etc/kubernetes/kubelet.yaml
+# All pods use the node's network, but a node is ready only if it has a configuration for others.
+mkdir -p root/etc/cni/net.d
+echo '{"cniVersion": "0.4.0", "name": "none", "type": "loopback"}' >root/etc/cni/net.d/none.conf
 echo 'root:x:0:0::/root:/bin/bash' >root/etc/passwd
 echo 'root:x:0:' >root/etc/group
 echo '127.0.0.1 localhost guest' >root/etc/hosts

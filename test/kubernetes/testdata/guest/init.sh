@@ -16,7 +16,7 @@ mount --make-rshared /
 
 # As with systemd, opening /dev/fuse loads its module. The driver must load nbd.
 mknod -m 666 /dev/fuse c 10 229
-modprobe -a virtio_pci virtio_net overlay bridge veth
+modprobe -a virtio_pci virtio_net overlay
 busybox hostname guest
 ip link set lo up
 ip link set eth0 up
@@ -26,8 +26,9 @@ ip route add default via 192.168.76.2
 # The test sends its commands to this shell.
 busybox nc -ll -p 7000 -e /bin/bash &
 
+export GOGC=400
 containerd &
 ctr --connect-timeout 5m version
 kubelet --config /etc/kubernetes/kubelet.yaml --kubeconfig /etc/kubernetes/kubeconfig \
-	--node-ip 192.168.76.15 --node-labels topology.kubernetes.io/zone=a &
+	--housekeeping-interval 2m --node-ip 192.168.76.15 --node-labels topology.kubernetes.io/zone=a &
 wait -n

@@ -8,5 +8,6 @@ authorization: {mode: AlwaysAllow}
 # The processor is emulated.
 runtimeRequestTimeout: 10m
 cpuCFSQuota: false
+localStorageCapacityIsolation: false
 # The kubelet notices a grown volume when it next syncs the pod.
-syncFrequency: 15s
+syncFrequency: 30s
