@@ -4,7 +4,7 @@
 {{- $controller := .Values.csi.controller }}
 {{- $sidecars := dict "provisioner" (list "--extra-create-metadata" "--default-fstype=ext4") "resizer" list }}
 {{- if include "cairn.snapshots" . }}
-{{- $_ := set $sidecars "snapshotter" list }}
+{{- $_ := set $sidecars "snapshotter" (list "--feature-gates=CSIVolumeGroupSnapshot=false") }}
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment
