@@ -22,6 +22,7 @@ type bridge struct {
 	log     *slog.Logger
 	open    handles
 	running running
+	kernel  *connection
 }
 
 // inode returns the inode of a node id. They are the same but for the root, which has

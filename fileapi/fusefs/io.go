@@ -34,6 +34,9 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 		}
 		return err
 	})
+	if off < 0 && n > 0 {
+		b.kernel.forgetTail(in.NodeId, int64(in.Offset))
+	}
 	return uint32(n), status
 }
 

@@ -115,6 +115,7 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 	if err != nil {
 		return nil, err
 	}
+	b.kernel = kernel
 	fs.OnChange(kernel.forget(b))
 	s := &Server{dir: dir, bridge: b, kernel: kernel, left: make(chan struct{}), served: make(chan struct{})}
 	go s.end()

@@ -1,0 +1,42 @@
+package fusefs
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A program that follows a file, as `tail -f` does, never reads the zeros behind the former end of
+// a cached page.
+func TestReadWhileAppending(t *testing.T) {
+	const appends, record = 2000, "record\n"
+	path := filepath.Join(mounted(t, newEngines(t, 1)[0]), "log")
+	w, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	require.NoError(t, err)
+	defer w.Close()
+	r, err := os.Open(path)
+	require.NoError(t, err)
+	defer r.Close()
+
+	written := make(chan error, 1)
+	go func() {
+		var err error
+		for i := 0; i < appends && err == nil; i++ {
+			_, err = w.WriteString(record)
+		}
+		written <- err
+	}()
+	var got bytes.Buffer
+	for done := false; !done; {
+		done = len(written) > 0
+		_, err := io.Copy(&got, r)
+		require.NoError(t, err)
+	}
+	require.NoError(t, <-written)
+	require.Zero(t, bytes.Count(got.Bytes(), []byte{0}), "zero bytes were read")
+	require.True(t, bytes.Equal(bytes.Repeat([]byte(record), appends), got.Bytes()))
+}
