@@ -89,7 +89,7 @@ build() {
 
 # The tests of these packages read the whole tree, which the test cache does not notice.
 uncached=(./test/layers ./test/sabotage ./test/docs)
-clusters=(./test/cluster ./test/compat ./test/console ./test/e2e ./test/kubernetes)
+clusters=(./test/cluster ./test/compat ./test/console ./test/e2e)
 
 # Only work of low priority runs beside the end-to-end tests: their dozens of processes would
 # starve other tests. Steps that need the same packages follow each other, because two go

@@ -43,7 +43,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 	needTools(t)
 	k := &controlPlane{t: t, dir: t.TempDir(), logs: logDir(t)}
 	token := rand.Text()
-	k.kubeconfig = k.writeKubeconfig("admin", "default", token)
+	k.kubeconfig = k.writeKubeconfig(token)
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
 	require.NoError(t, err)
 	key := k.writeFile("accounts.key",
@@ -110,27 +110,21 @@ func (k *controlPlane) writeFile(name, text string) string {
 	return path
 }
 
-func (k *controlPlane) writeKubeconfig(user, namespace, token string) string {
-	return k.writeFile(user+".kubeconfig", fmt.Sprintf(`
+func (k *controlPlane) writeKubeconfig(token string) string {
+	return k.writeFile("admin.kubeconfig", fmt.Sprintf(`
 apiVersion: v1
 kind: Config
 clusters: [{name: test, cluster: {server: %q, certificate-authority: %q}}]
 users: [{name: test, user: {token: %q}}]
-contexts: [{name: test, context: {cluster: test, user: test, namespace: %q}}]
+contexts: [{name: test, context: {cluster: test, user: test}}]
 current-context: test
-`, apiURL, filepath.Base(k.caFile()), token, namespace))
+`, apiURL, filepath.Base(k.caFile()), token))
 }
 
 // token returns a token of a service account.
 func (k *controlPlane) token(namespace, account string) string {
 	k.t.Helper()
 	return k.kubectl("create", "token", account, "--namespace", namespace, "--duration=2h")
-}
-
-// kubeconfigOf returns a kubeconfig file with the rights of a service account.
-func (k *controlPlane) kubeconfigOf(namespace, account string) string {
-	k.t.Helper()
-	return k.writeKubeconfig(namespace+"."+account, namespace, k.token(namespace, account))
 }
 
 // command returns kubectl or helm as the administrator, without the settings of the user.
