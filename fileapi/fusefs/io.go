@@ -2,6 +2,7 @@ package fusefs
 
 import (
 	"context"
+	"os"
 	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
@@ -34,7 +35,10 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 		}
 		return err
 	})
-	if off < 0 && n > 0 {
+	// Only a write that bypasses the page cache names its lock owner. Any other keeps its page
+	// locked, and the notice would wait for that. With O_DIRECT, only a write that starts inside a
+	// page can follow a partial one.
+	if direct := in.WriteFlags&fuse.WRITE_LOCKOWNER != 0; direct && n > 0 && (off < 0 || off%int64(os.Getpagesize()) != 0) {
 		b.kernel.forgetTail(in.NodeId, int64(in.Offset))
 	}
 	return uint32(n), status
