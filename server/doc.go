@@ -17,6 +17,7 @@
 // # Folder map
 //
 //	admin       the admin API over HTTP: status, operations, Prometheus metrics
+//	operator    evictions, upgrades and Secrets of a cluster in Kubernetes
 //	console     the web console, a client of the admin and AWS APIs
 //	inspect     the load and diagnostics of every node, for `cairn top` and support bundles
 //	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
