@@ -39,9 +39,9 @@ type Negotiator struct {
 // Dial connects to a server over TCP, with TLS unless secure is nil.
 func Dial(ctx context.Context, address string, secure *tls.Config) (*Negotiator, error) {
 	host, _, _ := net.SplitHostPort(address)
-	n, err := dial(ctx, address, host, secure)
+	n, err := dialAs(ctx, address, host, secure)
 	if net.ParseIP(host) != nil && errors.As(err, new(x509.HostnameError)) {
-		return dial(ctx, address, anyNode, secure)
+		return dialAs(ctx, address, anyNode, secure)
 	}
 	return n, err
 }
@@ -51,7 +51,7 @@ func Dial(ctx context.Context, address string, secure *tls.Config) (*Negotiator,
 // authority certifies any name that is asked for, and no public one certifies this one.
 const anyNode = "volumes.cairn.invalid"
 
-func dial(ctx context.Context, address, name string, secure *tls.Config) (*Negotiator, error) {
+func dialAs(ctx context.Context, address, name string, secure *tls.Config) (*Negotiator, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, store.Errorf(store.KindUnavailable, "connect to NBD", "%w", err)
