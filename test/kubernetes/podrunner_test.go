@@ -30,6 +30,10 @@ type podRunner struct {
 	paused func(name string) bool
 }
 
+// podsStarted numbers the pods of all tests, because the kernel removes the link of an ended pod
+// only later.
+var podsStarted int
+
 type runningPod struct {
 	name, ip, status string
 	cmd              *exec.Cmd
@@ -237,7 +241,7 @@ func (r *podRunner) report(p *runningPod, phase string, ready bool) {
 
 // start does nothing while a key that the pod needs is missing.
 func (r *podRunner) start(o *namespaced, values map[string]string) {
-	t, c, number := r.k.t, o.Spec.Containers[0], r.started+2
+	t, c, number := r.k.t, o.Spec.Containers[0], podsStarted+2
 	p := &runningPod{name: o.Metadata.Name, ip: fmt.Sprint("10.244.0.", number), exited: make(chan struct{})}
 	fields := map[string]string{"metadata.name": p.name, "spec.nodeName": o.Spec.NodeName, "status.podIP": p.ip}
 	env := []string{"PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "KUBERNETES_SERVICE_HOST=" + apiHost, "AWS_EC2_METADATA_DISABLED=true"}
@@ -281,6 +285,7 @@ func (r *podRunner) start(o *namespaced, values map[string]string) {
 	}()
 	r.pods[o.Metadata.UID] = p
 	r.started++
+	podsStarted++
 	r.report(p, "Running", false)
 }
 
