@@ -142,6 +142,15 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
+// raced makes a creation retryable if its name was taken since it was looked up. That is the work
+// of a driver that died with its request under way.
+func raced(err error) error {
+	if client.IsKind(err, client.KindExists) || client.IsKind(err, client.KindConflict) {
+		return status.Error(codes.Aborted, err.Error())
+	}
+	return err
+}
+
 func invalid(format string, args ...any) error {
 	return status.Errorf(codes.InvalidArgument, format, args...)
 }

@@ -96,7 +96,8 @@ func (b blockBackend) createAnew(ctx context.Context, o *order) (*client.Volume,
 	if o.claim != "" {
 		req.Tags[claimTag], req.Tags[namespaceTag] = o.claim, o.namespace
 	}
-	return b.api.CreateVolume(ctx, req)
+	v, err := b.api.CreateVolume(ctx, req)
+	return v, raced(err)
 }
 
 func blockSize(r *spec.CapacityRange, least int64) (sizeGiB uint32, err error) {
@@ -169,7 +170,7 @@ func blockSnapshot(s *client.Snapshot) *snapshot {
 func (b blockBackend) takeSnapshot(ctx context.Context, of *volume, name string) (*snapshot, error) {
 	s, err := b.api.CreateSnapshot(ctx, of.name, client.CreateSnapshotRequest{Name: name, Tags: map[string]string{originTag: of.String()}})
 	if err != nil {
-		return nil, err
+		return nil, raced(err)
 	}
 	return blockSnapshot(s), nil
 }

@@ -226,7 +226,7 @@ func filesSnapshot(fs string, s *client.FilesystemSnapshot) *snapshot {
 func (b filesBackend) takeSnapshot(ctx context.Context, of *volume, name string) (*snapshot, error) {
 	s, err := b.api.CreateFilesystemSnapshot(ctx, of.name, client.CreateFilesystemSnapshotRequest{Name: fmt.Sprintf("%s.%s.%dbytes", name, of.share, of.bytes)})
 	if err != nil {
-		return nil, err
+		return nil, raced(err)
 	}
 	return filesSnapshot(of.name, s), nil
 }

@@ -59,7 +59,7 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 
 // Copy copies what a snapshot of one filesystem has at src to a new name in the root of
 // another, durably. If both are the same [mount.FS], it shares the data as [Clone] does.
-func Copy(ctx context.Context, source *mount.FS, snapshot, src string, fs *mount.FS, name string) error {
+func Copy(ctx context.Context, source *mount.FS, snapshot, src string, fs *mount.FS, name string, p *Progress) error {
 	from, err := snapshotRoot(ctx, source, snapshot)
 	if err == nil {
 		from, err = resolve(ctx, source, from.Ino, path.Clean("/"+src))
@@ -67,7 +67,7 @@ func Copy(ctx context.Context, source *mount.FS, snapshot, src string, fs *mount
 	if err != nil {
 		return err
 	}
-	return copyTree(ctx, source, fs, from, machine.Root, name, &Progress{})
+	return copyTree(ctx, source, fs, from, machine.Root, name, p)
 }
 
 // resolve returns what is at a clean path below a directory.

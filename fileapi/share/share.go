@@ -132,11 +132,14 @@ func (s *Service) build(ctx context.Context, f *catalog.Filesystem, fs *mount.FS
 	}
 	if spec.From == nil {
 		_, err := fs.Make(ctx, &machine.Make{Dir: machine.Root, Name: spec.Name, Type: machine.TypeDir, Mode: 0o755})
-		return err
+		return unlessMade(err)
 	}
 	var err error
+	var copied backup.Progress
 	scratch := scratchName(spec.Name)
-	copyFrom := func(from *mount.FS) error { return backup.Copy(ctx, from, spec.Snapshot, spec.Path, fs, scratch) }
+	copyFrom := func(from *mount.FS) error {
+		return backup.Copy(ctx, from, spec.Snapshot, spec.Path, fs, scratch, &copied)
+	}
 	if spec.From.ID() == f.ID() {
 		err = copyFrom(fs)
 	} else {
@@ -144,11 +147,28 @@ func (s *Service) build(ctx context.Context, f *catalog.Filesystem, fs *mount.FS
 	}
 	if err == nil {
 		_, err = fs.Rename(ctx, &machine.Rename{Dir: machine.Root, Name: scratch, ToDir: machine.Root, ToName: spec.Name, NoReplace: true})
+		err = unlessMade(err)
+	}
+	if store.Is(err, store.KindNotFound) && copied.Inodes.Load() > 0 {
+		err = disturbed(err)
 	}
 	if swept := sweep(ctx, fs, spec.Name); err == nil {
 		return swept
 	}
 	return err
+}
+
+// unlessMade ignores that another attempt has made the directory first.
+func unlessMade(err error) error {
+	if store.Is(err, store.KindExists) {
+		return nil
+	}
+	return err
+}
+
+// disturbed is the error of an attempt that another one got in the way of.
+func disturbed(err error) error {
+	return &store.Error{Op: "change share", Kind: store.KindUnavailable, Err: err, Hint: "another request was working on it; try again"}
 }
 
 // Delete deletes a share and its files. It leaves a directory that is not a share.

@@ -124,7 +124,9 @@ func TestRetryBesideAnEarlierAttempt(t *testing.T) {
 							}
 							return ctx.Err()
 						})
-						_ = op(ctx, first)
+						if err := op(ctx, first); err != nil && !dies {
+							require.Equal(t, store.KindUnavailable, store.KindOf(err), "command %d: %v", n, err)
+						}
 						return did()
 					}
 					reached = interrupt(func(ctx context.Context, by *Service) error {

@@ -85,8 +85,11 @@ func removeTree(ctx context.Context, fs *mount.FS, dir machine.Ino, e *machine.E
 	if err == nil {
 		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir, Name: e.Name, Directory: isDir})
 	}
-	if store.Is(err, store.KindNotFound) {
+	switch {
+	case store.Is(err, store.KindNotFound):
 		return nil
+	case store.Is(err, store.KindNotEmpty):
+		return disturbed(err)
 	}
 	return err
 }

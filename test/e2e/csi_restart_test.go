@@ -10,9 +10,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // crashing kills a plugin ever later during a call, and repeats the call until it gets through.
+// A request of the killed plugin may still run in the cluster, so one error that asks for a retry is allowed.
 func crashing(t *testing.T, p *plugin, call func() error) {
 	t.Helper()
 	for delay := time.Millisecond; ; delay += delay/2 + time.Millisecond {
@@ -20,6 +23,10 @@ func crashing(t *testing.T, p *plugin, call func() error) {
 		go func() { done <- call() }()
 		select {
 		case err := <-done:
+			if code := status.Code(err); code == codes.Aborted || code == codes.Unavailable {
+				time.Sleep(time.Second)
+				err = call()
+			}
 			require.NoError(t, err)
 			return
 		case <-time.After(delay):
