@@ -29,7 +29,7 @@ func (c *Client) UpdateFilesystem(ctx context.Context, fs string, update Filesys
 
 // DeleteFilesystem deletes a filesystem and all its files.
 func (c *Client) DeleteFilesystem(ctx context.Context, fs string, opts DeleteFilesystemOptions) error {
-	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}", fs).param("force", opts.Force))
+	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}", fs).param("force", opts.Force).param("if_empty", opts.IfEmpty))
 }
 
 // ListFilesystemSessions returns the mounts of a filesystem.
@@ -95,6 +95,8 @@ type FilesystemUpdate struct {
 // DeleteFilesystemOptions are the options of [Client.DeleteFilesystem].
 type DeleteFilesystemOptions struct {
 	Force bool // delete the filesystem even if it is mounted or exposed as a bucket
+	// IfEmpty fails with [KindNotEmpty] if the filesystem has a file, a directory or a snapshot.
+	IfEmpty bool
 }
 
 // FilesystemThroughput is the throughput limit of a filesystem. Reads count one third.

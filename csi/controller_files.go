@@ -187,13 +187,9 @@ func (b filesBackend) dropIfUnused(ctx context.Context, h handle) error {
 	if h.name != h.share {
 		return nil
 	}
-	root, err := b.api.PathUsage(ctx, h.name, "/")
-	if err != nil || root.Inodes > 1 {
-		return ignoreNotFound(err)
-	}
-	snapshots, err := b.api.ListFilesystemSnapshots(ctx, h.name)
-	if err == nil && len(snapshots) == 0 {
-		err = b.api.DeleteFilesystem(ctx, h.name, client.DeleteFilesystemOptions{Force: true}) // a lost node's mount has nothing to lose
+	err := b.api.DeleteFilesystem(ctx, h.name, client.DeleteFilesystemOptions{IfEmpty: true, Force: true}) // a lost node's mount has nothing to lose
+	if client.IsKind(err, client.KindNotEmpty) {
+		return nil
 	}
 	return ignoreNotFound(err)
 }

@@ -50,22 +50,27 @@ func (s *Service) session(ctx context.Context, f *catalog.Filesystem, do func(*m
 	return fs.Sync(ctx)
 }
 
-// sweep removes the scratch directories of a share.
-func sweep(ctx context.Context, fs *mount.FS, share string) error {
-	return eachEntry(ctx, fs, machine.Root, func(e *machine.Entry) (err error) {
-		if !strings.HasPrefix(e.Name, scratchPrefix(share)) {
-			return nil
-		}
-		// An attempt that still runs must not publish its copy once a file of it is gone.
-		e.Name, err = retire(ctx, fs, e.Name, share)
-		if store.Is(err, store.KindNotFound) {
-			return nil
-		}
-		if err != nil {
+// sweep removes the scratch directories of a share. It looks until it finds none, because another
+// attempt may rename one and then die.
+func sweep(ctx context.Context, fs *mount.FS, share string) (err error) {
+	for found := true; found && err == nil; {
+		found = false
+		err = eachEntry(ctx, fs, machine.Root, func(e *machine.Entry) (err error) {
+			if !strings.HasPrefix(e.Name, scratchPrefix(share)) {
+				return nil
+			}
+			found = true
+			// An attempt that still runs must not publish its copy once a file of it is gone.
+			if e.Name, err = retire(ctx, fs, e.Name, share); err == nil {
+				err = removeTree(ctx, fs, machine.Root, e)
+			}
+			if store.Is(err, store.KindNotFound) {
+				return nil
+			}
 			return err
-		}
-		return removeTree(ctx, fs, machine.Root, e)
-	})
+		})
+	}
+	return err
 }
 
 // retire gives a top-level directory a new scratch name, which no other attempt knows.

@@ -122,6 +122,11 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.URL.Query().Get("if_empty") == "true" && !f.Deleting {
+		if err := checkEmpty(r.Context(), c, f); err != nil {
+			return nil, err
+		}
+	}
 	buckets, err := c.Buckets(r.Context(), f)
 	if err != nil {
 		return nil, err
@@ -142,6 +147,19 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 		}
 	}
 	return OK{true}, nil
+}
+
+// checkEmpty looks at the root's entries. Usage would also count removed files that are not freed yet.
+func checkEmpty(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) error {
+	root, err := c.Directory(ctx, f, "/")
+	if err != nil {
+		return err
+	}
+	snapshots, err := c.Rows(f).Snapshots(ctx)
+	if err == nil && (root.Size > 0 || len(snapshots.List) > 0) {
+		err = &store.Error{Op: "delete filesystem", Kind: store.KindNotEmpty, Resource: f.Name, Hint: "remove its files and snapshots first"}
+	}
+	return err
 }
 
 func (s *Server) createFilesystem(r *http.Request) (any, error) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
@@ -281,11 +282,19 @@ func (c *csiCluster) requireNothingLeft(t *testing.T, dir string) {
 	require.NoError(t, err)
 	for _, f := range filesystems {
 		if f.State != "deleting" {
-			require.Equal(t, "shared", f.Name)
-			require.EqualValues(t, 1, f.Inodes)
 			snapshots, err := c.admin.ListFilesystemSnapshots(t.Context(), f.Name)
 			require.NoError(t, err)
-			require.Empty(t, snapshots)
+			require.Empty(t, snapshots, f.Name)
+			left, err := c.admin.ListDirectoryUsage(t.Context(), f.Name, "/")
+			require.NoError(t, err)
+			require.Empty(t, left.Directories, f.Name)
+			require.Equal(t, "shared", f.Name)
+			// Its usage would count removed files until the sessions of killed requests are reaped.
+			require.NoError(t, c.admin.DeleteFilesystem(t.Context(), f.Name, client.DeleteFilesystemOptions{IfEmpty: true, Force: true}))
+			require.Eventually(t, func() bool {
+				_, err := c.admin.GetFilesystem(t.Context(), f.Name)
+				return client.IsKind(err, client.KindNotFound)
+			}, time.Minute, 50*time.Millisecond)
 		}
 	}
 	mounts, err := os.ReadFile("/proc/self/mounts")
