@@ -28,8 +28,15 @@ func (r *rehearsal) needed(tx store.Txn, f func(*Txn)) ([]span, error) {
 	r.changes, r.needs = changes{}, nil
 	t := &Txn{Reader: r, tx: tx, p: r.p, home: r.home, away: r}
 	t.wrote = func(s span) { r.needs = append(r.needs, s) }
-	f(t)
+	rehearse(t, f)
 	return joined(r.needs), r.err
+}
+
+// rehearse runs f until it returns or panics. Rows of different instants can break what a machine
+// relies on. A fault that does not come from them shows again in the request's home.
+func rehearse(t *Txn, f func(*Txn)) {
+	defer func() { _ = recover() }()
+	f(t)
 }
 
 // first implements [source].

@@ -25,14 +25,8 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 		own = 0
 	}
 	// What a directory counts may be on its way still; see vacate.
-	if !open && !c.layout.Split && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
-		f, err := c.filesystem()
-		if err != nil {
-			return err
-		}
-		if f.sessions == own {
-			return c.finish(x)
-		}
+	if !open && !c.layout.Split && c.fs.sessions == own && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
+		return c.finish(x)
 	}
 	c.recharge(x, Root)
 	return c.orphan(x.Ino, c.at)

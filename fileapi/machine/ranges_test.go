@@ -34,6 +34,14 @@ type rangeHost struct {
 	skew  map[string]time.Duration // by the start of a range
 	steps int                      // of the intent protocol
 	step  func(n int) error        // may be nil; with an error the coordinator is dead
+	asked func()                   // before each query; may be nil
+}
+
+func (h *rangeHost) Ask(ctx context.Context, call store.Call, query []byte) ([]byte, error) {
+	if h.asked != nil {
+		h.asked()
+	}
+	return h.Machine.Ask(ctx, call, query)
 }
 
 func (h *rangeHost) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error) {
@@ -136,6 +144,26 @@ func TestWorkInsideASubtreeNeedsNoIntent(t *testing.T) {
 		}
 		require.Zero(t, e.host.steps)
 	})
+}
+
+// A removal's own range is merged away before each query of its coordinator, which then rehearses without a layout row.
+func TestRemovalSurvivesAMergeOfItsRange(t *testing.T) {
+	for at, merged := 1, true; merged; at++ {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			e.make(e.a, "file", TypeFile, 0o666)
+			require.NoError(t, e.move(e.a, "file", e.b))
+			queries := 0
+			e.host.asked = func() {
+				if queries++; queries == at {
+					e.s.Merge(e.ns, e.b.Key())
+				}
+			}
+			require.NoError(t, e.remove(e.b, "file", false))
+			e.host.asked, merged = nil, queries >= at
+			require.Empty(t, e.names(e.b))
+			require.True(t, merged || at > 3, "the removal needed no other range")
+		})
+	}
 }
 
 // The coordinator of a rename dies before each of its steps. The file then has exactly one name, and keeps that.
