@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -122,12 +123,41 @@ func TestStalledUpload(t *testing.T) {
 	require.Contains(t, string(answer), "<Code>RequestTimeout</Code>")
 }
 
+// TestPausesWithinTheStallLimit pauses twice in a body, each time for less than the limit and
+// together for more.
+func TestPausesWithinTheStallLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const stall = 30 * time.Second
+		server, client := net.Pipe()
+		defer server.Close()
+		go func() {
+			defer client.Close()
+			for _, pause := range []time.Duration{rearm - time.Millisecond, stall - time.Millisecond} {
+				time.Sleep(pause)
+				_, _ = client.Write(make([]byte, 1<<16))
+			}
+		}()
+		n, err := io.Copy(io.Discard, newWatchedBody(server, http.NewResponseController(pipeWriter{conn: server}), stall))
+		require.NoError(t, err)
+		require.EqualValues(t, 2<<16, n)
+	})
+}
+
+// pipeWriter gives a ResponseController the read deadline of a connection.
+type pipeWriter struct {
+	http.ResponseWriter
+	conn net.Conn
+}
+
+func (w pipeWriter) SetReadDeadline(at time.Time) error { return w.conn.SetReadDeadline(at) }
+
 // TestStalledDownload asks for an object and does not read it: the connection
 // is cut and its memory given back.
 func TestStalledDownload(t *testing.T) {
-	e := newEnv(t, func(c *Config) { c.Limits.Stall = time.Second })
-	b := e.bucket("stalled")
-	e.put(b, "k", pattern(24<<20))
+	patient := newEnv(t) // the upload is not under the short limit
+	patient.put(patient.bucket("stalled"), "k", pattern(24<<20))
+	e := newEnv(t, func(c *Config) { c.Store, c.IAM, c.Limits.Stall = patient.mem, patient.iam, time.Second })
+	e.key = patient.key
 	c := e.dial(e.head("GET", "/stalled/k", 0))
 	defer c.Close()
 	require.Eventually(t, func() bool { return e.gateway.downloads.used.Load() > 0 }, time.Minute, time.Millisecond)

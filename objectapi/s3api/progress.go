@@ -13,6 +13,10 @@ import (
 // minRate is how fast a body must arrive, in bytes a second, over Limits.Stall.
 const minRate = 1 << 10
 
+// rearm is how often a connection's deadline is moved. The deadline is that much later than
+// Limits.Stall, so that a read or write just before the next move still gets the whole limit.
+const rearm = time.Second
+
 // watchedBody reads a request's body and ends with RequestTimeout when it makes
 // no progress. The deadline of the connection is moved once a second, and taken
 // off at the end of the body: the server then watches the connection for its
@@ -37,9 +41,9 @@ func (b *watchedBody) Read(p []byte) (n int, err error) {
 		return 0, b.err
 	}
 	now := time.Now()
-	if now.Sub(b.armed) > time.Second {
+	if now.Sub(b.armed) > rearm {
 		b.armed = now
-		_ = b.conn.SetReadDeadline(now.Add(b.stall)) // unsupported only in tests without a connection
+		_ = b.conn.SetReadDeadline(now.Add(b.stall + rearm)) // unsupported only in tests without a connection
 	}
 	switch {
 	case b.window.IsZero():
@@ -91,9 +95,9 @@ func (q *request) send(b []byte) error {
 		if err := q.pass.Wait(q.ctx(), len(step)); err != nil {
 			return s3err.New(clientGone).Because(err)
 		}
-		if now := time.Now(); now.Sub(q.sendArmed) > time.Second {
+		if now := time.Now(); now.Sub(q.sendArmed) > rearm {
 			q.sendArmed = now
-			_ = q.conn.SetWriteDeadline(now.Add(q.g.limits.Stall))
+			_ = q.conn.SetWriteDeadline(now.Add(q.g.limits.Stall + rearm))
 		}
 		if err := q.write(step); err != nil {
 			return s3err.New(clientGone).Because(err)
