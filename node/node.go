@@ -118,6 +118,9 @@ type Options struct {
 	MetaFS vfs.FS
 	Volume func(path string) disk.Volume
 
+	// LogSegmentBytes is the size of the Raft log's files; 0 but in tests.
+	LogSegmentBytes int64
+
 	Killpoint killpoint.Hook // nil but in tests
 }
 

@@ -114,7 +114,7 @@ const logDir = "raftlog"
 
 func (h *Host) openLog() (*raftlog.Log, error) {
 	return raftlog.Open(h.guard.PathJoin(h.opts.Dir, logDir), raftlog.Options{
-		FS: h.guard, SegmentBytes: h.opts.segmentBytes, Cramped: h.Full,
+		FS: h.guard, SegmentBytes: h.opts.SegmentBytes, Cramped: h.Full,
 		OnDamage: func(err error) { h.log.Error("the raft log is damaged", "err", err) },
 	})
 }

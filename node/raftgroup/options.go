@@ -52,8 +52,8 @@ type Options struct {
 	// Default: 64 MiB.
 	MinFree uint64
 
-	// segmentBytes is the size of the log's files; see raftlog.Options.
-	segmentBytes int64
+	// SegmentBytes is the size of the log's files; see raftlog.Options.
+	SegmentBytes int64
 
 	// OnFatal is called once, on a goroutine of its own, when the disk failed
 	// in a way after which nothing may be acknowledged any more. The host has

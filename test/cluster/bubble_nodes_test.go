@@ -108,6 +108,7 @@ func (b *bubble) equip(name string, o *node.Options) {
 		return nil
 	}
 	o.Fabric, o.MetaFS = n, m.meta
+	o.LogSegmentBytes = 256 << 10 // a MemFS copies the whole file at each sync
 	o.Volume = func(path string) disk.Volume { return disk.NewVolume(m.segments, m.index, path) }
 	o.OnFatal = func(err error) {
 		if !n.off.Load() {
