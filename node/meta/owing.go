@@ -50,7 +50,7 @@ func passedOver(tx *raftgroup.Txn, r receipt) (slots uint16, err error) {
 
 func owing(tx *raftgroup.Txn, pg uint32) (*pb.OwedSlots, error) {
 	row := &pb.OwedSlots{}
-	v, ok, err := tx.Get(owingKey(pg))
+	v, ok, err := tx.GetUnlikely(owingKey(pg))
 	switch {
 	case err != nil || !ok:
 		return row, err

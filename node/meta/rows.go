@@ -185,7 +185,7 @@ func (t *txn) Ref(blob store.BlobID) error {
 		if t.rewound.rejects(blob, t.at) {
 			return tooOld(blob, "it was written before the group's time was corrected; upload it again")
 		}
-		_, freed, err := t.tx.Get(freedKey(blob))
+		_, freed, err := t.tx.GetUnlikely(freedKey(blob))
 		if err != nil {
 			return err
 		}

@@ -25,6 +25,7 @@ type fsm struct {
 	onConf  func(groupConfig) // a membership change was applied
 	onApply func()            // entries were applied; must not block
 	dedupe  *dedupe
+	ends    columnEnds
 	pos     atomic.Pointer[position] // what the rows contain
 	replies atomic.Pointer[dedupe]   // dedupe, for other goroutines
 	halted  atomic.Pointer[error]
@@ -47,6 +48,7 @@ func (f *fsm) load() error {
 	if f.dedupe, err = loadDedupe(f.h.db, f.id); err != nil {
 		return err
 	}
+	f.ends = columnEnds{}
 	f.pos.Store(&pos)
 	f.replies.Store(f.dedupe)
 	return f.app.Restored(storedRows{groupRows{r: f.h.db, id: f.id}})
@@ -82,7 +84,7 @@ func (f *fsm) applyBatch(logs []*raft.Log, out []any) error {
 	pos := *f.pos.Load()
 	start := pos.index
 	var conf *groupConfig
-	tx := newTxn(f.id, b)
+	tx := newTxn(f.id, b, f.ends)
 	for i, l := range logs {
 		if l.Index <= pos.index {
 			continue

@@ -3,10 +3,12 @@ package raftgroup
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
@@ -226,7 +228,7 @@ func TestTxn(t *testing.T) {
 	defer r.h.Kill()
 	b := r.h.db.NewIndexedBatch()
 	defer b.Close()
-	tx := newTxn(testGroup, b)
+	tx := newTxn(testGroup, b, columnEnds{})
 	key := func(s string) []byte { return append([]byte{0x10}, s...) }
 	get := func(s string) string {
 		v, ok, err := tx.Get(key(s))
@@ -261,4 +263,50 @@ func TestTxn(t *testing.T) {
 	require.Panics(t, func() { tx.Put([]byte{colDedupe, 1}, nil) })
 	require.Panics(t, func() { tx.DeleteRange([]byte{0x02}, []byte{0x10}) })
 	tx.release()
+}
+
+// What a transaction remembers of missing rows hides no row that is written or installed later.
+func TestMissingRows(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := &replica{mem: vfs.NewCrashableMem()}
+		r.open(t)
+		defer func() { r.h.Kill() }()
+		key := rapid.Custom(func(t *rapid.T) []byte {
+			return []byte{rapid.SampledFrom([]byte{0x10, 0x11, 0xff}).Draw(t, "column"), rapid.ByteMax(4).Draw(t, "row")}
+		})
+		want := map[string]bool{}
+		for range rapid.IntRange(1, 20).Draw(t, "batches") {
+			b := r.h.db.NewIndexedBatch()
+			tx := newTxn(testGroup, b, r.f.ends)
+			for _, step := range rapid.SliceOf(rapid.SampledFrom([]string{"put", "delete", "get", "get", "next command"})).Draw(t, "steps") {
+				switch k := key.Draw(t, "key"); step {
+				case "put":
+					tx.Put(k, []byte("v"))
+					want[string(k)] = true
+				case "delete":
+					tx.Delete(k)
+					delete(want, string(k))
+				case "get":
+					get := tx.Get
+					if rapid.Bool().Draw(t, "unlikely") {
+						get = tx.GetUnlikely
+					}
+					_, found, err := get(k)
+					require.NoError(t, err)
+					require.Equal(t, want[string(k)], found)
+				default:
+					tx.release()
+					require.NoError(t, tx.apply(b))
+					tx.reset()
+				}
+			}
+			tx.release()
+			require.NoError(t, errors.Join(tx.apply(b), b.Commit(pebble.NoSync), b.Close()))
+			if rapid.Bool().Draw(t, "rows are installed") {
+				k := key.Draw(t, "key")
+				want[string(k)] = true
+				require.NoError(t, errors.Join(r.h.db.Set(rowKey(testGroup, k), []byte("v"), pebble.NoSync), r.f.load()))
+			}
+		}
+	})
 }

@@ -13,6 +13,10 @@ import (
 type Txn struct {
 	rows groupRows // all earlier commands
 
+	// What is known not to be in rows. Looking for a missing row takes a search in every memtable.
+	ends    columnEnds
+	missing map[string]bool
+
 	ops    []txnOp
 	arena  []byte         // what the next ops' keys and values are copied to
 	newest map[string]int // key → its last Put or Delete in ops
@@ -28,8 +32,11 @@ type txnOp struct {
 	key, value []byte // value: of a Set; the end, of a RangeDelete
 }
 
-func newTxn(id GroupID, b *pebble.Batch) *Txn {
-	return &Txn{rows: groupRows{r: b, id: id}, newest: map[string]int{}, iters: map[*Iterator]struct{}{}}
+func newTxn(id GroupID, b *pebble.Batch, ends columnEnds) *Txn {
+	return &Txn{
+		rows: groupRows{r: b, id: id}, ends: ends, missing: map[string]bool{},
+		newest: map[string]int{}, iters: map[*Iterator]struct{}{},
+	}
 }
 
 var _ Rows = (*Txn)(nil)
@@ -50,12 +57,28 @@ func (t *Txn) Get(key []byte) (value []byte, ok bool, err error) {
 		op := &t.ops[at]
 		return op.value, op.kind == pebble.InternalKeyKindSet, nil
 	}
+	if t.missing[string(key)] {
+		return nil, false, nil
+	}
 	v, done, err := t.rows.get(key)
 	if done == nil {
+		if err == nil {
+			t.missing[string(key)] = true
+		}
 		return nil, false, err
 	}
 	t.done = append(t.done, done)
 	return v, true, nil
+}
+
+// GetUnlikely is Get for a key that usually sorts after all rows of its column. Then it reads nothing.
+func (t *Txn) GetUnlikely(key []byte) (value []byte, ok bool, err error) {
+	if _, mine := t.newest[string(key)]; !mine && len(key) > 0 {
+		if after, err := t.ends.after(t.rows, key); after || err != nil {
+			return nil, false, err
+		}
+	}
+	return t.Get(key)
 }
 
 // Iter implements [Rows]. It does not see the transaction's own writes.
@@ -125,6 +148,8 @@ func (t *Txn) apply(b *pebble.Batch) error {
 		case pebble.InternalKeyKindSet:
 			d = b.SetDeferred(prefixLen+len(op.key), len(op.value))
 			copy(d.Value, op.value)
+			t.ends.wrote(op.key)
+			delete(t.missing, string(op.key))
 		case pebble.InternalKeyKindDelete:
 			d = b.DeleteDeferred(prefixLen + len(op.key))
 		default:
