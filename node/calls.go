@@ -15,7 +15,7 @@ func call(ctx context.Context, f fabric.Fabric, to placement.NodeID, m fabric.Me
 	if err != nil {
 		return err
 	}
-	msg, err := f.Call(ctx, to, m, &fabric.Message{Head: head})
+	msg, err := f.Call(ctx, to, m, &fabric.Message{Head: head, Idempotent: m == methodHandshake})
 	if err != nil {
 		return err
 	}

@@ -99,7 +99,7 @@ func (c *Client) atLeader(ctx context.Context, m fabric.Method, req, reply proto
 }
 
 func (c *Client) call(ctx context.Context, to placement.NodeID, m fabric.Method, head []byte, reply proto.Message) error {
-	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head})
+	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Idempotent: m == MethodHeartbeat})
 	if err != nil {
 		return err
 	}
