@@ -1696,8 +1696,7 @@ type MetaDoRequest struct {
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
 	Client        uint64                 `protobuf:"varint,2,opt,name=client,proto3" json:"client,omitempty"`
 	Seq           uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Oldest        uint64                 `protobuf:"varint,4,opt,name=oldest,proto3" json:"oldest,omitempty"`   // the client's lowest unanswered seq
-	Company       uint32                 `protobuf:"varint,5,opt,name=company,proto3" json:"company,omitempty"` // how many commands are sent at about the same time
+	Oldest        uint64                 `protobuf:"varint,4,opt,name=oldest,proto3" json:"oldest,omitempty"` // the client's lowest unanswered seq
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1760,11 +1759,146 @@ func (x *MetaDoRequest) GetOldest() uint64 {
 	return 0
 }
 
-func (x *MetaDoRequest) GetCompany() uint32 {
+// MetaDoBatch is several requests for one range, each a MetaDoRequest with its command.
+type MetaDoBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Requests      [][]byte               `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaDoBatch) Reset() {
+	*x = MetaDoBatch{}
+	mi := &file_meta_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaDoBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaDoBatch) ProtoMessage() {}
+
+func (x *MetaDoBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[24]
 	if x != nil {
-		return x.Company
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
 	}
-	return 0
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaDoBatch.ProtoReflect.Descriptor instead.
+func (*MetaDoBatch) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *MetaDoBatch) GetRequests() [][]byte {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+// MetaDoBatchReply has a result for each request, in their order.
+type MetaDoBatchReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*MetaDoResult        `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaDoBatchReply) Reset() {
+	*x = MetaDoBatchReply{}
+	mi := &file_meta_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaDoBatchReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaDoBatchReply) ProtoMessage() {}
+
+func (x *MetaDoBatchReply) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaDoBatchReply.ProtoReflect.Descriptor instead.
+func (*MetaDoBatchReply) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *MetaDoBatchReply) GetResults() []*MetaDoResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type MetaDoResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reply         []byte                 `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"`
+	Error         []byte                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"` // see store.AppendError; empty: none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaDoResult) Reset() {
+	*x = MetaDoResult{}
+	mi := &file_meta_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaDoResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaDoResult) ProtoMessage() {}
+
+func (x *MetaDoResult) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaDoResult.ProtoReflect.Descriptor instead.
+func (*MetaDoResult) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *MetaDoResult) GetReply() []byte {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
+func (x *MetaDoResult) GetError() []byte {
+	if x != nil {
+		return x.Error
+	}
+	return nil
 }
 
 type MetaAskRequest struct {
@@ -1781,7 +1915,7 @@ type MetaAskRequest struct {
 
 func (x *MetaAskRequest) Reset() {
 	*x = MetaAskRequest{}
-	mi := &file_meta_proto_msgTypes[24]
+	mi := &file_meta_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +1927,7 @@ func (x *MetaAskRequest) String() string {
 func (*MetaAskRequest) ProtoMessage() {}
 
 func (x *MetaAskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[24]
+	mi := &file_meta_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +1940,7 @@ func (x *MetaAskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaAskRequest.ProtoReflect.Descriptor instead.
 func (*MetaAskRequest) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{24}
+	return file_meta_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MetaAskRequest) GetGroup() uint32 {
@@ -1864,7 +1998,7 @@ type MetaSurvey struct {
 
 func (x *MetaSurvey) Reset() {
 	*x = MetaSurvey{}
-	mi := &file_meta_proto_msgTypes[25]
+	mi := &file_meta_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +2010,7 @@ func (x *MetaSurvey) String() string {
 func (*MetaSurvey) ProtoMessage() {}
 
 func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[25]
+	mi := &file_meta_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +2023,7 @@ func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaSurvey.ProtoReflect.Descriptor instead.
 func (*MetaSurvey) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{25}
+	return file_meta_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MetaSurvey) GetListing() bool {
@@ -1930,7 +2064,7 @@ type MetaSurveyReply struct {
 
 func (x *MetaSurveyReply) Reset() {
 	*x = MetaSurveyReply{}
-	mi := &file_meta_proto_msgTypes[26]
+	mi := &file_meta_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2076,7 @@ func (x *MetaSurveyReply) String() string {
 func (*MetaSurveyReply) ProtoMessage() {}
 
 func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[26]
+	mi := &file_meta_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2089,7 @@ func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaSurveyReply.ProtoReflect.Descriptor instead.
 func (*MetaSurveyReply) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{26}
+	return file_meta_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MetaSurveyReply) GetShort() bool {
@@ -1985,7 +2119,7 @@ type GroupLoad struct {
 
 func (x *GroupLoad) Reset() {
 	*x = GroupLoad{}
-	mi := &file_meta_proto_msgTypes[27]
+	mi := &file_meta_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1997,7 +2131,7 @@ func (x *GroupLoad) String() string {
 func (*GroupLoad) ProtoMessage() {}
 
 func (x *GroupLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[27]
+	mi := &file_meta_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2010,7 +2144,7 @@ func (x *GroupLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupLoad.ProtoReflect.Descriptor instead.
 func (*GroupLoad) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{27}
+	return file_meta_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GroupLoad) GetGroup() uint32 {
@@ -2066,7 +2200,7 @@ type RangeLoad struct {
 
 func (x *RangeLoad) Reset() {
 	*x = RangeLoad{}
-	mi := &file_meta_proto_msgTypes[28]
+	mi := &file_meta_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2212,7 @@ func (x *RangeLoad) String() string {
 func (*RangeLoad) ProtoMessage() {}
 
 func (x *RangeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[28]
+	mi := &file_meta_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2225,7 @@ func (x *RangeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeLoad.ProtoReflect.Descriptor instead.
 func (*RangeLoad) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{28}
+	return file_meta_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RangeLoad) GetNs() uint64 {
@@ -2175,7 +2309,7 @@ type MetaLayouts struct {
 
 func (x *MetaLayouts) Reset() {
 	*x = MetaLayouts{}
-	mi := &file_meta_proto_msgTypes[29]
+	mi := &file_meta_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2187,7 +2321,7 @@ func (x *MetaLayouts) String() string {
 func (*MetaLayouts) ProtoMessage() {}
 
 func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[29]
+	mi := &file_meta_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2200,7 +2334,7 @@ func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaLayouts.ProtoReflect.Descriptor instead.
 func (*MetaLayouts) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{29}
+	return file_meta_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MetaLayouts) GetLayouts() []*MetaLayout {
@@ -2335,13 +2469,19 @@ const file_meta_proto_rawDesc = "" +
 	"\aMOVABLE\x10\x04\" \n" +
 	"\n" +
 	"MetaRetire\x12\x12\n" +
-	"\x04pack\x18\x01 \x01(\fR\x04pack\"\x81\x01\n" +
+	"\x04pack\x18\x01 \x01(\fR\x04pack\"g\n" +
 	"\rMetaDoRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\x04R\x06client\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x16\n" +
-	"\x06oldest\x18\x04 \x01(\x04R\x06oldest\x12\x18\n" +
-	"\acompany\x18\x05 \x01(\rR\acompany\"\x86\x01\n" +
+	"\x06oldest\x18\x04 \x01(\x04R\x06oldest\")\n" +
+	"\vMetaDoBatch\x12\x1a\n" +
+	"\brequests\x18\x01 \x03(\fR\brequests\"A\n" +
+	"\x10MetaDoBatchReply\x12-\n" +
+	"\aresults\x18\x01 \x03(\v2\x13.cairn.MetaDoResultR\aresults\":\n" +
+	"\fMetaDoResult\x12\x14\n" +
+	"\x05reply\x18\x01 \x01(\fR\x05reply\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\fR\x05error\"\x86\x01\n" +
 	"\x0eMetaAskRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x02 \x01(\x04R\x05range\x12\x10\n" +
@@ -2393,7 +2533,7 @@ func file_meta_proto_rawDescGZIP() []byte {
 }
 
 var file_meta_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_meta_proto_goTypes = []any{
 	(MetaSpan_State)(0),      // 0: cairn.MetaSpan.State
 	(Fate_State)(0),          // 1: cairn.Fate.State
@@ -2421,13 +2561,16 @@ var file_meta_proto_goTypes = []any{
 	(*Fate)(nil),             // 23: cairn.Fate
 	(*MetaRetire)(nil),       // 24: cairn.MetaRetire
 	(*MetaDoRequest)(nil),    // 25: cairn.MetaDoRequest
-	(*MetaAskRequest)(nil),   // 26: cairn.MetaAskRequest
-	(*MetaSurvey)(nil),       // 27: cairn.MetaSurvey
-	(*MetaSurveyReply)(nil),  // 28: cairn.MetaSurveyReply
-	(*GroupLoad)(nil),        // 29: cairn.GroupLoad
-	(*RangeLoad)(nil),        // 30: cairn.RangeLoad
-	(*MetaLayouts)(nil),      // 31: cairn.MetaLayouts
-	(*Row)(nil),              // 32: cairn.Row
+	(*MetaDoBatch)(nil),      // 26: cairn.MetaDoBatch
+	(*MetaDoBatchReply)(nil), // 27: cairn.MetaDoBatchReply
+	(*MetaDoResult)(nil),     // 28: cairn.MetaDoResult
+	(*MetaAskRequest)(nil),   // 29: cairn.MetaAskRequest
+	(*MetaSurvey)(nil),       // 30: cairn.MetaSurvey
+	(*MetaSurveyReply)(nil),  // 31: cairn.MetaSurveyReply
+	(*GroupLoad)(nil),        // 32: cairn.GroupLoad
+	(*RangeLoad)(nil),        // 33: cairn.RangeLoad
+	(*MetaLayouts)(nil),      // 34: cairn.MetaLayouts
+	(*Row)(nil),              // 35: cairn.Row
 }
 var file_meta_proto_depIdxs = []int32{
 	3,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
@@ -2445,7 +2588,7 @@ var file_meta_proto_depIdxs = []int32{
 	4,  // 12: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
 	7,  // 13: cairn.MetaLayout.spans:type_name -> cairn.MetaSpan
 	0,  // 14: cairn.MetaSpan.state:type_name -> cairn.MetaSpan.State
-	32, // 15: cairn.MetaIngest.rows:type_name -> cairn.Row
+	35, // 15: cairn.MetaIngest.rows:type_name -> cairn.Row
 	10, // 16: cairn.MetaIngest.replies:type_name -> cairn.MetaReply
 	13, // 17: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
 	4,  // 18: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
@@ -2454,14 +2597,15 @@ var file_meta_proto_depIdxs = []int32{
 	22, // 21: cairn.MetaFatesReply.keys:type_name -> cairn.KeyFates
 	23, // 22: cairn.KeyFates.fates:type_name -> cairn.Fate
 	1,  // 23: cairn.Fate.state:type_name -> cairn.Fate.State
-	29, // 24: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
-	30, // 25: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
-	6,  // 26: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	28, // 24: cairn.MetaDoBatchReply.results:type_name -> cairn.MetaDoResult
+	32, // 25: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
+	33, // 26: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
+	6,  // 27: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_meta_proto_init() }
@@ -2490,7 +2634,7 @@ func file_meta_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meta_proto_rawDesc), len(file_meta_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   30,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

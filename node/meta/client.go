@@ -44,6 +44,7 @@ type Client struct {
 	root     *root.Client
 	sessions *raftgroup.Sessions
 	finder   *leader.Finder
+	batches  *batcher
 	gated    map[store.Kind]version.Gated
 	waiters  map[store.Kind]store.Waiter
 
@@ -57,6 +58,7 @@ var _ store.NamedRows = (*Client)(nil)
 // machines that needs a later version than the cluster's.
 func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, machines ...store.Machine) *Client {
 	c := &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f), gated: map[store.Kind]version.Gated{}}
+	c.batches = newBatcher(f)
 	c.waiters, c.coordinators = map[store.Kind]store.Waiter{}, map[store.Kind]store.Coordinator{}
 	for _, m := range machines {
 		if co, ok := m.(store.Coordinator); ok {
@@ -98,9 +100,9 @@ func (c *Client) do(ctx context.Context, run *pb.MetaRun, company int) ([]byte, 
 	n := &naming{sessions: c.sessions}
 	defer n.end()
 	return c.coordinated(ctx, run, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		name := n.get(r)
-		name.Company = company
-		return c.run(ctx, r, to, name, run)
+		expected := company
+		company = 0 // a retry goes alone
+		return c.run(ctx, r, to, n.get(r), run, expected)
 	})
 }
 
@@ -127,7 +129,7 @@ func (c *Client) DoNamed(ctx context.Context, name store.CommandName, ns store.N
 	}
 	run := newRun(ns, key, cmd, placed)
 	return c.coordinated(ctx, run, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		return c.run(ctx, r, to, raftgroup.Command{Client: name.Client, Seq: name.Seq, Low: name.Low}, run)
+		return c.run(ctx, r, to, raftgroup.Command{Client: name.Client, Seq: name.Seq, Low: name.Low}, run, 0)
 	})
 }
 
@@ -139,9 +141,17 @@ func newRun(ns store.NS, key, cmd []byte, placed []store.Placed) *pb.MetaRun {
 	return run
 }
 
-func (c *Client) run(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command, run *pb.MetaRun) ([]byte, error) {
+// run sends a command to a replica. With a company above 1, about so many commands for the range are being sent.
+func (c *Client) run(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command, run *pb.MetaRun, company int) ([]byte, error) {
 	run.Range, run.Gen = r.Id, r.Gen
-	return c.send(ctx, to, r.Group, name, &pb.MetaCommand{Cmd: &pb.MetaCommand_Run{Run: run}})
+	request, err := doRequest(r.Group, name, &pb.MetaCommand{Cmd: &pb.MetaCommand_Run{Run: run}})
+	if err != nil {
+		return nil, err
+	}
+	if company > 1 && len(request) <= maxBatched && !capacity.UsesReserve(ctx) {
+		return c.batches.do(ctx, batchKey{to, r.Group, r.Id}, company, request)
+	}
+	return c.callRaw(ctx, to, doMethod(ctx), request)
 }
 
 // Ask answers a query at the leader of the owning group.
@@ -242,18 +252,31 @@ func (c *Client) resolve(ctx context.Context, r *pb.MetaResolve) (dead, used boo
 
 // send proposes one command at a replica. The reply is the command's own.
 func (c *Client) send(ctx context.Context, to placement.NodeID, group uint32, name raftgroup.Command, cmd *pb.MetaCommand) ([]byte, error) {
+	request, err := doRequest(group, name, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return c.callRaw(ctx, to, doMethod(ctx), request)
+}
+
+// doRequest encodes a request of MethodDo.
+func doRequest(group uint32, name raftgroup.Command, cmd *pb.MetaCommand) ([]byte, error) {
 	raw, err := encodeCommand(cmd)
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "command", "%w", err)
 	}
-	head, err := framed(nil, &pb.MetaDoRequest{Group: group, Client: name.Client, Seq: name.Seq, Oldest: name.Low, Company: uint32(name.Company)}, raw)
+	head, err := framed(nil, &pb.MetaDoRequest{Group: group, Client: name.Client, Seq: name.Seq, Oldest: name.Low}, raw)
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "command", "%w", err)
 	}
+	return head, nil
+}
+
+func doMethod(ctx context.Context) fabric.Method {
 	if capacity.UsesReserve(ctx) {
-		return c.callRaw(ctx, to, MethodDoReserve, head)
+		return MethodDoReserve
 	}
-	return c.callRaw(ctx, to, MethodDo, head)
+	return MethodDo
 }
 
 func (c *Client) call(ctx context.Context, to placement.NodeID, m fabric.Method, req proto.Message) ([]byte, error) {

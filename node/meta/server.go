@@ -61,6 +61,7 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	f.Handle(MethodDoReserve, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
 		return s.do(capacity.WithReserve(ctx), from, req)
 	})
+	f.Handle(methodDoBatch, s.doBatch)
 	f.Handle(MethodAsk, s.ask)
 	f.Handle(MethodUsed, s.used)
 	f.Handle(MethodExpected, s.expected)
@@ -118,41 +119,48 @@ func decode(req *fabric.Message, m proto.Message) error {
 
 // do proposes a command.
 func (s *Server) do(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.MetaDoRequest
-	raw, err := unframe(req.Head, &r)
+	g, cmd, err := s.prepare(ctx, req.Head)
 	if err != nil {
 		return nil, err
-	}
-	g, err := s.group(r.Group)
-	if err != nil {
-		return nil, err
-	}
-	c, err := decodeCommand(raw)
-	if err != nil {
-		return nil, err
-	}
-	frees, err := s.inspect(c)
-	if err != nil {
-		return nil, err
-	}
-	if run := c.GetRun(); run != nil {
-		rng, err := g.admit(ctx, store.NS(run.Ns), run.Key, true)
-		if err != nil {
-			return nil, err
-		}
-		g.meter.wrote(rng, run.Key, len(run.Cmd))
-	}
-	cmd := raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Company: int(r.Company), Freeing: frees || capacity.UsesReserve(ctx)}
-	if run := c.GetRun(); run != nil && s.addMoved(run) {
-		if cmd.Data, err = encodeCommand(c); err != nil {
-			return nil, err
-		}
 	}
 	reply, err := g.Propose(ctx, cmd)
 	if err != nil {
 		return nil, err
 	}
 	return &fabric.Message{Head: reply}, nil
+}
+
+// prepare checks a request of MethodDo, and returns its command once the range takes writes.
+func (s *Server) prepare(ctx context.Context, request []byte) (g *replica, cmd raftgroup.Command, err error) {
+	var r pb.MetaDoRequest
+	raw, err := unframe(request, &r)
+	if err != nil {
+		return nil, cmd, err
+	}
+	g, err = s.group(r.Group)
+	if err != nil {
+		return nil, cmd, err
+	}
+	c, err := decodeCommand(raw)
+	if err != nil {
+		return nil, cmd, err
+	}
+	frees, err := s.inspect(c)
+	if err != nil {
+		return nil, cmd, err
+	}
+	if run := c.GetRun(); run != nil {
+		rng, err := g.admit(ctx, store.NS(run.Ns), run.Key, true)
+		if err != nil {
+			return nil, cmd, err
+		}
+		g.meter.wrote(rng, run.Key, len(run.Cmd))
+	}
+	cmd = raftgroup.Command{Client: r.Client, Seq: r.Seq, Low: r.Oldest, Data: raw, Freeing: frees || capacity.UsesReserve(ctx)}
+	if run := c.GetRun(); run != nil && s.addMoved(run) {
+		cmd.Data, err = encodeCommand(c)
+	}
+	return g, cmd, err
 }
 
 // inspect refuses commands that would halt the replicas, and tells which are let

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,7 +26,6 @@ type queue struct {
 	// gathered is closed when awaited commands wait; nil while no carrier gathers.
 	gathered chan struct{}
 	awaited  int
-	took     atomic.Int64 // the last entry, a time.Duration
 	closed   error
 	idle     chan struct{} // closed when it is closed and no carrier runs
 }
@@ -59,8 +57,8 @@ type proposal struct {
 
 func (q *queue) init() { q.idle = make(chan struct{}) }
 
-// add queues p and reports whether a carrier must be started.
-func (q *queue) add(p *proposal) (start bool, err error) {
+// add queues proposals and reports whether a carrier must be started.
+func (q *queue) add(all ...*proposal) (start bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
@@ -72,8 +70,10 @@ func (q *queue) add(p *proposal) (start bool, err error) {
 			Hint: "the group is overloaded; retry later",
 		}
 	}
-	q.waiting = append(q.waiting, p)
-	q.bytes += len(p.cmd.Data)
+	for _, p := range all {
+		q.waiting = append(q.waiting, p)
+		q.bytes += len(p.cmd.Data)
+	}
 	if q.gathered != nil && (len(q.waiting) >= q.awaited || q.limitLocked() > 1) {
 		close(q.gathered)
 		q.gathered = nil
@@ -96,26 +96,6 @@ func (q *queue) expect(n int) <-chan struct{} {
 	}
 	q.gathered, q.awaited = make(chan struct{}), len(q.waiting)+n
 	return q.gathered
-}
-
-// company returns a channel that is closed when as many commands wait as the first one has announced, and
-// how long to wait for that. It is nil if they are there.
-func (q *queue) company() (<-chan struct{}, time.Duration) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.busy > 1 || len(q.waiting) == 0 || q.waiting[0].cmd.Company <= len(q.waiting) {
-		return nil, 0
-	}
-	q.gathered, q.awaited, q.packed = make(chan struct{}), q.waiting[0].cmd.Company, crowd
-	return q.gathered, min(time.Duration(q.took.Load()), maxGather)
-}
-
-// next is take, once the commands that belong together are there.
-func (g *Group) next() []*proposal {
-	if gathered, patience := g.queue.company(); gathered != nil {
-		_ = retry.SleepOrWake(g.h.ctx, patience, gathered) // take sees a closed queue
-	}
-	return g.queue.take()
 }
 
 // take returns the commands of the next entry. If there is none, the carrier
@@ -186,13 +166,47 @@ func (g *Group) Propose(ctx context.Context, cmd Command) (reply []byte, err err
 		return nil, err
 	}
 	p := &proposal{cmd: cmd, done: make(chan result, 1)}
-	start, err := g.queue.add(p)
-	if err != nil {
+	if err := g.enqueue(p); err != nil {
 		return nil, err
 	}
+	return g.outcome(ctx, p)
+}
+
+// ProposeAll is [Group.Propose] for commands that should share a log entry. Each succeeds or
+// fails by itself; tell is called once for each, with its index, before ProposeAll returns.
+func (g *Group) ProposeAll(ctx context.Context, cmds []Command, tell func(i int, reply []byte, err error)) {
+	var admitted []*proposal
+	var indexes []int
+	for i, cmd := range cmds {
+		if err := g.admit(&cmd); err != nil {
+			tell(i, nil, err)
+			continue
+		}
+		admitted, indexes = append(admitted, &proposal{cmd: cmd, done: make(chan result, 1)}), append(indexes, i)
+	}
+	if len(admitted) == 0 {
+		return
+	}
+	rejected := g.enqueue(admitted...)
+	for n, p := range admitted {
+		reply, err := []byte(nil), rejected
+		if err == nil {
+			reply, err = g.outcome(ctx, p)
+		}
+		tell(indexes[n], reply, err)
+	}
+}
+
+func (g *Group) enqueue(all ...*proposal) error {
+	start, err := g.queue.add(all...)
 	if start {
 		g.tasks.run(g.carry)
 	}
+	return err
+}
+
+// outcome waits for the result of a queued proposal.
+func (g *Group) outcome(ctx context.Context, p *proposal) ([]byte, error) {
 	select {
 	case r := <-p.done:
 		return r.reply, r.err
@@ -221,10 +235,9 @@ func (g *Group) admit(cmd *Command) error {
 
 // carry replicates entry after entry until nothing waits.
 func (g *Group) carry() {
-	for batch := g.next(); batch != nil; batch = g.next() {
+	for batch := g.queue.take(); batch != nil; batch = g.queue.take() {
 		began := time.Now()
 		results, err := g.replicate(batch)
-		g.queue.took.Store(int64(time.Since(began)))
 		gathered := g.queue.expect(len(batch))
 		for i, p := range batch {
 			r := result{err: err}

@@ -68,9 +68,6 @@ type Command struct {
 	// Freeing marks a command that gives space back. It is taken when the disk
 	// has reached its reserve.
 	Freeing bool
-	// Company is how many commands are sent at about the same time, this one included, if that is known.
-	// They share an entry if they come soon enough.
-	Company int
 
 	// Data is the applier's command, at most [MaxCommand] bytes. It must not
 	// change until Propose returns.

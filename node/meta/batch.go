@@ -1,0 +1,171 @@
+package meta
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// methodDoBatch is [MethodDo] for several commands of one range. Only the members of a pack
+// use it, so all nodes know it.
+const methodDoBatch fabric.Method = 0x030a
+
+const (
+	// batchWait is how long a batch waits for the rest of a pack's commands, which may be for other ranges.
+	batchWait = 2 * time.Millisecond
+	// maxBatched is the size of the largest request that joins a batch.
+	maxBatched = 8 << 10
+)
+
+// batcher sends the commands of a pack's members in one call, and so into one log entry.
+type batcher struct {
+	fabric fabric.Fabric
+
+	mu   sync.Mutex
+	open map[batchKey]*batch
+}
+
+func newBatcher(f fabric.Fabric) *batcher { return &batcher{fabric: f, open: map[batchKey]*batch{}} }
+
+// batchKey keeps ranges apart, so that one that is moving does not hold up another.
+type batchKey struct {
+	to    placement.NodeID
+	group uint32
+	rng   uint64
+}
+
+type batch struct {
+	request pb.MetaDoBatch
+	timer   *time.Timer
+	waiting int                // callers
+	cancel  context.CancelFunc // of the call
+
+	done  chan struct{}
+	reply pb.MetaDoBatchReply
+	err   []byte // of the call, in its wire form: each caller gets a copy
+}
+
+// do sends a request of MethodDo once company requests have come, or after batchWait.
+func (s *batcher) do(ctx context.Context, key batchKey, company int, request []byte) ([]byte, error) {
+	b, i := s.join(ctx, key, company, request)
+	defer s.leave(key, b)
+	select {
+	case <-b.done:
+	case <-ctx.Done():
+		return nil, &store.Error{Op: "metadata call", Kind: store.KindOf(ctx.Err()), Err: ctx.Err()}
+	}
+	switch {
+	case b.err != nil:
+		return nil, store.DecodeError(b.err)
+	case len(b.reply.Results[i].Error) > 0:
+		return nil, store.DecodeError(b.reply.Results[i].Error)
+	}
+	return b.reply.Results[i].Reply, nil
+}
+
+func (s *batcher) join(ctx context.Context, key batchKey, company int, request []byte) (*batch, int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	b := s.open[key]
+	if b == nil {
+		b = &batch{done: make(chan struct{})}
+		ctx, b.cancel = context.WithCancel(context.WithoutCancel(ctx)) // no single caller may end it
+		s.open[key], b.timer = b, time.AfterFunc(batchWait, func() { s.send(ctx, key, b) })
+	}
+	b.waiting++
+	b.request.Requests = append(b.request.Requests, request)
+	if len(b.request.Requests) >= company {
+		delete(s.open, key)
+		if b.timer.Stop() {
+			b.timer.Reset(0)
+		}
+	}
+	return b, len(b.request.Requests) - 1
+}
+
+// leave cancels the call of a batch that nobody waits for.
+func (s *batcher) leave(key batchKey, b *batch) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if b.waiting--; b.waiting == 0 {
+		s.closeLocked(key, b)
+		b.cancel()
+	}
+}
+
+func (s *batcher) closeLocked(key batchKey, b *batch) {
+	if s.open[key] == b {
+		delete(s.open, key)
+	}
+}
+
+func (s *batcher) send(ctx context.Context, key batchKey, b *batch) {
+	defer close(b.done)
+	s.mu.Lock()
+	s.closeLocked(key, b)
+	s.mu.Unlock()
+	if err := s.call(ctx, key.to, b); err != nil {
+		b.err = store.AppendError(nil, err)
+	}
+}
+
+func (s *batcher) call(ctx context.Context, to placement.NodeID, b *batch) error {
+	head, err := proto.Marshal(&b.request)
+	if err != nil {
+		return err
+	}
+	reply, err := s.fabric.Call(ctx, to, methodDoBatch, &fabric.Message{Head: head, Idempotent: true})
+	if err != nil {
+		return err
+	}
+	defer reply.Release()
+	if err := proto.Unmarshal(reply.Head, &b.reply); err != nil || len(b.reply.Results) != len(b.request.Requests) {
+		return store.Errorf(store.KindInternal, "metadata call", "a malformed reply to a batch from node %d (%v)", to, err)
+	}
+	return nil
+}
+
+// doBatch proposes commands together. Each has its own outcome.
+func (s *Server) doBatch(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var in pb.MetaDoBatch
+	if err := decode(req, &in); err != nil {
+		return nil, err
+	}
+	var (
+		out      pb.MetaDoBatchReply
+		group    *replica
+		cmds     []raftgroup.Command
+		proposed []*pb.MetaDoResult
+	)
+	for _, request := range in.Requests {
+		result := &pb.MetaDoResult{}
+		out.Results = append(out.Results, result)
+		switch g, cmd, err := s.prepare(ctx, request); {
+		case store.Is(err, store.KindMoved): // so are the others, and nothing has been proposed
+			return nil, err
+		case err != nil:
+			result.Error = store.AppendError(nil, err)
+		case group != nil && g != group:
+			return nil, moved("", "a batch is for two groups, or its group was reopened")
+		default:
+			group, cmds, proposed = g, append(cmds, cmd), append(proposed, result)
+		}
+	}
+	if group != nil {
+		group.ProposeAll(ctx, cmds, func(i int, reply []byte, err error) {
+			if proposed[i].Reply = reply; err != nil {
+				proposed[i].Error = store.AppendError(nil, err)
+			}
+		})
+	}
+	head, err := proto.Marshal(&out)
+	return &fabric.Message{Head: head}, err
+}
