@@ -278,7 +278,7 @@ func TestMissingRows(t *testing.T) {
 		for range rapid.IntRange(1, 20).Draw(t, "batches") {
 			b := r.h.db.NewIndexedBatch()
 			tx := newTxn(testGroup, b, r.f.ends)
-			for _, step := range rapid.SliceOf(rapid.SampledFrom([]string{"put", "delete", "get", "get", "next command"})).Draw(t, "steps") {
+			for _, step := range rapid.SliceOfN(rapid.SampledFrom([]string{"put", "delete", "get", "get", "next command"}), 40, 80).Draw(t, "steps") {
 				switch k := key.Draw(t, "key"); step {
 				case "put":
 					tx.Put(k, []byte("v"))
