@@ -151,6 +151,9 @@ type CreateVolumeRequest struct {
 	Key           string            `json:"key,omitempty"`          // a KMS key's alias or ID; empty means the default key
 	NewDataKey    bool              `json:"new_data_key,omitempty"` // copy the source's data instead of sharing it
 	Tags          map[string]string `json:"tags,omitempty"`
+	// Token, of up to 64 bytes, makes retries safe: requests with the same token and name create
+	// one volume, even if a node fails midway. Once it has its name, they fail with [KindExists].
+	Token string `json:"token,omitempty"`
 }
 
 // VolumeUpdate changes a volume. Zero fields are not changed.

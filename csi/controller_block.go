@@ -92,6 +92,7 @@ func (b blockBackend) createAnew(ctx context.Context, o *order) (*client.Volume,
 	req := client.CreateVolumeRequest{
 		Name: o.name, SizeGiB: size, Type: o.volumeType, IOPS: o.iops, ThroughputMiB: o.throughput, Encrypted: o.encrypted, Key: o.key,
 		From: strings.TrimPrefix(cmp.Or(o.snapshot, o.clone), blockPrefix), Tags: map[string]string{originTag: o.origin()},
+		Token: Name,
 	}
 	if o.claim != "" {
 		req.Tags[claimTag], req.Tags[namespaceTag] = o.claim, o.namespace

@@ -30,7 +30,8 @@
 //
 //	after the family       it is empty: Tidy removes it
 //	after the volume       nobody was told of it, and it is in its owner's list
-//	                       without a name, or goes with the family
+//	                       without a name, or goes with the family; a retry with
+//	                       a client token names it
 //	after its deletion     the name leads nowhere: [Catalog.Resolve] tells what the
 //	                       name says, the rows say "no such volume", and Bind and
 //	                       Tidy free the name, as a volume's id is never used again

@@ -18,8 +18,8 @@ type CreateVolume struct {
 	// free.
 	Name string
 	// Token, if not empty, makes the request repeatable: the same user with the same
-	// token gets the same volume as long as that exists. It excludes a name, which
-	// makes a volume once by itself.
+	// token gets the same volume as long as that exists. With a name, it makes a retry
+	// use the volume that an interrupted request left without the name.
 	Token    string
 	Snapshot catalog.SnapshotID
 	Volume   catalog.VolumeID
@@ -33,6 +33,15 @@ type CreateVolume struct {
 
 // Create makes a volume, if its owner's quota has room for it.
 func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Volume, error) {
+	switch {
+	case x.Name != "" && x.Token != "":
+		x = new(*x)
+		x.Token = x.Name + "\x00" + x.Token // so that no volume gets two names
+	case x.Name != "": // a client that hangs up must not leave the volume without its name
+		var cancel context.CancelFunc
+		ctx, cancel = undoing(ctx)
+		defer cancel()
+	}
 	p, err := s.Plan(ctx, who, x)
 	if err == nil {
 		err = s.checkCreate(ctx, p.User, x)
@@ -50,6 +59,9 @@ func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Vol
 	}
 	if x.Name != "" {
 		if err := s.catalog.Bind(ctx, x.Name, p.User, id); err != nil {
+			if x.Token != "" && !store.Is(err, store.KindExists) {
+				return nil, err // a retry may have named it already
+			}
 			// Nobody knows of the volume: without a token it was made just now.
 			ctx, cancel := undoing(ctx)
 			defer cancel()
@@ -66,9 +78,6 @@ func (s *Service) Create(ctx context.Context, who string, x *CreateVolume) (*Vol
 func (s *Service) checkCreate(ctx context.Context, user string, x *CreateVolume) error {
 	if err := s.checkKey(ctx, user, x.Encrypt); err != nil || x.Name == "" {
 		return err
-	}
-	if x.Token != "" {
-		return store.Errorf(store.KindInvalid, "create volume", "specify either a name or a client token, not both")
 	}
 	if err := catalog.CheckName(x.Name); err != nil {
 		return err

@@ -153,15 +153,15 @@ func TestRefusedCreation(t *testing.T) {
 		x    CreateVolume
 		kind store.ErrKind
 	}{
-		"name taken":     {CreateVolume{Name: "taken", Attributes: machine.Attributes{Spec: gib}}, store.KindExists},
-		"bad name":       {CreateVolume{Name: "a/b", Attributes: machine.Attributes{Spec: gib}}, store.KindInvalid},
-		"name and token": {CreateVolume{Name: "n", Token: "t", Attributes: machine.Attributes{Spec: gib}}, store.KindInvalid},
-		"no size":        {CreateVolume{Name: "n"}, store.KindInvalid},
-		"tags":           {CreateVolume{Name: "n", Attributes: machine.Attributes{Spec: gib, Tags: []machine.Tag{{}}}}, store.KindInvalid},
-		"no such key":    {CreateVolume{Name: "n", Encrypt: Encrypt{On: true, Key: "k"}, Attributes: machine.Attributes{Spec: gib}}, store.KindNotFound},
-		"only a key":     {CreateVolume{Name: "n", Encrypt: Encrypt{Key: "k"}, Attributes: machine.Attributes{Spec: gib}}, store.KindInvalid},
-		"no snapshot":    {CreateVolume{Name: "n", Snapshot: catalog.SnapshotID{Family: store.MakeNS(store.KindBlock, 1), Number: 9}}, store.KindNotFound},
-		"no source":      {CreateVolume{Name: "n", Volume: catalog.VolumeID{Family: store.MakeNS(store.KindBlock, 99), Branch: 1}}, store.KindNotFound},
+		"name taken":   {CreateVolume{Name: "taken", Attributes: machine.Attributes{Spec: gib}}, store.KindExists},
+		"bad name":     {CreateVolume{Name: "a/b", Attributes: machine.Attributes{Spec: gib}}, store.KindInvalid},
+		"taken, token": {CreateVolume{Name: "taken", Token: "t", Attributes: machine.Attributes{Spec: gib}}, store.KindExists},
+		"no size":      {CreateVolume{Name: "n"}, store.KindInvalid},
+		"tags":         {CreateVolume{Name: "n", Attributes: machine.Attributes{Spec: gib, Tags: []machine.Tag{{}}}}, store.KindInvalid},
+		"no such key":  {CreateVolume{Name: "n", Encrypt: Encrypt{On: true, Key: "k"}, Attributes: machine.Attributes{Spec: gib}}, store.KindNotFound},
+		"only a key":   {CreateVolume{Name: "n", Encrypt: Encrypt{Key: "k"}, Attributes: machine.Attributes{Spec: gib}}, store.KindInvalid},
+		"no snapshot":  {CreateVolume{Name: "n", Snapshot: catalog.SnapshotID{Family: store.MakeNS(store.KindBlock, 1), Number: 9}}, store.KindNotFound},
+		"no source":    {CreateVolume{Name: "n", Volume: catalog.VolumeID{Family: store.MakeNS(store.KindBlock, 99), Branch: 1}}, store.KindNotFound},
 	} {
 		_, err := e.Create(ctx, alice, &c.x)
 		require.Equal(t, c.kind, store.KindOf(err), "%s: %v", what, err)
@@ -170,6 +170,41 @@ func TestRefusedCreation(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, before, after)
 	require.Len(t, e.volumes(Operator, machine.VolumeActive, catalog.VolumeID{}), 1)
+}
+
+// hangingUp is a store in which a client leaves once its volume is made, and before that is named.
+type hangingUp struct {
+	store.Store
+	hangUp context.CancelFunc
+}
+
+func (s *hangingUp) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
+	defer s.hangUp()
+	return s.Store.Do(ctx, ns, key, cmd, placed...)
+}
+
+func TestInterruptedCreationLeavesNoVolumeWithoutItsName(t *testing.T) {
+	for _, token := range []string{"", "t"} {
+		e := newEnv(t)
+		request, hangUp := context.WithCancel(ctx)
+		st := &hangingUp{e.mem, hangUp}
+		x := &CreateVolume{Name: "db", Token: token, Attributes: machine.Attributes{Spec: machine.Spec{Size: 1}}}
+		_, err := New(Config{Store: st, Keys: controltest.Keys(st), Host: e.host, Logger: e.log}).Create(request, alice, x)
+		if token != "" {
+			require.Equal(t, store.KindCanceled, store.KindOf(err))
+			require.Len(t, e.volumes(alice, machine.VolumeActive, catalog.VolumeID{}), 1)
+			_, err = e.Create(ctx, alice, x)
+		}
+		require.NoError(t, err)
+		v, err := e.Resolve(ctx, alice, "db")
+		require.NoError(t, err)
+		require.Equal(t, []catalog.VolumeID{v.ID}, e.volumes(alice, machine.VolumeActive, catalog.VolumeID{}))
+
+		x.Name = "other"
+		other, err := e.Create(ctx, alice, x)
+		require.NoError(t, err)
+		require.NotEqual(t, v.ID, other.ID)
+	}
 }
 
 // TestLostNameRace takes the name between the look and the binding.

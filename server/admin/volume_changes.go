@@ -12,11 +12,17 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// maxVolumeToken is the length of the longest client token, as in EC2.
+const maxVolumeToken = 64
+
 // createVolume makes a volume of the root account's.
 func (s *Server) createVolume(r *http.Request) (any, error) {
 	var body client.CreateVolumeRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
+	}
+	if len(body.Token) > maxVolumeToken {
+		return nil, store.Errorf(store.KindInvalid, "create volume", "the token has %d bytes; use at most %d", len(body.Token), maxVolumeToken)
 	}
 	c, err := s.volumes()
 	if err != nil {
@@ -26,7 +32,7 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &control.CreateVolume{Name: body.Name, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
+	x := &control.CreateVolume{Name: body.Name, Token: body.Token, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
 	x.User, x.Tags = root.CanonicalID, tagList(body.Tags)
 	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB}
 	if body.Type != "" {
@@ -64,7 +70,7 @@ func (s *Server) modifyVolume(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	if body.Name != "" || body.From != "" || body.Tags != nil || body.Encrypted || body.Key != "" || body.NewDataKey {
+	if body.Name != "" || body.From != "" || body.Tags != nil || body.Encrypted || body.Key != "" || body.NewDataKey || body.Token != "" {
 		return nil, store.Errorf(store.KindInvalid, "modify volume", "only size, type and performance can be changed")
 	}
 	c, v, err := s.findVolume(r)
