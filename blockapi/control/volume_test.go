@@ -218,14 +218,16 @@ func TestLostNameRace(t *testing.T) {
 	require.Empty(t, e.volumes(alice, machine.VolumeActive, catalog.VolumeID{}))
 }
 
-// TestClientThatLeaves is gone before its new volume has its name: nobody will know of it.
+// TestClientThatLeaves is gone before its new volume has its name, which it gets all the same.
 func TestClientThatLeaves(t *testing.T) {
 	e := newEnv(t)
 	client, leave := context.WithCancel(ctx)
 	s := New(Config{Store: &stealing{e.mem, leave}, Keys: e.keys, Host: e.host, Logger: e.log})
 	_, err := s.Create(client, alice, &CreateVolume{Name: "db", Attributes: machine.Attributes{Spec: machine.Spec{Size: 1}}})
-	require.ErrorIs(t, err, context.Canceled)
-	require.Empty(t, e.volumes(alice, machine.VolumeActive, catalog.VolumeID{}))
+	require.NoError(t, err)
+	v, err := e.Resolve(ctx, alice, "db")
+	require.NoError(t, err)
+	require.Equal(t, []catalog.VolumeID{v.ID}, e.volumes(alice, machine.VolumeActive, catalog.VolumeID{}))
 }
 
 func TestTokens(t *testing.T) {
