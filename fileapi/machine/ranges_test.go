@@ -443,6 +443,22 @@ func TestLimitsModel(t *testing.T) {
 	})
 }
 
+// A rename changes no total above both directories, so it works in a filesystem that is over its limit, and earns no credit.
+func TestRenameOverTheLimit(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		stays := e.make(e.a, "stays", TypeFile, 0o666)
+		require.NoError(t, e.put(stays, 0, "1234"))
+		require.NoError(t, e.put(e.make(e.a, "file", TypeFile, 0o666), 0, strings.Repeat("x", 30)))
+		require.NoError(t, e.c.SetLimit(ctx, &SetLimit{Root, Usage{Bytes: 20}}))
+		for range 2 {
+			require.NoError(t, e.move(e.a, "file", e.b))
+			requireFails(t, e.put(stays, 4, "5"), store.KindNoSpace, ReasonSpace)
+			require.NoError(t, e.move(e.b, "file", e.a))
+		}
+		require.Equal(t, Usage{34, 4}, e.used(Root))
+	})
+}
+
 func TestDirectoryThatMovesUnderALimit(t *testing.T) {
 	inRanges(t, func(t *testing.T, e *ranged) {
 		require.NoError(t, e.c.SetLimit(ctx, &SetLimit{e.b, Usage{Bytes: 5}}))

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"iter"
 	"math"
 
 	"github.com/cairn-storage/cairn/internal/wire"
@@ -28,7 +29,7 @@ func (c *change) charge(dir Ino, bytes, inodes int64) {
 // totals that have grown against their limits. Leases on these directories stay:
 // totals are no part of what they cover.
 func (c *change) settle() error {
-	for _, x := range c.charges {
+	for x := range growthFirst(c.charges) {
 		if x.bytes == 0 && x.inodes == 0 {
 			continue
 		}
@@ -66,6 +67,23 @@ func (c *change) settle() error {
 		}
 	}
 	return nil
+}
+
+// growthFirst yields what charges add, and then what they take away. In another order a move
+// would seem to make room for a moment, and its range would get a credit for that.
+func growthFirst(charges []charge) iter.Seq[charge] {
+	return func(yield func(charge) bool) {
+		for _, x := range charges {
+			if !yield(charge{x.dir, max(x.bytes, 0), max(x.inodes, 0)}) {
+				return
+			}
+		}
+		for _, x := range charges {
+			if !yield(charge{x.dir, min(x.bytes, 0), min(x.inodes, 0)}) {
+				return
+			}
+		}
+	}
 }
 
 // excess is a total that has grown beyond its limit.
