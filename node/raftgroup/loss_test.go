@@ -314,6 +314,17 @@ func TestFullDisk(t *testing.T) {
 		_, err = c.nodes[0].mem.Stat(reserve)
 		require.Error(t, err, "the reserve was given back")
 
+		together := []Command{s.Begin(), s.Begin(), s.Begin()}
+		together[0].Data, together[2].Data = []byte("add b"), []byte("add b")
+		together[1].Data, together[1].Freeing = []byte("del a"), true
+		outcomes := map[int]error{}
+		c.leader().g.ProposeAll(t.Context(), together, func(i int, _ []byte, err error) { outcomes[i] = err })
+		require.Len(t, outcomes, 3)
+		require.Equal(t, store.KindNoSpace, store.KindOf(outcomes[0]))
+		require.NoError(t, outcomes[1])
+		require.Equal(t, store.KindNoSpace, store.KindOf(outcomes[2]))
+		require.Zero(t, c.read("b"))
+
 		free(1000)
 		eventually(t, "the leader hears of the room", func() bool { _, err := c.do(cmd); return err == nil })
 		_, err = c.nodes[0].mem.Stat(reserve)
