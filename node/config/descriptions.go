@@ -163,7 +163,7 @@ var descriptions = map[string]description{
 		summary: "size of metadata above which a range of a bucket is split",
 		details: "At least `16KiB`. Give all nodes the same values of `ranges`.",
 	},
-	"ranges.writes": {summary: "writes per second above which a range of a bucket is split, and a group gives ranges away"},
+	"ranges.writes": {summary: "writes per second above which a range of a bucket is split; a group gives ranges away above a quarter of it"},
 	"ranges.window": {
 		summary: "how long a load must last before ranges are split or moved for it",
 		details: "At least `1s`. Small ranges are merged after ten quiet windows.",

@@ -18,6 +18,9 @@ type Limits struct {
 // Small is the size up to which quiet neighbours are merged.
 func (l Limits) Small() int64 { return l.Bytes / 4 }
 
+// busy is the rate of writes above which a group gives ranges away, and a range is worth halving.
+func (l Limits) busy() float64 { return l.Writes / 4 }
+
 // Quiet is the rate of writes below which a range counts as quiet.
 func (l Limits) Quiet() float64 { return l.Writes / 16 }
 
@@ -165,7 +168,7 @@ func (p *planner) shed() {
 
 func (p *planner) spreadWrites() {
 	p.pairs(func(g *Group) float64 { return g.Writes }, func(from, to *Group) {
-		if from.Writes <= p.Writes {
+		if from.Writes <= p.busy() {
 			return
 		}
 		gap := from.Writes - to.Writes
@@ -180,8 +183,11 @@ func (p *planner) spreadWrites() {
 			p.move(r, from, to, "load")
 			return
 		}
+		if from.Writes <= p.Writes {
+			return
+		}
 		r = p.best(from, func(r *Range) float64 {
-			if r.ByLoad != "" && r.Sustained > gap/2 && r.Sustained > 4*p.Quiet() && gap > from.Writes/3 {
+			if r.ByLoad != "" && r.Sustained > gap/2 && r.Sustained > p.busy() && gap > from.Writes/3 {
 				return r.Sustained
 			}
 			return 0

@@ -110,6 +110,22 @@ func TestLoadSpreads(t *testing.T) {
 	}
 }
 
+// The load has fallen since the splits, so a group is below the limit long before it is down to its share.
+func TestLoadBelowTheLimitSpreadsWithoutSplits(t *testing.T) {
+	w := uniform(0, 10, 5)
+	for start := 0; start < 256; start += 32 {
+		w.starts[start] = 1
+	}
+	for _, g := range w.settle(t) {
+		require.LessOrEqual(t, g.Writes, 1.5*256*10/5)
+	}
+	require.Len(t, w.starts, 8)
+
+	w = uniform(0, 3, 5)
+	w.settle(t)
+	require.Equal(t, map[int]uint32{0: 1}, w.starts)
+}
+
 func TestSizeSpreadsAndEmptyRangesMerge(t *testing.T) {
 	w := uniform(100, 0, 5)
 	for _, g := range w.settle(t) {
