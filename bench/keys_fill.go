@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -15,6 +16,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cairn-storage/cairn/client"
 )
 
 const (
@@ -32,7 +35,7 @@ func fill(ctx context.Context, s *system, keys int) error {
 	err := work{clients: 16, ops: originals, do: func(ctx context.Context, i int) error {
 		return s.s3.Put(ctx, bucket, fmt.Sprintf("%s%08d", originalPrefix, i), 100)
 	}}.run(ctx)
-	if err := errors.Join(err, s.cluster.Stop()); err != nil {
+	if err := errors.Join(err, scrubMetadata(ctx, s), s.cluster.Stop()); err != nil {
 		return err
 	}
 	var tables []string
@@ -68,6 +71,25 @@ func fill(ctx context.Context, s *system, keys int) error {
 		return err
 	}
 	return awaitSurvey(ctx, s)
+}
+
+// scrubMetadata has the replicas compared while they are small, so that the next scrub is weeks away.
+// Otherwise the first one would read every key in the middle of the rounds.
+func scrubMetadata(ctx context.Context, s *system) error {
+	if _, err := s.admin.SetScrubSpeed(ctx, client.ScrubSpeedRequest{FullSpeed: true}); err != nil {
+		return err
+	}
+	list, err := s.admin.Ranges(ctx, bucket)
+	if err != nil {
+		return err
+	}
+	return await(ctx, func() error {
+		scrubs, err := s.admin.ListMetadataScrubs(ctx)
+		if err == nil && !slices.ContainsFunc(scrubs, func(m client.MetadataScrub) bool { return m.Group == list.Ranges[0].Group && m.Completed != nil }) {
+			return errors.New("the bucket's metadata has not been scrubbed")
+		}
+		return err
+	})
 }
 
 // awaitSurvey waits for the daily survey of buckets, which starts within a minute and reads every key.
