@@ -106,7 +106,7 @@ func (fs *FS) Close(ctx context.Context) error {
 		err = &store.Error{Op: "close mount", Kind: store.KindTimeout, Err: err, Hint: "the most recent writes are lost"}
 	}
 	err = errors.Join(err, fs.behind.lost())
-	s := fs.session.id()
+	s := fs.session.last(ctx)
 	if s == noSession {
 		fs.end()
 		return err

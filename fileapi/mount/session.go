@@ -3,6 +3,7 @@ package mount
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -20,6 +21,7 @@ type session struct {
 	replacing chan struct{} // holds one token while a session is opened
 	replaced  chan struct{} // tells run that it was, or that a rest is over
 	rest      resting
+	final     atomic.Bool // the mount is closing, so it is not replaced any more
 
 	mu      sync.Mutex
 	number  machine.SessionID
@@ -94,6 +96,9 @@ func (s *session) replace(ctx context.Context, old machine.SessionID) error {
 	if s.id() != old {
 		return nil
 	}
+	if s.final.Load() {
+		return store.Errorf(store.KindCanceled, "open session", "the mount is closing")
+	}
 	if old != noSession {
 		s.fs.log.Warn("the mount's session expired and other mounts claimed its leases or locks; files on which it held locks must be opened again", "session", old)
 	}
@@ -102,6 +107,18 @@ func (s *session) replace(ctx context.Context, old machine.SessionID) error {
 	}
 	s.renewSoon()
 	return nil
+}
+
+// last returns the session and keeps it from being replaced. Otherwise a renewal that finds it
+// closed would open another, which nobody closes.
+func (s *session) last(ctx context.Context) machine.SessionID {
+	s.final.Store(true)
+	select {
+	case s.replacing <- struct{}{}: // a replacement that had begun is complete
+		<-s.replacing
+	case <-ctx.Done():
+	}
+	return s.id()
 }
 
 func (s *session) renewSoon() {
