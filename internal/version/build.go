@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 )
 
-// Build is [Release] and, if the go command recorded it, the revision: "0.2.0+0123456789ab".
+// Build is [Release] and, if the go command recorded it, the revision: "0.3.0+0123456789ab".
 var Build = buildOf(debug.ReadBuildInfo())
 
 // pseudoVersion matches the revision in the module version that `go install` records.

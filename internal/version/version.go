@@ -20,7 +20,7 @@ import (
 )
 
 // Release is the semantic version of this source.
-const Release = "0.2.0"
+const Release = "0.3.0"
 
 // Cluster is a cluster version. The numbers are stored.
 type Cluster uint32
@@ -32,12 +32,14 @@ const (
 	// V3 adds revocable join tokens, rotation of the CA, unnamed temporary files, quota tallies,
 	// ranges that split and move, and packs.
 	V3 Cluster = 3
+	// V4 adds the formats of release 0.3.0, which docs/operate/upgrade.md lists.
+	V4 Cluster = 4
 )
 
 // The range that this binary knows.
 const (
 	Min = Baseline
-	Max = V3
+	Max = V4
 )
 
 const (
