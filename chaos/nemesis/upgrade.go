@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/chaos/workload"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // upgrade follows the manual from the previous version to this one, back, and forward again, and
@@ -102,30 +103,40 @@ func (f *Fault) finalizeWithKill(ctx context.Context) error {
 	return errors.Join(err, f.hold(ctx), leader.Start(), leader.WaitReady(ctx), f.cairn(ctx, "upgrade", "finalize"))
 }
 
-// useNewFormats tries what needs the newest cluster version, which must work exactly if finalized.
+// useNewFormats checks that the cluster version is the newest exactly if finalized, and tries what
+// needs version 3, which must work exactly if that version is active.
 func (f *Fault) useNewFormats(ctx context.Context, finalized bool) error {
 	api, err := f.Victim.AdminClient()
 	if err != nil {
 		return err
 	}
+	status, err := api.UpgradeStatus(ctx)
+	if err != nil {
+		return err
+	}
+	if finalized != (status.Version == status.Target) {
+		return fmt.Errorf("the cluster is at version %d of %d, and finalized is %t", status.Version, status.Target, finalized)
+	}
+	allowed := version.Cluster(status.Version) >= version.V3
 	err = api.RevokeAllJoinTokens(ctx)
-	if finalized && err != nil || !finalized && !client.IsKind(err, client.KindPrecondition) {
-		return fmt.Errorf("revoking join tokens gave %v, and finalized is %t", err, finalized)
+	if allowed && err != nil || !allowed && !client.IsKind(err, client.KindPrecondition) {
+		return fmt.Errorf("revoking join tokens gave %v at cluster version %d", err, status.Version)
 	}
-	_, err = api.SplitRange(ctx, client.RangeRequest{Name: Resource, Key: "upgraded"})
+	split := client.RangeRequest{Name: Resource, Key: fmt.Sprintf("upgraded-%x", f.Rand.Uint64())}
+	_, err = api.SplitRange(ctx, split)
 	for client.IsKind(err, client.KindConflict) && retry.Sleep(ctx, 100*time.Millisecond) == nil { // the range is moving
-		_, err = api.SplitRange(ctx, client.RangeRequest{Name: Resource, Key: "upgraded"})
+		_, err = api.SplitRange(ctx, split)
 	}
-	if finalized && err != nil || !finalized && !client.IsKind(err, client.KindPrecondition) {
-		return fmt.Errorf("splitting the bucket gave %v, and finalized is %t", err, finalized)
+	if allowed && err != nil || !allowed && !client.IsKind(err, client.KindPrecondition) {
+		return fmt.Errorf("splitting the bucket gave %v at cluster version %d", err, status.Version)
 	}
 	for _, m := range f.Clients.Mounts {
 		fd, err := unix.Open(m.Dir, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
 		if err == nil {
 			err = unix.Close(fd)
 		}
-		if finalized && err != nil && passesTmpfile() || !finalized && !errors.Is(err, unix.EOPNOTSUPP) {
-			return fmt.Errorf("O_TMPFILE gave %v, and finalized is %t", err, finalized)
+		if allowed && err != nil && passesTmpfile() || !allowed && !errors.Is(err, unix.EOPNOTSUPP) {
+			return fmt.Errorf("O_TMPFILE gave %v at cluster version %d", err, status.Version)
 		}
 	}
 	return nil
