@@ -82,6 +82,8 @@ type ReportReply struct {
 	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
 	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
+	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`    // like certificate_expiry; absent in release 0.2.0
+	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                       // absent in release 0.2.0, and until the services start
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -249,6 +251,149 @@ func (x *ReportReply) GetPlainAdminFrom() string {
 	return ""
 }
 
+func (x *ReportReply) GetCertificateStart() map[string]int64 {
+	if x != nil {
+		return x.CertificateStart
+	}
+	return nil
+}
+
+func (x *ReportReply) GetRootKeys() *RootKeyReport {
+	if x != nil {
+		return x.RootKeys
+	}
+	return nil
+}
+
+// RootKeyReport describes the root keys of a node. It has their names, and no secret.
+type RootKeyReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*RootKeyState        `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`         // the configured ones in their order, then those that the node lacks
+	Wrapping      string                 `protobuf:"bytes,2,opt,name=wrapping,proto3" json:"wrapping,omitempty"` // the key that it wraps with; empty until it has compared its keys
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RootKeyReport) Reset() {
+	*x = RootKeyReport{}
+	mi := &file_health_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootKeyReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootKeyReport) ProtoMessage() {}
+
+func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootKeyReport.ProtoReflect.Descriptor instead.
+func (*RootKeyReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RootKeyReport) GetKeys() []*RootKeyState {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *RootKeyReport) GetWrapping() string {
+	if x != nil {
+		return x.Wrapping
+	}
+	return ""
+}
+
+type RootKeyState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Configured    bool                   `protobuf:"varint,2,opt,name=configured,proto3" json:"configured,omitempty"`
+	Wrapped       uint64                 `protobuf:"varint,3,opt,name=wrapped,proto3" json:"wrapped,omitempty"` // how many stored keys it wraps
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`      // why a configured key does not work
+	Proof         []byte                 `protobuf:"bytes,5,opt,name=proof,proto3" json:"proof,omitempty"`      // for a key in a service: a constant that it has just wrapped
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RootKeyState) Reset() {
+	*x = RootKeyState{}
+	mi := &file_health_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootKeyState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootKeyState) ProtoMessage() {}
+
+func (x *RootKeyState) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootKeyState.ProtoReflect.Descriptor instead.
+func (*RootKeyState) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RootKeyState) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RootKeyState) GetConfigured() bool {
+	if x != nil {
+		return x.Configured
+	}
+	return false
+}
+
+func (x *RootKeyState) GetWrapped() uint64 {
+	if x != nil {
+		return x.Wrapped
+	}
+	return 0
+}
+
+func (x *RootKeyState) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *RootKeyState) GetProof() []byte {
+	if x != nil {
+		return x.Proof
+	}
+	return nil
+}
+
 // ReplicaReport is one replica of a Raft group.
 type ReplicaReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -268,7 +413,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -280,7 +425,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -293,7 +438,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{2}
+	return file_health_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReplicaReport) GetGroup() uint32 {
@@ -387,7 +532,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +544,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +557,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{3}
+	return file_health_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -517,7 +662,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +674,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +687,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{4}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -614,7 +759,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +771,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +784,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -691,7 +836,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -703,7 +848,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -716,7 +861,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -826,7 +971,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +983,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +996,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HostReport) GetHost() string {
@@ -919,7 +1064,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +1076,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1089,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -994,7 +1139,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xc5\x06\n" +
+	"\rReportRequest\"\x94\b\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1018,10 +1163,26 @@ const file_health_proto_rawDesc = "" +
 	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
 	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12X\n" +
 	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
-	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x1aD\n" +
+	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12U\n" +
+	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x121\n" +
+	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x1aD\n" +
 	"\x16CertificateExpiryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x92\x02\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
+	"\x15CertificateStartEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"T\n" +
+	"\rRootKeyReport\x12'\n" +
+	"\x04keys\x18\x01 \x03(\v2\x13.cairn.RootKeyStateR\x04keys\x12\x1a\n" +
+	"\bwrapping\x18\x02 \x01(\tR\bwrapping\"\x88\x01\n" +
+	"\fRootKeyState\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"configured\x18\x02 \x01(\bR\n" +
+	"configured\x12\x18\n" +
+	"\awrapped\x18\x03 \x01(\x04R\awrapped\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x14\n" +
+	"\x05proof\x18\x05 \x01(\fR\x05proof\"\x92\x02\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -1128,48 +1289,54 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
 	(*ReportReply)(nil),     // 1: cairn.ReportReply
-	(*ReplicaReport)(nil),   // 2: cairn.ReplicaReport
-	(*OwedReport)(nil),      // 3: cairn.OwedReport
-	(*FillReport)(nil),      // 4: cairn.FillReport
-	(*PaceReport)(nil),      // 5: cairn.PaceReport
-	(*DiskReport)(nil),      // 6: cairn.DiskReport
-	(*HostReport)(nil),      // 7: cairn.HostReport
-	(*ProcessReport)(nil),   // 8: cairn.ProcessReport
-	nil,                     // 9: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 10: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 11: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 12: cairn.OwedReport.DebtsByDiskEntry
-	(*MetaScrubReport)(nil), // 13: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 14: cairn.JobReport
-	(*ScrubReport)(nil),     // 15: cairn.ScrubReport
+	(*RootKeyReport)(nil),   // 2: cairn.RootKeyReport
+	(*RootKeyState)(nil),    // 3: cairn.RootKeyState
+	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
+	(*OwedReport)(nil),      // 5: cairn.OwedReport
+	(*FillReport)(nil),      // 6: cairn.FillReport
+	(*PaceReport)(nil),      // 7: cairn.PaceReport
+	(*DiskReport)(nil),      // 8: cairn.DiskReport
+	(*HostReport)(nil),      // 9: cairn.HostReport
+	(*ProcessReport)(nil),   // 10: cairn.ProcessReport
+	nil,                     // 11: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 12: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 13: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 14: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 15: cairn.OwedReport.DebtsByDiskEntry
+	(*MetaScrubReport)(nil), // 16: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 17: cairn.JobReport
+	(*ScrubReport)(nil),     // 18: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
-	2,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	6,  // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	7,  // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	8,  // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	4,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	5,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	13, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	14, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	9,  // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	3,  // 9: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	10, // 10: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	11, // 11: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	14, // 12: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	14, // 13: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	12, // 14: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	15, // 15: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	14, // 16: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	8,  // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	9,  // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	10, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	6,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	7,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	16, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	17, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	11, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	12, // 9: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	2,  // 10: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	3,  // 11: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	5,  // 12: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	13, // 13: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	14, // 14: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	17, // 15: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	17, // 16: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	15, // 17: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	18, // 18: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	17, // 19: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1185,7 +1352,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

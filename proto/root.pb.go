@@ -3900,6 +3900,7 @@ type JoinRequest struct {
 	PublicKey     []byte                 `protobuf:"bytes,2,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	Node          *NodeRow               `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
 	Disks         []*DiskRow             `protobuf:"bytes,4,rep,name=disks,proto3" json:"disks,omitempty"`
+	RootKeys      []string               `protobuf:"bytes,20,rep,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"` // their names, the one that wraps first; empty: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3962,10 +3963,21 @@ func (x *JoinRequest) GetDisks() []*DiskRow {
 	return nil
 }
 
+func (x *JoinRequest) GetRootKeys() []string {
+	if x != nil {
+		return x.RootKeys
+	}
+	return nil
+}
+
 // Renew asks for a new certificate of the caller.
 type RenewRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PublicKey     []byte                 `protobuf:"bytes,1,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	PublicKey []byte                 `protobuf:"bytes,1,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
+	// A caller whose certificate is outside its dates cannot connect with it. It sends that
+	// certificate (PEM), and signs public_key with the certificate's key.
+	LapsedCert    []byte `protobuf:"bytes,2,opt,name=lapsed_cert,json=lapsedCert,proto3" json:"lapsed_cert,omitempty"`
+	Signature     []byte `protobuf:"bytes,3,opt,name=signature,proto3" json:"signature,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4003,6 +4015,20 @@ func (*RenewRequest) Descriptor() ([]byte, []int) {
 func (x *RenewRequest) GetPublicKey() []byte {
 	if x != nil {
 		return x.PublicKey
+	}
+	return nil
+}
+
+func (x *RenewRequest) GetLapsedCert() []byte {
+	if x != nil {
+		return x.LapsedCert
+	}
+	return nil
+}
+
+func (x *RenewRequest) GetSignature() []byte {
+	if x != nil {
+		return x.Signature
 	}
 	return nil
 }
@@ -4478,16 +4504,20 @@ const file_root_proto_rawDesc = "" +
 	"\fNodeLiveness\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\rR\x05state\x12\x19\n" +
-	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\x8c\x01\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\xa9\x01\n" +
 	"\vJoinRequest\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\x02 \x01(\fR\tpublicKey\x12\"\n" +
 	"\x04node\x18\x03 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
-	"\x05disks\x18\x04 \x03(\v2\x0e.cairn.DiskRowR\x05disks\"-\n" +
+	"\x05disks\x18\x04 \x03(\v2\x0e.cairn.DiskRowR\x05disks\x12\x1b\n" +
+	"\troot_keys\x18\x14 \x03(\tR\brootKeys\"l\n" +
 	"\fRenewRequest\x12\x1d\n" +
 	"\n" +
-	"public_key\x18\x01 \x01(\fR\tpublicKey\")\n" +
+	"public_key\x18\x01 \x01(\fR\tpublicKey\x12\x1f\n" +
+	"\vlapsed_cert\x18\x02 \x01(\fR\n" +
+	"lapsedCert\x12\x1c\n" +
+	"\tsignature\x18\x03 \x01(\fR\tsignature\")\n" +
 	"\n" +
 	"RenewReply\x12\x1b\n" +
 	"\tnode_cert\x18\x01 \x01(\fR\bnodeCert\"\xd6\x02\n" +
