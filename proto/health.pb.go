@@ -83,6 +83,7 @@ type ReportReply struct {
 	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
 	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`    // like certificate_expiry; absent in release 0.2.0
+	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                            // removed nodes that it has found running as a cluster of their own
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                       // absent in release 0.2.0, and until the services start
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -254,6 +255,13 @@ func (x *ReportReply) GetPlainAdminFrom() string {
 func (x *ReportReply) GetCertificateStart() map[string]int64 {
 	if x != nil {
 		return x.CertificateStart
+	}
+	return nil
+}
+
+func (x *ReportReply) GetSplitFrom() []uint32 {
+	if x != nil {
+		return x.SplitFrom
 	}
 	return nil
 }
@@ -1139,7 +1147,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\x94\b\n" +
+	"\rReportRequest\"\xb3\b\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1164,7 +1172,9 @@ const file_health_proto_rawDesc = "" +
 	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12X\n" +
 	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
 	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12U\n" +
-	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x121\n" +
+	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x12\x1d\n" +
+	"\n" +
+	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
 	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x1aD\n" +
 	"\x16CertificateExpiryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -147,6 +147,7 @@ type MetaCommand struct {
 	//	*MetaCommand_Pause
 	//	*MetaCommand_Settle
 	//	*MetaCommand_Retire
+	//	*MetaCommand_BeginGeneration
 	Cmd           isMetaCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -297,6 +298,15 @@ func (x *MetaCommand) GetRetire() *MetaRetire {
 	return nil
 }
 
+func (x *MetaCommand) GetBeginGeneration() uint32 {
+	if x != nil {
+		if x, ok := x.Cmd.(*MetaCommand_BeginGeneration); ok {
+			return x.BeginGeneration
+		}
+	}
+	return 0
+}
+
 type isMetaCommand_Cmd interface {
 	isMetaCommand_Cmd()
 }
@@ -349,6 +359,10 @@ type MetaCommand_Retire struct {
 	Retire *MetaRetire `protobuf:"bytes,12,opt,name=retire,proto3,oneof"`
 }
 
+type MetaCommand_BeginGeneration struct {
+	BeginGeneration uint32 `protobuf:"varint,20,opt,name=begin_generation,json=beginGeneration,proto3,oneof"` // a store.Era, after a recovery with loss; since cluster version 4
+}
+
 func (*MetaCommand_Run) isMetaCommand_Cmd() {}
 
 func (*MetaCommand_Adopt) isMetaCommand_Cmd() {}
@@ -372,6 +386,8 @@ func (*MetaCommand_Pause) isMetaCommand_Cmd() {}
 func (*MetaCommand_Settle) isMetaCommand_Cmd() {}
 
 func (*MetaCommand_Retire) isMetaCommand_Cmd() {}
+
+func (*MetaCommand_BeginGeneration) isMetaCommand_Cmd() {}
 
 // MetaRun is a machine's command on one key.
 type MetaRun struct {
@@ -2350,7 +2366,7 @@ const file_meta_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"meta.proto\x12\x05cairn\x1a\n" +
-	"root.proto\"\xba\x04\n" +
+	"root.proto\"\xe7\x04\n" +
 	"\vMetaCommand\x12\"\n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.cairn.MetaRunH\x00R\x03run\x12(\n" +
 	"\x05adopt\x18\x02 \x01(\v2\x10.cairn.MetaAdoptH\x00R\x05adopt\x124\n" +
@@ -2364,7 +2380,8 @@ const file_meta_proto_rawDesc = "" +
 	"\x05pause\x18\n" +
 	" \x01(\v2\x10.cairn.MetaPauseH\x00R\x05pause\x12*\n" +
 	"\x06settle\x18\v \x01(\v2\x10.cairn.MetaFatesH\x00R\x06settle\x12+\n" +
-	"\x06retire\x18\f \x01(\v2\x11.cairn.MetaRetireH\x00R\x06retireB\x05\n" +
+	"\x06retire\x18\f \x01(\v2\x11.cairn.MetaRetireH\x00R\x06retire\x12+\n" +
+	"\x10begin_generation\x18\x14 \x01(\rH\x00R\x0fbeginGenerationB\x05\n" +
 	"\x03cmd\"\xa8\x01\n" +
 	"\aMetaRun\x12\x14\n" +
 	"\x05range\x18\x01 \x01(\x04R\x05range\x12\x10\n" +
@@ -2627,6 +2644,7 @@ func file_meta_proto_init() {
 		(*MetaCommand_Pause)(nil),
 		(*MetaCommand_Settle)(nil),
 		(*MetaCommand_Retire)(nil),
+		(*MetaCommand_BeginGeneration)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -27,6 +27,7 @@ const (
 type LostNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []uint32               `protobuf:"varint,1,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
+	Era           uint32                 `protobuf:"varint,2,opt,name=era,proto3" json:"era,omitempty"` // of a fence: the generation that the recovery begins, or 0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -68,10 +69,23 @@ func (x *LostNodes) GetNodes() []uint32 {
 	return nil
 }
 
+func (x *LostNodes) GetEra() uint32 {
+	if x != nil {
+		return x.Era
+	}
+	return 0
+}
+
 type SurvivorReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Replicas      []*SurvivingReplica    `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
-	Responding    []uint32               `protobuf:"varint,2,rep,packed,name=responding,proto3" json:"responding,omitempty"` // of the nodes that are said to be lost
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Replicas   []*SurvivingReplica    `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Responding []uint32               `protobuf:"varint,2,rep,packed,name=responding,proto3" json:"responding,omitempty"` // of the nodes that are said to be lost
+	// The rest is absent in release 0.2.0.
+	MaxVersion    uint32   `protobuf:"varint,3,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"` // the newest cluster version that the node knows
+	Era           uint32   `protobuf:"varint,4,opt,name=era,proto3" json:"era,omitempty"`                                 // the latest generation that it has heard of
+	Epoch         uint64   `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`                             // of its copy of the map
+	Nodes         []uint32 `protobuf:"varint,6,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`                      // in that copy
+	Groups        []uint32 `protobuf:"varint,7,rep,packed,name=groups,proto3" json:"groups,omitempty"`                    // the same
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -116,6 +130,41 @@ func (x *SurvivorReport) GetReplicas() []*SurvivingReplica {
 func (x *SurvivorReport) GetResponding() []uint32 {
 	if x != nil {
 		return x.Responding
+	}
+	return nil
+}
+
+func (x *SurvivorReport) GetMaxVersion() uint32 {
+	if x != nil {
+		return x.MaxVersion
+	}
+	return 0
+}
+
+func (x *SurvivorReport) GetEra() uint32 {
+	if x != nil {
+		return x.Era
+	}
+	return 0
+}
+
+func (x *SurvivorReport) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *SurvivorReport) GetNodes() []uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *SurvivorReport) GetGroups() []uint32 {
+	if x != nil {
+		return x.Groups
 	}
 	return nil
 }
@@ -289,6 +338,7 @@ type ForceRequest struct {
 	LastTerm      uint64                 `protobuf:"varint,3,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
 	Term          uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"` // above that of every surviving replica
 	Voters        []uint32               `protobuf:"varint,5,rep,packed,name=voters,proto3" json:"voters,omitempty"`
+	Command       []byte                 `protobuf:"bytes,6,opt,name=command,proto3" json:"command,omitempty"` // if set, it is appended before the new voters; since cluster version 4
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -358,18 +408,130 @@ func (x *ForceRequest) GetVoters() []uint32 {
 	return nil
 }
 
+func (x *ForceRequest) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+// GroupCommand asks the leader of a group to replicate a command that may be applied twice.
+type GroupCommand struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Command       []byte                 `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupCommand) Reset() {
+	*x = GroupCommand{}
+	mi := &file_recovery_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupCommand) ProtoMessage() {}
+
+func (x *GroupCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_recovery_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupCommand.ProtoReflect.Descriptor instead.
+func (*GroupCommand) Descriptor() ([]byte, []int) {
+	return file_recovery_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *GroupCommand) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *GroupCommand) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+// RootReplica names a node with a replica of the root group.
+type RootReplica struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RootReplica) Reset() {
+	*x = RootReplica{}
+	mi := &file_recovery_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootReplica) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootReplica) ProtoMessage() {}
+
+func (x *RootReplica) ProtoReflect() protoreflect.Message {
+	mi := &file_recovery_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootReplica.ProtoReflect.Descriptor instead.
+func (*RootReplica) Descriptor() ([]byte, []int) {
+	return file_recovery_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RootReplica) GetNode() uint32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
 var File_recovery_proto protoreflect.FileDescriptor
 
 const file_recovery_proto_rawDesc = "" +
 	"\n" +
-	"\x0erecovery.proto\x12\x05cairn\"!\n" +
+	"\x0erecovery.proto\x12\x05cairn\"3\n" +
 	"\tLostNodes\x12\x14\n" +
-	"\x05nodes\x18\x01 \x03(\rR\x05nodes\"e\n" +
+	"\x05nodes\x18\x01 \x03(\rR\x05nodes\x12\x10\n" +
+	"\x03era\x18\x02 \x01(\rR\x03era\"\xdc\x01\n" +
 	"\x0eSurvivorReport\x123\n" +
 	"\breplicas\x18\x01 \x03(\v2\x17.cairn.SurvivingReplicaR\breplicas\x12\x1e\n" +
 	"\n" +
 	"responding\x18\x02 \x03(\rR\n" +
-	"responding\"\x9c\x02\n" +
+	"responding\x12\x1f\n" +
+	"\vmax_version\x18\x03 \x01(\rR\n" +
+	"maxVersion\x12\x10\n" +
+	"\x03era\x18\x04 \x01(\rR\x03era\x12\x14\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x14\n" +
+	"\x05nodes\x18\x06 \x03(\rR\x05nodes\x12\x16\n" +
+	"\x06groups\x18\a \x03(\rR\x06groups\"\x9c\x02\n" +
 	"\x10SurvivingReplica\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\fR\vincarnation\x12\x12\n" +
@@ -384,14 +546,20 @@ const file_recovery_proto_rawDesc = "" +
 	"shortBlobs\"F\n" +
 	"\x0eSurvivingVoter\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12 \n" +
-	"\vincarnation\x18\x02 \x01(\fR\vincarnation\"\x8c\x01\n" +
+	"\vincarnation\x18\x02 \x01(\fR\vincarnation\"\xa6\x01\n" +
 	"\fForceRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x1d\n" +
 	"\n" +
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1b\n" +
 	"\tlast_term\x18\x03 \x01(\x04R\blastTerm\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06voters\x18\x05 \x03(\rR\x06votersB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x06voters\x18\x05 \x03(\rR\x06voters\x12\x18\n" +
+	"\acommand\x18\x06 \x01(\fR\acommand\">\n" +
+	"\fGroupCommand\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\rR\x05group\x12\x18\n" +
+	"\acommand\x18\x02 \x01(\fR\acommand\"!\n" +
+	"\vRootReplica\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\rR\x04nodeB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_recovery_proto_rawDescOnce sync.Once
@@ -405,13 +573,15 @@ func file_recovery_proto_rawDescGZIP() []byte {
 	return file_recovery_proto_rawDescData
 }
 
-var file_recovery_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_recovery_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_recovery_proto_goTypes = []any{
 	(*LostNodes)(nil),        // 0: cairn.LostNodes
 	(*SurvivorReport)(nil),   // 1: cairn.SurvivorReport
 	(*SurvivingReplica)(nil), // 2: cairn.SurvivingReplica
 	(*SurvivingVoter)(nil),   // 3: cairn.SurvivingVoter
 	(*ForceRequest)(nil),     // 4: cairn.ForceRequest
+	(*GroupCommand)(nil),     // 5: cairn.GroupCommand
+	(*RootReplica)(nil),      // 6: cairn.RootReplica
 }
 var file_recovery_proto_depIdxs = []int32{
 	2, // 0: cairn.SurvivorReport.replicas:type_name -> cairn.SurvivingReplica
@@ -434,7 +604,7 @@ func file_recovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_recovery_proto_rawDesc), len(file_recovery_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

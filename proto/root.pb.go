@@ -36,7 +36,7 @@ type ClusterRow struct {
 	CaCert         []byte                 `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`                               // PEM
 	CaKeySealed    []byte                 `protobuf:"bytes,7,opt,name=ca_key_sealed,json=caKeySealed,proto3" json:"ca_key_sealed,omitempty"`              // PEM, sealed under the cluster key
 	Era            uint32                 `protobuf:"varint,8,opt,name=era,proto3" json:"era,omitempty"`                                                  // store.Era
-	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`      // since a restore, until it is accepted
+	CollectionHeld bool                   `protobuf:"varint,9,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`      // since a restore or a recovery with loss, until it is accepted
 	UsedFallbacks  []uint32               `protobuf:"varint,10,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that have held data
 	Backup         *BackupRecord          `protobuf:"bytes,11,opt,name=backup,proto3" json:"backup,omitempty"`
 	Release        string                 `protobuf:"bytes,12,opt,name=release,proto3" json:"release,omitempty"`                                 // that made feature_level active
@@ -268,6 +268,7 @@ type CountersRow struct {
 	Group         uint32                 `protobuf:"varint,4,opt,name=group,proto3" json:"group,omitempty"`
 	Range         uint64                 `protobuf:"varint,5,opt,name=range,proto3" json:"range,omitempty"`
 	Name          uint64                 `protobuf:"varint,6,opt,name=name,proto3" json:"name,omitempty"`
+	Floor         uint64                 `protobuf:"varint,7,opt,name=floor,proto3" json:"floor,omitempty"` // after a recovery with loss: a name or range that changes gets a gen above this
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,6 +341,13 @@ func (x *CountersRow) GetRange() uint64 {
 func (x *CountersRow) GetName() uint64 {
 	if x != nil {
 		return x.Name
+	}
+	return 0
+}
+
+func (x *CountersRow) GetFloor() uint64 {
+	if x != nil {
+		return x.Floor
 	}
 	return 0
 }
@@ -1044,6 +1052,7 @@ type RangeDirectory struct {
 	Group         uint32                 `protobuf:"varint,2,opt,name=group,proto3" json:"group,omitempty"`
 	Version       uint64                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // the highest gen of all ranges; 0: there is no such namespace
 	Ranges        []*RangeRow            `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`
+	Deleted       bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"` // of a reply with version 0: the log proves that the namespace is gone for good
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1104,6 +1113,13 @@ func (x *RangeDirectory) GetRanges() []*RangeRow {
 		return x.Ranges
 	}
 	return nil
+}
+
+func (x *RangeDirectory) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
 }
 
 type NameRow struct {
@@ -1396,6 +1412,7 @@ type RootCommand struct {
 	//	*RootCommand_ChangeRange
 	//	*RootCommand_ReplaceRanges
 	//	*RootCommand_AddGroup
+	//	*RootCommand_BeginGeneration
 	Cmd           isRootCommand_Cmd `protobuf_oneof:"cmd"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1645,6 +1662,15 @@ func (x *RootCommand) GetAddGroup() *GroupRow {
 	return nil
 }
 
+func (x *RootCommand) GetBeginGeneration() *BeginGeneration {
+	if x != nil {
+		if x, ok := x.Cmd.(*RootCommand_BeginGeneration); ok {
+			return x.BeginGeneration
+		}
+	}
+	return nil
+}
+
 type isRootCommand_Cmd interface {
 	isRootCommand_Cmd()
 }
@@ -1741,6 +1767,10 @@ type RootCommand_AddGroup struct {
 	AddGroup *GroupRow `protobuf:"bytes,23,opt,name=add_group,json=addGroup,proto3,oneof"`
 }
 
+type RootCommand_BeginGeneration struct {
+	BeginGeneration *BeginGeneration `protobuf:"bytes,30,opt,name=begin_generation,json=beginGeneration,proto3,oneof"`
+}
+
 func (*RootCommand_Init) isRootCommand_Cmd() {}
 
 func (*RootCommand_Register) isRootCommand_Cmd() {}
@@ -1787,6 +1817,123 @@ func (*RootCommand_ReplaceRanges) isRootCommand_Cmd() {}
 
 func (*RootCommand_AddGroup) isRootCommand_Cmd() {}
 
+func (*RootCommand_BeginGeneration) isRootCommand_Cmd() {}
+
+// BeginGeneration moves all counters to a new generation and holds collection, unless the cluster
+// is in that generation already. It raises the cluster version to 4.
+type BeginGeneration struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Era           uint32                 `protobuf:"varint,1,opt,name=era,proto3" json:"era,omitempty"`
+	Release       string                 `protobuf:"bytes,2,opt,name=release,proto3" json:"release,omitempty"`
+	Newer         *MapChanges            `protobuf:"bytes,3,opt,name=newer,proto3" json:"newer,omitempty"` // what a survivor's copy of the map has of the lost entries
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginGeneration) Reset() {
+	*x = BeginGeneration{}
+	mi := &file_root_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginGeneration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginGeneration) ProtoMessage() {}
+
+func (x *BeginGeneration) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginGeneration.ProtoReflect.Descriptor instead.
+func (*BeginGeneration) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *BeginGeneration) GetEra() uint32 {
+	if x != nil {
+		return x.Era
+	}
+	return 0
+}
+
+func (x *BeginGeneration) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
+}
+
+func (x *BeginGeneration) GetNewer() *MapChanges {
+	if x != nil {
+		return x.Newer
+	}
+	return nil
+}
+
+// MapChanges turn the rows of a root replica into those of a later epoch.
+type MapChanges struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Rows          []*Row                 `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapChanges) Reset() {
+	*x = MapChanges{}
+	mi := &file_root_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapChanges) ProtoMessage() {}
+
+func (x *MapChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_root_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapChanges.ProtoReflect.Descriptor instead.
+func (*MapChanges) Descriptor() ([]byte, []int) {
+	return file_root_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *MapChanges) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *MapChanges) GetRows() []*Row {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
 type RegisterNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *NodeRow               `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`   // id 0: a new node, or the one of this name
@@ -1797,7 +1944,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1956,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[15]
+	mi := &file_root_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1969,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{15}
+	return file_root_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RegisterNode) GetNode() *NodeRow {
@@ -1850,7 +1997,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +2009,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[16]
+	mi := &file_root_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +2022,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{16}
+	return file_root_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RegisterReply) GetNode() uint32 {
@@ -1910,7 +2057,7 @@ type Finalize struct {
 
 func (x *Finalize) Reset() {
 	*x = Finalize{}
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +2069,7 @@ func (x *Finalize) String() string {
 func (*Finalize) ProtoMessage() {}
 
 func (x *Finalize) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[17]
+	mi := &file_root_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2082,7 @@ func (x *Finalize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalize.ProtoReflect.Descriptor instead.
 func (*Finalize) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{17}
+	return file_root_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Finalize) GetVersion() uint32 {
@@ -1965,7 +2112,7 @@ type RotateCA struct {
 
 func (x *RotateCA) Reset() {
 	*x = RotateCA{}
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2124,7 @@ func (x *RotateCA) String() string {
 func (*RotateCA) ProtoMessage() {}
 
 func (x *RotateCA) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[18]
+	mi := &file_root_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2137,7 @@ func (x *RotateCA) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCA.ProtoReflect.Descriptor instead.
 func (*RotateCA) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{18}
+	return file_root_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RotateCA) GetGeneration() uint32 {
@@ -2031,7 +2178,7 @@ type RetireCA struct {
 
 func (x *RetireCA) Reset() {
 	*x = RetireCA{}
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2190,7 @@ func (x *RetireCA) String() string {
 func (*RetireCA) ProtoMessage() {}
 
 func (x *RetireCA) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[19]
+	mi := &file_root_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2203,7 @@ func (x *RetireCA) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetireCA.ProtoReflect.Descriptor instead.
 func (*RetireCA) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{19}
+	return file_root_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RetireCA) GetGeneration() uint32 {
@@ -2074,7 +2221,7 @@ type AcceptRestore struct {
 
 func (x *AcceptRestore) Reset() {
 	*x = AcceptRestore{}
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2086,7 +2233,7 @@ func (x *AcceptRestore) String() string {
 func (*AcceptRestore) ProtoMessage() {}
 
 func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[20]
+	mi := &file_root_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2099,7 +2246,7 @@ func (x *AcceptRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptRestore.ProtoReflect.Descriptor instead.
 func (*AcceptRestore) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{20}
+	return file_root_proto_rawDescGZIP(), []int{22}
 }
 
 type RemoveNodes struct {
@@ -2111,7 +2258,7 @@ type RemoveNodes struct {
 
 func (x *RemoveNodes) Reset() {
 	*x = RemoveNodes{}
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2270,7 @@ func (x *RemoveNodes) String() string {
 func (*RemoveNodes) ProtoMessage() {}
 
 func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[21]
+	mi := &file_root_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2283,7 @@ func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
 func (*RemoveNodes) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{21}
+	return file_root_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RemoveNodes) GetNodes() []uint32 {
@@ -2155,7 +2302,7 @@ type UsedFallbacks struct {
 
 func (x *UsedFallbacks) Reset() {
 	*x = UsedFallbacks{}
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2314,7 @@ func (x *UsedFallbacks) String() string {
 func (*UsedFallbacks) ProtoMessage() {}
 
 func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[22]
+	mi := &file_root_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2327,7 @@ func (x *UsedFallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedFallbacks.ProtoReflect.Descriptor instead.
 func (*UsedFallbacks) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{22}
+	return file_root_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UsedFallbacks) GetPgs() []uint32 {
@@ -2200,7 +2347,7 @@ type NextWriter struct {
 
 func (x *NextWriter) Reset() {
 	*x = NextWriter{}
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2359,7 @@ func (x *NextWriter) String() string {
 func (*NextWriter) ProtoMessage() {}
 
 func (x *NextWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[23]
+	mi := &file_root_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2372,7 @@ func (x *NextWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextWriter.ProtoReflect.Descriptor instead.
 func (*NextWriter) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{23}
+	return file_root_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *NextWriter) GetSpare() uint32 {
@@ -2244,7 +2391,7 @@ type WriterReply struct {
 
 func (x *WriterReply) Reset() {
 	*x = WriterReply{}
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2256,7 +2403,7 @@ func (x *WriterReply) String() string {
 func (*WriterReply) ProtoMessage() {}
 
 func (x *WriterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[24]
+	mi := &file_root_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2416,7 @@ func (x *WriterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriterReply.ProtoReflect.Descriptor instead.
 func (*WriterReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{24}
+	return file_root_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WriterReply) GetWriter() uint32 {
@@ -2291,7 +2438,7 @@ type Form struct {
 
 func (x *Form) Reset() {
 	*x = Form{}
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2450,7 @@ func (x *Form) String() string {
 func (*Form) ProtoMessage() {}
 
 func (x *Form) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[25]
+	mi := &file_root_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2463,7 @@ func (x *Form) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Form.ProtoReflect.Descriptor instead.
 func (*Form) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{25}
+	return file_root_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Form) GetPolicies() []*PolicyRow {
@@ -2350,7 +2497,7 @@ type PolicyRow struct {
 
 func (x *PolicyRow) Reset() {
 	*x = PolicyRow{}
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2509,7 @@ func (x *PolicyRow) String() string {
 func (*PolicyRow) ProtoMessage() {}
 
 func (x *PolicyRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[26]
+	mi := &file_root_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2522,7 @@ func (x *PolicyRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRow.ProtoReflect.Descriptor instead.
 func (*PolicyRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{26}
+	return file_root_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PolicyRow) GetPolicy() uint32 {
@@ -2402,7 +2549,7 @@ type PGRow struct {
 
 func (x *PGRow) Reset() {
 	*x = PGRow{}
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2414,7 +2561,7 @@ func (x *PGRow) String() string {
 func (*PGRow) ProtoMessage() {}
 
 func (x *PGRow) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[27]
+	mi := &file_root_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2427,7 +2574,7 @@ func (x *PGRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PGRow.ProtoReflect.Descriptor instead.
 func (*PGRow) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{27}
+	return file_root_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PGRow) GetPg() uint32 {
@@ -2454,7 +2601,7 @@ type SetPGs struct {
 
 func (x *SetPGs) Reset() {
 	*x = SetPGs{}
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2466,7 +2613,7 @@ func (x *SetPGs) String() string {
 func (*SetPGs) ProtoMessage() {}
 
 func (x *SetPGs) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[28]
+	mi := &file_root_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2479,7 +2626,7 @@ func (x *SetPGs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPGs.ProtoReflect.Descriptor instead.
 func (*SetPGs) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{28}
+	return file_root_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetPGs) GetPgs() []*PGRow {
@@ -2500,7 +2647,7 @@ type SetDisk struct {
 
 func (x *SetDisk) Reset() {
 	*x = SetDisk{}
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2659,7 @@ func (x *SetDisk) String() string {
 func (*SetDisk) ProtoMessage() {}
 
 func (x *SetDisk) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[29]
+	mi := &file_root_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2672,7 @@ func (x *SetDisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisk.ProtoReflect.Descriptor instead.
 func (*SetDisk) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{29}
+	return file_root_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SetDisk) GetDisk() uint32 {
@@ -2558,7 +2705,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2570,7 +2717,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[30]
+	mi := &file_root_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2583,7 +2730,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{30}
+	return file_root_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetGroup) GetGroup() *GroupRow {
@@ -2606,7 +2753,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2765,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[31]
+	mi := &file_root_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2778,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{31}
+	return file_root_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ApplyPlan) GetPlan() *PlanRow {
@@ -2674,7 +2821,7 @@ type StepPlan struct {
 
 func (x *StepPlan) Reset() {
 	*x = StepPlan{}
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2686,7 +2833,7 @@ func (x *StepPlan) String() string {
 func (*StepPlan) ProtoMessage() {}
 
 func (x *StepPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[32]
+	mi := &file_root_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2699,7 +2846,7 @@ func (x *StepPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPlan.ProtoReflect.Descriptor instead.
 func (*StepPlan) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{32}
+	return file_root_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StepPlan) GetNumber() uint64 {
@@ -2732,7 +2879,7 @@ type CreateName struct {
 
 func (x *CreateName) Reset() {
 	*x = CreateName{}
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2891,7 @@ func (x *CreateName) String() string {
 func (*CreateName) ProtoMessage() {}
 
 func (x *CreateName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[33]
+	mi := &file_root_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2904,7 @@ func (x *CreateName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateName.ProtoReflect.Descriptor instead.
 func (*CreateName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{33}
+	return file_root_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CreateName) GetName() *NameRow {
@@ -2778,7 +2925,7 @@ type DeleteName struct {
 
 func (x *DeleteName) Reset() {
 	*x = DeleteName{}
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2937,7 @@ func (x *DeleteName) String() string {
 func (*DeleteName) ProtoMessage() {}
 
 func (x *DeleteName) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[34]
+	mi := &file_root_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2950,7 @@ func (x *DeleteName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteName.ProtoReflect.Descriptor instead.
 func (*DeleteName) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{34}
+	return file_root_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DeleteName) GetKind() uint32 {
@@ -2837,7 +2984,7 @@ type CommitNames struct {
 
 func (x *CommitNames) Reset() {
 	*x = CommitNames{}
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2996,7 @@ func (x *CommitNames) String() string {
 func (*CommitNames) ProtoMessage() {}
 
 func (x *CommitNames) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[35]
+	mi := &file_root_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +3009,7 @@ func (x *CommitNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitNames.ProtoReflect.Descriptor instead.
 func (*CommitNames) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{35}
+	return file_root_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CommitNames) GetChanges() []*NameChange {
@@ -2882,7 +3029,7 @@ type NameChange struct {
 
 func (x *NameChange) Reset() {
 	*x = NameChange{}
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +3041,7 @@ func (x *NameChange) String() string {
 func (*NameChange) ProtoMessage() {}
 
 func (x *NameChange) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[36]
+	mi := &file_root_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3054,7 @@ func (x *NameChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameChange.ProtoReflect.Descriptor instead.
 func (*NameChange) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{36}
+	return file_root_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *NameChange) GetOp() uint32 {
@@ -2937,7 +3084,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2949,7 +3096,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[37]
+	mi := &file_root_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3109,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{37}
+	return file_root_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ProposeRequest) GetClient() uint64 {
@@ -3003,7 +3150,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3015,7 +3162,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[38]
+	mi := &file_root_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3028,7 +3175,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{38}
+	return file_root_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ProposeReply) GetReply() []byte {
@@ -3056,7 +3203,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3215,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[39]
+	mi := &file_root_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3228,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{39}
+	return file_root_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WatchRequest) GetEpoch() uint64 {
@@ -3110,7 +3257,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3122,7 +3269,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[40]
+	mi := &file_root_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3282,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{40}
+	return file_root_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchReply) GetEpoch() uint64 {
@@ -3177,7 +3324,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3336,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[41]
+	mi := &file_root_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3349,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{41}
+	return file_root_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Row) GetKey() []byte {
@@ -3241,7 +3388,7 @@ type ReadNamesRequest struct {
 
 func (x *ReadNamesRequest) Reset() {
 	*x = ReadNamesRequest{}
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3400,7 @@ func (x *ReadNamesRequest) String() string {
 func (*ReadNamesRequest) ProtoMessage() {}
 
 func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[42]
+	mi := &file_root_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3413,7 @@ func (x *ReadNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesRequest.ProtoReflect.Descriptor instead.
 func (*ReadNamesRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{42}
+	return file_root_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReadNamesRequest) GetKind() uint32 {
@@ -3322,7 +3469,7 @@ type ReadNamesReply struct {
 
 func (x *ReadNamesReply) Reset() {
 	*x = ReadNamesReply{}
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3481,7 @@ func (x *ReadNamesReply) String() string {
 func (*ReadNamesReply) ProtoMessage() {}
 
 func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[43]
+	mi := &file_root_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3494,7 @@ func (x *ReadNamesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadNamesReply.ProtoReflect.Descriptor instead.
 func (*ReadNamesReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{43}
+	return file_root_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadNamesReply) GetNames() []*NameRow {
@@ -3389,7 +3536,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3548,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[44]
+	mi := &file_root_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3561,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{44}
+	return file_root_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HeartbeatRequest) GetNode() uint32 {
@@ -3484,7 +3631,7 @@ type LedGroup struct {
 
 func (x *LedGroup) Reset() {
 	*x = LedGroup{}
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3643,7 @@ func (x *LedGroup) String() string {
 func (*LedGroup) ProtoMessage() {}
 
 func (x *LedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[45]
+	mi := &file_root_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3656,7 @@ func (x *LedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedGroup.ProtoReflect.Descriptor instead.
 func (*LedGroup) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{45}
+	return file_root_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LedGroup) GetGroup() uint32 {
@@ -3555,7 +3702,7 @@ type DiskBeat struct {
 
 func (x *DiskBeat) Reset() {
 	*x = DiskBeat{}
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3567,7 +3714,7 @@ func (x *DiskBeat) String() string {
 func (*DiskBeat) ProtoMessage() {}
 
 func (x *DiskBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[46]
+	mi := &file_root_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3580,7 +3727,7 @@ func (x *DiskBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskBeat.ProtoReflect.Descriptor instead.
 func (*DiskBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{46}
+	return file_root_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DiskBeat) GetDisk() uint32 {
@@ -3692,7 +3839,7 @@ type JournalBeat struct {
 
 func (x *JournalBeat) Reset() {
 	*x = JournalBeat{}
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3704,7 +3851,7 @@ func (x *JournalBeat) String() string {
 func (*JournalBeat) ProtoMessage() {}
 
 func (x *JournalBeat) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[47]
+	mi := &file_root_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +3864,7 @@ func (x *JournalBeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalBeat.ProtoReflect.Descriptor instead.
 func (*JournalBeat) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{47}
+	return file_root_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *JournalBeat) GetFull() bool {
@@ -3756,7 +3903,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3768,7 +3915,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[48]
+	mi := &file_root_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +3928,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{48}
+	return file_root_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HeartbeatReply) GetTerm() uint64 {
@@ -3844,7 +3991,7 @@ type NodeLiveness struct {
 
 func (x *NodeLiveness) Reset() {
 	*x = NodeLiveness{}
-	mi := &file_root_proto_msgTypes[49]
+	mi := &file_root_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3856,7 +4003,7 @@ func (x *NodeLiveness) String() string {
 func (*NodeLiveness) ProtoMessage() {}
 
 func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[49]
+	mi := &file_root_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3869,7 +4016,7 @@ func (x *NodeLiveness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLiveness.ProtoReflect.Descriptor instead.
 func (*NodeLiveness) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{49}
+	return file_root_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NodeLiveness) GetNode() uint32 {
@@ -3907,7 +4054,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_root_proto_msgTypes[50]
+	mi := &file_root_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3919,7 +4066,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[50]
+	mi := &file_root_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3932,7 +4079,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{50}
+	return file_root_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -3984,7 +4131,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_root_proto_msgTypes[51]
+	mi := &file_root_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +4143,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[51]
+	mi := &file_root_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4009,7 +4156,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{51}
+	return file_root_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RenewRequest) GetPublicKey() []byte {
@@ -4042,7 +4189,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_root_proto_msgTypes[52]
+	mi := &file_root_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4054,7 +4201,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[52]
+	mi := &file_root_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4067,7 +4214,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{52}
+	return file_root_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RenewReply) GetNodeCert() []byte {
@@ -4094,7 +4241,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_root_proto_msgTypes[53]
+	mi := &file_root_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4106,7 +4253,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_root_proto_msgTypes[53]
+	mi := &file_root_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4119,7 +4266,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_root_proto_rawDescGZIP(), []int{53}
+	return file_root_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *JoinReply) GetRegistered() *RegisterReply {
@@ -4217,14 +4364,15 @@ const file_root_proto_rawDesc = "" +
 	"\fscheduled_ms\x18\x02 \x01(\x03R\vscheduledMs\x12\x1f\n" +
 	"\vinterval_ms\x18\x03 \x01(\x03R\n" +
 	"intervalMs\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error\"\x8d\x01\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"\xa3\x01\n" +
 	"\vCountersRow\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
 	"\x04disk\x18\x02 \x01(\rR\x04disk\x12\x16\n" +
 	"\x06writer\x18\x03 \x01(\rR\x06writer\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\rR\x05group\x12\x14\n" +
 	"\x05range\x18\x05 \x01(\x04R\x05range\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\x04R\x04name\"\x83\x03\n" +
+	"\x04name\x18\x06 \x01(\x04R\x04name\x12\x14\n" +
+	"\x05floor\x18\a \x01(\x04R\x05floor\"\x83\x03\n" +
 	"\aNodeRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -4285,12 +4433,13 @@ const file_root_proto_rawDesc = "" +
 	"\x06commit\x18\a \x01(\bH\x00R\x06commit\x12\x16\n" +
 	"\x05abort\x18\b \x01(\bH\x00R\x05abort\x12\x16\n" +
 	"\x06manual\x18\t \x01(\bR\x06manualB\b\n" +
-	"\x06change\"y\n" +
+	"\x06change\"\x93\x01\n" +
 	"\x0eRangeDirectory\x12\x0e\n" +
 	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x04R\aversion\x12'\n" +
-	"\x06ranges\x18\x04 \x03(\v2\x0f.cairn.RangeRowR\x06ranges\"\xb4\x01\n" +
+	"\x06ranges\x18\x04 \x03(\v2\x0f.cairn.RangeRowR\x06ranges\x12\x18\n" +
+	"\adeleted\x18\x05 \x01(\bR\adeleted\"\xb4\x01\n" +
 	"\aNameRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4321,7 +4470,7 @@ const file_root_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x1a=\n" +
 	"\x0fSuccessorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xb6\t\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xfb\t\n" +
 	"\vRootCommand\x12'\n" +
 	"\x04init\x18\x01 \x01(\v2\x11.cairn.ClusterRowH\x00R\x04init\x121\n" +
 	"\bregister\x18\x02 \x01(\v2\x13.cairn.RegisterNodeH\x00R\bregister\x124\n" +
@@ -4351,8 +4500,18 @@ const file_root_proto_rawDesc = "" +
 	"\tretire_ca\x18\x14 \x01(\v2\x0f.cairn.RetireCAH\x00R\bretireCa\x127\n" +
 	"\fchange_range\x18\x15 \x01(\v2\x12.cairn.ChangeRangeH\x00R\vchangeRange\x12>\n" +
 	"\x0ereplace_ranges\x18\x16 \x01(\v2\x15.cairn.RangeDirectoryH\x00R\rreplaceRanges\x12.\n" +
-	"\tadd_group\x18\x17 \x01(\v2\x0f.cairn.GroupRowH\x00R\baddGroupB\x05\n" +
-	"\x03cmd\"X\n" +
+	"\tadd_group\x18\x17 \x01(\v2\x0f.cairn.GroupRowH\x00R\baddGroup\x12C\n" +
+	"\x10begin_generation\x18\x1e \x01(\v2\x16.cairn.BeginGenerationH\x00R\x0fbeginGenerationB\x05\n" +
+	"\x03cmd\"f\n" +
+	"\x0fBeginGeneration\x12\x10\n" +
+	"\x03era\x18\x01 \x01(\rR\x03era\x12\x18\n" +
+	"\arelease\x18\x02 \x01(\tR\arelease\x12'\n" +
+	"\x05newer\x18\x03 \x01(\v2\x11.cairn.MapChangesR\x05newer\"B\n" +
+	"\n" +
+	"MapChanges\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
+	"\x04rows\x18\x02 \x03(\v2\n" +
+	".cairn.RowR\x04rows\"X\n" +
 	"\fRegisterNode\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.cairn.NodeRowR\x04node\x12$\n" +
 	"\x05disks\x18\x02 \x03(\v2\x0e.cairn.DiskRowR\x05disks\"X\n" +
@@ -4547,7 +4706,7 @@ func file_root_proto_rawDescGZIP() []byte {
 	return file_root_proto_rawDescData
 }
 
-var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_root_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_root_proto_goTypes = []any{
 	(*ClusterRow)(nil),       // 0: cairn.ClusterRow
 	(*BackupRecord)(nil),     // 1: cairn.BackupRecord
@@ -4564,46 +4723,48 @@ var file_root_proto_goTypes = []any{
 	(*PlanRow)(nil),          // 12: cairn.PlanRow
 	(*Reencoding)(nil),       // 13: cairn.Reencoding
 	(*RootCommand)(nil),      // 14: cairn.RootCommand
-	(*RegisterNode)(nil),     // 15: cairn.RegisterNode
-	(*RegisterReply)(nil),    // 16: cairn.RegisterReply
-	(*Finalize)(nil),         // 17: cairn.Finalize
-	(*RotateCA)(nil),         // 18: cairn.RotateCA
-	(*RetireCA)(nil),         // 19: cairn.RetireCA
-	(*AcceptRestore)(nil),    // 20: cairn.AcceptRestore
-	(*RemoveNodes)(nil),      // 21: cairn.RemoveNodes
-	(*UsedFallbacks)(nil),    // 22: cairn.UsedFallbacks
-	(*NextWriter)(nil),       // 23: cairn.NextWriter
-	(*WriterReply)(nil),      // 24: cairn.WriterReply
-	(*Form)(nil),             // 25: cairn.Form
-	(*PolicyRow)(nil),        // 26: cairn.PolicyRow
-	(*PGRow)(nil),            // 27: cairn.PGRow
-	(*SetPGs)(nil),           // 28: cairn.SetPGs
-	(*SetDisk)(nil),          // 29: cairn.SetDisk
-	(*SetGroup)(nil),         // 30: cairn.SetGroup
-	(*ApplyPlan)(nil),        // 31: cairn.ApplyPlan
-	(*StepPlan)(nil),         // 32: cairn.StepPlan
-	(*CreateName)(nil),       // 33: cairn.CreateName
-	(*DeleteName)(nil),       // 34: cairn.DeleteName
-	(*CommitNames)(nil),      // 35: cairn.CommitNames
-	(*NameChange)(nil),       // 36: cairn.NameChange
-	(*ProposeRequest)(nil),   // 37: cairn.ProposeRequest
-	(*ProposeReply)(nil),     // 38: cairn.ProposeReply
-	(*WatchRequest)(nil),     // 39: cairn.WatchRequest
-	(*WatchReply)(nil),       // 40: cairn.WatchReply
-	(*Row)(nil),              // 41: cairn.Row
-	(*ReadNamesRequest)(nil), // 42: cairn.ReadNamesRequest
-	(*ReadNamesReply)(nil),   // 43: cairn.ReadNamesReply
-	(*HeartbeatRequest)(nil), // 44: cairn.HeartbeatRequest
-	(*LedGroup)(nil),         // 45: cairn.LedGroup
-	(*DiskBeat)(nil),         // 46: cairn.DiskBeat
-	(*JournalBeat)(nil),      // 47: cairn.JournalBeat
-	(*HeartbeatReply)(nil),   // 48: cairn.HeartbeatReply
-	(*NodeLiveness)(nil),     // 49: cairn.NodeLiveness
-	(*JoinRequest)(nil),      // 50: cairn.JoinRequest
-	(*RenewRequest)(nil),     // 51: cairn.RenewRequest
-	(*RenewReply)(nil),       // 52: cairn.RenewReply
-	(*JoinReply)(nil),        // 53: cairn.JoinReply
-	nil,                      // 54: cairn.Reencoding.SuccessorsEntry
+	(*BeginGeneration)(nil),  // 15: cairn.BeginGeneration
+	(*MapChanges)(nil),       // 16: cairn.MapChanges
+	(*RegisterNode)(nil),     // 17: cairn.RegisterNode
+	(*RegisterReply)(nil),    // 18: cairn.RegisterReply
+	(*Finalize)(nil),         // 19: cairn.Finalize
+	(*RotateCA)(nil),         // 20: cairn.RotateCA
+	(*RetireCA)(nil),         // 21: cairn.RetireCA
+	(*AcceptRestore)(nil),    // 22: cairn.AcceptRestore
+	(*RemoveNodes)(nil),      // 23: cairn.RemoveNodes
+	(*UsedFallbacks)(nil),    // 24: cairn.UsedFallbacks
+	(*NextWriter)(nil),       // 25: cairn.NextWriter
+	(*WriterReply)(nil),      // 26: cairn.WriterReply
+	(*Form)(nil),             // 27: cairn.Form
+	(*PolicyRow)(nil),        // 28: cairn.PolicyRow
+	(*PGRow)(nil),            // 29: cairn.PGRow
+	(*SetPGs)(nil),           // 30: cairn.SetPGs
+	(*SetDisk)(nil),          // 31: cairn.SetDisk
+	(*SetGroup)(nil),         // 32: cairn.SetGroup
+	(*ApplyPlan)(nil),        // 33: cairn.ApplyPlan
+	(*StepPlan)(nil),         // 34: cairn.StepPlan
+	(*CreateName)(nil),       // 35: cairn.CreateName
+	(*DeleteName)(nil),       // 36: cairn.DeleteName
+	(*CommitNames)(nil),      // 37: cairn.CommitNames
+	(*NameChange)(nil),       // 38: cairn.NameChange
+	(*ProposeRequest)(nil),   // 39: cairn.ProposeRequest
+	(*ProposeReply)(nil),     // 40: cairn.ProposeReply
+	(*WatchRequest)(nil),     // 41: cairn.WatchRequest
+	(*WatchReply)(nil),       // 42: cairn.WatchReply
+	(*Row)(nil),              // 43: cairn.Row
+	(*ReadNamesRequest)(nil), // 44: cairn.ReadNamesRequest
+	(*ReadNamesReply)(nil),   // 45: cairn.ReadNamesReply
+	(*HeartbeatRequest)(nil), // 46: cairn.HeartbeatRequest
+	(*LedGroup)(nil),         // 47: cairn.LedGroup
+	(*DiskBeat)(nil),         // 48: cairn.DiskBeat
+	(*JournalBeat)(nil),      // 49: cairn.JournalBeat
+	(*HeartbeatReply)(nil),   // 50: cairn.HeartbeatReply
+	(*NodeLiveness)(nil),     // 51: cairn.NodeLiveness
+	(*JoinRequest)(nil),      // 52: cairn.JoinRequest
+	(*RenewRequest)(nil),     // 53: cairn.RenewRequest
+	(*RenewReply)(nil),       // 54: cairn.RenewReply
+	(*JoinReply)(nil),        // 55: cairn.JoinReply
+	nil,                      // 56: cairn.Reencoding.SuccessorsEntry
 }
 var file_root_proto_depIdxs = []int32{
 	1,  // 0: cairn.ClusterRow.backup:type_name -> cairn.BackupRecord
@@ -4611,61 +4772,64 @@ var file_root_proto_depIdxs = []int32{
 	7,  // 2: cairn.GroupRow.members:type_name -> cairn.GroupMember
 	8,  // 3: cairn.RangeDirectory.ranges:type_name -> cairn.RangeRow
 	13, // 4: cairn.PlanRow.reencoding:type_name -> cairn.Reencoding
-	54, // 5: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
+	56, // 5: cairn.Reencoding.successors:type_name -> cairn.Reencoding.SuccessorsEntry
 	0,  // 6: cairn.RootCommand.init:type_name -> cairn.ClusterRow
-	15, // 7: cairn.RootCommand.register:type_name -> cairn.RegisterNode
-	23, // 8: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
-	25, // 9: cairn.RootCommand.form:type_name -> cairn.Form
-	28, // 10: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
-	29, // 11: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
-	33, // 12: cairn.RootCommand.create_name:type_name -> cairn.CreateName
+	17, // 7: cairn.RootCommand.register:type_name -> cairn.RegisterNode
+	25, // 8: cairn.RootCommand.next_writer:type_name -> cairn.NextWriter
+	27, // 9: cairn.RootCommand.form:type_name -> cairn.Form
+	30, // 10: cairn.RootCommand.set_pgs:type_name -> cairn.SetPGs
+	31, // 11: cairn.RootCommand.set_disk:type_name -> cairn.SetDisk
+	35, // 12: cairn.RootCommand.create_name:type_name -> cairn.CreateName
 	11, // 13: cairn.RootCommand.update_name:type_name -> cairn.NameRow
-	34, // 14: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
-	30, // 15: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
-	31, // 16: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
-	32, // 17: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
-	20, // 18: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
-	35, // 19: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
-	21, // 20: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
-	22, // 21: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
+	36, // 14: cairn.RootCommand.delete_name:type_name -> cairn.DeleteName
+	32, // 15: cairn.RootCommand.set_group:type_name -> cairn.SetGroup
+	33, // 16: cairn.RootCommand.apply_plan:type_name -> cairn.ApplyPlan
+	34, // 17: cairn.RootCommand.step_plan:type_name -> cairn.StepPlan
+	22, // 18: cairn.RootCommand.accept_restore:type_name -> cairn.AcceptRestore
+	37, // 19: cairn.RootCommand.commit_names:type_name -> cairn.CommitNames
+	23, // 20: cairn.RootCommand.remove_nodes:type_name -> cairn.RemoveNodes
+	24, // 21: cairn.RootCommand.used_fallbacks:type_name -> cairn.UsedFallbacks
 	1,  // 22: cairn.RootCommand.record_backup:type_name -> cairn.BackupRecord
-	17, // 23: cairn.RootCommand.finalize:type_name -> cairn.Finalize
-	18, // 24: cairn.RootCommand.rotate_ca:type_name -> cairn.RotateCA
-	19, // 25: cairn.RootCommand.retire_ca:type_name -> cairn.RetireCA
+	19, // 23: cairn.RootCommand.finalize:type_name -> cairn.Finalize
+	20, // 24: cairn.RootCommand.rotate_ca:type_name -> cairn.RotateCA
+	21, // 25: cairn.RootCommand.retire_ca:type_name -> cairn.RetireCA
 	9,  // 26: cairn.RootCommand.change_range:type_name -> cairn.ChangeRange
 	10, // 27: cairn.RootCommand.replace_ranges:type_name -> cairn.RangeDirectory
 	6,  // 28: cairn.RootCommand.add_group:type_name -> cairn.GroupRow
-	3,  // 29: cairn.RegisterNode.node:type_name -> cairn.NodeRow
-	5,  // 30: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
-	26, // 31: cairn.Form.policies:type_name -> cairn.PolicyRow
-	27, // 32: cairn.Form.pgs:type_name -> cairn.PGRow
-	6,  // 33: cairn.Form.groups:type_name -> cairn.GroupRow
-	27, // 34: cairn.SetPGs.pgs:type_name -> cairn.PGRow
-	6,  // 35: cairn.SetGroup.group:type_name -> cairn.GroupRow
-	12, // 36: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
-	6,  // 37: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
-	26, // 38: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
-	27, // 39: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
-	27, // 40: cairn.StepPlan.pgs:type_name -> cairn.PGRow
-	11, // 41: cairn.CreateName.name:type_name -> cairn.NameRow
-	36, // 42: cairn.CommitNames.changes:type_name -> cairn.NameChange
-	11, // 43: cairn.NameChange.name:type_name -> cairn.NameRow
-	41, // 44: cairn.WatchReply.rows:type_name -> cairn.Row
-	11, // 45: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
-	46, // 46: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
-	45, // 47: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
-	47, // 48: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
-	49, // 49: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
-	46, // 50: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
-	3,  // 51: cairn.JoinRequest.node:type_name -> cairn.NodeRow
-	5,  // 52: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
-	16, // 53: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
-	3,  // 54: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	15, // 29: cairn.RootCommand.begin_generation:type_name -> cairn.BeginGeneration
+	16, // 30: cairn.BeginGeneration.newer:type_name -> cairn.MapChanges
+	43, // 31: cairn.MapChanges.rows:type_name -> cairn.Row
+	3,  // 32: cairn.RegisterNode.node:type_name -> cairn.NodeRow
+	5,  // 33: cairn.RegisterNode.disks:type_name -> cairn.DiskRow
+	28, // 34: cairn.Form.policies:type_name -> cairn.PolicyRow
+	29, // 35: cairn.Form.pgs:type_name -> cairn.PGRow
+	6,  // 36: cairn.Form.groups:type_name -> cairn.GroupRow
+	29, // 37: cairn.SetPGs.pgs:type_name -> cairn.PGRow
+	6,  // 38: cairn.SetGroup.group:type_name -> cairn.GroupRow
+	12, // 39: cairn.ApplyPlan.plan:type_name -> cairn.PlanRow
+	6,  // 40: cairn.ApplyPlan.groups:type_name -> cairn.GroupRow
+	28, // 41: cairn.ApplyPlan.policies:type_name -> cairn.PolicyRow
+	29, // 42: cairn.ApplyPlan.pgs:type_name -> cairn.PGRow
+	29, // 43: cairn.StepPlan.pgs:type_name -> cairn.PGRow
+	11, // 44: cairn.CreateName.name:type_name -> cairn.NameRow
+	38, // 45: cairn.CommitNames.changes:type_name -> cairn.NameChange
+	11, // 46: cairn.NameChange.name:type_name -> cairn.NameRow
+	43, // 47: cairn.WatchReply.rows:type_name -> cairn.Row
+	11, // 48: cairn.ReadNamesReply.names:type_name -> cairn.NameRow
+	48, // 49: cairn.HeartbeatRequest.disks:type_name -> cairn.DiskBeat
+	47, // 50: cairn.HeartbeatRequest.led:type_name -> cairn.LedGroup
+	49, // 51: cairn.DiskBeat.journal:type_name -> cairn.JournalBeat
+	51, // 52: cairn.HeartbeatReply.nodes:type_name -> cairn.NodeLiveness
+	48, // 53: cairn.HeartbeatReply.disks:type_name -> cairn.DiskBeat
+	3,  // 54: cairn.JoinRequest.node:type_name -> cairn.NodeRow
+	5,  // 55: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
+	18, // 56: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
+	3,  // 57: cairn.JoinReply.members:type_name -> cairn.NodeRow
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_root_proto_init() }
@@ -4704,6 +4868,7 @@ func file_root_proto_init() {
 		(*RootCommand_ChangeRange)(nil),
 		(*RootCommand_ReplaceRanges)(nil),
 		(*RootCommand_AddGroup)(nil),
+		(*RootCommand_BeginGeneration)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4711,7 +4876,7 @@ func file_root_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_root_proto_rawDesc), len(file_root_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

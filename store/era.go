@@ -2,9 +2,9 @@ package store
 
 import "fmt"
 
-// Era counts the restores of a cluster's metadata; it is 0 before the first. Disks
-// remember numbers that were handed out after the backup, so a restore moves every such
-// counter to where its era begins.
+// Era is a generation of a cluster's metadata. It is 0 until a restore, or a recovery that may lose
+// log entries, begins a new one. Disks and clients remember numbers that the lost entries handed
+// out, so every counter moves to where the new era begins.
 type Era uint8
 
 // eraNumbers is how far apart the counters of two eras begin.
@@ -24,6 +24,15 @@ func Advance[T ~uint32 | ~uint64](e Era, counter *T) error {
 	return nil
 }
 
+// Skip is [Advance] for a state machine, which cannot refuse. A counter that is too high for e moves
+// to the start of the first era that is far enough ahead of it.
+func Skip[T ~uint32 | ~uint64](e Era, counter *T) {
+	*counter = max(T(e), (*counter+eraNumbers/2-1)/eraNumbers+1) * eraNumbers
+}
+
+// First returns the value at which counters begin in the era.
+func (e Era) First() uint64 { return uint64(e) * eraNumbers }
+
 // EraOf returns the era in which a counter that [Advance] moves had a value.
 func EraOf(counter uint64) Era { return Era(counter / eraNumbers) }
 
@@ -32,6 +41,17 @@ type Restorer interface {
 	// Restore returns what a row of a backup is in a new era. It is deterministic.
 	Restore(e Era, col Col, value []byte) ([]byte, error)
 }
+
+// Renumberer is a [Machine] whose rows count something that outlives lost log entries.
+type Renumberer interface {
+	// Renumber makes sure that a range never again hands out a number of an earlier era, and ends
+	// the sessions and leases of those eras. The range may have no rows yet. It is deterministic.
+	Renumber(tx Txn, e Era) error
+}
+
+// ReasonUnproven marks a [KindNotFound] for a namespace that the registry lacks without proof that
+// it was deleted. Its data must be kept.
+const ReasonUnproven = "namespace-unproven"
 
 // Row is one of a machine, with its address.
 type Row struct {

@@ -18,8 +18,9 @@ func (g *Group) Self() Member { return g.self }
 //
 // It is safe only if no other member can reach these ever again. expected is the standing by
 // which the caller chose this replica, and term must be above that of every surviving replica.
-// The change is one log entry, so a crash leaves it done or not done.
-func (g *Group) Force(ctx context.Context, expected Standing, term uint64, nodes []placement.NodeID) error {
+// The change is one log entry, so a crash leaves it done or not done. A command, if there is one,
+// goes into the entry before it: the new voters apply it before any command of theirs.
+func (g *Group) Force(ctx context.Context, expected Standing, term uint64, nodes []placement.NodeID, command []byte) error {
 	own, err := g.Standing()
 	if err != nil {
 		return err
@@ -34,9 +35,16 @@ func (g *Group) Force(ctx context.Context, expected Standing, term uint64, nodes
 			conf.Servers = append(conf.Servers, raft.Server{ID: id, Address: raft.ServerAddress(id)})
 		}
 	}
-	entry := &raft.Log{Index: own.LastIndex + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
+	var entries []*raft.Log
+	if len(command) > MaxCommand {
+		return store.Errorf(store.KindTooLarge, "force voters", "a command of %d bytes; the limit is %d", len(command), MaxCommand)
+	} else if len(command) > 0 {
+		data := appendCommand(appendEntryHeader(nil, 0, 1), &Command{Data: command}) // group time stays as it is
+		entries = append(entries, &raft.Log{Index: own.LastIndex + 1, Term: term, Type: raft.LogCommand, Data: data})
+	}
+	entry := &raft.Log{Index: own.LastIndex + uint64(len(entries)) + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
 	err = g.appendLocally(ctx, &raft.AppendEntriesRequest{
-		Term: term, PrevLogEntry: own.LastIndex, PrevLogTerm: own.LastTerm, Entries: []*raft.Log{entry},
+		Term: term, PrevLogEntry: own.LastIndex, PrevLogTerm: own.LastTerm, Entries: append(entries, entry),
 	})
 	if err != nil {
 		return err

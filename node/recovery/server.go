@@ -119,7 +119,7 @@ func (s Survivor) force(ctx context.Context, r *pb.ForceRequest) (proto.Message,
 	if i < 0 {
 		return nil, store.Errorf(store.KindConflict, "recover", "group %d no longer runs on this node", r.Group)
 	}
-	return &pb.LostNodes{}, groups[i].Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters))
+	return &pb.LostNodes{}, groups[i].Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters), r.Command)
 }
 
 func nodeIDs(nodes []uint32) (ids []placement.NodeID) {
