@@ -82,9 +82,12 @@ type ReportReply struct {
 	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
 	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
-	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`    // like certificate_expiry; absent in release 0.2.0
-	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                            // removed nodes that it has found running as a cluster of their own
-	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                       // absent in release 0.2.0, and until the services start
+	Stalls            []*StallReport         `protobuf:"bytes,70,rep,name=stalls,proto3" json:"stalls,omitempty"`
+	Blocked           bool                   `protobuf:"varint,71,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                                                                                     // a stalled disk blocks the report: it has no replicas and no disks
+	Journals          []*JournalReplicas     `protobuf:"bytes,72,rep,name=journals,proto3" json:"journals,omitempty"`                                                                                                                    // of the volumes that this process owns
+	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // like certificate_expiry; absent in release 0.2.0
+	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                         // removed nodes that it has found running as a cluster of their own
+	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent in release 0.2.0, and until the services start
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -252,6 +255,27 @@ func (x *ReportReply) GetPlainAdminFrom() string {
 	return ""
 }
 
+func (x *ReportReply) GetStalls() []*StallReport {
+	if x != nil {
+		return x.Stalls
+	}
+	return nil
+}
+
+func (x *ReportReply) GetBlocked() bool {
+	if x != nil {
+		return x.Blocked
+	}
+	return false
+}
+
+func (x *ReportReply) GetJournals() []*JournalReplicas {
+	if x != nil {
+		return x.Journals
+	}
+	return nil
+}
+
 func (x *ReportReply) GetCertificateStart() map[string]int64 {
 	if x != nil {
 		return x.CertificateStart
@@ -415,6 +439,10 @@ type ReplicaReport struct {
 	Owed          *OwedReport            `protobuf:"bytes,8,opt,name=owed,proto3" json:"owed,omitempty"`                                      // the leader's alone
 	Voters        []uint32               `protobuf:"varint,9,rep,packed,name=voters,proto3" json:"voters,omitempty"`                          // nodes, by the newest configuration it knows
 	AheadTimeMs   int64                  `protobuf:"varint,20,opt,name=ahead_time_ms,json=aheadTimeMs,proto3" json:"ahead_time_ms,omitempty"` // its group time, if that is too far ahead of the cluster time
+	Backlog       *BacklogReport         `protobuf:"bytes,30,opt,name=backlog,proto3" json:"backlog,omitempty"`                               // of a leader, or of a replica that knows no leader; 0.2.0 sends none
+	Last          uint64                 `protobuf:"varint,31,opt,name=last,proto3" json:"last,omitempty"`                                    // the last index of its log
+	Unlisted      bool                   `protobuf:"varint,32,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                            // its incarnation is not in the newest configuration that it knows
+	Leaderless    bool                   `protobuf:"varint,33,opt,name=leaderless,proto3" json:"leaderless,omitempty"`                        // it knows no leader
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -519,6 +547,262 @@ func (x *ReplicaReport) GetAheadTimeMs() int64 {
 	return 0
 }
 
+func (x *ReplicaReport) GetBacklog() *BacklogReport {
+	if x != nil {
+		return x.Backlog
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *ReplicaReport) GetUnlisted() bool {
+	if x != nil {
+		return x.Unlisted
+	}
+	return false
+}
+
+func (x *ReplicaReport) GetLeaderless() bool {
+	if x != nil {
+		return x.Leaderless
+	}
+	return false
+}
+
+// StallReport is a disk that has not completed a write for a long time.
+type StallReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Disk          uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"` // 0: the metadata disk
+	ForMs         int64                  `protobuf:"varint,2,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
+	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"` // empty if the write has not returned
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StallReport) Reset() {
+	*x = StallReport{}
+	mi := &file_health_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StallReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StallReport) ProtoMessage() {}
+
+func (x *StallReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StallReport.ProtoReflect.Descriptor instead.
+func (*StallReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *StallReport) GetDisk() uint32 {
+	if x != nil {
+		return x.Disk
+	}
+	return 0
+}
+
+func (x *StallReport) GetForMs() int64 {
+	if x != nil {
+		return x.ForMs
+	}
+	return 0
+}
+
+func (x *StallReport) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+// JournalReplicas are the disks that have some unflushed writes of a volume.
+type JournalReplicas struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Disks         []uint32               `protobuf:"varint,1,rep,packed,name=disks,proto3" json:"disks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalReplicas) Reset() {
+	*x = JournalReplicas{}
+	mi := &file_health_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalReplicas) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalReplicas) ProtoMessage() {}
+
+func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalReplicas.ProtoReflect.Descriptor instead.
+func (*JournalReplicas) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *JournalReplicas) GetDisks() []uint32 {
+	if x != nil {
+		return x.Disks
+	}
+	return nil
+}
+
+// BacklogReport is the repair backlog of a group, read when the report was requested.
+type BacklogReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Missing       []*MissingShards       `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"`
+	Incomplete    bool                   `protobuf:"varint,2,opt,name=incomplete,proto3" json:"incomplete,omitempty"` // not all of it could be read
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BacklogReport) Reset() {
+	*x = BacklogReport{}
+	mi := &file_health_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BacklogReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BacklogReport) ProtoMessage() {}
+
+func (x *BacklogReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
+func (*BacklogReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *BacklogReport) GetMissing() []*MissingShards {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+func (x *BacklogReport) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
+// MissingShards counts the blobs of a placement group that lack the same shards.
+type MissingShards struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pg            uint32                 `protobuf:"varint,1,opt,name=pg,proto3" json:"pg,omitempty"`
+	Slots         uint32                 `protobuf:"varint,2,opt,name=slots,proto3" json:"slots,omitempty"` // a bit for each missing shard
+	Blobs         uint64                 `protobuf:"varint,3,opt,name=blobs,proto3" json:"blobs,omitempty"`
+	OldestMs      int64                  `protobuf:"varint,4,opt,name=oldest_ms,json=oldestMs,proto3" json:"oldest_ms,omitempty"` // creation of the oldest of them
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissingShards) Reset() {
+	*x = MissingShards{}
+	mi := &file_health_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissingShards) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissingShards) ProtoMessage() {}
+
+func (x *MissingShards) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
+func (*MissingShards) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *MissingShards) GetPg() uint32 {
+	if x != nil {
+		return x.Pg
+	}
+	return 0
+}
+
+func (x *MissingShards) GetSlots() uint32 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+func (x *MissingShards) GetBlobs() uint64 {
+	if x != nil {
+		return x.Blobs
+	}
+	return 0
+}
+
+func (x *MissingShards) GetOldestMs() int64 {
+	if x != nil {
+		return x.OldestMs
+	}
+	return 0
+}
+
 // OwedReport is what a group has still to do, as its leader's last pass found it.
 type OwedReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -540,7 +824,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -552,7 +836,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -565,7 +849,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -670,7 +954,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +966,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +979,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -767,7 +1051,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +1063,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +1076,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -836,15 +1120,17 @@ type DiskReport struct {
 	JournalWritten uint64                 `protobuf:"varint,9,opt,name=journal_written,json=journalWritten,proto3" json:"journal_written,omitempty"`
 	Scrub          *ScrubReport           `protobuf:"bytes,10,opt,name=scrub,proto3" json:"scrub,omitempty"` // absent until the node is ready
 	ShardBytes     uint64                 `protobuf:"varint,11,opt,name=shard_bytes,json=shardBytes,proto3" json:"shard_bytes,omitempty"`
-	DeadBytes      uint64                 `protobuf:"varint,12,opt,name=dead_bytes,json=deadBytes,proto3" json:"dead_bytes,omitempty"` // in segments, until those are compacted
-	Compaction     *JobReport             `protobuf:"bytes,13,opt,name=compaction,proto3" json:"compaction,omitempty"`                 // in bytes of segments
+	DeadBytes      uint64                 `protobuf:"varint,12,opt,name=dead_bytes,json=deadBytes,proto3" json:"dead_bytes,omitempty"`                                                                                     // in segments, until those are compacted
+	Compaction     *JobReport             `protobuf:"bytes,13,opt,name=compaction,proto3" json:"compaction,omitempty"`                                                                                                     // in bytes of segments
+	DamagedSlots   map[uint32]uint32      `protobuf:"bytes,30,rep,name=damaged_slots,json=damagedSlots,proto3" json:"damaged_slots,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by placement group, a bit for each slot with a bad shard
+	Failed         bool                   `protobuf:"varint,31,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +1142,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +1155,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -963,6 +1249,20 @@ func (x *DiskReport) GetCompaction() *JobReport {
 	return nil
 }
 
+func (x *DiskReport) GetDamagedSlots() map[uint32]uint32 {
+	if x != nil {
+		return x.DamagedSlots
+	}
+	return nil
+}
+
+func (x *DiskReport) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 // HostReport is what of the machine's settings matters to a node.
 type HostReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -979,7 +1279,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +1291,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1304,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1072,7 +1372,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1384,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1397,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1147,7 +1447,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xb3\b\n" +
+	"\rReportRequest\"\xad\t\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1171,7 +1471,10 @@ const file_health_proto_rawDesc = "" +
 	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
 	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12X\n" +
 	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
-	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12U\n" +
+	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12*\n" +
+	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +
+	"\ablocked\x18G \x01(\bR\ablocked\x122\n" +
+	"\bjournals\x18H \x03(\v2\x16.cairn.JournalReplicasR\bjournals\x12U\n" +
 	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x12\x1d\n" +
 	"\n" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
@@ -1192,7 +1495,7 @@ const file_health_proto_rawDesc = "" +
 	"configured\x12\x18\n" +
 	"\awrapped\x18\x03 \x01(\x04R\awrapped\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x14\n" +
-	"\x05proof\x18\x05 \x01(\fR\x05proof\"\x92\x02\n" +
+	"\x05proof\x18\x05 \x01(\fR\x05proof\"\x92\x03\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -1203,7 +1506,29 @@ const file_health_proto_rawDesc = "" +
 	"\x05muted\x18\a \x01(\bR\x05muted\x12%\n" +
 	"\x04owed\x18\b \x01(\v2\x11.cairn.OwedReportR\x04owed\x12\x16\n" +
 	"\x06voters\x18\t \x03(\rR\x06voters\x12\"\n" +
-	"\rahead_time_ms\x18\x14 \x01(\x03R\vaheadTimeMs\"\xf1\x05\n" +
+	"\rahead_time_ms\x18\x14 \x01(\x03R\vaheadTimeMs\x12.\n" +
+	"\abacklog\x18\x1e \x01(\v2\x14.cairn.BacklogReportR\abacklog\x12\x12\n" +
+	"\x04last\x18\x1f \x01(\x04R\x04last\x12\x1a\n" +
+	"\bunlisted\x18  \x01(\bR\bunlisted\x12\x1e\n" +
+	"\n" +
+	"leaderless\x18! \x01(\bR\n" +
+	"leaderless\"N\n" +
+	"\vStallReport\x12\x12\n" +
+	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x15\n" +
+	"\x06for_ms\x18\x02 \x01(\x03R\x05forMs\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"'\n" +
+	"\x0fJournalReplicas\x12\x14\n" +
+	"\x05disks\x18\x01 \x03(\rR\x05disks\"_\n" +
+	"\rBacklogReport\x12.\n" +
+	"\amissing\x18\x01 \x03(\v2\x14.cairn.MissingShardsR\amissing\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x02 \x01(\bR\n" +
+	"incomplete\"h\n" +
+	"\rMissingShards\x12\x0e\n" +
+	"\x02pg\x18\x01 \x01(\rR\x02pg\x12\x14\n" +
+	"\x05slots\x18\x02 \x01(\rR\x05slots\x12\x14\n" +
+	"\x05blobs\x18\x03 \x01(\x04R\x05blobs\x12\x1b\n" +
+	"\toldest_ms\x18\x04 \x01(\x03R\boldestMs\"\xf1\x05\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -1244,7 +1569,7 @@ const file_health_proto_rawDesc = "" +
 	"\frecent_bytes\x18\x01 \x01(\x01R\vrecentBytes\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x01R\x05bytes\x12\x14\n" +
 	"\x05slots\x18\x03 \x01(\x01R\x05slots\x12\x1b\n" +
-	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\xa5\x03\n" +
+	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\xc8\x04\n" +
 	"\n" +
 	"DiskReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x16\n" +
@@ -1264,7 +1589,12 @@ const file_health_proto_rawDesc = "" +
 	"dead_bytes\x18\f \x01(\x04R\tdeadBytes\x120\n" +
 	"\n" +
 	"compaction\x18\r \x01(\v2\x10.cairn.JobReportR\n" +
-	"compaction\"\xbd\x01\n" +
+	"compaction\x12H\n" +
+	"\rdamaged_slots\x18\x1e \x03(\v2#.cairn.DiskReport.DamagedSlotsEntryR\fdamagedSlots\x12\x16\n" +
+	"\x06failed\x18\x1f \x01(\bR\x06failed\x1a?\n" +
+	"\x11DamagedSlotsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xbd\x01\n" +
 	"\n" +
 	"HostReport\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -1299,54 +1629,64 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
 	(*ReportReply)(nil),     // 1: cairn.ReportReply
 	(*RootKeyReport)(nil),   // 2: cairn.RootKeyReport
 	(*RootKeyState)(nil),    // 3: cairn.RootKeyState
 	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
-	(*OwedReport)(nil),      // 5: cairn.OwedReport
-	(*FillReport)(nil),      // 6: cairn.FillReport
-	(*PaceReport)(nil),      // 7: cairn.PaceReport
-	(*DiskReport)(nil),      // 8: cairn.DiskReport
-	(*HostReport)(nil),      // 9: cairn.HostReport
-	(*ProcessReport)(nil),   // 10: cairn.ProcessReport
-	nil,                     // 11: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 12: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 13: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 14: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 15: cairn.OwedReport.DebtsByDiskEntry
-	(*MetaScrubReport)(nil), // 16: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 17: cairn.JobReport
-	(*ScrubReport)(nil),     // 18: cairn.ScrubReport
+	(*StallReport)(nil),     // 5: cairn.StallReport
+	(*JournalReplicas)(nil), // 6: cairn.JournalReplicas
+	(*BacklogReport)(nil),   // 7: cairn.BacklogReport
+	(*MissingShards)(nil),   // 8: cairn.MissingShards
+	(*OwedReport)(nil),      // 9: cairn.OwedReport
+	(*FillReport)(nil),      // 10: cairn.FillReport
+	(*PaceReport)(nil),      // 11: cairn.PaceReport
+	(*DiskReport)(nil),      // 12: cairn.DiskReport
+	(*HostReport)(nil),      // 13: cairn.HostReport
+	(*ProcessReport)(nil),   // 14: cairn.ProcessReport
+	nil,                     // 15: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 16: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 17: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 18: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 19: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 20: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 21: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 22: cairn.JobReport
+	(*ScrubReport)(nil),     // 23: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
 	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	8,  // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	9,  // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	10, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	6,  // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	7,  // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	16, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	17, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	11, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	12, // 9: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	2,  // 10: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	3,  // 11: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	5,  // 12: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	13, // 13: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	14, // 14: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	17, // 15: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	17, // 16: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	15, // 17: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	18, // 18: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	17, // 19: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	12, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	13, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	14, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	10, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	11, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	21, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	22, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	15, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
+	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
+	16, // 11: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	2,  // 12: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	3,  // 13: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	9,  // 14: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	7,  // 15: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	8,  // 16: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	17, // 17: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	18, // 18: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	22, // 19: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	22, // 20: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	19, // 21: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	23, // 22: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	22, // 23: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	20, // 24: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1362,7 +1702,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
