@@ -142,7 +142,7 @@ type Disk struct {
 	ID        uint32     `json:"id"`
 	Path      string     `json:"path,omitempty"`
 	State     string     `json:"state"`           // in, draining, out or retired
-	Health    string     `json:"health"`          // healthy, slow, full, failed or unknown
+	Health    string     `json:"health"`          // healthy, slow, full, hung, failed or unknown
 	Reason    string     `json:"why,omitempty"`   // explains Health
 	Since     *time.Time `json:"since,omitempty"` // when State last changed
 	Class     string     `json:"class"`
@@ -156,7 +156,7 @@ type Disk struct {
 
 // DataHealth describes the failures that stored data can still survive.
 type DataHealth struct {
-	Margin   string            `json:"margin"` // in words, for the weakest policy of the standard class
+	Margin   string            `json:"margin"` // in words, for the worst data of the standard class
 	Policies []PlacementPolicy `json:"policies"`
 }
 
@@ -185,6 +185,9 @@ type PlacementPolicy struct {
 type MetadataHealth struct {
 	Margin string      `json:"margin"` // in words, for the weakest group
 	Groups []RaftGroup `json:"groups"`
+
+	// MajorityZone holds the majority of the voters of every group, in a cluster of two zones.
+	MajorityZone string `json:"majority_zone,omitempty"`
 }
 
 // RaftGroup is the state of the root Raft group or of a metadata group.
@@ -197,14 +200,17 @@ type RaftGroup struct {
 	Readable bool          `json:"readable"` // a majority responds, or half of four or six voters
 	Margin   string        `json:"margin"`
 	Replicas []RaftReplica `json:"replicas"`
+
+	// MajorityZone holds the majority of its voters, in a cluster of two zones.
+	MajorityZone string `json:"majority_zone,omitempty"`
 }
 
 // RaftReplica is one voter of a Raft group.
 type RaftReplica struct {
 	Node string `json:"node"`
 	Zone string `json:"zone"`
-	// State is leader, follower, learner (not voting yet), silent (unreachable), missing, halted, or muted
-	// (non-voting until it has caught up).
+	// State is leader, follower, learner (not voting yet), silent (unreachable), missing, halted, muted
+	// (non-voting until it has caught up), or hung (its disk completes no writes).
 	State   string `json:"state"`
 	Reason  string `json:"why,omitempty"`
 	Applied uint64 `json:"applied"` // the index of the last applied log entry

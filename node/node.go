@@ -175,7 +175,7 @@ func (n *Node) open(ctx context.Context) error {
 	}
 	n.onClose(backup.NewServer(n.fabric, n.Groups, n.opts.Killpoint).Close)
 	n.openSpace(ctx)
-	n.serveReport()
+	n.serveReport(ctx)
 	n.serveJoins()
 	n.guardIdentity(ctx)
 	n.fabric.Handle(MethodRenew, n.serveRenewal)

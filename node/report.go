@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
@@ -12,10 +14,11 @@ import (
 )
 
 // serveReport answers those who ask how this node is.
-func (n *Node) serveReport() {
-	health.Serve(n.fabric, health.Source{
+func (n *Node) serveReport(ctx context.Context) {
+	server := health.Serve(n.fabric, health.Source{
 		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
-		Host: n.host, Groups: n.Groups, Disks: n.data.Disks, Journal: n.holders.Stats, View: n.root.View(),
+		Incarnation: n.id.Incarnation, Stalls: n.startWriteProbes(ctx).stalls,
+		Host: n.host, Groups: n.Groups, Disks: n.data.ByID, Journal: n.holders.Stats, View: n.root.View(),
 		Owed: n.owed, Mirror: n.mirrorState, Complete: n.completeReport,
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {
 			if !n.isReady() {
@@ -43,6 +46,7 @@ func (n *Node) serveReport() {
 			return n.filler.Progress()
 		},
 	})
+	n.onClose(server.Close)
 }
 
 // owed returns what the groups that this node leads owe, as far as it has looked.

@@ -34,6 +34,12 @@ func Margins(t *Topology, policies []Policy, rows []PG, live func(DiskID) bool, 
 	if live != nil {
 		there = func(d DiskID) bool { return t.Counted(d) && live(d) }
 	}
+	return MarginsBy(policies, rows, used, func(p Policy, pg *PG) Margin { return rowMargin(t, int(p.K), pg, there) })
+}
+
+// MarginsBy is [Margins] for a caller that knows more about the rows: margin returns what
+// the worst blob of a used row survives.
+func MarginsBy(policies []Policy, rows []PG, used func(*PG) bool, margin func(Policy, *PG) Margin) []Health {
 	out := make([]Health, len(policies))
 	at := make(map[PolicyID]int, len(policies))
 	for i, p := range policies {
@@ -43,7 +49,7 @@ func Margins(t *Topology, policies []Policy, rows []PG, live func(DiskID) bool, 
 	for r := range rows {
 		pg := &rows[r]
 		if i, ok := at[pg.Policy]; ok && pg.State != StateRetired && used(pg) {
-			out[i].add(pg, rowMargin(t, int(policies[i].K), pg, there))
+			out[i].add(pg, margin(policies[i], pg))
 		}
 	}
 	return out

@@ -12,9 +12,15 @@ import (
 // maxMixed bounds the moving slots of a row whose combinations are enumerated.
 const maxMixed = 6
 
-// rowMargin computes what the row survives. A blob of a moving slot is at the
-// old disk, the new one or both, so every combination of old and new counts.
+// rowMargin computes what a blob of the row survives if it has all its shards.
 func rowMargin(t *Topology, k int, pg *PG, live func(DiskID) bool) Margin {
+	return BlobMargin(t, k, pg, 0, live)
+}
+
+// BlobMargin computes what a blob of the row survives if it needs k shards and lacks those
+// in the mask missing. A shard of a moving slot is at the old disk, the new one or both, so
+// every combination of old and new counts.
+func BlobMargin(t *Topology, k int, pg *PG, missing uint16, live func(DiskID) bool) Margin {
 	// Of more than maxMixed moving slots the further ones are counted where they go
 	// to, which is not exact. It takes the loss of most of a row's disks at once.
 	var moving uint16
@@ -31,7 +37,7 @@ func rowMargin(t *Topology, k int, pg *PG, live func(DiskID) bool) Margin {
 			if old&(1<<i) != 0 {
 				d = pg.Prev[i]
 			}
-			if di, ok := t.diskAt[d]; ok && live(d) {
+			if di, ok := t.diskAt[d]; ok && missing&(1<<i) == 0 && live(d) {
 				s.add(t.nodeOf[di], t.zoneOf[t.nodeOf[di]])
 			}
 		}

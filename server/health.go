@@ -21,7 +21,7 @@ type checks struct {
 
 	mu       sync.Mutex // held during a survey
 	surveyed time.Time
-	groups   []health.Group
+	status   *health.Status // nil while no node runs
 }
 
 // Ready fails when no node of this process runs, or each one is being drained.
@@ -38,27 +38,24 @@ func (c *checks) Ready() error {
 	return errors.New("the node is being drained")
 }
 
-// Cluster fails when a Raft group cannot serve reads or, with write, has no quorum.
+// Cluster fails when some metadata or data cannot be read or, with write, when writes are rejected.
 func (c *checks) Cluster(ctx context.Context, write bool) error {
-	groups := c.survey(context.WithoutCancel(ctx))
-	switch {
-	case len(groups) == 0, slices.ContainsFunc(groups, func(g health.Group) bool { return !g.Readable }):
-		return errors.New("some metadata cannot be read; see `cairn status`")
-	case write && slices.ContainsFunc(groups, func(g health.Group) bool { return !g.Quorum }):
-		return errors.New("some metadata is read-only; see `cairn status`")
+	status := c.survey(context.WithoutCancel(ctx))
+	if status == nil {
+		return ErrNoNode
 	}
-	return nil
+	return status.Serving(write)
 }
 
-func (c *checks) survey(ctx context.Context) []health.Group {
+func (c *checks) survey(ctx context.Context) *health.Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.surveyed) > surveyLife {
-		c.groups = nil
+		c.status = nil
 		if nodes := c.nodes(); len(nodes) > 0 {
-			c.groups = health.Compute(health.Collect(ctx, nodes[0].Fabric(), nodes[0].Root())).Metadata.Groups
+			c.status = health.Compute(health.Collect(ctx, nodes[0].Fabric(), nodes[0].Root()))
 		}
 		c.surveyed = time.Now()
 	}
-	return c.groups
+	return c.status
 }

@@ -20,6 +20,7 @@ var checks = []check{
 	{"disk-space", okSpace, findSpace},
 	{"journals", okJournals, findJournals},
 	{"redundancy", okRedundancy, findRedundancy},
+	{"writes", okWrites, findWrites},
 	{"promise", okPromise, findPromise},
 	{"protection", okProtection, findProtection},
 	{"backup", okBackup, findBackup},

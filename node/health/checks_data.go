@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/placement"
@@ -12,6 +13,7 @@ func okRedundancy(v *view) string { return "data: " + v.Data.Margin }
 
 // findRedundancy is about rows that survive less than they were built for.
 func findRedundancy(v *view) (out []Condition) {
+	lost := v.outlook.unplacedShards()
 	for _, p := range v.Data.Policies {
 		switch {
 		case p.Groups == 0:
@@ -21,15 +23,45 @@ func findRedundancy(v *view) (out []Condition) {
 				What: fmt.Sprintf("%s of %s cannot be read: too few of their disks respond", counted(p.Unreadable, "placement group"), p.Code),
 				Next: "bring back the missing nodes and disks; no data is lost as long as the disks are intact. `cairn restore check` lists the affected data",
 			})
-		case p.margin.Below(p.promise):
+		case lost[p.ID] > 0:
 			out = append(out, Condition{
+				Name: "redundancy-reduced", Severity: Warning, Affected: []string{p.Code},
+				What: fmt.Sprintf("%s now: %s; its placement groups lack up to %s, and no disk has taken over", p.Code, p.Margin, counted(lost[p.ID], "shard")),
+				Next: "bring back the disks that are marked out, or add nodes or disks in their place; the shards are then rebuilt automatically",
+			})
+		case p.margin.Below(p.promise), p.ByLeft[len(p.ByLeft)-1] < p.Groups:
+			c := Condition{
 				Name: "redundancy-reduced", Severity: Warning, Affected: []string{p.Code},
 				What: fmt.Sprintf("%s now: %s; when healthy: %s", p.Code, p.Margin, p.Promise),
 				Next: "bring back the nodes and disks that are down; after " + downOut + " their shards are rebuilt elsewhere automatically",
-			})
+			}
+			if v.outlook.allServe() {
+				c.Next = "wait while the shards are rebuilt or moved; `cairn status` shows the progress and what it waits for"
+			}
+			out = append(out, c)
 		}
 	}
 	return out
+}
+
+// unplacedShards returns, by policy, the most slots of a used placement group that are still
+// assigned to disks that are marked out or retired.
+func (o *Outlook) unplacedShards() map[placement.PolicyID]int {
+	most, used := map[placement.PolicyID]int{}, o.f.used()
+	for i := range o.f.PGs {
+		pg := &o.f.PGs[i]
+		if o.topo == nil || pg.State == placement.StateRetired || !used(pg) {
+			continue
+		}
+		placed := slices.DeleteFunc(slices.Clone(pg.Holders), func(d placement.DiskID) bool { return !o.topo.Counted(d) })
+		most[pg.Policy] = max(most[pg.Policy], len(pg.Holders)-len(placed))
+	}
+	return most
+}
+
+// allServe reports whether every disk that is in or draining serves.
+func (o *Outlook) allServe() bool {
+	return !slices.ContainsFunc(o.topo.Disks(), func(d placement.Disk) bool { return d.Admin.Counted() && !o.serves(d.ID) })
 }
 
 // downOut is the usual time until silent disks are given up, in words.
@@ -100,7 +132,21 @@ func findRepairs(v *view) []Condition {
 
 func okDebts(*view) string { return "every blob has all its shards" }
 
-func findDebts(v *view) []Condition {
+func findDebts(v *view) []Condition { return append(findMissingShards(v), findUnknownBacklogs(v)...) }
+
+func findUnknownBacklogs(v *view) []Condition {
+	groups := v.outlook.UnknownBacklogs()
+	if len(groups) == 0 {
+		return nil
+	}
+	return []Condition{{
+		Name: "debts-unknown", Severity: Warning, Affected: groups,
+		What: fmt.Sprintf("the repair backlog of %s could not be read in full, so any blob may lack shards", list(groups)),
+		Next: "wait until each group has a leader and a very long backlog has shrunk; bring back the nodes that are down",
+	}}
+}
+
+func findMissingShards(v *view) []Condition {
 	d := v.Debts
 	if d.Blobs == 0 {
 		return nil

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/placement"
@@ -68,11 +69,15 @@ func findMetadata(v *view) (out []Condition) {
 				What: fmt.Sprintf("%s has a quorum but no leader yet", g.Name),
 				Next: "wait a few seconds for the election; if no leader appears, check the logs of the group's nodes",
 			})
-		case len(silent(g)) > 0:
+		case len(unfit(g)) > 0:
+			next := "bring the nodes back"
+			if i := slices.IndexFunc(g.Replicas, func(r Replica) bool { return r.Node == unfit(g)[0] && r.Why != "" }); i >= 0 {
+				next = fmt.Sprintf("check the replica on %s: %s", g.Replicas[i].Node, g.Replicas[i].Why)
+			}
 			out = append(out, Condition{
 				Name: "group-reduced", Severity: Warning, Affected: []string{g.Name},
-				What: fmt.Sprintf("%s is running without %s; it %s", g.Name, list(silent(g)), g.Margin),
-				Next: "bring the nodes back",
+				What: fmt.Sprintf("%s is running without %s; it %s", g.Name, list(unfit(g)), g.Margin),
+				Next: next,
 			})
 		}
 	}
@@ -83,6 +88,16 @@ func findMetadata(v *view) (out []Condition) {
 func silent(g Group) (names []string) {
 	for _, r := range g.Replicas {
 		if r.State != "leader" && r.State != "follower" && r.State != "learner" {
+			names = append(names, r.Node)
+		}
+	}
+	return names
+}
+
+// unfit returns the members of a group that take no part, and the voters that do not count for writes.
+func unfit(g Group) (names []string) {
+	for _, r := range g.Replicas {
+		if slices.Contains(silent(g), r.Node) || slices.Contains(g.voters, r.node) && r.fitness < takesWrite {
 			names = append(names, r.Node)
 		}
 	}

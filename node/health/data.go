@@ -24,40 +24,13 @@ func (f *Facts) Topology() (*placement.Topology, error) {
 	return placement.NewTopology(nodes, disks)
 }
 
-// data computes what each policy survives now, from the rows and the disks that
-// answer.
-func (f *Facts) data() Data {
-	d := Data{Margin: "holds nothing", Policies: []Policy{}}
-	topo, err := f.Topology()
-	if err != nil || len(f.Policies) == 0 {
-		return d
-	}
-	live := map[placement.DiskID]bool{}
-	for _, row := range f.Disks {
-		live[placement.DiskID(row.Id)] = f.live(placement.DiskID(row.Id))
-	}
-	all := placement.Margins(topo, f.Policies, f.PGs, func(id placement.DiskID) bool { return live[id] }, f.used())
-	weakest := -1
-	for i, h := range all {
-		d.Policies = append(d.Policies, policyOf(topo, f.Policies[i], h))
-		f.countDrivesOnce(&d.Policies[i])
-		if h.Rows > 0 && f.Policies[i].Class == store.ClassStandard && (weakest < 0 || d.Policies[i].margin.Below(d.Policies[weakest].margin)) {
-			weakest = i
-		}
-	}
-	if weakest >= 0 {
-		d.Margin, d.margin = d.Policies[weakest].Margin, d.Policies[weakest].margin
-	}
-	return d
-}
-
 // used selects the rows that a margin is about: those that hold shards, or may do
 // so for all that is known, and those that the standard class writes to next.
 func (f *Facts) used() func(*placement.PG) bool {
 	holds := map[placement.PGID]bool{}
 	heard := map[placement.DiskID]bool{}
 	for _, d := range f.Disks {
-		if r := f.ReportOf(d.Node); r != nil {
+		if r := f.ReportOf(d.Node); r != nil && f.stall(d.Node, d.Id) == nil {
 			heard[placement.DiskID(d.Id)] = f.Beats[placement.DiskID(d.Id)] != nil || f.LiveAge > staleAfter
 			for _, pg := range r.UsedPgs {
 				holds[placement.PGID(pg)] = true

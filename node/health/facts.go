@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -61,6 +62,11 @@ type Report struct {
 	Skew time.Duration // its clock minus the cluster time, corrected by half the round trip
 	RTT  time.Duration
 }
+
+// errBlocked is the error of a report that names the node's stalled disks and little else.
+var errBlocked = errors.New("a disk that hangs blocks its report")
+
+func (r *Report) blocked() bool { return r != nil && r.GetBlocked() }
 
 // Collect gathers the facts as seen from the node that c belongs to.
 func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
@@ -162,6 +168,9 @@ func askOne(ctx context.Context, f fabric.Fabric, id placement.NodeID) *Report {
 	r := &pb.ReportReply{}
 	if err := proto.Unmarshal(msg.Head, r); err != nil {
 		return &Report{Err: err}
+	}
+	if r.Blocked {
+		return &Report{ReportReply: r, Err: errBlocked}
 	}
 	skew := time.UnixMilli(r.ClockMs).Sub(sent.Add(rtt / 2))
 	return &Report{ReportReply: r, Skew: skew, RTT: rtt}

@@ -42,6 +42,8 @@ type Status struct {
 	Names    map[string]int `json:"names"`
 
 	Reencoding *Reencoding `json:"reencoding,omitempty"`
+
+	outlook *Outlook
 }
 
 // Seconds is a duration that JSON has in seconds.
@@ -81,7 +83,7 @@ type Disk struct {
 	ID     placement.DiskID `json:"id"`
 	Path   string           `json:"path,omitempty"`
 	State  string           `json:"state"`  // in, draining, out, retired
-	Health string           `json:"health"` // ok, slow, full, failed, unknown
+	Health string           `json:"health"` // healthy, full, hung, failed, unknown
 	Why    string           `json:"why,omitempty"`
 	Since  *time.Time       `json:"since,omitempty"` // of State
 	Class  string           `json:"class"`
@@ -96,10 +98,12 @@ type Disk struct {
 
 // Data is what stored data still survives.
 type Data struct {
-	Margin   string   `json:"margin"` // of the weakest policy of the standard class, in words
+	Margin   string   `json:"margin"` // of the worst data of the standard class, in words
 	Policies []Policy `json:"policies"`
 
-	margin placement.Margin
+	holds    bool // margin is set
+	margin   placement.Margin
+	journals *placement.Margin // of unflushed volume writes; nil if there are none
 }
 
 // Policy is a code and how its placement groups are.
@@ -122,6 +126,7 @@ type Policy struct {
 	Worst      []placement.PGID   `json:"worst_groups"`
 
 	margin, promise placement.Margin
+	unproven        bool // some of its data is known neither to be readable nor to be unreadable
 }
 
 // Metadata is how the Raft groups are.
@@ -129,7 +134,10 @@ type Metadata struct {
 	Margin string  `json:"margin"` // of the weakest group, in words
 	Groups []Group `json:"groups"`
 
-	reads placement.Margin // of the weakest group
+	// MajorityZone holds the majority of the voters of every group, in a cluster of two zones.
+	MajorityZone string `json:"majority_zone,omitempty"`
+
+	reads, writes placement.Margin // that all groups survive
 }
 
 // Group is a Raft group.
@@ -143,17 +151,23 @@ type Group struct {
 	Margin   string    `json:"margin"`
 	Replicas []Replica `json:"replicas"`
 
-	margin, reads placement.Margin // what leaves a majority, and what leaves a read quorum
+	MajorityZone string `json:"majority_zone,omitempty"` // in a cluster of two zones
+
+	voters        []uint32
+	writes, reads placement.Margin // what leaves a majority, and what leaves a read quorum
 }
 
 // Replica is one voter of a group.
 type Replica struct {
 	Node    string `json:"node"`
 	Zone    string `json:"zone"`
-	State   string `json:"state"` // leader, follower, learner, silent, missing, halted, muted
+	State   string `json:"state"` // leader, follower, learner, silent, missing, halted, muted, hung
 	Why     string `json:"why,omitempty"`
 	Applied uint64 `json:"applied"`
 	Behind  uint64 `json:"behind"` // entries that the leader has applied and it has not
+
+	node    uint32
+	fitness fitness
 }
 
 // Space is of the disks that are in, in bytes.
@@ -200,7 +214,7 @@ type Debts struct {
 	ByLeft map[uint32]uint64 `json:"by_redundancy_left"`
 	Oldest *time.Time        `json:"oldest,omitempty"` // creation of the oldest such blob
 	Why    string            `json:"why,omitempty"`    // why they are not paid
-	// Unknown are groups whose leader did not tell.
+	// Unknown are groups whose backlog could not be read in full.
 	Unknown []uint32 `json:"unknown_groups"`
 }
 

@@ -11,31 +11,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// promise states the weaker of what data and metadata survive.
-func promise(s *Status) string {
-	if len(s.Metadata.Groups) == 0 {
-		return s.Data.Margin
-	}
-	data, reads, writes := s.Data.margin, s.Metadata.reads, s.Metadata.weakest()
-	words := s.Data.Margin
-	switch {
-	case reads.Disks < 0:
-		return s.Metadata.Margin
-	case reads.String() == words:
-	case data.Below(reads):
-		return words + " (limited by data)"
-	default:
-		words = reads.String()
-		if reads.After[1] <= 0 || data.After[1] > reads.After[1] {
-			words += " (limited by metadata)"
-		}
-	}
-	if z := reads.Zones(); writes.After[z] < reads.After[z] {
-		words += "; the last of these losses leaves it read-only"
-	}
-	return words
-}
-
 // Electorate returns the choice of voters that the planner makes among the nodes that respond.
 func (f *Facts) Electorate(plan *pb.PlanRow) *root.Electorate {
 	e := &root.Electorate{

@@ -2,14 +2,15 @@ package health
 
 import (
 	"context"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/bootid"
 	"github.com/cairn-storage/cairn/node/clock"
@@ -36,8 +37,8 @@ type Source struct {
 	Started time.Time
 	Clock   *clock.Clock
 	Host    *raftgroup.Host
-	Groups  func() []*raftgroup.Group // all replicas of the node
-	Disks   func() []*disk.Disk
+	Groups  func() []*raftgroup.Group              // all replicas of the node
+	Disks   func() map[placement.DiskID]*disk.Disk // returns a new map
 	Journal func(placement.DiskID) (st holder.Stats, ok bool)
 	Owed    func() map[raftgroup.GroupID]worker.GroupStats
 	Fills   func() []fill.Progress
@@ -46,41 +47,53 @@ type Source struct {
 	Scrub   func(placement.DiskID) *pb.ScrubReport
 	View    *root.View
 
+	Incarnation raftgroup.Incarnation
+
 	MetaScrubs func() []*pb.MetaScrubReport
 	Mirror     func() (mirrored bool, problem string)
-	Complete   func(*pb.ReportReply) // adds what other parts of the process know
+	Stalls     func() []*pb.StallReport // must not wait for a disk
+	Complete   func(*pb.ReportReply)    // adds what other parts of the process know
 }
 
-// Serve registers the call that reports s.
-func Serve(f fabric.Fabric, s Source) {
-	f.Handle(MethodReport, func(ctx context.Context, _ fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
-		head, err := proto.Marshal(s.Report(ctx))
-		return &fabric.Message{Head: head}, err
-	})
-}
-
-// Report describes the node as it is now.
-func (s *Source) Report(ctx context.Context) *pb.ReportReply {
-	r := &pb.ReportReply{
+// basics is the part of a report that needs no disk.
+func (s *Source) basics(stalls []*pb.StallReport) *pb.ReportReply {
+	return &pb.ReportReply{
 		Node: uint32(s.Node), Build: s.Build, StartedMs: s.Started.UnixMilli(),
-		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(), Pace: s.Pace(), Orphans: s.Orphans(),
+		Host: hostReport(), Process: processReport(), MetaFull: s.Host.Full(), Stalls: stalls,
 	}
+}
+
+// report describes the node as it is now. It leaves out the data disks that have stalled.
+func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.ReportReply {
+	r := s.basics(stalls)
+	r.Pace, r.Orphans = s.Pace(), s.Orphans()
 	r.Process.LogFsyncs, r.Process.LogWritten = s.Host.LogWrites()
 	r.MetaScrubs = s.MetaScrubs()
 	r.MetaMirrored, r.MirrorProblem = s.Mirror()
-	owed := s.Owed()
+	owed, deadline := s.Owed(), time.Now().Add(backlogTime)
 	for _, g := range s.Groups() {
-		r.Replicas = append(r.Replicas, replicaReport(g, owed))
+		replica := replicaReport(g, owed)
+		replica.Unlisted = !s.listedIn(g)
+		if g.ID() != root.Group && (replica.Leads || replica.Leaderless) {
+			replica.Backlog = readBacklog(g, deadline)
+		}
+		r.Replicas = append(r.Replicas, replica)
 	}
-	for _, d := range s.Disks() {
+	disks := s.Disks()
+	for _, stall := range stalls {
+		delete(disks, placement.DiskID(stall.Disk))
+	}
+	for _, id := range slices.Sorted(maps.Keys(disks)) {
+		d := disks[id]
 		scrub := s.Scrub(d.Identity().Disk)   // first, so that all marks of a complete pass are counted
 		if st, err := d.Stats(); err == nil { // a disk that cannot tell shows by its heartbeat
 			j, _ := s.Journal(d.Identity().Disk)
+			damaged := fill.Damaged(s.View, d)
 			r.Disks = append(r.Disks, &pb.DiskReport{
-				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(len(fill.Damaged(s.View, d))), Scrub: scrub,
+				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(len(damaged)), Scrub: scrub,
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
-				DeadBytes: uint64(st.Dead()), Compaction: d.Compaction(),
+				DeadBytes: uint64(st.Dead()), Compaction: d.Compaction(), DamagedSlots: damagedSlots(damaged), Failed: d.Failed() != nil,
 			})
 		}
 	}
@@ -91,17 +104,31 @@ func (s *Source) Report(ctx context.Context) *pb.ReportReply {
 		})
 	}
 	s.Complete(r)
-	r.UsedPgs = s.usedPGs(ctx)
-	r.ClockMs, r.ClusterMs = s.Clock.System().UnixMilli(), s.Clock.Now().UnixMilli() // last, so that they are as new as the answer
+	r.UsedPgs = s.usedPGs(ctx, disks)
 	return r
+}
+
+// listedIn reports whether a group's configuration has this node, and no vote of an earlier
+// incarnation of it, whose log is lost.
+func (s *Source) listedIn(g *raftgroup.Group) (listed bool) {
+	for _, m := range g.Members() {
+		switch {
+		case m.Node != s.Node:
+		case m.Incarnation == s.Incarnation:
+			listed = true
+		case m.Voter:
+			return false
+		}
+	}
+	return listed
 }
 
 // usedPGs returns the placement groups that the disks have shards of, by one look
 // into the index for each that the map gives them.
-func (s *Source) usedPGs(ctx context.Context) (used []uint32) {
+func (s *Source) usedPGs(ctx context.Context, disks map[placement.DiskID]*disk.Disk) (used []uint32) {
 	for _, pg := range s.View.PGs() {
-		for _, d := range s.Disks() {
-			if !pg.Has(d.Identity().Disk) {
+		for id, d := range disks {
+			if !pg.Has(id) {
 				continue
 			}
 			if list, _, err := d.List(ctx, uint32(pg.ID), store.BlobID{}, 1, false); err == nil && len(list) > 0 {
@@ -117,6 +144,10 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 	st := g.Stats()
 	r := &pb.ReplicaReport{
 		Group: uint32(g.ID()), Leads: g.IsLeader(), Term: st.Term, Commit: st.Commit, Applied: st.Applied, Muted: st.Muted,
+		Last: st.Last,
+	}
+	if _, known := g.Leader(); !known {
+		r.Leaderless = true
 	}
 	for _, m := range g.Members() {
 		if m.Voter {

@@ -112,7 +112,7 @@ func (f *Facts) metadataScrub(row *pb.GroupRow) MetadataScrub {
 	} else if s.Compared != nil {
 		s.Waits = "the next comparison is due in " + max(s.Interval-seconds(f.Now.Sub(*s.Compared)), 0).Rough()
 	}
-	g := f.group(row)
+	g := f.group(row, Loss{})
 	for _, r := range reports {
 		if r.Comparing {
 			s.Read = r.Read

@@ -24,11 +24,11 @@ func build(f *Facts) *Status {
 	}
 	s.From = f.nodeName(uint32(f.Asked))
 	s.Zones = f.zones()
-	s.Metadata = f.metadata()
-	s.Data, s.Reencoding = f.data(), f.Reencoding()
+	s.outlook, _ = f.Outlook(Loss{}) // an inconsistent map leaves the data out
+	s.Metadata, s.Data, s.Reencoding = s.outlook.Metadata, s.outlook.Data, f.Reencoding()
 	s.Space = f.space(s.Data.Policies)
 	s.Repairs = f.repairs()
-	s.Debts, s.Deletes = f.owed()
+	s.Debts, s.Deletes = s.outlook.debts(), f.deletes()
 	s.Deletes.Waits = f.deleteWaits(s.Deletes)
 	s.Space.Reclaimable = s.Deletes.Uncompacted + cmp.Or(s.Deletes.raw, uint64(float64(s.Deletes.Bytes)*s.Space.Overhead))
 	s.Jobs = f.jobs(s)

@@ -128,6 +128,9 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 		}
 		d.Journal = journalWord(b.Journal)
 	}
+	if s := f.stall(row.Node, row.Id); s != nil {
+		d.Health, d.Why = hungWord, "it "+stallWords(s)
+	}
 	if r := f.Reports[node]; f.answers(node) {
 		for _, rep := range r.Disks {
 			if rep.Disk == row.Id {

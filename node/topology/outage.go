@@ -9,7 +9,6 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -51,20 +50,20 @@ func Without(f *health.Facts, names []string) (*Outage, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &Outage{Nodes: []string{}, Disks: disks, Readable: true, Writable: true}
+	after, err := f.Outlook(health.Loss{Nodes: dead, Disks: disks})
+	if err != nil {
+		return nil, err
+	}
+	o := &Outage{Nodes: []string{}, Disks: disks, Readable: after.Readable(), Writable: after.Writable(), Parts: partsOf(f, after)}
 	for _, id := range dead {
 		o.Nodes = append(o.Nodes, nodeByID(f, id).Name)
 	}
-	o.addGroups(f, dead)
 	topo, err := f.Topology()
-	if err == nil {
-		err = o.addPolicies(f, topo, dead)
-	}
 	if err == nil {
 		err = o.addRebuild(f, topo, dead)
 	}
-	if err == nil {
-		o.Nines, err = ninesWithout(f, topo, dead, disks)
+	if err == nil && !slices.ContainsFunc(after.Data.Policies, standardUnreadable) {
+		o.Nines, err = ninesWithout(f, topo, after, dead, disks)
 	}
 	return o, err
 }
@@ -96,43 +95,34 @@ func failedParts(f *health.Facts, names []string) (_, _ []uint32, err error) {
 	return slices.Sorted(maps.Keys(nodes)), slices.Sorted(maps.Keys(disks)), nil
 }
 
-func (o *Outage) addGroups(f *health.Facts, dead []uint32) {
-	for _, g := range f.Groups {
-		voters := f.Voters(g)
-		left := len(slices.DeleteFunc(root.Without(voters, dead), func(n uint32) bool { return f.ReportOf(n) == nil }))
-		p := Part{
-			Name: health.GroupName(g.Id), Writable: left >= placement.Majority(len(voters)),
-			State: fmt.Sprintf("%d of %d voters remain", left, len(voters)),
-		}
-		p.Readable = p.Writable || health.ServesReads(left, len(voters))
-		o.Readable, o.Writable, o.Parts = o.Readable && p.Readable, o.Writable && p.Writable, append(o.Parts, p)
-	}
+func standardUnreadable(p health.Policy) bool {
+	return p.Class == store.ClassStandard.String() && !p.Readable()
 }
 
-func (o *Outage) addPolicies(f *health.Facts, topo *placement.Topology, dead []uint32) error {
-	states, err := f.PoliciesWithout(dead, o.Disks...)
-	if err != nil {
-		return err
-	}
-	serves := f.Serves(dead, o.Disks...)
-	for i, policy := range f.Policies {
-		p := Part{Name: fmt.Sprintf("%s, %s class", states[i].Code, states[i].Class), Readable: states[i].Unreadable == 0, State: states[i].Margin}
-		p.Writable = slices.ContainsFunc(f.PGs, func(pg placement.PG) bool {
-			var mask uint16
-			for slot, d := range pg.Holders {
-				if serves(d) {
-					mask |= 1 << slot
-				}
-			}
-			return pg.Policy == policy.ID && pg.State == placement.StateOpen && policy.AckedAt(placement.LevelNode, &pg, topo, mask)
-		})
-		if policy.Class == store.ClassStandard && policy.State == placement.StateOpen {
-			o.Writable = o.Writable && p.Writable
+// partsOf describes the Raft groups, the policies and the journals of an outlook.
+func partsOf(f *health.Facts, after *health.Outlook) (parts []Part) {
+	for _, g := range after.Metadata.Groups {
+		all, writing := g.Voters()
+		state := fmt.Sprintf("%d of %d voters remain", len(g.Holders()), all)
+		if full := len(g.Holders()) - writing; full > 0 {
+			state += fmt.Sprintf(", %d with a full disk", full)
 		}
-		o.Readable, o.Parts = o.Readable && p.Readable, append(o.Parts, p)
+		parts = append(parts, Part{Name: g.Name, Readable: g.KeepsReads(), Writable: g.KeepsWrites(), State: state})
 	}
-	return nil
+	for i, p := range after.Data.Policies {
+		part := Part{Name: policyName(p), Readable: p.Readable(), Writable: after.PolicyTakesData(f.Policies[i]), State: p.Margin}
+		if !part.Readable && p.Unreadable == 0 {
+			part.State = "may be unreadable: some shards are missing, damaged or unconfirmed"
+		}
+		parts = append(parts, part)
+	}
+	if m, ok := after.Journals(); ok {
+		parts = append(parts, Part{Name: "volume journals", Readable: m.Disks >= 0, Writable: m.Disks >= 0 && after.Writable(), State: m.String()})
+	}
+	return parts
 }
+
+func policyName(p health.Policy) string { return fmt.Sprintf("%s, %s class", p.Code, p.Class) }
 
 func (o *Outage) addRebuild(f *health.Facts, topo *placement.Topology, dead []uint32) error {
 	after, err := topo.Edit(func(n *placement.Node, d *placement.Disk) {

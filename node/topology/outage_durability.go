@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/placement/durability"
 	"github.com/cairn-storage/cairn/store"
@@ -15,7 +14,7 @@ import (
 
 // ninesWithout models each Raft group, and each placement group of the standard class, as if it had
 // only the members that remain, and returns the lowest result.
-func ninesWithout(f *health.Facts, topo *placement.Topology, nodes, disks []uint32) (lowest float64, err error) {
+func ninesWithout(f *health.Facts, topo *placement.Topology, after *health.Outlook, nodes, disks []uint32) (lowest float64, err error) {
 	lowest, modelled := math.MaxFloat64, map[string]bool{}
 	consider := func(needed int, byZone map[string]int) {
 		zones, left := slices.Sorted(maps.Values(byZone)), 0
@@ -31,10 +30,9 @@ func ninesWithout(f *health.Facts, topo *placement.Topology, nodes, disks []uint
 		}
 		lowest = min(lowest, nines)
 	}
-	for _, g := range f.Groups {
-		voters := f.Voters(g)
-		left := slices.DeleteFunc(root.Without(voters, nodes), func(n uint32) bool { return f.ReportOf(n) == nil })
-		consider(placement.ReadQuorum(len(voters)), f.VotersByZone(left))
+	for _, g := range after.Metadata.Groups {
+		voters, _ := g.Voters()
+		consider(placement.ReadQuorum(voters), f.VotersByZone(g.Holders()))
 	}
 	serves, inUse := f.Serves(nodes, disks...), f.InUse()
 	for _, policy := range f.Policies {

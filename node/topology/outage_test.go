@@ -21,6 +21,9 @@ func sixVoters(t *testing.T) *health.Facts {
 	for id := uint32(1); id <= 6; id++ {
 		f.Groups[0].Members = append(f.Groups[0].Members, &pb.GroupMember{Node: id})
 		report := f.Reports[placement.NodeID(id)]
+		if id != 3 {
+			report.Replicas = []*pb.ReplicaReport{{Group: 1}}
+		}
 		report.Disks = []*pb.DiskReport{{Disk: id, ShardBytes: 200 << 20}}
 		for _, pg := range f.PGs {
 			if pg.Class == placement.PGNormal && standard(f, pg) {

@@ -48,5 +48,14 @@ func CheckRemoval(f *health.Facts, name string, journals Journals) (uint32, erro
 	if losses := f.LostWithout([]uint32{n.Id}); len(losses) > 0 {
 		return conflict(lost, "without it, %s", strings.Join(losses, "; "))
 	}
+	after, err := f.Outlook(health.Loss{Nodes: []uint32{n.Id}})
+	if err != nil {
+		return 0, err
+	}
+	for _, p := range after.Data.Policies {
+		if !p.Readable() {
+			return conflict(lost, "without it, blobs of %s that lack shards may keep too few to be read", policyName(p))
+		}
+	}
 	return n.Id, nil
 }

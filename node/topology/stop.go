@@ -11,12 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-const (
-	// maxLag is how many log entries a voter may be behind and still count as caught up.
-	maxLag = 2000
-	// backlogAge tells a backlog from shards that are merely late, as some always are under load.
-	backlogAge = 5 * time.Second
-)
+// backlogAge tells a backlog from shards that are merely late, as some always are under load.
+const backlogAge = 5 * time.Second
 
 // StopCheck says whether a node can stop now without interrupting clients.
 type StopCheck struct {
@@ -39,13 +35,21 @@ func OKToStop(f *health.Facts, name string) (*StopCheck, error) {
 		return c, nil
 	}
 	node := f.Nodes[i]
+	now, err := f.Outlook(health.Loss{})
+	if err != nil {
+		return nil, err
+	}
+	after, err := f.Outlook(health.Loss{Nodes: []uint32{node.Id}})
+	if err != nil {
+		return nil, err
+	}
 	others := othersThatCount(f, node)
 	c.checkNodes(f, others)
-	c.checkGroups(f, node.Id)
+	c.checkGroups(after)
 	c.checkBacklog(f, others)
-	err := c.checkData(f, node.Id)
+	c.checkData(now, after)
 	c.OK = len(c.Reasons) == 0
-	return c, err
+	return c, nil
 }
 
 func (c *StopCheck) addf(format string, args ...any) {
@@ -85,32 +89,17 @@ func (c *StopCheck) checkNodes(f *health.Facts, others []*pb.NodeRow) {
 	}
 }
 
-func (c *StopCheck) checkGroups(f *health.Facts, node uint32) {
-	for _, g := range f.Groups {
-		voters := f.Voters(g)
-		replicas := map[uint32]*pb.ReplicaReport{}
-		var leader *pb.ReplicaReport
-		for _, v := range voters {
-			for _, r := range f.ReportOf(v).GetReplicas() {
-				if r.Group != g.Id {
-					continue
-				}
-				if replicas[v] = r; r.Leads && r.Term >= leader.GetTerm() {
-					leader = r
-				}
-			}
+func (c *StopCheck) checkGroups(after *health.Outlook) {
+	for _, g := range after.Metadata.Groups {
+		switch all, writing := g.Voters(); {
+		case g.Leader == "":
+			c.addf("group %s has no leader", g.Name)
+		case !g.KeepsWrites():
+			c.addf("group %s needs %d of its %d voters, and would keep %d that are caught up and can write", g.Name, placement.Majority(all), all, writing)
 		}
-		current := 0
-		for v, r := range replicas {
-			if v != node && !r.Muted && r.Halted == "" && r.Applied+maxLag >= leader.GetApplied() {
-				current++
-			}
-		}
-		if need := placement.Majority(len(voters)); leader == nil {
-			c.addf("group %s has no leader", health.GroupName(g.Id))
-		} else if current < need {
-			c.addf("group %s needs %d of its %d voters, and would keep %d that are caught up", health.GroupName(g.Id), need, len(voters), current)
-		}
+	}
+	for _, name := range after.UnknownBacklogs() {
+		c.addf("group %s has not reported which blobs lack shards", name)
 	}
 }
 
@@ -133,22 +122,17 @@ func (c *StopCheck) checkBacklog(f *health.Facts, others []*pb.NodeRow) {
 	}
 }
 
-func (c *StopCheck) checkData(f *health.Facts, node uint32) error {
-	topo, err := f.Topology()
-	if err != nil {
-		return err
-	}
-	o := &Outage{Writable: true}
-	if err := o.addPolicies(f, topo, []uint32{node}); err != nil {
-		return err
-	}
-	for _, p := range o.Parts {
-		if !p.Readable {
-			c.addf("some data in %s would be unreadable", p.Name)
+func (c *StopCheck) checkData(now, after *health.Outlook) {
+	for _, p := range after.Data.Policies {
+		if !p.Readable() {
+			c.addf("some data in %s would be unreadable", policyName(p))
 		}
 	}
-	if !o.Writable {
+	if m, ok := after.Journals(); ok && m.Disks < 0 {
+		c.addf("the newest writes to some volume would have no journal replica left")
+	}
+	// If full disks reject writes already, the stop takes nothing from clients.
+	if !after.TakesDataGivenRoom() || now.TakesData() && !after.TakesData() {
 		c.addf("too few disks would remain for new data")
 	}
-	return nil
 }

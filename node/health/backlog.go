@@ -1,0 +1,141 @@
+package health
+
+import (
+	"math/bits"
+	"time"
+
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+// backlog is the evidence about blobs that lack shards, from all metadata groups and disks.
+type backlog struct {
+	missing map[placement.PGID][]*pb.MissingShards
+	unknown []uint32 // the groups whose backlog is not known in full
+	// summaries are from leaders of 0.2.0, which name the disks that lack shards but not the blobs.
+	summaries []*pb.OwedReport
+
+	damaged      map[placement.PGID]uint16 // a bit for each slot with a bad shard
+	damagedDisks map[placement.DiskID]bool // of nodes of 0.2.0, which do not name the slots
+}
+
+func (f *Facts) backlog() *backlog {
+	b := &backlog{
+		missing: map[placement.PGID][]*pb.MissingShards{}, unknown: []uint32{},
+		damaged: map[placement.PGID]uint16{}, damagedDisks: map[placement.DiskID]bool{},
+	}
+	for _, g := range f.Groups {
+		if g.Id != uint32(root.Group) { // which has no blobs
+			f.addBacklog(b, g)
+		}
+	}
+	for _, d := range f.Disks {
+		r := f.diskReport(d)
+		for pg, slots := range r.GetDamagedSlots() {
+			b.damaged[placement.PGID(pg)] |= uint16(slots)
+		}
+		if r.GetBad() > 0 && len(r.DamagedSlots) == 0 {
+			b.damagedDisks[placement.DiskID(d.Id)] = true
+		}
+	}
+	return b
+}
+
+func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
+	r, current := f.backlogSource(g)
+	for _, m := range r.GetBacklog().GetMissing() {
+		b.missing[placement.PGID(m.Pg)] = append(b.missing[placement.PGID(m.Pg)], m)
+	}
+	switch {
+	case !current, r.Backlog.GetIncomplete(), r.Backlog == nil && r.Owed == nil:
+		b.unknown = append(b.unknown, g.Id)
+	case r.Backlog == nil:
+		b.summaries = append(b.summaries, r.Owed)
+	}
+}
+
+// backlogSource returns the replica that knows most about a group's backlog. It is current if it
+// has every acknowledged command: it leads in the newest term, or has committed all that any
+// member of a read quorum has in its log.
+func (f *Facts) backlogSource(g *pb.GroupRow) (best *pb.ReplicaReport, current bool) {
+	voters := f.Voters(g)
+	var term, last uint64
+	quorum := 0
+	for _, node := range voters {
+		r := f.replica(node, g.Id)
+		term = max(term, r.GetTerm())
+		if r.GetBacklog() == nil || r.Muted || r.Unlisted {
+			continue
+		}
+		quorum++
+		last = max(last, r.Last)
+		if best == nil || r.Applied > best.Applied {
+			best = r
+		}
+	}
+	if _, leader := f.Leader(g.Id); leader != nil {
+		return leader, leader.Term >= term
+	}
+	return best, best != nil && quorum >= placement.ReadQuorum(len(voters)) && max(best.Commit, best.Applied) >= last
+}
+
+// damagedIn returns the slots of a placement group that have a bad shard, or may have one.
+func (b *backlog) damagedIn(pg *placement.PG) uint16 {
+	return b.damaged[pg.ID] | slotsOn(pg, func(d placement.DiskID) bool { return b.damagedDisks[d] })
+}
+
+// unlistedIn returns the slots of a placement group that blobs may lack without being listed.
+func (b *backlog) unlistedIn(pg *placement.PG) (slots uint16) {
+	if len(b.unknown) > 0 {
+		return slotsOn(pg, func(placement.DiskID) bool { return true })
+	}
+	for _, s := range b.summaries {
+		slots |= slotsOn(pg, func(d placement.DiskID) bool { return s.DebtsByDisk[uint32(d)] > 0 })
+	}
+	return slots
+}
+
+// slotsOn returns a bit for each slot that is on, or is leaving, a chosen disk.
+func slotsOn(pg *placement.PG, chosen func(placement.DiskID) bool) (slots uint16) {
+	for i, d := range pg.Holders {
+		if prev := pg.PrevOf(i); chosen(d) || prev != 0 && chosen(prev) {
+			slots |= 1 << i
+		}
+	}
+	return slots
+}
+
+// debts counts the blobs in the backlog by how many more shards they can lose.
+func (o *Outlook) debts() Debts {
+	d := Debts{ByLeft: map[uint32]uint64{}, Unknown: o.backlog.unknown}
+	add := func(left uint32, blobs uint64, oldest *time.Time) {
+		d.Blobs += blobs
+		d.ByLeft[left] += blobs
+		if oldest != nil && (d.Oldest == nil || oldest.Before(*d.Oldest)) {
+			d.Oldest = oldest
+		}
+	}
+	parity := map[placement.PolicyID]int{}
+	for _, p := range o.f.Policies {
+		parity[p.ID] = int(p.M)
+	}
+	for i := range o.f.PGs {
+		pg := &o.f.PGs[i]
+		for _, m := range o.backlog.missing[pg.ID] {
+			absent := uint16(m.Slots) | slotsOn(pg, func(d placement.DiskID) bool { return !o.serves(d) })
+			add(uint32(max(parity[pg.Policy]-bits.OnesCount16(absent), 0)), m.Blobs, timeOfMs(m.OldestMs))
+		}
+	}
+	for _, s := range o.backlog.summaries {
+		for left, blobs := range s.DebtsByLeft {
+			add(left, blobs, timeOfMs(s.OldestDebtMs))
+		}
+	}
+	for _, g := range o.f.Groups {
+		if why := o.f.owedOf(g).GetWhy(); why != "" {
+			d.Why = why
+		}
+	}
+	return d
+}

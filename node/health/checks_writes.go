@@ -1,0 +1,89 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// hungWord is the health of a disk that completes no writes.
+const hungWord = "hung"
+
+func stallWords(s *pb.StallReport) string {
+	words := fmt.Sprintf("has completed no write for %s", (time.Duration(s.ForMs) * time.Millisecond).Round(time.Second))
+	if s.Error != "" {
+		words += ": " + s.Error
+	}
+	return words
+}
+
+func okWrites(*view) string { return "no disk hangs, and new data can be written" }
+
+func findWrites(v *view) []Condition { return append(findHungDisks(v), findRejectedWrites(v)...) }
+
+func findHungDisks(v *view) (out []Condition) {
+	add := func(name, affected, subject string, s *pb.StallReport) {
+		if s == nil {
+			return
+		}
+		out = append(out, Condition{
+			Name: name, Severity: Critical, Affected: []string{affected},
+			Since: timeOf(v.Now.Add(-time.Duration(s.ForMs) * time.Millisecond)),
+			What:  subject + " " + stallWords(s),
+			Next:  "check the kernel log of that host, and whether the filesystem is frozen or read-only; if the device does not recover, power the host off and replace the device",
+		})
+	}
+	for _, n := range v.Nodes {
+		add("metadata-disk-hung", n.Name, "the metadata disk of "+n.Name, v.stall(n.Id, metadataDisk))
+	}
+	for _, d := range v.Disks {
+		add("disk-hung", v.Facts.diskName(d), v.Facts.diskName(d), v.stall(d.Node, d.Id))
+	}
+	return out
+}
+
+func findRejectedWrites(v *view) []Condition {
+	if !v.outlook.rejectsData() {
+		return nil
+	}
+	c := Condition{
+		Name: "data-unwritable", Severity: Critical, Stops: true, Affected: []string{store.ClassStandard.String()},
+		What: "new data cannot be written: too few disks accept writes",
+		Next: "bring back the nodes and disks that are down or hung, or add new ones",
+	}
+	if v.outlook.TakesDataGivenRoom() {
+		c.Next = "delete data, or add disks beside the full ones"
+	}
+	return []Condition{c}
+}
+
+// Serving returns an error if some metadata or data of the standard class cannot be read or, with
+// write, if writes are rejected. The error names nothing, as anonymous clients get it.
+func (s *Status) Serving(write bool) error {
+	groups := s.Metadata.Groups
+	unreadable := func(p Policy) bool { return p.Class == store.ClassStandard.String() && p.Unreadable > 0 }
+	switch {
+	case len(groups) == 0, slices.ContainsFunc(groups, func(g Group) bool { return !g.Readable }):
+		return errors.New("some metadata cannot be read; see `cairn status`")
+	case slices.ContainsFunc(s.Data.Policies, unreadable):
+		return errors.New("some data cannot be read; see `cairn status`")
+	case !write:
+		return nil
+	case slices.ContainsFunc(groups, func(g Group) bool { return g.rejectsWrites() }):
+		return errors.New("some metadata is read-only; see `cairn status`")
+	case s.outlook.rejectsData():
+		return errors.New("new data cannot be written; see `cairn status`")
+	}
+	return nil
+}
+
+// rejectsWrites reports whether fewer than a majority of the voters vote and have room.
+func (g *Group) rejectsWrites() bool {
+	full := len(g.atLeast(holdsData)) - len(g.atLeast(takesWrite))
+	return len(g.atLeast(votes))-full < placement.Majority(len(g.voters))
+}

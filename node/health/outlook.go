@@ -1,0 +1,134 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Loss names nodes and disks that are assumed to fail, on top of those that are down.
+type Loss struct{ Nodes, Disks []uint32 }
+
+// Outlook is what can be read and written after a loss, and what that survives in turn. Every
+// promise about failures comes from it: a status is the outlook without a loss.
+type Outlook struct {
+	Metadata Metadata
+	Data     Data
+
+	f       *Facts
+	topo    *placement.Topology // nil if the map is inconsistent
+	disks   map[placement.DiskID]diskState
+	backlog *backlog
+}
+
+// Outlook computes the state after a loss. If the map is inconsistent, it returns an error and an
+// outlook without data.
+func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
+	o := &Outlook{
+		Metadata: f.metadata(loss), Data: Data{Margin: "holds nothing", Policies: []Policy{}},
+		f: f, disks: f.diskStates(loss), backlog: f.backlog(),
+	}
+	topo, err := f.Topology()
+	if err != nil {
+		return o, err
+	}
+	o.topo = topo
+	o.addPolicies()
+	o.addJournals()
+	return o, nil
+}
+
+// serves reports whether promises may count on the shards of a disk.
+func (o *Outlook) serves(d placement.DiskID) bool {
+	return o.disks[d] == diskServes && o.topo != nil && o.topo.Counted(d)
+}
+
+// mayServe reports whether nothing proves that the shards of a disk are unreadable.
+func (o *Outlook) mayServe(d placement.DiskID) bool {
+	return o.disks[d] != diskGone && o.topo.Counted(d)
+}
+
+// UnknownBacklogs names the metadata groups that cannot say which of their blobs lack shards.
+func (o *Outlook) UnknownBacklogs() (groups []string) {
+	for _, id := range o.backlog.unknown {
+		groups = append(groups, GroupName(id))
+	}
+	return groups
+}
+
+func (o *Outlook) addPolicies() {
+	unproven := map[placement.PolicyID]bool{}
+	margin := func(p placement.Policy, pg *placement.PG) placement.Margin {
+		m := o.worstBlob(p, pg)
+		if m.Disks < 0 && !o.unreadable(p, pg) {
+			unproven[p.ID] = true
+			return noMargin
+		}
+		return m
+	}
+	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.f.used(), margin) {
+		policy := o.f.Policies[i]
+		p := policyOf(o.topo, policy, h)
+		p.unproven = unproven[p.ID]
+		o.f.countDrivesOnce(&p)
+		o.Data.Policies = append(o.Data.Policies, p)
+		if p.Groups > 0 && policy.Class == store.ClassStandard {
+			o.Data.limitTo(p.margin)
+		}
+	}
+}
+
+// addJournals limits the margin to that of the volume writes that are not in blobs yet.
+func (o *Outlook) addJournals() {
+	// A journal replica stays readable on a disk that is marked out.
+	serves := func(d placement.DiskID) bool { return o.disks[d] == diskServes }
+	for _, n := range o.f.Nodes {
+		for _, j := range o.f.ReportOf(n.Id).GetJournals() {
+			var copies placement.PG
+			for _, d := range j.Disks[:min(len(j.Disks), placement.MaxShards)] {
+				copies.Holders = append(copies.Holders, placement.DiskID(d))
+			}
+			m := placement.BlobMargin(o.topo, 1, &copies, 0, serves)
+			if o.Data.journals != nil {
+				m = m.And(*o.Data.journals)
+			}
+			o.Data.journals = &m
+		}
+	}
+	if m := o.Data.journals; m != nil {
+		o.Data.limitTo(atLeast(*m, noMargin)) // the volume's owner has the writes in memory
+	}
+}
+
+// Journals returns what unflushed volume writes survive; ok is false if there are none.
+func (o *Outlook) Journals() (m placement.Margin, ok bool) {
+	if o.Data.journals == nil {
+		return m, false
+	}
+	return *o.Data.journals, true
+}
+
+func (d *Data) limitTo(m placement.Margin) {
+	if d.holds {
+		m = m.And(d.margin)
+	}
+	d.holds, d.margin, d.Margin = true, m, m.String()
+}
+
+// Readable reports whether all data of the policy is known to be readable.
+func (p *Policy) Readable() bool { return p.Unreadable == 0 && !p.unproven }
+
+// Readable reports whether all data and metadata are known to be readable.
+func (o *Outlook) Readable() bool {
+	if m, ok := o.Journals(); ok && m.Disks < 0 {
+		return false
+	}
+	return !slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsReads() }) &&
+		!slices.ContainsFunc(o.Data.Policies, func(p Policy) bool { return !p.Readable() })
+}
+
+// Writable reports whether all metadata can be changed and the standard class takes new data.
+func (o *Outlook) Writable() bool {
+	return o.TakesData() && !slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsWrites() })
+}

@@ -1,0 +1,89 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// writeTarget says which disks a writer can use.
+type writeTarget struct {
+	works func(placement.DiskID) bool
+	full  func(placement.DiskID) bool
+}
+
+func (o *Outlook) full(d placement.DiskID) bool {
+	return o.f.Beats[d].GetHealth() == uint32(data.Full) && o.topo.Counted(d)
+}
+
+func neverFull(placement.DiskID) bool { return false }
+
+// TakesData reports whether the standard class is known to accept new blobs of any size.
+func (o *Outlook) TakesData() bool { return o.takesData(writeTarget{o.serves, o.full}, 0) }
+
+// TakesDataGivenRoom is [Outlook.TakesData] as if no disk were full.
+func (o *Outlook) TakesDataGivenRoom() bool { return o.takesData(writeTarget{o.serves, neverFull}, 0) }
+
+// PolicyTakesData reports whether a policy is known to accept new blobs.
+func (o *Outlook) PolicyTakesData(p placement.Policy) bool {
+	return o.policyTakesData(p, writeTarget{o.serves, o.full}, 0)
+}
+
+// rejectsData reports whether the standard class is known to reject new blobs.
+func (o *Outlook) rejectsData() bool {
+	mayWork := func(d placement.DiskID) bool { return o.disks[d] >= diskDoubtful && o.topo.Counted(d) }
+	return !o.takesData(writeTarget{mayWork, o.full}, 0)
+}
+
+// takesDataAfter reports whether the standard class is known to accept new blobs after the loss of
+// any zone, if zone is set, and of any so many nodes.
+func (o *Outlook) takesDataAfter(zone bool, nodes int) bool {
+	if !zone || o.topo == nil {
+		return o.takesData(writeTarget{o.serves, o.full}, nodes)
+	}
+	for _, lost := range o.topo.Zones() {
+		remains := func(d placement.DiskID) bool {
+			n, _ := o.topo.NodeOf(d)
+			return n.Zone != lost && o.serves(d)
+		}
+		if !o.takesData(writeTarget{remains, o.full}, nodes) {
+			return false
+		}
+	}
+	return true
+}
+
+// takesData reports whether small and large blobs can be written after the loss of any so many nodes.
+func (o *Outlook) takesData(to writeTarget, nodes int) bool {
+	copies, formed := placement.Select(o.f.Policies, store.ClassStandard, 1)
+	if !formed || o.topo == nil {
+		return true // there is nothing to judge
+	}
+	code, _ := placement.Select(o.f.Policies, store.ClassStandard, store.MaxBlob)
+	if !o.policyTakesData(code, writeTarget{o.topo.Counted, neverFull}, 0) {
+		code = copies // as the writer does while too many disks are marked out
+	}
+	return o.policyTakesData(copies, to, nodes) && o.policyTakesData(code, to, nodes)
+}
+
+// policyTakesData looks for one placement group that accepts blobs after the loss of any so many nodes.
+func (o *Outlook) policyTakesData(p placement.Policy, to writeTarget, nodes int) bool {
+	hasRoom := func(pg placement.PG) bool {
+		return pg.Policy == p.ID && pg.State == placement.StateOpen && !slices.ContainsFunc(pg.Holders, to.full)
+	}
+	// Fallback groups stand in for disks that are down, not for full ones.
+	if !slices.ContainsFunc(o.f.PGs, func(pg placement.PG) bool { return hasRoom(pg) && pg.Class == placement.PGNormal }) {
+		return false
+	}
+	return slices.ContainsFunc(o.f.PGs, func(pg placement.PG) bool {
+		if !hasRoom(pg) || pg.Target != nil {
+			return false
+		}
+		pg.Prev = nil // new shards go to the holders
+		whole := slotsOn(&pg, to.works) == p.All()
+		// A write with shards missing must survive the loss of one more node.
+		return whole && nodes == 0 || placement.BlobMargin(o.topo, int(p.K), &pg, 0, to.works).After[0] > nodes
+	})
+}
