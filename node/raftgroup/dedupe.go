@@ -102,7 +102,7 @@ func loadDedupe(r pebble.Reader, id GroupID) (*dedupe, error) {
 	for _, c := range all {
 		c.elem = d.order.PushBack(c)
 	}
-	return d, it.Error()
+	return d, explainDamage(it.Error())
 }
 
 // first reports whether cmd has not taken effect yet. If it has, reply is what

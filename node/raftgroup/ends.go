@@ -2,7 +2,6 @@ package raftgroup
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -44,7 +43,7 @@ func (g groupRows) lastKey(column byte) (key []byte, err error) {
 		if it.Last() {
 			key = bytes.Clone(it.Key()[prefixLen:])
 		}
-		err = errors.Join(it.Error(), it.Close())
+		err = explainDamage(it.Close())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read rows: %w", err)

@@ -117,7 +117,7 @@ func (h *Host) durableIndex(id GroupID) (uint64, error) {
 	}
 	defer it.Close()
 	if !it.First() {
-		return 0, it.Error()
+		return 0, explainDamage(it.Error())
 	}
 	pos, err := decodePosition(it.Value())
 	return pos.index, err

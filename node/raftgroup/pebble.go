@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/node/pebbleerr"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -37,7 +38,7 @@ func openDB(dir string, o *pebble.Options) (*pebble.DB, error) {
 }
 
 func openError(dir string, err error) error {
-	e := &store.Error{Op: "open metadata", Kind: store.KindInternal, Resource: dir, Err: err}
+	e := &store.Error{Op: "open metadata", Kind: store.KindInternal, Resource: dir, Err: pebbleerr.Explain(err, "")}
 	if kind := store.KindOf(err); kind == store.KindUnknownFormat {
 		e.Kind = kind
 	} else if pebble.IsCorruptionError(err) || kind == store.KindCorrupt {
@@ -48,7 +49,11 @@ func openError(dir string, err error) error {
 }
 
 // damagedHint tells what to do about damage on disk.
-const damagedHint = "this node's metadata is damaged: move the directory away and restart the node; it rejoins empty and copies the metadata from the others"
+const damagedHint = "this node's metadata is damaged. If other nodes have a copy, move the metadata directory away and restart the node; " +
+	"it rejoins empty and copies the metadata from them. If this is the only copy, keep the directory and see `cairn restore --help`"
+
+// explainDamage gives an error about a damaged Pebble file the file's name and advice.
+func explainDamage(err error) error { return pebbleerr.Explain(err, damagedHint) }
 
 func (h *Host) dbOptions() *pebble.Options {
 	o := &pebble.Options{
@@ -65,7 +70,7 @@ func (h *Host) dbOptions() *pebble.Options {
 		Logger:                      pebbleLog{h.log},
 		EventListener: &pebble.EventListener{
 			BackgroundError: func(err error) {
-				h.log.Warn("metadata store", "err", err)
+				h.log.Warn("metadata store", "err", explainDamage(err))
 				h.failed.tell(err)
 			},
 			DataCorruption: func(info pebble.DataCorruptionInfo) {

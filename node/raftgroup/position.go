@@ -95,7 +95,7 @@ func readRow(r pebble.Reader, key []byte, decode func([]byte) error) error {
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil
 	} else if err != nil {
-		return fmt.Errorf("read: %w", err)
+		return fmt.Errorf("read: %w", explainDamage(err))
 	}
 	defer closer.Close()
 	return decode(v)

@@ -39,7 +39,7 @@ func (g *Group) Replies(skip map[Name]bool) ([]Reply, error) {
 		if err == pebble.ErrNotFound {
 			continue
 		} else if err != nil {
-			return nil, fmt.Errorf("read reply: %w", err)
+			return nil, fmt.Errorf("read reply: %w", explainDamage(err))
 		}
 		r := Reply{Name: name}
 		r.At, r.Low, r.Data, err = decodeDedupeRow(bytes.Clone(row))

@@ -24,7 +24,7 @@ func (g groupRows) get(key []byte) (value []byte, done func() error, err error) 
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil, nil
 	} else if err != nil {
-		return nil, nil, fmt.Errorf("read row: %w", err)
+		return nil, nil, fmt.Errorf("read row: %w", explainDamage(err))
 	}
 	return v, closer.Close, nil
 }
@@ -33,7 +33,7 @@ func (g groupRows) iter(lower, upper []byte) (*Iterator, error) {
 	lo, hi := clip(g.id, lower, upper)
 	it, err := g.r.NewIter(&pebble.IterOptions{LowerBound: lo, UpperBound: hi})
 	if err != nil {
-		return nil, fmt.Errorf("read rows: %w", err)
+		return nil, fmt.Errorf("read rows: %w", explainDamage(err))
 	}
 	return &Iterator{it: it, id: g.id, from: lo, to: hi}, nil
 }
@@ -92,7 +92,7 @@ func (i *Iterator) Close() error {
 	if i.purger != nil {
 		i.purger.purgeIfWasteful(i)
 	}
-	err := i.it.Close()
+	err := explainDamage(i.it.Close())
 	i.it = nil
 	if i.onClose != nil {
 		i.onClose()

@@ -85,7 +85,7 @@ func (r *streamReader) fill() error {
 		r.seal()
 		return nil
 	}
-	if err := r.it.Error(); err != nil {
+	if err := explainDamage(r.it.Error()); err != nil {
 		return fmt.Errorf("stream rows: %w", err)
 	}
 	r.buf = binary.AppendUvarint(r.buf, 0)
@@ -98,7 +98,7 @@ func (r *streamReader) fill() error {
 
 // Close implements io.Closer.
 func (r *streamReader) Close() error {
-	err := r.it.Close()
+	err := explainDamage(r.it.Close())
 	if cerr := r.snap.Close(); err == nil {
 		err = cerr
 	}
