@@ -156,9 +156,15 @@
 //
 // # Heartbeats
 //
-// All groups' heartbeats to a peer leave in one call, gathered for an eighth of
-// the heartbeat timeout; the receiver handles them beside its main loops, so a
-// busy disk does not delay them. Appends of a follower are pipelined, two deep;
-// calls of a fabric may overtake each other, so they are numbered and the
-// receiver puts them in order.
+// All groups' heartbeats to a peer leave in one call, gathered for a quarter of
+// the heartbeat timeout. The receiver replies at once, so a busy disk does not
+// delay them, and queues them for its main loops: see heartbeat.go. Appends of a
+// follower are pipelined, two deep; calls of a fabric may overtake each other, so
+// they are numbered and the receiver puts them in order.
+//
+// # Invariants
+//
+// Each write of Raft to its stores is checked first (invariants.go, checkedlog.go), and a
+// replica that would break an invariant halts. docs/internals/raft.md lists the checks, and the
+// faults of hashicorp/raft that this package works around.
 package raftgroup

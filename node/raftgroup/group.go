@@ -49,6 +49,8 @@ type Group struct {
 	scrub   groupScrub
 	outage  outage
 
+	transfer transferGate
+
 	cutMu      sync.Mutex // held while the log is cut
 	cutAt      uint64     // the last index when it was cut
 	uncutBytes int64      // stored since
@@ -114,11 +116,17 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 	if err := g.fsm.load(); err != nil {
 		return err
 	}
+	if err := g.dropSupersededLog(); err != nil {
+		return err
+	}
 	if err := g.judge(snaps); err != nil {
 		return err
 	}
 	g.opened.at = time.Now()
 	if g.opened.index, g.opened.term, err = g.lastEntry(snaps); err != nil {
+		return err
+	}
+	if err := g.raiseTerm(); err != nil {
 		return err
 	}
 	g.trans = newTransport(g.h, g)
@@ -130,7 +138,8 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 	}
 	notify := make(chan bool, 8)
 	conf.NotifyCh = notify
-	g.raft, err = raft.NewRaft(conf, scrubbedFSM{g}, g.logs, g.stab, snaps, g.trans)
+	logs, votes := &checkedLog{logStore: g.logs, g: g}, &checkedVotes{stableStore: g.stab, g: g}
+	g.raft, err = raft.NewRaft(conf, scrubbedFSM{g}, logs, votes, snaps, g.trans)
 	if err != nil {
 		return err
 	}

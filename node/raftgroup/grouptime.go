@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -111,7 +113,7 @@ func (g *Group) rewind() (store.Time, error) {
 	if pos := g.fsm.pos.Load(); pos.index <= g.opened.index && pos.term <= g.opened.term {
 		r.Quiet = store.TimeOf(now.Add(-time.Since(g.opened.at)))
 	}
-	if err := g.await(g.raft.Apply(r.encode(), enqueueTimeout)); err != nil {
+	if err := g.submit(func() raft.Future { return g.raft.Apply(r.encode(), enqueueTimeout) }); err != nil {
 		return 0, g.unavailable("group time is ahead, and rewinding it failed: " + err.Error())
 	}
 	g.log.Warn("group time was ahead of the cluster time and has been rewound", "from", from.Std(), "to", to.Std())

@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/placement"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // Members returns the newest configuration this replica knows, which may not be
@@ -59,27 +58,6 @@ func (g *Group) Remove(ctx context.Context, m Member) error {
 	})
 }
 
-// TransferLeadership hands the leadership to the voter on a node, or, with node
-// 0, to the one that is furthest. One whose disk is full is passed over if another
-// has room. It returns when this replica does not lead any more.
-func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) error {
-	if m, ok := memberOn(g.Members(), to); to == 0 || ok && g.isFull(m) {
-		to = cmp.Or(g.successor(), to)
-	}
-	if to == 0 {
-		return g.change(ctx, func(time.Duration) raft.Future { return g.raft.LeadershipTransfer() })
-	}
-	for _, m := range g.Members() {
-		if m.Node == to && m.Voter {
-			id := m.serverID()
-			return g.change(ctx, func(time.Duration) raft.Future {
-				return g.raft.LeadershipTransferToServer(id, raft.ServerAddress(id))
-			})
-		}
-	}
-	return store.Errorf(store.KindNotFound, "transfer leadership", "node %d is not a voter of group %d", to, g.id)
-}
-
 // change runs one change and waits for it.
 func (g *Group) change(ctx context.Context, fn func(enqueue time.Duration) raft.Future) error {
 	if err := g.usable(); err != nil {
@@ -89,7 +67,7 @@ func (g *Group) change(ctx context.Context, fn func(enqueue time.Duration) raft.
 		return g.notLeader()
 	}
 	done := make(chan error, 1)
-	if !g.tasks.run(func() { done <- g.await(fn(enqueueTimeout)) }) {
+	if !g.tasks.run(func() { done <- g.submit(func() raft.Future { return fn(enqueueTimeout) }) }) {
 		return g.unavailable("the replica is stopped")
 	}
 	select {

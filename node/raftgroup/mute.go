@@ -1,7 +1,6 @@
 package raftgroup
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"github.com/hashicorp/raft"
@@ -119,20 +118,20 @@ func (g *Group) mute(m mark, index, term uint64) error {
 		}
 	}
 	g.log.Error("the replica lost part of its log; it rejoins as a learner", "err", lost)
-	spent := max(m.current, m.term, term)
+	voted, _, err := g.stab.vote()
+	if err != nil {
+		return err
+	}
+	spent := max(m.current, m.term, term, voted, g.stab.term.Load())
 	lostAt := max(m.index, index, 1)
-	for _, set := range []struct {
-		name  string
-		value []byte
-	}{
-		{keyMuted, binary.BigEndian.AppendUint64(nil, lostAt)},
-		{keyCurrentTerm, binary.BigEndian.AppendUint64(nil, spent)},
-		{keyVoteTerm, binary.BigEndian.AppendUint64(nil, spent)},
-		{keyVoteCand, []byte("lost")},
-	} {
-		if err := g.stab.Set([]byte(set.name), set.value); err != nil {
-			return err
-		}
+	if err := g.stab.Set([]byte(keyMuted), encodeUint64(lostAt)); err != nil {
+		return err
+	}
+	if err := g.stab.Set([]byte(keyCurrentTerm), encodeUint64(spent)); err != nil {
+		return err
+	}
+	if err := g.stab.setVote(spent, "lost"); err != nil {
+		return err
 	}
 	g.h.marks.update(g.id, func(k *mark) { *k = mark{index: index, term: term, current: spent} })
 	g.muted.Store(true)

@@ -117,7 +117,7 @@ func (t *transport) session(ctx context.Context, from raft.ServerID, c pageCall)
 	t.inbound.end(errors.New("the leader sends another snapshot"))
 	r, w := io.Pipe()
 	c.req.RPCHeader, c.req.Leader = header(from), []byte(from)
-	answer, err := t.deliver(ctx, c.req, &sizedReader{r: r, req: c.req})
+	answer, err := t.deliverSnapshot(ctx, c.req, &sizedReader{r: r, req: c.req})
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ type peerProgress struct {
 	matchedTerm uint64    // of the entry at matched
 	term        uint64    // of the leadership in which it said so
 	told        uint64    // what it has and knows to be committed
+	rejected    bool      // it rejected the last append, so its log may have become shorter
 	flying      int       // appends to it that are under way
 	heard       time.Time // when it last replied
 	since       time.Time // it keeps up with the leader since then; zero: it does not
@@ -54,10 +55,14 @@ func (p *progress) note(id raft.ServerID, req *raft.AppendEntriesRequest, resp *
 	s := p.peerLocked(id)
 	s.condition, s.heard = c, time.Now()
 	if !resp.Success {
-		s.since = time.Time{}
+		s.since, s.rejected = time.Time{}, true
 		return
 	}
-	s.matched, s.matchedTerm = req.PrevLogEntry+uint64(len(req.Entries)), req.PrevLogTerm
+	matched := req.PrevLogEntry + uint64(len(req.Entries))
+	if req.Term < s.term || req.Term == s.term && matched < s.matched && !s.rejected {
+		return // the reply to a later call overtook this one
+	}
+	s.matched, s.matchedTerm, s.rejected = matched, req.PrevLogTerm, false
 	if n := len(req.Entries); n > 0 {
 		s.matchedTerm = req.Entries[n-1].Term
 	}

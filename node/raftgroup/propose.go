@@ -267,8 +267,12 @@ func (g *Group) replicate(batch []*proposal) ([]result, error) {
 		entry = appendCommand(entry, &p.cmd)
 	}
 	g.h.opts.Killpoint.At("commit/proposed")
-	f := g.raft.Apply(entry, enqueueTimeout)
-	if err := g.await(f); err != nil {
+	var f raft.ApplyFuture
+	err = g.submit(func() raft.Future {
+		f = g.raft.Apply(entry, enqueueTimeout)
+		return f
+	})
+	if err != nil {
 		return nil, g.proposeError(err)
 	}
 	g.h.opts.Killpoint.At("commit/unanswered")

@@ -50,7 +50,7 @@ func (g *Group) yieldWhileQuarantined() {
 		voters := slices.DeleteFunc(g.sources(), func(m Member) bool { return !m.Voter })
 		if g.raft.State() == raft.Leader && len(voters) > 0 {
 			id := voters[try%len(voters)].serverID()
-			err := g.await(g.raft.LeadershipTransferToServer(id, raft.ServerAddress(id)))
+			err := g.transferTo(g.ctx, id)
 			g.log.Warn("a damaged replica is transferring leadership", "to", id, "err", err)
 		}
 		if retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout/2) != nil {

@@ -32,6 +32,9 @@ func (t *transport) deliver(ctx context.Context, cmd any, r io.Reader) (<-chan r
 func (t *transport) await(ctx context.Context, answer <-chan raft.RPCResponse) (any, error) {
 	select {
 	case a := <-answer:
+		if t.ctx.Err() != nil {
+			return nil, t.stopped() // the answer may rest on a write that was not made
+		}
 		if a.Error != nil {
 			return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", a.Error)
 		}
@@ -47,27 +50,6 @@ func (t *transport) stopped() error {
 	return store.Errorf(store.KindUnavailable, "raft call", "group %d is stopped here", t.g.id)
 }
 
-// heartbeat hands a heartbeat to Raft, beside its main loop.
-func (t *transport) heartbeat(leader raft.ServerID, term uint64) beatReply {
-	answer := make(chan raft.RPCResponse, 1)
-	t.beatFn(raft.RPC{
-		Command:  &raft.AppendEntriesRequest{RPCHeader: header(leader), Term: term, Leader: []byte(leader)},
-		RespChan: answer,
-	})
-	select {
-	case a := <-answer:
-		if r, ok := a.Response.(*raft.AppendEntriesResponse); ok && a.Error == nil {
-			out := beatReply{status: beatOK, term: r.Term, lastLog: r.LastLog}
-			if !r.Success {
-				out.status = beatStale
-			}
-			return out
-		}
-	default: // Raft is shutting down and ignored it
-	}
-	return beatReply{}
-}
-
 func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *decoder, req *fabric.Message) (*fabric.Message, error) {
 	c, err := decodeAppend(d, req.Body)
 	if err != nil {
@@ -79,7 +61,7 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 	c.req.LeaderCommitIndex = min(c.req.LeaderCommitIndex, c.req.PrevLogEntry+uint64(len(c.req.Entries)))
 	var answer <-chan raft.RPCResponse
 	err = t.order.inTurn(ctx, c.pipe, c.seq, func() (err error) {
-		answer, err = t.deliver(ctx, c.req, nil)
+		answer, err = t.deliverAppend(ctx, c.req)
 		return err
 	})
 	if err != nil {
@@ -90,6 +72,11 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 		return nil, err
 	}
 	r := resp.(*raft.AppendEntriesResponse)
+	// A failed write is no mismatch. The leader would go back one entry each time, until it is
+	// before the start of this log, where every append is rejected.
+	if !r.Success && !r.NoRetryBackoff && r.Term == c.req.Term {
+		return nil, store.Errorf(store.KindUnavailable, "raft call", "group %d could not store the entries", t.g.id)
+	}
 	cond := condition{muted: t.g.muted.Load(), full: t.h.space.full.Load(), leaving: t.h.leaving.Load()}
 	return &fabric.Message{Head: encodeAppendReply(r, cond)}, nil
 }
@@ -129,6 +116,10 @@ func (t *transport) serveTimeoutNow(ctx context.Context, from raft.ServerID, _ *
 	}
 	if t.g.scrub.quarantined.Load() {
 		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errQuarantined)
+	}
+	// The request has no term, and Raft obeys it in any role. This rejects one that was delayed.
+	if _, leader := t.g.raft.LeaderWithID(); leader != "" && leader != from || !hasVoter(t.g.configuration(), t.g.self) {
+		return nil, store.Errorf(store.KindUnavailable, "raft call", "this replica has no vote, or has another leader than %s", from)
 	}
 	answer, err := t.deliver(ctx, &raft.TimeoutNowRequest{RPCHeader: header(from)}, nil)
 	if err != nil {

@@ -11,20 +11,13 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// serveBeat answers the beats of another host. A replica that would need its
-// disk to answer, because a newer leader speaks, does so aside: one slow disk
-// write must not hold up the beats of all groups.
-func (h *Host) serveBeat(ctx context.Context, from fabric.Peer, d *decoder, e envelope) (*fabric.Message, error) {
+// serveBeat answers the beats of another host, without waiting for a disk.
+func (h *Host) serveBeat(from fabric.Peer, d *decoder, e envelope) (*fabric.Message, error) {
 	beats, err := decodeBeats(d)
 	if err != nil {
 		return nil, err
 	}
 	leader := serverID(from.Node, e.source)
-	type slow struct {
-		i    int
-		done chan beatReply
-	}
-	var aside []slow
 	replies := make([]beatReply, len(beats))
 	for i, b := range beats {
 		g := h.Group(b.group)
@@ -32,22 +25,8 @@ func (h *Host) serveBeat(ctx context.Context, from fabric.Peer, d *decoder, e en
 		case g == nil || !g.started.Load():
 		case b.kind == beatConfirm:
 			replies[i] = g.answerConfirm(b.term)
-		case b.kind == beatHeart && b.term == g.raft.CurrentTerm():
-			replies[i] = g.trans.heartbeat(leader, b.term)
 		case b.kind == beatHeart:
-			s := slow{i: i, done: make(chan beatReply, 1)}
-			h.tasks.run(func() { s.done <- g.trans.heartbeat(leader, b.term) })
-			aside = append(aside, s)
-		}
-	}
-	if len(aside) > 0 {
-		wait, cancel := context.WithTimeout(ctx, h.opts.HeartbeatTimeout/4)
-		defer cancel()
-		for _, s := range aside {
-			select {
-			case replies[s.i] = <-s.done:
-			case <-wait.Done():
-			}
+			replies[i] = g.trans.answerHeartbeat(leader, b.term)
 		}
 	}
 	return &fabric.Message{Head: encodeBeatReplies(replies)}, nil
@@ -57,7 +36,7 @@ func (h *Host) serveBeat(ctx context.Context, from fabric.Peer, d *decoder, e en
 // A replica that lost a part of its state must not answer: it may have voted for
 // a newer leader and not know it.
 func (g *Group) answerConfirm(term uint64) beatReply {
-	if g.muted.Load() {
+	if g.muted.Load() || g.trans.ctx.Err() != nil {
 		return beatReply{}
 	}
 	r := beatReply{status: beatOK, term: g.raft.CurrentTerm()}
@@ -85,8 +64,8 @@ type handler func(ctx context.Context, from fabric.Peer, d *decoder, e envelope,
 
 // serve registers the host's methods.
 func (h *Host) serve() {
-	h.handle(methodBeat, func(ctx context.Context, from fabric.Peer, d *decoder, e envelope, _ *fabric.Message) (*fabric.Message, error) {
-		return h.serveBeat(ctx, from, d, e)
+	h.handle(methodBeat, func(_ context.Context, from fabric.Peer, d *decoder, e envelope, _ *fabric.Message) (*fabric.Message, error) {
+		return h.serveBeat(from, d, e)
 	})
 	h.handle(methodAppend, toGroup(h, (*transport).serveAppend))
 	h.handle(methodVote, toGroup(h, (*transport).serveVote))

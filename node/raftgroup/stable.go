@@ -11,9 +11,7 @@ import (
 )
 
 // stableStore is Raft's term and vote, kept in the node's Raft log beside the
-// group's entries. A value is durable when Set returns, with one exception: the
-// term of a vote is written first and the candidate second, and the sync of the
-// second covers both.
+// group's entries. A value is durable when Set returns.
 //
 // A write waits for the disk however long it takes, because Raft panics on an
 // error. On a host that was given up it does nothing and reports success: such
@@ -59,10 +57,6 @@ func (s *stableStore) noteTerm(value []byte) {
 // Set implements raft.StableStore.
 func (s *stableStore) Set(key, val []byte) error {
 	name := string(key)
-	if name == keyVoteCand {
-		s.h.opts.Killpoint.At("leader/voting")
-		defer s.h.opts.Killpoint.At("leader/voted")
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old, ok := s.values[name]; ok && string(old) == string(val) {
@@ -71,14 +65,40 @@ func (s *stableStore) Set(key, val []byte) error {
 	if name == keyCurrentTerm {
 		s.noteTerm(val)
 	}
-	if name == keyVoteTerm {
-		s.h.rlog.SetLazily(uint32(s.id), name, val)
-	} else if err := s.h.logged(s.h.rlog.Set(uint32(s.id), name, val)); err != nil && !errors.Is(err, errGivenUp) {
+	if err := s.h.logged(s.h.rlog.Set(uint32(s.id), name, val)); err != nil && !errors.Is(err, errGivenUp) {
 		return fmt.Errorf("write raft state: %w", err)
 	}
 	s.values[name] = append([]byte(nil), val...)
 	return nil
 }
+
+// setVote stores a vote in the current term, with one sync. The candidate is written first: a
+// crash in between then leaves it with an earlier term, in which no vote is granted any more. In
+// the other order the previous candidate would get this term's vote, whatever its log lacks.
+func (s *stableStore) setVote(term uint64, candidate string) error {
+	s.h.opts.Killpoint.At("leader/voting")
+	defer s.h.opts.Killpoint.At("leader/voted")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.h.rlog.SetLazily(uint32(s.id), keyVoteCand, []byte(candidate))
+	err := s.h.logged(s.h.rlog.Set(uint32(s.id), keyVoteTerm, encodeUint64(term)))
+	if err != nil && !errors.Is(err, errGivenUp) {
+		return fmt.Errorf("write raft state: %w", err)
+	}
+	s.values[keyVoteCand], s.values[keyVoteTerm] = []byte(candidate), encodeUint64(term)
+	return nil
+}
+
+// vote returns the last vote.
+func (s *stableStore) vote() (term uint64, candidate string, err error) {
+	if term, err = s.GetUint64([]byte(keyVoteTerm)); err != nil {
+		return 0, "", err
+	}
+	name, err := s.Get([]byte(keyVoteCand))
+	return term, string(name), err
+}
+
+func encodeUint64(v uint64) []byte { return binary.BigEndian.AppendUint64(nil, v) }
 
 // Get implements raft.StableStore.
 func (s *stableStore) Get(key []byte) ([]byte, error) {
@@ -96,7 +116,7 @@ func (s *stableStore) SetUint64(key []byte, val uint64) error {
 	if old, _ := s.GetUint64(key); string(key) == keyCurrentTerm && val > old {
 		defer s.h.opts.Killpoint.At("leader/term-stored")
 	}
-	if err := s.Set(key, binary.BigEndian.AppendUint64(nil, val)); err != nil {
+	if err := s.Set(key, encodeUint64(val)); err != nil {
 		return err
 	}
 	if string(key) == keyCurrentTerm {

@@ -32,7 +32,7 @@ func (g *Group) Standing() (Standing, error) {
 	if g.muted.Load() {
 		return Standing{}, g.unavailable(errMuted.Error())
 	}
-	if g.h.dead() || g.ctx.Err() != nil {
+	if g.h.dead() || g.ctx.Err() != nil || g.trans.ctx.Err() != nil {
 		return Standing{}, g.unavailable("the replica is stopped")
 	}
 	last, storedIn := g.logs.end()
@@ -202,7 +202,7 @@ func (g *Group) copyAfter(ctx context.Context, from raft.ServerID, prev, last ui
 // appendLocally hands Raft an append that names no leader, so the replica goes on granting votes.
 func (g *Group) appendLocally(ctx context.Context, req *raft.AppendEntriesRequest) error {
 	req.RPCHeader = header("")
-	answer, err := g.trans.deliver(ctx, req, nil)
+	answer, err := g.trans.deliverAppend(ctx, req)
 	if err != nil {
 		return err
 	}

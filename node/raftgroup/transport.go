@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,11 +22,13 @@ type transport struct {
 	ctx    context.Context // ends when the group stops
 	cancel context.CancelFunc
 
-	prompt   bool           // see GroupConfig.PromptCommits
-	beatFn   func(raft.RPC) // Raft's fast path for heartbeats; set before the first call
+	prompt   bool // see GroupConfig.PromptCommits
 	order    pipeOrder
 	inbound  inbound
 	progress progress
+
+	admitting      chan struct{} // the lock of admit.go
+	heartbeatWaits atomic.Bool   // for the main loop
 }
 
 var (
@@ -41,7 +44,7 @@ const (
 )
 
 func newTransport(h *Host, g *Group) *transport {
-	t := &transport{h: h, g: g, self: g.self.serverID(), in: make(chan raft.RPC)}
+	t := &transport{h: h, g: g, self: g.self.serverID(), in: make(chan raft.RPC), admitting: make(chan struct{}, 1)}
 	t.ctx, t.cancel = context.WithCancel(h.ctx)
 	t.order.init()
 	t.progress.peers = map[raft.ServerID]*peerProgress{}
@@ -59,9 +62,6 @@ func (t *transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte 
 
 // DecodePeer implements raft.Transport.
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
-
-// SetHeartbeatHandler implements raft.Transport.
-func (t *transport) SetHeartbeatHandler(fn func(raft.RPC)) { t.beatFn = fn }
 
 // call makes one call to a server for this group.
 func (t *transport) call(timeout time.Duration, id raft.ServerID, m fabric.Method,
@@ -99,22 +99,6 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress,
 		return t.sendHeartbeat(id, req, resp)
 	}
 	return t.persist(id, trim(req), resp)
-}
-
-func (t *transport) sendHeartbeat(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	lanes, err := t.h.peers.to(id)
-	if err != nil {
-		return err
-	}
-	done := make(chan laneResult, 1)
-	lanes.hearts.submit(beat{kind: beatHeart, group: t.g.id, term: req.Term}, done)
-	select {
-	case r := <-done:
-		resp.Term, resp.LastLog, resp.Success = r.term, r.lastLog, r.status == beatOK
-		return r.err
-	case <-t.ctx.Done():
-		return t.ctx.Err()
-	}
 }
 
 // persist sends an append until it is answered, or until this replica no longer
@@ -211,6 +195,6 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 
 // TimeoutNow implements raft.Transport.
 func (t *transport) TimeoutNow(id raft.ServerID, _ raft.ServerAddress, _ *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
-	_, err := t.call(voteTimeout, id, methodTimeoutNow, func(head []byte) ([]byte, [][]byte) { return head, nil })
+	_, err := t.call(t.h.opts.HeartbeatTimeout, id, methodTimeoutNow, func(head []byte) ([]byte, [][]byte) { return head, nil })
 	return err
 }

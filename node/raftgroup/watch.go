@@ -103,7 +103,8 @@ func (g *Group) watch(notify <-chan bool) {
 func (g *Group) barrier() (term uint64, ok bool) {
 	for g.ctx.Err() == nil && g.raft.State() == raft.Leader {
 		term = g.raft.CurrentTerm()
-		if err := g.await(g.raft.Barrier(g.h.opts.WriteTimeout)); err == nil && g.raft.CurrentTerm() == term {
+		err := g.submit(func() raft.Future { return g.raft.Barrier(g.h.opts.WriteTimeout) })
+		if err == nil && g.raft.CurrentTerm() == term {
 			return term, true
 		}
 		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout/10)
