@@ -16,13 +16,7 @@ func newNodeCommand(g *global) *cobra.Command {
 	c.Long = `List and remove nodes, and create join tokens. In "cairn dev", you can also kill and start
 nodes to try out failures; its gateways keep serving through the remaining nodes.`
 	c.Example = "  cairn node list"
-	remove := newActCommand(g, (*client.Client).RemoveNode, "node", "remove", "Permanently remove a drained or lost node", "c1")
-	remove.Long = `Remove a node from the cluster, its status and its metrics. The node must be drained,
-or down. The shards of a node that is down are rebuilt elsewhere at once.
-
-A removed node can never rejoin with its old state, but a new node can take its name.
-If the cluster has no quorum, use "cairn recover".`
-	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g), newNodeOKToStopCommand(g), remove,
+	c.AddCommand(newNodeListCommand(g), newNodeTokenCommand(g), newNodeOKToStopCommand(g), newNodeRemoveCommand(g),
 		newActCommand(g, (*client.Client).KillNode, "node", "kill", "Stop a node abruptly, like kill -9 (cairn dev only)", "a1"),
 		newActCommand(g, (*client.Client).StartNode, "node", "start", "Restart a killed node (cairn dev only)", "a1"))
 	return c
@@ -78,7 +72,7 @@ func runNodeList(ctx context.Context, g *global) error {
 // nodeCall is a client method that acts on a node or a zone.
 type nodeCall func(*client.Client, context.Context, string) (*client.NodeAction, error)
 
-// newActCommand builds a command that stops, starts or removes nodes.
+// newActCommand builds a command that stops or starts nodes.
 func newActCommand(g *global, call nodeCall, noun, verb, short, example string) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " " + strings.ToUpper(noun),

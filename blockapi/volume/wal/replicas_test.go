@@ -1,0 +1,25 @@
+package wal
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/store/memstore"
+)
+
+func TestReplicasAreThoseThatHaveTheRecords(t *testing.T) {
+	run(t, func(e *env) {
+		l, _ := e.open()
+		require.Empty(t, l.Replicas())
+		e.write(l, 1, 10)
+		require.Len(t, l.Replicas(), 1)
+		require.ElementsMatch(t, []uint32{1, 2, 3}, l.Replicas()[0])
+
+		e.journals.SetFaults(func(h uint32, _ string) memstore.JournalFault { return memstore.JournalFault{DropRequest: h == 3} })
+		e.write(l, 2, 10)
+		time.Sleep(time.Minute)
+		require.ElementsMatch(t, []uint32{1, 2}, l.Replicas()[0])
+	}, 1, 1, 1)
+}
