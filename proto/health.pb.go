@@ -84,7 +84,8 @@ type ReportReply struct {
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
 	Stalls            []*StallReport         `protobuf:"bytes,70,rep,name=stalls,proto3" json:"stalls,omitempty"`
 	Blocked           bool                   `protobuf:"varint,71,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                                                                                     // a stalled disk blocks the report: it has no replicas and no disks
-	Journals          []*JournalReplicas     `protobuf:"bytes,72,rep,name=journals,proto3" json:"journals,omitempty"`                                                                                                                    // of the volumes that this process owns
+	Journals          []*JournalReplicas     `protobuf:"bytes,72,rep,name=journals,proto3" json:"journals,omitempty"`                                                                                                                    // that have unflushed writes of the volumes that this process owns
+	OpenJournals      []*JournalReplicas     `protobuf:"bytes,73,rep,name=open_journals,json=openJournals,proto3" json:"open_journals,omitempty"`                                                                                        // that those volumes may write to next
 	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // like certificate_expiry; absent in release 0.2.0
 	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                         // removed nodes that it has found running as a cluster of their own
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent in release 0.2.0, and until the services start
@@ -276,6 +277,13 @@ func (x *ReportReply) GetJournals() []*JournalReplicas {
 	return nil
 }
 
+func (x *ReportReply) GetOpenJournals() []*JournalReplicas {
+	if x != nil {
+		return x.OpenJournals
+	}
+	return nil
+}
+
 func (x *ReportReply) GetCertificateStart() map[string]int64 {
 	if x != nil {
 		return x.CertificateStart
@@ -441,7 +449,7 @@ type ReplicaReport struct {
 	AheadTimeMs   int64                  `protobuf:"varint,20,opt,name=ahead_time_ms,json=aheadTimeMs,proto3" json:"ahead_time_ms,omitempty"` // its group time, if that is too far ahead of the cluster time
 	Backlog       *BacklogReport         `protobuf:"bytes,30,opt,name=backlog,proto3" json:"backlog,omitempty"`                               // of a leader, or of a replica that knows no leader; 0.2.0 sends none
 	Last          uint64                 `protobuf:"varint,31,opt,name=last,proto3" json:"last,omitempty"`                                    // the last index of its log
-	Unlisted      bool                   `protobuf:"varint,32,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                            // its incarnation is not in the newest configuration that it knows
+	Unlisted      bool                   `protobuf:"varint,32,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                            // its configuration lacks its incarnation, or has an earlier one as a voter
 	Leaderless    bool                   `protobuf:"varint,33,opt,name=leaderless,proto3" json:"leaderless,omitempty"`                        // it knows no leader
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -636,7 +644,7 @@ func (x *StallReport) GetError() string {
 	return ""
 }
 
-// JournalReplicas are the disks that have some unflushed writes of a volume.
+// JournalReplicas are the disks of a segment of a volume's journal.
 type JournalReplicas struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Disks         []uint32               `protobuf:"varint,1,rep,packed,name=disks,proto3" json:"disks,omitempty"`
@@ -1447,7 +1455,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xad\t\n" +
+	"\rReportRequest\"\xea\t\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1474,7 +1482,8 @@ const file_health_proto_rawDesc = "" +
 	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12*\n" +
 	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +
 	"\ablocked\x18G \x01(\bR\ablocked\x122\n" +
-	"\bjournals\x18H \x03(\v2\x16.cairn.JournalReplicasR\bjournals\x12U\n" +
+	"\bjournals\x18H \x03(\v2\x16.cairn.JournalReplicasR\bjournals\x12;\n" +
+	"\ropen_journals\x18I \x03(\v2\x16.cairn.JournalReplicasR\fopenJournals\x12U\n" +
 	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x12\x1d\n" +
 	"\n" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
@@ -1668,25 +1677,26 @@ var file_health_proto_depIdxs = []int32{
 	15, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
 	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
 	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
-	16, // 11: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	2,  // 12: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	3,  // 13: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	9,  // 14: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	7,  // 15: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	8,  // 16: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	17, // 17: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	18, // 18: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	22, // 19: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	22, // 20: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	19, // 21: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	23, // 22: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	22, // 23: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	20, // 24: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	6,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
+	16, // 12: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	2,  // 13: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	3,  // 14: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	9,  // 15: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	7,  // 16: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	8,  // 17: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	17, // 18: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	18, // 19: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	22, // 20: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	22, // 21: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	19, // 22: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	23, // 23: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	22, // 24: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	20, // 25: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }

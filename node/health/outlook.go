@@ -15,6 +15,8 @@ type Loss struct{ Nodes, Disks []uint32 }
 type Outlook struct {
 	Metadata Metadata
 	Data     Data
+	// VolumesWait is set if no other node could take over a volume of a lost node.
+	VolumesWait bool
 
 	f       *Facts
 	topo    *placement.Topology // nil if the map is inconsistent
@@ -36,6 +38,7 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 	o.topo = topo
 	o.addPolicies()
 	o.addJournals()
+	o.VolumesWait = o.strandsVolumes(loss)
 	return o, nil
 }
 
@@ -79,36 +82,6 @@ func (o *Outlook) addPolicies() {
 	}
 }
 
-// addJournals limits the margin to that of the volume writes that are not in blobs yet.
-func (o *Outlook) addJournals() {
-	// A journal replica stays readable on a disk that is marked out.
-	serves := func(d placement.DiskID) bool { return o.disks[d] == diskServes }
-	for _, n := range o.f.Nodes {
-		for _, j := range o.f.ReportOf(n.Id).GetJournals() {
-			var copies placement.PG
-			for _, d := range j.Disks[:min(len(j.Disks), placement.MaxShards)] {
-				copies.Holders = append(copies.Holders, placement.DiskID(d))
-			}
-			m := placement.BlobMargin(o.topo, 1, &copies, 0, serves)
-			if o.Data.journals != nil {
-				m = m.And(*o.Data.journals)
-			}
-			o.Data.journals = &m
-		}
-	}
-	if m := o.Data.journals; m != nil {
-		o.Data.limitTo(atLeast(*m, noMargin)) // the volume's owner has the writes in memory
-	}
-}
-
-// Journals returns what unflushed volume writes survive; ok is false if there are none.
-func (o *Outlook) Journals() (m placement.Margin, ok bool) {
-	if o.Data.journals == nil {
-		return m, false
-	}
-	return *o.Data.journals, true
-}
-
 func (d *Data) limitTo(m placement.Margin) {
 	if d.holds {
 		m = m.And(d.margin)
@@ -121,14 +94,12 @@ func (p *Policy) Readable() bool { return p.Unreadable == 0 && !p.unproven }
 
 // Readable reports whether all data and metadata are known to be readable.
 func (o *Outlook) Readable() bool {
-	if m, ok := o.Journals(); ok && m.Disks < 0 {
-		return false
-	}
-	return !slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsReads() }) &&
+	return o.VolumesReadable() &&
+		!slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsReads() }) &&
 		!slices.ContainsFunc(o.Data.Policies, func(p Policy) bool { return !p.Readable() })
 }
 
 // Writable reports whether all metadata can be changed and the standard class takes new data.
 func (o *Outlook) Writable() bool {
-	return o.TakesData() && !slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsWrites() })
+	return o.TakesData() && !o.VolumesWait && !slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsWrites() })
 }

@@ -261,6 +261,16 @@ func TestUnflushedVolumeWritesLimitThePromise(t *testing.T) {
 	require.False(t, without(t, f, 2, 3).Readable())
 }
 
+func TestTakeoverNeedsTwoJournalReplicas(t *testing.T) {
+	f := sixNodes(t)
+	f.Reports[1].OpenJournals = []*pb.JournalReplicas{{Disks: []uint32{1, 3, 5}}}
+	require.True(t, without(t, f, 1, 4).Writable())
+	require.True(t, without(t, f, 3, 5).Writable(), "the owner moves on to other disks")
+	require.False(t, without(t, f, 1, 3).Writable())
+	require.False(t, without(t, f, 1, 3).Readable())
+	require.True(t, without(t, f, 1, 2, 3).Readable(), "without a quorum it is read without an owner")
+}
+
 func TestWeakerClassIsNamed(t *testing.T) {
 	f := sixNodes(t)
 	f.Reports[1].UsedPgs = []uint32{uint32(groupFor(f, store.ClassEconomy, store.MaxBlob).ID)}

@@ -116,8 +116,13 @@ func partsOf(f *health.Facts, after *health.Outlook) (parts []Part) {
 		}
 		parts = append(parts, part)
 	}
-	if m, ok := after.Journals(); ok {
-		parts = append(parts, Part{Name: "volume journals", Readable: m.Disks >= 0, Writable: m.Disks >= 0 && after.Writable(), State: m.String()})
+	journals := Part{Name: "volume journals", Readable: after.VolumesReadable(), Writable: after.VolumesReadable() && after.Writable()}
+	if m, unflushed := after.Journals(); after.VolumesWait {
+		journals.State = "too few replicas remain to take over some volumes"
+		parts = append(parts, journals)
+	} else if unflushed {
+		journals.State = m.String()
+		parts = append(parts, journals)
 	}
 	return parts
 }

@@ -26,3 +26,19 @@ func (l *Log) Replicas() (sets [][]uint32) {
 	}
 	return sets
 }
+
+// OpenReplicas returns the disks of each segment that is not sealed. Before it serves the volume,
+// the next owner has to fence two of three such disks, or one of fewer.
+func (l *Log) OpenReplicas() (sets [][]uint32) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, s := range l.mu.segments {
+		if !s.sealed {
+			sets = append(sets, s.holders)
+		}
+	}
+	for _, s := range l.mu.spares {
+		sets = append(sets, s.holders)
+	}
+	return sets
+}

@@ -17,6 +17,11 @@ func TestReplicasAreThoseThatHaveTheRecords(t *testing.T) {
 		require.Len(t, l.Replicas(), 1)
 		require.ElementsMatch(t, []uint32{1, 2, 3}, l.Replicas()[0])
 
+		require.NotEmpty(t, l.OpenReplicas())
+		for _, disks := range l.OpenReplicas() {
+			require.ElementsMatch(t, []uint32{1, 2, 3}, disks)
+		}
+
 		e.journals.SetFaults(func(h uint32, _ string) memstore.JournalFault { return memstore.JournalFault{DropRequest: h == 3} })
 		e.write(l, 2, 10)
 		time.Sleep(time.Minute)
