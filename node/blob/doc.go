@@ -19,9 +19,11 @@
 //     a new id to another group, three times at most. Nothing refers to the old
 //     one: it is an orphan.
 //
-// If disks are full, the shards of an abandoned blob are deleted at once. The put then
-// waits for as long as space is being reclaimed, and fails with [store.KindNoSpace] when
-// there is none left to reclaim.
+// A blob is never acknowledged without the shard of a full disk, which could not be
+// backfilled (full.go). Groups with a full disk are not picked, and if a disk fills during
+// the write, the blob is abandoned and its shards are deleted at once. If no group has room,
+// the put waits for as long as space is being reclaimed, and fails with [store.KindNoSpace]
+// when there is none left to reclaim.
 //
 // A crash at any step leaves an unreferenced blob, never half of a referenced
 // one. A holder that crashes after its acknowledgement has fsynced.

@@ -17,10 +17,12 @@ func TestNoSpaceOnlyIfFullDisksRuleOutEveryGroup(t *testing.T) {
 	// A letter a disk: . is well, F reports that it is full, f is full and has not told yet,
 	// ? has no heartbeat, x refuses connections.
 	for disks, want := range map[string]store.ErrKind{
-		"F?????": store.KindUnavailable,
-		"F.????": store.KindUnavailable,
-		"f.??..": store.KindUnavailable,
-		"fxxx..": store.KindUnavailable,
+		"..????": store.KindUnavailable,
+		".xxx..": store.KindUnavailable,
+		"F.....": store.KindNoSpace,
+		"f.....": store.KindNoSpace,
+		"F?????": store.KindNoSpace,
+		"f.??..": store.KindNoSpace,
 		"FFF...": store.KindNoSpace,
 		"FFF???": store.KindNoSpace,
 		"FFf...": store.KindNoSpace,

@@ -40,18 +40,19 @@ func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, 
 		if !ok {
 			return store.Placed{}, false, &store.Error{Op: op, Kind: store.KindUnavailable, Hint: "the cluster is still forming; see `cairn status`"}
 		}
-		pg, usable := t.pick(policy, tried, reserve)
+		choices := t.choicesFor(policy, reserve, refused)
+		pg, usable := choices.pick(tried)
 		if pg == nil && len(tried) == 0 && t.unheard && time.Since(began) < firstBeats && retry.Sleep(ctx, tableLife/2) == nil {
 			continue
 		}
 		if pg == nil || len(tried) == maxTries {
-			err := t.refusal(policy, refused, last)
+			err := t.refusal(policy, choices, last)
 			return store.Placed{}, full || store.Is(err, store.KindNoSpace), err
 		}
 		tried = append(tried, pg.ID)
 		w := &putJob{
 			c: c, topo: t.topo, policy: policy, pg: pg, reserve: reserve,
-			failed: policy.All() &^ usable, whole: usable == policy.All(),
+			failed: policy.All() &^ usable, whole: usable == policy.All(), nearlyFull: t.nearlyFull.of(pg),
 			ref: store.Ref{Blob: c.newID(pg.ID), Len: uint32(len(payload))},
 		}
 		if owner.NS == store.PackNS {

@@ -33,7 +33,8 @@ type putJob struct {
 	whole  bool // all holders were usable when the group was picked
 	ref    store.Ref
 
-	reserve bool // its shards may use the disks' reserve
+	reserve    bool   // its shards may use the disks' reserve
+	nearlyFull uint16 // shards whose disks may have no space for them
 
 	acked  uint16 // shards that are fsynced
 	failed uint16 // shards that will not be, at first those whose disks are away
@@ -150,6 +151,7 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 			j.avoidLaggards()
 			return j.placed(), nil
 		case <-stuck.C:
+			j.nearlyFull = 0 // a disk that is silent for so long counts as down
 			if !j.enough() && j.goAround() {
 				j.avoidLaggards()
 				return store.Placed{}, j.tooFew(firstErr)
@@ -165,13 +167,17 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 			return j.placed(), nil
 		case j.acked|j.failed == all, !j.possible() && j.full == 0:
 			return store.Placed{}, j.tooFew(firstErr)
-		case late == nil && (j.enough() || !j.possible()): // in the latter case, to learn which disks are full
+		case late == nil && (j.enough() && !j.awaitsSpace() || !j.possible()): // in the latter case, to learn which disks are full
 			t := time.NewTimer(grace)
 			defer t.Stop()
 			late = t.C
 		}
 	}
 }
+
+// awaitsSpace reports whether a nearly full disk has yet to respond. It gets no grace period but
+// all of patience: if its late response were "no space", the shard could never be backfilled.
+func (j *putJob) awaitsSpace() bool { return j.nearlyFull&^(j.acked|j.failed) != 0 }
 
 // goAround reports whether the disks that have answered could take a blob alone.
 // If not, too many are slow for it to be their own fault, and waiting is best.
@@ -204,6 +210,9 @@ func (j *putJob) enough() bool { return j.meets(j.acked) }
 func (j *putJob) possible() bool { return j.meets(j.policy.All() &^ j.failed) }
 
 func (j *putJob) meets(mask uint16) bool {
+	if j.full != 0 {
+		return false
+	}
 	if j.whole {
 		return j.policy.Acked(j.pg, j.topo, mask)
 	}
@@ -222,7 +231,9 @@ func (j *putJob) addFull(set diskSet) diskSet {
 		set = diskSet{}
 	}
 	for i, d := range j.pg.Holders {
-		set[d] = set[d] || j.full&(1<<i) != 0
+		if j.full&(1<<i) != 0 {
+			set[d] = true
+		}
 	}
 	return set
 }

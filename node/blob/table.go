@@ -1,7 +1,6 @@
 package blob
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -23,20 +22,22 @@ const firstBeats = 3 * root.BeatInterval
 
 // table sorts the placement groups by what a writer may expect of them now.
 type table struct {
-	topo     *placement.Topology
-	policies []placement.Policy
-	byPolicy map[placement.PolicyID]*choices
-	full     diskSet // those that answer and are at their reserve
-	unheard  bool    // the first heartbeat of some node may be on its way
-	epoch    uint64  // of the placement
-	change   uint64  // of the peers
-	made     time.Time
+	topo       *placement.Topology
+	policies   []placement.Policy
+	byPolicy   map[placement.PolicyID]*choices
+	full       diskSet // at their reserve, by their last heartbeat
+	nearlyFull diskSet // may reject a shard for lack of space
+	unheard    bool    // the first heartbeat of some node may be on its way
+	epoch      uint64  // of the placement
+	change     uint64  // of the peers
+	made       time.Time
 }
 
 // choices are the groups of one policy in order of preference.
 type choices struct {
 	rows             []*placement.PG // all of them
 	usable           diskSet         // may take new shards
+	full             diskSet         // rule out their groups
 	normal, fallback []*placement.PG // all holders usable
 	partial          []*placement.PG // some are not, the rest meets the rule at node level
 	outOfDisks       bool            // too many disks are marked out for any group to take a blob
@@ -72,7 +73,7 @@ func (c *Client) current() (*table, error) {
 }
 
 func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, error) {
-	t := &table{epoch: epoch, made: now, full: diskSet{}, byPolicy: map[placement.PolicyID]*choices{}}
+	t := &table{epoch: epoch, made: now, full: diskSet{}, nearlyFull: diskSet{}, byPolicy: map[placement.PolicyID]*choices{}}
 	if old != nil && old.epoch == epoch {
 		t.topo, t.policies = old.topo, old.policies
 	} else {
@@ -94,23 +95,21 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		if c.live.Disk(d.ID).GetSlow() {
 			slow[d.ID] = true
 		}
-		if beat := c.live.Disk(d.ID); beat != nil && data.Health(beat.Health) == data.Full {
-			t.full[d.ID] = true
-		}
+		t.noteSpace(d, c.live, old)
 	}
 	rows := map[placement.PolicyID][]*placement.PG{}
 	for _, pg := range c.view.PGs() {
 		rows[pg.Policy] = append(rows[pg.Policy], pg)
 	}
 	for _, p := range t.policies {
-		ch := t.choose(p, rows[p.ID], prompt)
+		ch := t.choose(p, rows[p.ID], prompt, t.full)
 		if ch.empty() {
-			ch = t.choose(p, rows[p.ID], writable) // better slow than not at all
+			ch = t.choose(p, rows[p.ID], writable, t.full) // better slow than not at all
 		}
-		ch.outOfDisks = ch.empty() && t.choose(p, rows[p.ID], counted).empty()
+		ch.outOfDisks = ch.empty() && t.choose(p, rows[p.ID], counted, nil).empty()
 		ch.avoid(slow)
 		if len(t.full) > 0 {
-			ch.reserve = t.choose(p, rows[p.ID], working)
+			ch.reserve = t.choose(p, rows[p.ID], working, t.full.without(working))
 		}
 		t.byPolicy[p.ID] = ch
 	}
@@ -143,12 +142,15 @@ func (c *Client) writable(d placement.Disk, now time.Time, worst data.Health) bo
 }
 
 // choose sorts the open groups of a policy by what the usable disks make of them.
-func (t *table) choose(p placement.Policy, rows []*placement.PG, usable diskSet) *choices {
-	ch := &choices{rows: rows, usable: usable}
+func (t *table) choose(p placement.Policy, rows []*placement.PG, usable, full diskSet) *choices {
+	ch := &choices{rows: rows, usable: usable, full: full}
+	if !hasRoom(rows, full) {
+		return ch
+	}
 	for _, pg := range rows {
 		mask := usable.of(pg)
 		switch {
-		case !takesBlobs(pg):
+		case !takesBlobs(pg), len(full) > 0 && full.of(pg) != 0:
 		case mask != p.All():
 			if p.AckedAt(placement.LevelNode, pg, t.topo, mask) {
 				ch.partial = append(ch.partial, pg)
@@ -186,17 +188,22 @@ func (s diskSet) of(pg *placement.PG) (mask uint16) {
 	return mask
 }
 
-// pick returns a group for a new blob, none of tried, and the slots whose disks
-// may be written. A nil group means that there is none left.
+// choicesFor returns the groups for a new blob. refused are the disks that had no space for it.
 // With reserve, full disks count as usable once no normal group is left without them.
-func (t *table) pick(p placement.Policy, tried []placement.PGID, reserve bool) (pg *placement.PG, usable uint16) {
+func (t *table) choicesFor(p placement.Policy, reserve bool, refused diskSet) *choices {
 	ch := t.byPolicy[p.ID]
-	if ch == nil {
-		return nil, 0
-	}
-	if reserve && ch.reserve != nil && len(ch.normal) == 0 && len(tried) < maxTries-1 {
+	if reserve && ch.reserve != nil && (len(ch.normal) == 0 || len(refused) > 0) {
 		ch = ch.reserve
 	}
+	if len(refused) == 0 {
+		return ch
+	}
+	return t.choose(p, ch.rows, ch.usable, ch.full.with(refused))
+}
+
+// pick returns a group for a new blob, none of tried, and the slots whose disks
+// may be written. A nil group means that there is none left.
+func (ch *choices) pick(tried []placement.PGID) (pg *placement.PG, usable uint16) {
 	for _, list := range [][]*placement.PG{ch.normal, ch.fallback, ch.partial} {
 		if pg := random(list, tried); pg != nil {
 			return pg, ch.usable.of(pg)
@@ -218,34 +225,6 @@ func random(list []*placement.PG, tried []placement.PGID) *placement.PG {
 		}
 	}
 	return nil
-}
-
-// refusal explains why a blob of a policy was not written. refused are the disks that said
-// that they are full, and last is the error of the last group tried, if there was one.
-//
-// Callers give up on "no space" and wait for anything else, so it is said only if the full
-// disks alone rule out every group. Others may be unusable just for a moment: a new leader
-// of the root knows no heartbeats.
-func (t *table) refusal(p placement.Policy, refused diskSet, last error) error {
-	roomy, full := diskSet{}, 0
-	for _, d := range t.topo.Disks() {
-		if roomy[d.ID] = !t.full[d.ID] && !refused[d.ID]; !roomy[d.ID] {
-			full++
-		}
-	}
-	switch rows := t.byPolicy[p.ID].rows; {
-	case full > 0 && t.choose(p, rows, roomy).empty() && slices.ContainsFunc(rows, takesBlobs):
-		return &store.Error{
-			Op: "put blob", Kind: store.KindNoSpace, Resource: fmt.Sprintf("%d of %d disks are full", full, len(roomy)),
-			Hint: "add disks or delete data (deletes still work); see `cairn status`",
-		}
-	case last != nil:
-		return last
-	}
-	return &store.Error{
-		Op: "put blob", Kind: store.KindUnavailable, Resource: p.Code(),
-		Hint: "too few disks accept writes; see `cairn status`",
-	}
 }
 
 func takesBlobs(pg *placement.PG) bool { return pg.State == placement.StateOpen && pg.Target == nil }

@@ -3,6 +3,7 @@ package space
 import (
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/data"
@@ -50,15 +51,16 @@ func Compute(c Cluster) Figure {
 	}
 	var payload float64
 	s := newFilling(disks, policy.K)
-	for _, takes := range writeOrder(policy, c.Topology) {
-		var pgs []*placement.PG
-		for _, pg := range c.PGs {
-			if pg.Policy == policy.ID && pg.State == placement.StateOpen && pg.Target == nil && takes(pg, s.slots(pg, false)) {
-				pgs = append(pgs, pg)
-			}
+	var open []*placement.PG
+	for _, pg := range c.PGs {
+		if pg.Policy == policy.ID && pg.State == placement.StateOpen && pg.Target == nil {
+			open = append(open, pg)
 		}
+	}
+	for _, takes := range writeOrder(policy, c.Topology) {
+		pgs := slices.DeleteFunc(slices.Clone(open), func(pg *placement.PG) bool { return !takes(pg, s.slots(pg, false)) })
 		f.Known = f.Known || len(pgs) > 0
-		payload += s.fill(pgs, takes)
+		payload += s.fill(pgs, open)
 	}
 	f.Writable = uint64(payload)
 	var all bool
@@ -128,7 +130,7 @@ func (c Cluster) fullGroups() (full map[uint32]bool, all bool) {
 	return full, groups > 0 && len(full) == groups
 }
 
-// A rule reports whether a placement group takes blobs while only some of its slots do.
+// A rule reports whether a placement group takes blobs while only some of its disks work.
 type rule func(pg *placement.PG, slots uint16) bool
 
 // writeOrder returns the rules by which package blob picks a group, best first.
@@ -189,13 +191,18 @@ func (s *filling) slots(pg *placement.PG, withRoom bool) (mask uint16) {
 	return mask
 }
 
-// fill writes evenly to the groups for as long as they take blobs, and returns the payload.
-func (s *filling) fill(pgs []*placement.PG, takes rule) (payload float64) {
+// hasRoom reports whether all working disks of a group have room.
+func (s *filling) hasRoom(pg *placement.PG) bool { return s.slots(pg, true) == s.slots(pg, false) }
+
+// fill writes evenly to each of pgs until one of its disks is full, and returns the payload. Like
+// writers, it stops when no normal group among all has room.
+func (s *filling) fill(pgs, all []*placement.PG) (payload float64) {
+	normalWithRoom := func(pg *placement.PG) bool { return pg.Class == placement.PGNormal && s.hasRoom(pg) }
 	writing := make([]uint16, len(pgs)) // the slots being written to
 	open := 0
 	update := func(i int) {
 		now := s.slots(pgs[i], true)
-		if !takes(pgs[i], now) {
+		if !s.hasRoom(pgs[i]) {
 			now = 0
 		}
 		open += min(int(now), 1) - min(int(writing[i]), 1)
@@ -218,7 +225,7 @@ func (s *filling) fill(pgs []*placement.PG, takes rule) (payload float64) {
 		}
 		update(i)
 	}
-	for open > 0 {
+	for open > 0 && slices.ContainsFunc(all, normalWithRoom) {
 		step, first := math.Inf(1), (*bucket)(nil) // bytes per slot until the first bucket is full
 		for _, b := range s.buckets {
 			if b.slots > 0 && b.room/float64(b.slots) < step {

@@ -93,3 +93,15 @@ func TestReclaimingCountsWithFullMetadata(t *testing.T) {
 	c.Reports[1].Disks[0].Short = true
 	require.EqualValues(t, 50*mib, Compute(c).Reclaimable)
 }
+
+// A shard that misses a full disk could never be backfilled, so writers do not go on without it.
+func TestOneFullDiskEndsItsGroups(t *testing.T) {
+	all := []placement.DiskID{1, 2, 3, 4}
+	c := cluster(t, []uint64{10, 900, 900, 900, 900}, all, []placement.DiskID{2, 3, 4, 5})
+	c.Policies[0].M = 2
+	c.PGs[1].Class = placement.PGFallback
+	requireWritable(t, 20, c)
+
+	c.Reports[1] = &Report{} // the disk has failed: writers go on without it
+	requireWritable(t, 1800, c)
+}

@@ -7,8 +7,8 @@
 // Each node reports the bytes that its disks take before they reach their reserve,
 // which disks share a filesystem, and whether its metadata disk is full. [Compute]
 // then fills the placement groups as writers do: evenly, until a disk or a
-// filesystem is full; then the groups that do not need it, then the fallback groups,
-// and last those that meet the acknowledgement rule without their full disks. The
+// filesystem is full; then the groups that do not need it. Fallback groups, and groups
+// that lack a failed disk, count only while a normal group has no full disk. The
 // payload that fits is the figure. It is 0 for a namespace whose metadata group has no
 // majority with room. A node that does not answer counts with its last heartbeat: an
 // outage is not a lack of space.
