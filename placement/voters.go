@@ -36,12 +36,23 @@ func VoterCount(nodes []Candidate) int {
 	return min(len(nodes), 1)
 }
 
-// ChooseVoters returns count of the nodes, spread over the zones as evenly as possible.
-func ChooseVoters(nodes []Candidate, count int) (voters []NodeID) {
+// ChooseVoters returns count of the nodes, spread over the zones as evenly as possible. If the
+// nodes are in two zones, the odd voter and thus the majority is in majorityZone, provided that it
+// has enough nodes.
+func ChooseVoters(nodes []Candidate, count int, majorityZone string) (voters []NodeID) {
 	nodes, perZone := slices.Clone(nodes), map[string]int{}
+	for _, n := range nodes {
+		perZone[n.Zone] = 0
+	}
+	turn := func(n Candidate) int {
+		if len(perZone) == 2 && n.Zone == majorityZone {
+			return 2*perZone[n.Zone] - 1
+		}
+		return 2 * perZone[n.Zone]
+	}
 	for len(voters) < count && len(nodes) > 0 {
 		next := slices.MinFunc(nodes, func(a, b Candidate) int {
-			return cmp.Or(cmp.Compare(perZone[a.Zone], perZone[b.Zone]), cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.Node, b.Node))
+			return cmp.Or(cmp.Compare(turn(a), turn(b)), cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.Node, b.Node))
 		})
 		nodes = slices.DeleteFunc(nodes, func(n Candidate) bool { return n == next })
 		perZone[next.Zone]++

@@ -34,7 +34,7 @@ func TestVotersSurviveWhatTheZonesAllow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		zones := rapid.SliceOfN(rapid.IntRange(1, 4), 3, 7).Draw(t, "zones")
 		nodes, perZone, paired := candidatesIn(zones...), map[string]int{}, 0
-		voters := ChooseVoters(nodes, VoterCount(nodes))
+		voters := ChooseVoters(nodes, VoterCount(nodes), "0")
 		for _, id := range voters {
 			perZone[nodes[id-1].Zone]++
 		}

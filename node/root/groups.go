@@ -33,7 +33,7 @@ func (c *Client) AddGroup(ctx context.Context) (*pb.GroupRow, error) {
 		return nil, err
 	}
 	groups := c.view.Groups()
-	e := &Electorate{Nodes: c.view.Nodes(), Plan: c.view.Plan(), Up: func(uint32) bool { return true }}
+	e := &Electorate{Nodes: c.view.Nodes(), Plan: c.view.Plan(), Up: func(uint32) bool { return true }, Gone: func(uint32) bool { return false }}
 	e.Count(groups...)
 	row := newGroup(c.view, e, groups[len(groups)-1].Id+1)
 	if len(row.Members) == 0 {

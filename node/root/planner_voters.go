@@ -56,6 +56,11 @@ func (p *Planner) nextVoters(row *pb.GroupRow, voters, best []uint32) []uint32 {
 	}
 	first := slices.MinFunc(leaving, func(a, b uint32) int { return cmp.Compare(urgency(a), urgency(b)) })
 	next, joining := Without(voters, []uint32{first}), Without(best, voters)
+	// A successor from the same zone goes first, so that no step moves the majority by accident.
+	zone := func(node uint32) string { return p.client.view.Node(placement.NodeID(node)).GetZone() }
+	if i := slices.IndexFunc(joining, func(node uint32) bool { return zone(node) == zone(first) }); i > 0 {
+		joining[0], joining[i] = joining[i], joining[0]
+	}
 	next = append(next, joining[:min(len(joining), max(len(best)-len(next), 0))]...)
 	if urgency(first) == 2 && slices.ContainsFunc(next, func(node uint32) bool { return !p.up(node) }) {
 		return nil // a working voter stays while another one is down

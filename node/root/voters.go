@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cairn-storage/cairn/placement"
@@ -9,6 +10,10 @@ import (
 
 // Electorate chooses the voters of Raft groups. The planner acts on its choice, and plans and
 // diagnoses predict it.
+//
+// With two zones, a group survives only the loss of the zone with its minority. All groups
+// therefore keep their majority where the root group has it. The root group moves its own only
+// when that zone has too few nodes left, and does not move it back.
 type Electorate struct {
 	Nodes []*pb.NodeRow
 	Plan  *pb.PlanRow // its draining nodes get no vote; may be nil
@@ -17,6 +22,7 @@ type Electorate struct {
 	Up, Gone func(node uint32) bool
 
 	votes map[uint32]int // by node, in the groups counted so far
+	root  *pb.GroupRow   // nil until it is counted
 }
 
 // Count adds the votes of groups, so that new ones go to the nodes with the fewest.
@@ -25,6 +31,9 @@ func (e *Electorate) Count(groups ...*pb.GroupRow) {
 		e.votes = map[uint32]int{}
 	}
 	for _, g := range groups {
+		if g.Id == uint32(Group) {
+			e.root = g
+		}
 		for _, m := range g.Members {
 			e.votes[m.Node]++
 		}
@@ -35,7 +44,38 @@ func (e *Electorate) Count(groups ...*pb.GroupRow) {
 // good sets it keeps the members that the group has. It counts the votes that it adds.
 func (e *Electorate) Best(row *pb.GroupRow, voters []uint32) (best []uint32) {
 	e.Count()
-	listed := MemberIDs(row)
+	zone := e.leadingZone(MemberIDs(row))
+	if e.root != nil && row.Id != e.root.Id {
+		members := MemberIDs(e.root)
+		zone = e.leadingZone(e.choose(members, members, e.leadingZone(members)))
+	}
+	best = e.choose(MemberIDs(row), voters, zone)
+	for _, node := range Without(best, MemberIDs(row)) {
+		e.votes[node]++
+	}
+	return best
+}
+
+// leadingZone returns the zone with most of the voters. Of equals it is the one with most nodes,
+// which has the majority when all are up, and then the one with the oldest node.
+func (e *Electorate) leadingZone(voters []uint32) string {
+	if len(e.Nodes) == 0 {
+		return ""
+	}
+	votes, nodes := map[string]int{}, map[string]int{}
+	for _, n := range e.Nodes {
+		nodes[n.Zone]++
+		if slices.Contains(voters, n.Id) {
+			votes[n.Zone]++
+		}
+	}
+	return slices.MaxFunc(e.Nodes, func(a, b *pb.NodeRow) int {
+		return cmp.Or(cmp.Compare(votes[a.Zone], votes[b.Zone]), cmp.Compare(nodes[a.Zone], nodes[b.Zone]), cmp.Compare(b.Id, a.Id))
+	}).Zone
+}
+
+// choose is [Electorate.Best] for a group whose row has the listed nodes. It counts no votes.
+func (e *Electorate) choose(listed, voters []uint32, majorityZone string) (best []uint32) {
 	var usable, gone []placement.Candidate
 	members := 0
 	for _, n := range e.Nodes {
@@ -56,10 +96,8 @@ func (e *Electorate) Best(row *pb.GroupRow, voters []uint32) (best []uint32) {
 		usable = append(usable, gone[:min(len(gone), 3-len(usable))]...)
 		count = max(placement.VoterCount(usable), min(members+len(gone), len(usable)))
 	}
-	for _, id := range placement.ChooseVoters(usable, count) {
-		if best = append(best, uint32(id)); !slices.Contains(listed, uint32(id)) {
-			e.votes[uint32(id)]++
-		}
+	for _, id := range placement.ChooseVoters(usable, count, majorityZone) {
+		best = append(best, uint32(id))
 	}
 	return best
 }
