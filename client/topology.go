@@ -75,6 +75,8 @@ type TopologyChange struct {
 	// over its Raft replicas.
 	With    string `json:"with,omitempty"`
 	OneZone string `json:"one_zone,omitempty"` // the zone for new blobs of the one-zone class
+	// AcceptLessProtection lets Apply carry out a plan that has NeedsConsent set.
+	AcceptLessProtection bool `json:"accept_less_protection,omitempty"`
 }
 
 // Plan is the work that a change requires. A slot is one shard position of a
@@ -91,6 +93,18 @@ type Plan struct {
 	NewPolicies []string       `json:"opens,omitempty"` // each a code and the failures that it survives
 	Reencode    []PolicyChange `json:"reencode,omitempty"`
 	CanWiden    bool           `json:"can_widen,omitempty"` // ApplyReencode would change policies
+
+	Losses []ProtectionLoss `json:"losses,omitempty"`
+	// NeedsConsent is set if the plan shrinks the cluster at the cost of Losses. Apply
+	// then fails with KindConflict unless the change has AcceptLessProtection.
+	NeedsConsent bool `json:"needs_consent,omitempty"`
+}
+
+// ProtectionLoss is protection that a plan gives up.
+type ProtectionLoss struct {
+	Of     string `json:"of"`     // a class of data, or the reads or writes of metadata
+	Before string `json:"before"` // the failures that it survives, in words
+	After  string `json:"after"`
 }
 
 // DiskShare is the number of slots on a disk before and after a plan.

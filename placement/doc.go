@@ -42,10 +42,11 @@
 // A disk therefore leaves a row only when the slot is complete elsewhere or the
 // disk is out; at every step each shard that existed is still named by the row.
 //
-// # A wider code
+// # Another code
 //
-// [Widen] chooses policies anew. [PG.Targeted] names the disks of a group's second
-// [Encoding], and [PG.Switched] makes it the only one.
+// [Widen] chooses policies anew for a cluster that has grown, and [Narrow] for one that
+// shrinks. [PG.Targeted] names the disks of a group's second [Encoding], and
+// [PG.Switched] makes it the only one.
 //
 // # Map of the folder
 //

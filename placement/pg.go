@@ -18,6 +18,7 @@ type PG struct {
 
 	Encoding Encoding // of the shards at Holders and Prev
 	Target   *Target  // nil unless the group is being re-encoded
+	Highest  Encoding // that the group has written, if that is above Encoding; else 0
 }
 
 // Move changes one slot of a placement group.

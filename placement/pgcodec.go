@@ -10,6 +10,7 @@ import (
 const (
 	pgFormat          = 1
 	pgFormatReencoded = 2
+	pgFormatNarrowed  = 3 // needs cluster version 4
 )
 
 // pgFixed is the length of a row without holders and prev.
@@ -22,6 +23,9 @@ const pgFixed = 10
 //
 // Format 2, only of groups that are or were re-encoded, goes on: u8 encoding, and with
 // a target u16 policy | u8 encoding | u8 n | n × u32 holders.
+//
+// Format 3, only of groups whose encoding falls or has fallen, is format 2 with u8 highest
+// encoding before the encoding.
 func AppendPG(dst []byte, p *PG) []byte {
 	start := len(dst)
 	dst = append(dst, pgFormat)
@@ -39,6 +43,10 @@ func AppendPG(dst []byte, p *PG) []byte {
 		return dst
 	}
 	dst[start] = pgFormatReencoded
+	if p.narrowed() {
+		dst[start] = pgFormatNarrowed
+		dst = append(dst, byte(p.Highest))
+	}
 	dst = append(dst, byte(p.Encoding))
 	if t := p.Target; t != nil {
 		dst = append(binary.BigEndian.AppendUint16(dst, uint16(t.Policy)), byte(t.Encoding), byte(len(t.Holders)))
@@ -55,7 +63,7 @@ func DecodePG(id PGID, b []byte) (PG, error) {
 	// The length follows from n, and everything is checked before anything is made
 	// of it: rows come from other nodes.
 	const op = "decode placement group"
-	if len(b) > 0 && b[0] != pgFormat && b[0] != pgFormatReencoded {
+	if len(b) > 0 && (b[0] < pgFormat || b[0] > pgFormatNarrowed) {
 		return PG{}, store.Errorf(store.KindUnknownFormat, op, "group %d has format %d", id, b[0])
 	}
 	if len(b) < pgFixed || b[9] == 0 || b[9] > MaxShards || len(b) < pgFixed+8*int(b[9]) {
@@ -74,10 +82,24 @@ func DecodePG(id PGID, b []byte) (PG, error) {
 	if prev := decodeDisks(b[pgFixed+4*n:], n); anyDisk(prev) {
 		p.Prev = prev
 	}
-	if rest := b[pgFixed+8*n:]; b[0] == pgFormat && len(rest) > 0 || b[0] == pgFormatReencoded && !p.decodeEncodings(rest) {
+	if rest := b[pgFixed+8*n:]; b[0] == pgFormat && len(rest) > 0 || b[0] != pgFormat && !p.decodeReencoded(b[0], rest) {
 		return PG{}, store.Errorf(store.KindCorrupt, op, "group %d ends in %d bytes that make no sense", id, len(rest))
 	}
 	return p, nil
+}
+
+// narrowed reports whether the row needs format 3.
+func (p *PG) narrowed() bool {
+	return p.Highest != 0 || p.Target != nil && p.Target.Encoding < p.Encoding
+}
+
+// decodeReencoded reads what formats 2 and 3 add, and reports whether it is valid.
+func (p *PG) decodeReencoded(format byte, b []byte) bool {
+	if format == pgFormatNarrowed && len(b) > 0 {
+		p.Highest, b = Encoding(b[0]), b[1:]
+	}
+	return p.decodeEncodings(b) && p.narrowed() == (format == pgFormatNarrowed) &&
+		p.Highest < MaxShards && (p.Highest == 0 || p.Highest > p.Encoding)
 }
 
 // decodeEncodings reads what format 2 adds, and reports whether it is valid.
@@ -86,7 +108,7 @@ func (p *PG) decodeEncodings(b []byte) bool {
 		p.Encoding = Encoding(b[0])
 		return b[0] > 0 && b[0] < MaxShards
 	}
-	if len(b) < 5 || b[3] < max(b[0], 1) || b[3] >= MaxShards || b[4] < b[3] || b[4] > MaxShards || len(b) != 5+4*int(b[4]) {
+	if len(b) < 5 || b[0] >= MaxShards || b[3] == 0 || b[3] >= MaxShards || b[4] < b[3] || b[4] > MaxShards || len(b) != 5+4*int(b[4]) {
 		return false
 	}
 	p.Encoding = Encoding(b[0])

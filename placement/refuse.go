@@ -21,22 +21,32 @@ func checkSafety(old, t *Topology, policies []Policy, groups []*group, force boo
 		hasRows[g.policy.ID] = true
 	}
 	for _, p := range policies {
-		// A policy without rows has nothing to lose. One zone fewer takes a one-zone
-		// row's home away, not its promise, while another zone can be its home.
-		if !hasRows[p.ID] || p.Class == store.ClassOneZone && p.Zone == "" && len(normalHomes(t, p)) > 0 {
-			continue
+		if !hasRows[p.ID] {
+			continue // it has nothing to lose
 		}
-		after, err := Promise(t, p)
-		if err != nil {
+		if err := checkPolicy(old, t, p, force); err != nil {
 			return err
 		}
-		before, err := Promise(old, p)
-		if err != nil || force || !after.Below(before) {
-			continue
-		}
-		return belowSafety(t, p, before, after)
 	}
 	return nil
+}
+
+// checkPolicy is [checkSafety] for one policy that has rows.
+func checkPolicy(old, t *Topology, p Policy, force bool) error {
+	// One zone fewer takes a one-zone row's home away, not its promise, while another
+	// zone can be its home.
+	if p.Class == store.ClassOneZone && p.Zone == "" && len(normalHomes(t, p)) > 0 {
+		return nil
+	}
+	after, err := Promise(t, p)
+	if err != nil {
+		return err
+	}
+	before, err := Promise(old, p)
+	if err != nil || force || !after.Below(before) {
+		return nil
+	}
+	return belowSafety(t, p, before, after)
 }
 
 func belowSafety(t *Topology, p Policy, before, after Margin) error {

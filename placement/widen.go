@@ -7,10 +7,10 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Widening is the change of policies that suits a cluster which has grown.
+// Widening is the change of policies that suits a cluster which has grown, or shrinks.
 type Widening struct {
 	Added      []Policy            // numbered behind those there are
-	Successors map[PolicyID]Policy // of Added, by the policy that each replaces
+	Successors map[PolicyID]Policy // by the policy that each replaces
 }
 
 // Widen compares the open policies with those that [ChoosePolicies] gives now. A policy

@@ -49,7 +49,7 @@ func (f *Filler) reencode(ctx context.Context, p *Progress, pg *placement.PG) er
 	if err != nil {
 		return err
 	}
-	sources, err := f.fenceAll(ctx, pg, pg.Holders)
+	sources, err := f.fenceAll(ctx, pg, f.sourcesOf(pg))
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.Bl
 	ctx, cancel := context.WithTimeout(ctx, mendTimeout)
 	defer cancel()
 	n, lost := f.cfg.Blobs.Reencode(ctx, pg, id)
-	if !store.Is(lost, store.KindNotFound) && !store.Is(lost, store.KindCorrupt) {
+	if lost == nil || !store.Is(lost, store.KindNotFound) && !store.Is(lost, store.KindCorrupt) && !f.tooFewLeft(ctx, pg, id) {
 		return n, lost
 	}
 	owner, err := f.cfg.Blobs.Owner(ctx, id)

@@ -29,30 +29,31 @@ func wantedState(plan *pb.PlanRow, d placement.Disk) placement.AdminState {
 	return placement.DiskIn
 }
 
-// Remaining returns the moves that a plan needs besides those that run. It refuses as
-// [placement.NewPlan] does, comparing with a cluster that keeps the disks which are not
-// empty yet, and also if a shard has nowhere to go. rows are not changed.
+// Wanted returns the topology with the disks in the states that a plan gives them.
+func Wanted(plan *pb.PlanRow, t *placement.Topology) (*placement.Topology, error) {
+	return t.Edit(func(_ *placement.Node, d *placement.Disk) { d.Admin = wantedState(plan, *d) })
+}
+
+// Remaining returns the moves that a plan needs besides those that run. It refuses if a policy is
+// [placement.Unfit], a disk would be too full, or a shard has nowhere to go. The groups of an unfit
+// policy that the plan replaces get no moves: re-encoding takes them off their disks. rows are not
+// changed.
 func Remaining(plan *pb.PlanRow, t *placement.Topology, policies []placement.Policy, rows []placement.PG, opt placement.Options) (*placement.Plan, error) {
-	rows, holds := slices.Clone(rows), map[placement.DiskID]bool{}
+	wanted, err := Wanted(plan, t)
+	if err != nil {
+		return nil, err
+	}
+	unfit := placement.Unfit(wanted, policies, rows)
+	for _, p := range policies {
+		if unfit[p.ID] != nil && Successor(plan, p.ID) == 0 {
+			return nil, unfit[p.ID]
+		}
+	}
+	rows = slices.DeleteFunc(slices.Clone(rows), func(pg placement.PG) bool { return unfit[pg.Policy] != nil })
 	for i := range rows {
 		rows[i].Prev = nil
-		for _, d := range rows[i].Holders {
-			holds[d] = true
-		}
 	}
-	wanted, err := t.Edit(func(_ *placement.Node, d *placement.Disk) { d.Admin = wantedState(plan, *d) })
-	if err != nil {
-		return nil, err
-	}
-	kept, err := wanted.Edit(func(_ *placement.Node, d *placement.Disk) {
-		if d.Admin.Counted() && holds[d.ID] {
-			d.Admin = placement.DiskIn
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	rest, err := placement.NewPlan(kept, wanted, policies, rows, opt)
+	rest, err := placement.NewPlan(wanted, wanted, policies, rows, opt)
 	if err == nil && len(rest.Stuck) > 0 {
 		return nil, &store.Error{
 			Op: "plan", Kind: store.KindPrecondition, Hint: "add nodes or disks first",

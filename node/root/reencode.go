@@ -15,12 +15,22 @@ func Successor(plan *pb.PlanRow, old placement.PolicyID) placement.PolicyID {
 	return placement.PolicyID(plan.GetReencoding().GetSuccessors()[uint32(old)])
 }
 
+// awaitsReencoding reports whether a group is to leave disks by being re-encoded. To move its
+// other shards meanwhile would only delay that.
+func awaitsReencoding(plan *pb.PlanRow, topo *placement.Topology, pg *placement.PG) bool {
+	return Successor(plan, pg.Policy) != 0 && !topo.AllIn(pg.Holders)
+}
+
 // setTargets gives targets to groups that the plan re-encodes, a bounded number at a time,
 // and new ones to those whose disks are leaving. A group with a move to make gets none.
 func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan *pb.PlanRow, rows []placement.PG, moves []placement.Move) error {
 	room, moving := maxMoving-repairReserve, map[placement.PGID]bool{}
+	draining := map[placement.PolicyID]bool{}
 	for _, m := range moves {
 		moving[m.PG] = true
+		if m.Why == placement.WhyDrain {
+			draining[p.client.view.PG(m.PG).Policy] = true
+		}
 	}
 	var waiting, next []*placement.PG
 	for i := range rows {
@@ -32,6 +42,9 @@ func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan
 		}
 	}
 	for _, to := range p.client.view.Policies() {
+		if draining[to.ID] {
+			continue // its groups that are on the remaining disks so far do not cover them evenly
+		}
 		sets := placement.CopysetsOf(topo, to, rows)
 		for _, pg := range waiting {
 			if Successor(plan, pg.Policy) == to.ID && len(sets) > 0 && len(next) < room {

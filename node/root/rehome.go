@@ -31,7 +31,7 @@ func (p *Planner) rehome(ctx context.Context, topo *placement.Topology) error {
 	}
 	var rows []placement.PG
 	for _, pg := range view.PGs() {
-		if pg.ComesHome() {
+		if pg.ComesHome() && !awaitsReencoding(view.Plan(), topo, pg) {
 			rows = append(rows, *pg)
 		}
 	}
@@ -83,7 +83,7 @@ func (p *Planner) respread(ctx context.Context, topo *placement.Topology) error 
 	}
 	var rows []placement.PG
 	for _, pg := range view.PGs() {
-		if !pg.ComesHome() {
+		if !pg.ComesHome() && !awaitsReencoding(view.Plan(), topo, pg) {
 			rows = append(rows, *pg)
 		}
 	}

@@ -18,6 +18,12 @@
 // A plan of [Reencode] also opens new policies and seals those they replace. It is not done,
 // nor is a plan that takes over from it, until no group is of a sealed one.
 //
+// # Shrinking
+//
+// [ProposeOrShrink] replaces the policies whose groups cannot leave the drained disks, or would
+// survive less. Those groups are not moved but re-encoded onto the disks that stay. Such a plan
+// lists its losses of protection, and is applied only with consent if there are any.
+//
 // # Votes
 //
 // The planner gives no vote to a node that a plan drains (see root.Electorate). A plan

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data/disk"
@@ -31,8 +32,9 @@ type estimate struct {
 	growth map[placement.DiskID]int64 // bytes, when the old shards are gone
 }
 
-// all refuses if a disk lacks its headroom now, or would at the end. built are the new rows.
-func (e *estimate) all(ctx context.Context, w *placement.Widening, built []placement.PG) (goal *pb.Reencoding, list []Recoding, err error) {
+// all refuses if a disk lacks its headroom now, or would at the end. built are rows of the
+// successors, and hint says what to do about a refusal.
+func (e *estimate) all(ctx context.Context, w *placement.Widening, built []placement.PG, hint string) (goal *pb.Reencoding, list []Recoding, err error) {
 	goal = &pb.Reencoding{Successors: map[uint32]uint32{}}
 	for _, old := range e.f.Policies {
 		next, replaced := w.Successors[old.ID]
@@ -49,7 +51,7 @@ func (e *estimate) all(ctx context.Context, w *placement.Widening, built []place
 	for _, d := range e.topo.Disks() {
 		free := (float64(e.f.Beats[d.ID].GetFree()) - float64(max(e.growth[d.ID], 0))) / float64(d.Capacity)
 		if d.Admin == placement.DiskIn && free < fill.Headroom {
-			return nil, nil, refuse("rebalance with `cairn apply` first, or add disks",
+			return nil, nil, refuse(hint,
 				"disk %d would be %.0f %% full, and %.0f %% must be free while both encodings are stored", d.ID, 100*(1-free), 100*fill.Headroom)
 		}
 	}
@@ -83,13 +85,18 @@ func (e *estimate) policy(ctx context.Context, old, next placement.Policy, sets 
 	return r, nil
 }
 
-// group returns a group's bytes under both policies, by the list of its first slot.
+// group returns a group's bytes under both policies, by the list of one slot, if possible on a
+// node that responds.
 func (e *estimate) group(ctx context.Context, pg *placement.PG, old, next placement.Policy) (before, after int64, err error) {
-	node, _ := e.topo.NodeOf(pg.Holders[0])
+	slot := max(slices.IndexFunc(pg.Holders, func(d placement.DiskID) bool {
+		node, _ := e.topo.NodeOf(d)
+		return e.topo.Counted(d) && e.f.Beats[d] != nil && e.f.ReportOf(uint32(node.ID)) != nil
+	}), 0)
+	node, _ := e.topo.NodeOf(pg.Holders[slot])
 	for last := (store.BlobID{}); ; {
-		page, more, err := e.disks.List(ctx, node.ID, pg.Holders[0], pg.ID, last, disk.MaxList)
+		page, more, err := e.disks.List(ctx, node.ID, pg.Holders[slot], pg.ID, last, disk.MaxList)
 		for _, s := range page {
-			if s.Index == pg.Encoding.Index(0) {
+			if s.Index == pg.Encoding.Index(slot) {
 				before += int64(s.Len) * int64(old.N())
 				after += int64(blob.StoredBytes(next, int(s.Len)*int(old.K)))
 			}

@@ -80,6 +80,8 @@ func obstacles(f *health.Facts) (waits []string) {
 		id, state := placement.DiskID(d.Id), placement.AdminState(d.Admin)
 		name := fmt.Sprintf("disk %d of %s", d.Id, nodeByID(f, d.Node).GetName())
 		switch beat := f.Beats[id]; {
+		case !state.Counted() && underWay(f.Plan) != nil && (root.Leaves(f.Plan, placement.NodeID(d.Node), id) || nodeByID(f, d.Node) == nil):
+			// Its groups are re-encoded without it.
 		case !state.Counted() && f.Slots(id) > 0:
 			waits = append(waits, name+" is marked out: its repair has priority")
 		case state != placement.DiskIn:

@@ -24,6 +24,8 @@ type Change struct {
 	With string `json:"with,omitempty"`
 	// OneZone names the zone for new blobs of the one-zone class.
 	OneZone string `json:"one_zone,omitempty"`
+	// AcceptLessProtection is the consent that [Plan.CheckConsent] asks for.
+	AcceptLessProtection bool `json:"accept_less_protection,omitempty"`
 }
 
 // Plan is what a change will take. Bytes are estimates, from the mean size of a slot.
@@ -39,6 +41,11 @@ type Plan struct {
 	Opens    []string   `json:"opens,omitempty"` // new policies: the code and what it survives
 	Reencode []Recoding `json:"reencode,omitempty"`
 	CanWiden bool       `json:"can_widen,omitempty"` // [Reencode] would change policies
+
+	Losses       []Loss `json:"losses,omitempty"`
+	NeedsConsent bool   `json:"needs_consent,omitempty"` // it shrinks the cluster at the cost of Losses
+
+	tooFewVoters error // why [Propose] refuses it
 
 	// Command applies the plan, unless another was applied since the facts were collected.
 	Command *pb.RootCommand `json:"-"`
@@ -61,6 +68,12 @@ func Propose(f *health.Facts, c Change) (*Plan, error) {
 	p, err := propose(f, c, underWay(f.Plan))
 	if err != nil {
 		return nil, err
+	}
+	if p.tooFewVoters != nil {
+		return nil, p.tooFewVoters
+	}
+	if staying, err := stayingDisks(f, p.Command.GetApplyPlan().Plan); err == nil && len(c.Drain) > 0 {
+		p.compareData(staying, f.Policies, f.PGs, nil)
 	}
 	p.CanWiden = len(c.Drain) == 0 && canWiden(f)
 	if c.OneZone != "" {

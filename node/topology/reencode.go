@@ -44,7 +44,7 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 		return nil, refusal(err)
 	}
 	e := estimate{f: f, topo: topo, disks: disks, growth: map[placement.DiskID]int64{}}
-	goal, recodings, err := e.all(ctx, w, built)
+	goal, recodings, err := e.all(ctx, w, built, "rebalance with `cairn apply` first, or add disks")
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,14 @@
 package topology
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Vote is a place in a Raft group that goes from one node to another.
@@ -16,8 +18,8 @@ type Vote struct {
 	To    string `json:"to"` // empty: the group will have one voter less
 }
 
-// moveVotes adds to the plan where the planner will move the votes of leaving nodes. It fails if a
-// group would then stay writable through fewer losses.
+// moveVotes adds to the plan where the planner will move the votes of leaving nodes. It also adds
+// the protection that the groups lose, and fails if one would have no voter.
 func (p *Plan) moveVotes(f *health.Facts, row *pb.PlanRow) error {
 	e := f.Electorate(row)
 	for _, g := range f.Groups {
@@ -28,10 +30,18 @@ func (p *Plan) moveVotes(f *health.Facts, row *pb.PlanRow) error {
 			continue
 		}
 		name, best := health.GroupName(g.Id), e.Best(g, voters)
+		if len(best) == 0 {
+			return refuse("keep a node that is up", "no node would be left to vote in group %s", name)
+		}
+		p.lose("metadata reads", f.VoterMargin(voters, placement.ReadQuorum(len(voters))), f.VoterMargin(best, placement.ReadQuorum(len(best))), voterWords)
 		now, then := f.VoterMargin(voters, placement.Majority(len(voters))), f.VoterMargin(best, placement.Majority(len(best)))
+		p.lose("metadata writes", now, then, voterWords)
 		if z := now.Zones(); then.After[z] < now.After[z] {
 			old := nodeByID(f, leaving[0])
-			return refuse("add a node to zone "+old.GetZone()+" first", "no node can replace %s as a voter in group %s", old.GetName(), name)
+			p.tooFewVoters = &store.Error{
+				Op: "plan", Kind: store.KindConflict, Reason: reasonBelowSafety, Hint: "add a node to zone " + old.GetZone() + " first",
+				Err: fmt.Errorf("no node can replace %s as a voter in group %s", old.GetName(), name),
+			}
 		}
 		joining := root.Without(best, voters)
 		for _, id := range leaving {

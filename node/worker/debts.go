@@ -38,6 +38,9 @@ func (w *Worker) payDebts(ctx context.Context, g *raftgroup.Group, s *GroupStats
 	if err != nil || len(debts) == 0 {
 		return err
 	}
+	if err := w.forgetDroppedSlots(ctx, g, debts); err != nil {
+		return err
+	}
 	byNode, err := w.assign(debts)
 	if err != nil {
 		return err
@@ -77,7 +80,7 @@ func (w *Worker) readDebts(g *raftgroup.Group, s *GroupStats) ([]meta.Debt, erro
 		if made := store.TimeOf(store.Epoch2020) + 1000*store.Time(d.Blob.Created()); s.OldestDebt == 0 || made < s.OldestDebt {
 			s.OldestDebt = made
 		}
-		if w.payable(d) {
+		if w.payable(d) || w.droppedSlots(d) != 0 {
 			debts = append(debts, d)
 		}
 		if len(debts) == 2*maxDebts {

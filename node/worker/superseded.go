@@ -14,9 +14,9 @@ import (
 func (w *Worker) dispensable(ctx context.Context, topo *placement.Topology, d *disk.Disk, pg *placement.PG, before store.BlobID, page []disk.Entry) (ids []disk.ShardID, err error) {
 	has := map[int]map[store.BlobID]bool{} // by slot
 	for _, e := range page {
-		encoding, slot := placement.SplitIndex(e.Index)
+		slot, current := pg.Slot(e.Index)
 		slot %= len(pg.Holders)
-		goes := encoding == pg.Encoding || e.State != disk.Present
+		goes := current || e.State != disk.Present
 		if !goes && has[slot] == nil {
 			if has[slot], err = w.listHolder(ctx, topo, pg, slot, before, page[len(page)-1].Blob); err != nil {
 				return nil, err

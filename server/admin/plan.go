@@ -34,7 +34,10 @@ func (s *Server) plan(apply bool) func(*http.Request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		plan, err := topology.Propose(f, change)
+		plan, err := topology.ProposeOrShrink(r.Context(), f, change, data.NewClient(n.Fabric()))
+		if err == nil && apply {
+			err = plan.CheckConsent(change)
+		}
 		if err == nil && apply {
 			err = n.Root().Propose(r.Context(), plan.Command, nil)
 		}

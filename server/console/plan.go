@@ -111,6 +111,9 @@ func describePlan(p *client.Plan) any {
 	for _, r := range p.Reencode {
 		effects = append(effects, fmt.Sprintf("data in %s is re-encoded to %s, from %s to %s on disks", r.From, r.To, ui.Bytes(r.Bytes), ui.Bytes(r.NewBytes)))
 	}
+	for _, l := range p.Losses {
+		effects = append(effects, fmt.Sprintf("protection is lost: %s will survive %s (now %s)", l.Of, l.After, l.Before))
+	}
 	disks := ui.NewTable(nil, "Disk", "Node", ">Slots now", ">Slots afterwards")
 	for _, d := range p.Disks[:min(len(p.Disks), pageRows)] {
 		disks.Add(d.Disk, d.Node, ui.Count(d.Before), ui.Count(d.After))
@@ -127,7 +130,10 @@ func applyPlan(v *visit) (*action, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &action{title: "Apply the plan", back: toOperations, intro: describePlan(plan), plan: fixed(step{command: sh("cairn apply", c.flags()), done: "The plan has started.", run: func() error {
+	c.AcceptLessProtection = plan.NeedsConsent // the form then runs only after the user has typed the word
+	loss := when(plan.NeedsConsent, "The cluster will survive fewer failures than it does now.")
+	command := sh("cairn apply", c.flags(), when(plan.NeedsConsent, []string{"--yes"}))
+	return &action{title: "Apply the plan", back: toOperations, intro: describePlan(plan), loss: loss, name: when(plan.NeedsConsent, "shrink"), plan: fixed(step{command: command, done: "The plan has started.", run: func() error {
 		if c.reencode {
 			return failure(v.Admin.ApplyReencode(v.ctx))
 		}

@@ -31,7 +31,7 @@ func (l *Log) mustVacate() bool {
 }
 
 // vacate goes on behind all segments that have a leaving holder, unless records would be
-// acknowledged on fewer holders there.
+// acknowledged on fewer holders there although more stay in the cluster.
 func (l *Log) vacate(context.Context) error {
 	if !l.mustVacate() {
 		return nil
@@ -42,14 +42,19 @@ func (l *Log) vacate(context.Context) error {
 		return err
 	}
 	leaving := l.cfg.Journals.Leaving()
+	staying := slices.DeleteFunc(slices.Clone(l.cfg.Journals.Holders()), func(id uint32) bool { return slices.Contains(leaving, id) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, found := l.pastLeavingLocked(leaving)
 	s := l.presentLocked()
-	if !found || s == nil || l.mu.err != nil || len(now[0]) < enough(len(s.holders)) {
+	if !found || s == nil || l.mu.err != nil {
 		return nil
 	}
-	l.beginBestLocked(first, enough(len(s.holders)))
+	least := enough(min(len(s.holders), len(staying)))
+	if len(now[0]) < least {
+		return nil
+	}
+	l.beginBestLocked(first, least)
 	l.watchLocked() // an idle log would not hear that holders which failed are back
 	return nil
 }

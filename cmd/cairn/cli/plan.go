@@ -14,8 +14,11 @@ import (
 
 const changeHelp = `Every plan rebalances the data, so that each disk holds its share, including disks
 that were added later. A plan can also drain nodes (by name) or disks (by number).
-It is rejected with exit code 5 if it would reduce the fault tolerance of data or
-metadata, or overfill a disk.
+It is rejected with exit code 5 if it would overfill a disk.
+
+If the erasure codes do not fit the disks that remain, the data is re-encoded to
+narrower ones. The plan lists the protection that is lost. Before such a loss, apply
+asks on a terminal; otherwise it needs --yes, and exits with 5 without it.
 
 After a cluster has grown, --reencode switches to the wider erasure codes that now
 fit, and re-encodes all data in the background. This cannot be undone. See
@@ -59,7 +62,7 @@ func (f *changeFlags) send(ctx context.Context, g *global, apply bool) (*client.
 	case f.reencode:
 		return api.PlanReencode(ctx)
 	case apply:
-		return api.Apply(ctx, f.TopologyChange)
+		return applyChange(ctx, g, api, f.TopologyChange)
 	}
 	return api.Plan(ctx, f.TopologyChange)
 }
@@ -89,7 +92,11 @@ func newPlanCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return writeEither(g, plan, renderPlan(*plan)+"Nothing was changed. To apply this plan, run `cairn apply` with the same flags.\n")
+			command := "cairn apply"
+			if plan.NeedsConsent {
+				command += " --yes"
+			}
+			return writeEither(g, plan, renderPlan(*plan)+"Nothing was changed. To apply this plan, run `"+command+"` with the same flags.\n")
 		},
 	}
 	change.addTo(c)
@@ -114,7 +121,7 @@ func newApplyCommand(g *global) *cobra.Command {
 		Use:     "apply",
 		Short:   "Apply a plan and follow its progress",
 		Long:    changeHelp + "\n\nThe plan continues if this command exits or nodes restart.",
-		Example: "  cairn apply\n  cairn apply --reencode\n  cairn apply --drain 7 --detach\n  cairn apply --cancel 7\n  cairn apply --replace c1 --with c4",
+		Example: "  cairn apply\n  cairn apply --reencode\n  cairn apply --drain 7 --detach\n  cairn apply --drain c1,c2 --yes\n  cairn apply --cancel 7\n  cairn apply --replace c1 --with c4",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			plan, err := change.send(c.Context(), g, true)
@@ -129,6 +136,7 @@ func newApplyCommand(g *global) *cobra.Command {
 		},
 	}
 	change.addTo(c)
+	c.Flags().BoolVar(&change.AcceptLessProtection, "yes", false, "accept the loss of protection that the plan lists")
 	c.Flags().BoolVar(&detach, "detach", false, "return as soon as the plan is stored")
 	return c
 }

@@ -12,9 +12,9 @@ import (
 func renderPlan(p client.Plan) string {
 	w := &textBuffer{}
 	renderPolicies(w, p)
-	if p.Slots == 0 {
+	if p.Slots == 0 && len(p.Reencode) == 0 {
 		fmt.Fprintln(w, "No data needs to move.")
-	} else {
+	} else if p.Slots > 0 {
 		fmt.Fprintf(w, "To move: %d slots, about %s, taking at least %s under load\nIdeal:   %d slots, about %s%s\n",
 			p.Slots, size(uint64(p.Bytes)), rough(p.MinDuration), p.IdealSlots, size(uint64(p.IdealBytes)), overIdeal(p.Slots, p.IdealSlots))
 	}
@@ -29,6 +29,12 @@ func renderPlan(p client.Plan) string {
 		} else {
 			fmt.Fprintf(w, "The voting replica of %s in group %s moves to %s.\n", v.From, v.Group, v.To)
 		}
+	}
+	if len(p.Losses) > 0 {
+		fmt.Fprintln(w, "Protection that is lost:")
+	}
+	for _, l := range p.Losses {
+		fmt.Fprintf(w, "  %s\n    now:        survives %s\n    afterwards: survives %s\n", plain(l.Of), plain(l.Before), plain(l.After))
 	}
 	return w.String()
 }

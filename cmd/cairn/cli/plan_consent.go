@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cairn-storage/cairn/client"
+)
+
+// applyChange applies a change. If the cluster rejects it because it reduces protection, a user on
+// a terminal is shown the plan and asked. A script gets the rejection.
+func applyChange(ctx context.Context, g *global, api *cluster, change client.TopologyChange) (*client.Plan, error) {
+	applied, rejection := api.Apply(ctx, change)
+	e, _ := errors.AsType[*client.Error](rejection)
+	in, _ := g.in.(*os.File)
+	if e == nil || e.Kind != client.KindConflict || in == nil || !isTerminal(in) || !isTerminal(g.err) {
+		return applied, rejection
+	}
+	plan, err := api.Plan(ctx, change)
+	if err != nil || !plan.NeedsConsent {
+		return nil, rejection
+	}
+	fmt.Fprint(g.err, renderPlan(*plan))
+	answer := g.ask(bufio.NewReader(in), "Apply this plan and give up that protection? [y/N] ", false)
+	if !strings.HasPrefix(strings.ToLower(answer), "y") {
+		return nil, &client.Error{Kind: client.KindConflict, Message: "the plan was not applied; nothing was changed"}
+	}
+	change.AcceptLessProtection = true
+	return api.Apply(ctx, change)
+}

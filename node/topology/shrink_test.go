@@ -1,0 +1,142 @@
+package topology
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// formed is a healthy cluster of the named nodes, with so many disks of 1 GiB each.
+func formed(t *testing.T, disks int, names ...string) *health.Facts {
+	f := &health.Facts{
+		Cluster: &pb.ClusterRow{Formed: true, FeatureLevel: uint32(version.V4)}, Reports: map[placement.NodeID]*health.Report{},
+		Beats: map[placement.DiskID]*pb.DiskBeat{}, Liveness: map[placement.NodeID]health.NodeLive{},
+	}
+	for i, name := range names {
+		id := placement.NodeID(i + 1)
+		f.Nodes = append(f.Nodes, &pb.NodeRow{Id: uint32(id), Name: name, Zone: name[:1]})
+		f.Reports[id], f.Liveness[id] = &health.Report{ReportReply: &pb.ReportReply{}}, health.NodeLive{State: root.Up}
+		for range disks {
+			f.Disks = append(f.Disks, &pb.DiskRow{Id: uint32(len(f.Disks) + 1), Node: uint32(id), Bytes: 1 << 30})
+			f.Beats[placement.DiskID(len(f.Disks))] = &pb.DiskBeat{Free: 1 << 29}
+		}
+	}
+	group := &pb.GroupRow{}
+	for _, node := range (&root.Electorate{Nodes: f.Nodes, Up: func(uint32) bool { return true }}).Best(group, nil) {
+		group.Members = append(group.Members, &pb.GroupMember{Node: node})
+	}
+	f.Groups = []*pb.GroupRow{group}
+	topo, err := f.Topology()
+	require.NoError(t, err)
+	f.Policies, err = placement.ChoosePolicies(topo)
+	require.NoError(t, err)
+	f.PGs, err = placement.Build(topo, f.Policies, placement.Counts(topo, f.Policies), 1)
+	require.NoError(t, err)
+	return f
+}
+
+func six(t *testing.T) *health.Facts { return formed(t, 1, "a1", "a2", "b1", "b2", "c1", "c2") }
+
+func shrink(t *testing.T, f *health.Facts, drain ...string) (*Plan, error) {
+	return ProposeOrShrink(t.Context(), f, Change{Drain: drain}, oneShard(4096))
+}
+
+// storePlan does to the facts what the plan's command does to the map.
+func storePlan(t *testing.T, f *health.Facts, p *Plan) {
+	apply := p.Command.GetApplyPlan()
+	f.Plan = apply.Plan
+	for _, row := range apply.Policies {
+		policy, err := placement.DecodePolicy(placement.PolicyID(row.Policy), row.Row)
+		require.NoError(t, err)
+		f.Policies = append(f.Policies, policy)
+	}
+	for _, row := range apply.Pgs {
+		pg, err := placement.DecodePG(placement.PGID(row.Pg), row.Row)
+		require.NoError(t, err)
+		f.PGs = append(f.PGs, pg)
+	}
+	for i := range f.Policies {
+		if root.Successor(f.Plan, f.Policies[i].ID) != 0 {
+			f.Policies[i].State = placement.StateSealed
+		}
+	}
+}
+
+func TestShrinkingNamesItsCodeAndItsLosses(t *testing.T) {
+	for _, c := range []struct {
+		f     *health.Facts
+		drain []string
+		code  string
+		loss  Loss
+	}{
+		{six(t), []string{"c2"}, "RS(2,3)", Loss{"metadata reads", "the loss of 1 zone and 1 node, or 3 nodes", "the loss of 1 zone, or 2 nodes"}},
+		{six(t), []string{"6"}, "RS(2,3)", Loss{"economy data in RS(4,2)", "the loss of 1 zone, or 2 nodes", ""}},
+		{six(t), []string{"c1", "c2"}, "RS(2,2)", Loss{"standard data in RS(3,3)", "the loss of 1 zone and 1 node, or 3 nodes", "the loss of 1 zone, or 2 nodes"}},
+		{six(t), []string{"a2", "b1", "b2", "c1", "c2"}, "single copy", Loss{"metadata writes", "the loss of 1 zone, or 2 nodes", "no failure"}},
+		{formed(t, 4, "a1"), []string{"4"}, "RS(2,1)", Loss{"standard data in RS(2,2)", "the loss of 2 disks", "the loss of 1 disk"}},
+	} {
+		p, err := shrink(t, c.f, c.drain...)
+		require.NoError(t, err, "%v", c.drain)
+		require.Contains(t, p.Reencode[0].To, c.code)
+		if c.loss.After == "" { // all data keeps its protection, and no vote moves
+			require.Empty(t, p.Losses)
+			require.NoError(t, p.CheckConsent(Change{}))
+			continue
+		}
+		require.Contains(t, p.Losses, c.loss)
+		err = p.CheckConsent(Change{})
+		require.Equal(t, store.KindConflict, store.KindOf(err))
+		require.ErrorContains(t, err, c.loss.After)
+		require.NoError(t, p.CheckConsent(Change{AcceptLessProtection: true}))
+	}
+}
+
+func TestADrainThatFitsNeedsNoConsent(t *testing.T) {
+	p, err := shrink(t, grown(t), "a1")
+	require.NoError(t, err)
+	require.Empty(t, p.Reencode)
+	require.False(t, p.NeedsConsent)
+}
+
+func TestShrinkingIsRefused(t *testing.T) {
+	for want, spoil := range map[string]func(*health.Facts){
+		"cairn upgrade finalize":      func(f *health.Facts) { f.Cluster.FeatureLevel = uint32(version.V3) },
+		"after a restore":             func(f *health.Facts) { f.Cluster.CollectionHeld = true },
+		"disk 1 of a1 is not working": func(f *health.Facts) { f.Disks[0].Admin = uint32(placement.DiskOut) },
+		"disk 2 of a2 is not working": func(f *health.Facts) { delete(f.Beats, 2) },
+		"disk 3 would be":             func(f *health.Facts) { f.Beats[3].Free = 1<<30/10 + 4096 },
+		"no disk would be left":       func(f *health.Facts) { f.Plan = &pb.PlanRow{Nodes: []uint32{1, 2, 3, 4, 5}} },
+	} {
+		f := six(t)
+		spoil(f)
+		_, err := shrink(t, f, "c2")
+		require.ErrorContains(t, err, want)
+		require.Equal(t, store.KindConflict, store.KindOf(err))
+	}
+}
+
+func TestAShrinkingClusterCanShrinkFurther(t *testing.T) {
+	f := six(t)
+	p, err := shrink(t, f, "c2")
+	require.NoError(t, err)
+	storePlan(t, f, p)
+	require.Empty(t, Follow(f, nil).Waits)
+
+	p, err = shrink(t, f, "b2")
+	require.NoError(t, err)
+	storePlan(t, f, p)
+	require.Empty(t, Follow(f, nil).Waits)
+	for old, next := range f.Plan.Reencoding.Successors {
+		i := slices.IndexFunc(f.Policies, func(p placement.Policy) bool { return uint32(p.ID) == next })
+		require.Equal(t, placement.StateOpen, f.Policies[i].State, "the successor of %d", old)
+		require.LessOrEqual(t, f.Policies[i].N(), 4)
+	}
+}
