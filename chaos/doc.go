@@ -22,6 +22,7 @@
 // docs/internals/chaos.md describes the command.
 //
 //	nemesis   the faults
+//	promise   turns what status promises into a loss of nodes; the simulation uses it too
 //	workload  the S3, NBD and FUSE clients
 //	history   records operations and checks that they are linearizable
 //	sandbox   runs the program in its own mount and network namespaces

@@ -54,6 +54,20 @@ func (r *run) injectAll(ctx context.Context) error {
 	}
 }
 
+// checkLastPromise checks a promise of the healed cluster, which must make one.
+func (r *run) checkLastPromise(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, r.Patience)
+	defer cancel()
+	f := &nemesis.Fault{
+		Cluster: r.cluster, Clients: &r.clients, Rand: rand.New(rand.NewPCG(r.Seed, 1)),
+		Say: func(format string, args ...any) { r.say("after all faults: "+format, args...) },
+	}
+	if err := f.CheckPromise(limited); err != nil {
+		return fmt.Errorf("after all faults: %w", err)
+	}
+	return r.heal(ctx)
+}
+
 // overtime is how far past the duration a fault may be expected to last, judging by the
 // longest of its kind so far. One that would last longer is skipped.
 const overtime = time.Minute

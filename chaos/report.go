@@ -12,6 +12,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/nemesis"
 	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
@@ -26,6 +27,8 @@ type Report struct {
 	Failures  []string      `json:"failures,omitempty"`
 	// Ranges counts the changes of metadata ranges, and the listings that were checked meanwhile.
 	Ranges workload.RangeCounts `json:"ranges"`
+	// Promises is nil if no nemesis of the run checks promises.
+	Promises *nemesis.PromiseCounts `json:"promises,omitempty"`
 	// Orphans is nil if the run failed before they were counted.
 	Orphans *Orphans `json:"orphans"`
 	// Shortest is the shortest illegal history that was found.
@@ -98,6 +101,9 @@ func (r *Report) judge(ops []history.Op) {
 	var err error
 	r.Shortest, err = history.Check(ops)
 	r.fail(err)
+	if r.Promises != nil && r.Promises.Checked == 0 && len(r.Failures) == 0 {
+		r.fail(errors.New("no promise was checked: status, plan --without and ok-to-stop promised nothing, even in a clean cluster"))
+	}
 	r.Passed = len(r.Failures) == 0
 }
 
@@ -120,6 +126,9 @@ func (r *Report) String() string {
 	r.writeTables(b)
 	fmt.Fprintf(b, "ranges: %d splits (%d of the filesystem), %d moves, %d merges; %d pages of listings checked\n",
 		r.Ranges.Splits, r.Ranges.FileSplits, r.Ranges.Moves, r.Ranges.Merges, r.Ranges.Pages)
+	if r.Promises != nil {
+		fmt.Fprintf(b, "promises: %v\n", r.Promises)
+	}
 	if o := r.Orphans; o != nil {
 		fmt.Fprintf(b, "orphans: %d (%d after the faults; counted again on day %d of the cluster's clocks)\n", o.After, o.Before, o.Days)
 	}

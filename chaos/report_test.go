@@ -32,10 +32,23 @@ func TestWhatNeedsASandboxIsNamedOutsideOfOne(t *testing.T) {
 	all, err := nemesis.Choose(nemesis.Names())
 	require.NoError(t, err)
 	possible, left := host.sift(all)
-	require.Len(t, possible, len(all)-8)
-	for _, name := range []string{"power-loss", "disk-full", "slow-disk", "cut", "one-way-cut", "cluster-full", "mount-kill", "mount-cut", "fuse", "small-files"} {
+	require.Len(t, possible, len(all)-11)
+	for _, name := range []string{"power-loss", "disk-full", "slow-disk", "cut", "one-way-cut", "cluster-full", "mount-kill", "mount-cut",
+		"hung-meta-disk", "hung-data-disk", "full-data-disk", "fuse", "small-files"} {
 		require.Contains(t, (&Report{LeftOut: left}).String(), "left out: "+name+" needs root")
 	}
+}
+
+func TestRunThatChecksNoPromiseFails(t *testing.T) {
+	r := Report{Promises: &nemesis.PromiseCounts{Declined: 4}}
+	r.judge(nil)
+	require.False(t, r.Passed)
+	require.Contains(t, r.String(), "no promise was checked")
+
+	r = Report{Promises: &nemesis.PromiseCounts{Checked: 1}}
+	r.judge(nil)
+	require.True(t, r.Passed)
+	require.Contains(t, r.String(), "promises: 1 checked")
 }
 
 func TestOrphansCountOnceUnlessQueuedAnywhere(t *testing.T) {

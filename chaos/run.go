@@ -120,6 +120,9 @@ func (r *run) exercise(outer context.Context) error {
 	reshaped := make(chan error, 1)
 	go func() { reshaped <- r.reshaper.Run(load, r.Seed) }()
 	r.report.fail(r.injectAll(ctx))
+	if r.clients.Oracle != nil && len(r.report.Failures) == 0 {
+		r.report.fail(r.checkLastPromise(ctx))
+	}
 	stop()
 	r.report.fail(<-reshaped)
 	r.report.Ranges = r.reshaper.Counts
@@ -174,6 +177,14 @@ func (r *run) connect(ctx context.Context) error {
 	}
 	if r.clients.Probe, err = workload.NewProbe(ctx, r.cluster, r.host.has(nemesis.Mounts)); err != nil {
 		return err
+	}
+	if slices.ContainsFunc(r.Nemeses, func(n nemesis.Nemesis) bool { return n.Promises }) {
+		canaries, err := workload.NewCanaries(ctx, r.cluster, r.log)
+		if err != nil {
+			return err
+		}
+		r.clients.Oracle = nemesis.NewOracle(canaries, r.Seed)
+		r.report.Promises = &r.clients.Oracle.Counts
 	}
 	blocks, err := workload.Blocks(ctx, r.cluster, r.log)
 	r.workloads = append(r.workloads, objects, blocks)

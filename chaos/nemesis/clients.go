@@ -18,6 +18,8 @@ const Resource = "chaos"
 // Clients are what nemeses use of the clients of a run.
 type Clients struct {
 	Probe *workload.Probe
+	// Oracle is nil unless a nemesis of the run checks promises.
+	Oracle *Oracle
 	// Mounts is empty and SmallFiles nil on a host without FUSE.
 	Mounts     []*Mount
 	SmallFiles *workload.SmallFiles

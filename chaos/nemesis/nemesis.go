@@ -39,6 +39,8 @@ type Nemesis struct {
 	Seamless bool
 	// Prompt is set if no client may stall for longer than Fault.MaxStall.
 	Prompt bool
+	// Promises is set if it checks promises, and so needs Clients.Oracle.
+	Promises bool
 	// Extra is how many more times it comes in each round of a run that has a duration.
 	Extra int
 }
@@ -71,6 +73,12 @@ var all = []Nemesis{
 	{Name: "sigterm", Inject: (*Fault).sigterm, Seamless: true},
 	{Name: "upgrade", Needs: Previous, Inject: (*Fault).upgrade, Seamless: true, Prompt: true},
 	{Name: "two-faults", Inject: (*Fault).twoFaults, Extra: 3},
+	{Name: "promise", Inject: (*Fault).promises, Promises: true, Extra: 2},
+	{Name: "hung-meta-disk", Needs: Disks, Inject: (*Fault).hungMetaDisk, Promises: true},
+	{Name: "hung-data-disk", Needs: Disks, Inject: (*Fault).hungDataDisk, Promises: true},
+	{Name: "full-data-disk", Needs: Disks, Inject: (*Fault).fullDataDisk, Promises: true},
+	{Name: "few-descriptors", Inject: (*Fault).fewDescriptors, Promises: true},
+	{Name: "recover-loss", Inject: (*Fault).recoverWithLoss},
 }
 
 // Names returns the names of all nemeses.

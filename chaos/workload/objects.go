@@ -56,13 +56,17 @@ func s3Clients(c *testproc.Cluster) (gateways []*s3.Client, err error) {
 		return nil, err
 	}
 	for _, n := range c.Nodes() {
-		gateways = append(gateways, s3.New(s3.Options{
-			BaseEndpoint: &n.S3, Region: "us-east-1", UsePathStyle: true, Retryer: aws.NopRetryer{},
-			Credentials: credentials.NewStaticCredentialsProvider(keys.AccessKey, keys.Secret, ""),
-			HTTPClient:  &http.Client{Transport: &http.Transport{}},
-		}))
+		gateways = append(gateways, s3Client(n, keys, true))
 	}
 	return gateways, nil
+}
+
+func s3Client(n *testproc.Node, keys testproc.Keys, keepAlive bool) *s3.Client {
+	return s3.New(s3.Options{
+		BaseEndpoint: &n.S3, Region: "us-east-1", UsePathStyle: true, Retryer: aws.NopRetryer{},
+		Credentials: credentials.NewStaticCredentialsProvider(keys.AccessKey, keys.Secret, ""),
+		HTTPClient:  &http.Client{Transport: &http.Transport{DisableKeepAlives: !keepAlive}},
+	})
 }
 
 func (*objects) adapt(*history.Op, *rand.Rand) {}

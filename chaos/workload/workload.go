@@ -3,7 +3,7 @@
 // each operation goes into a [history.Log], with the value that its bytes stand for.
 // [SmallFiles] has one writer per directory, and compares directories with its own record
 // of them. A [Probe] makes single requests for the checks of a nemesis. A [Reshaper] changes the ranges
-// of the metadata under them all.
+// of the metadata under them all. [Canaries] are the data on which the cluster's promises are checked.
 package workload
 
 import (

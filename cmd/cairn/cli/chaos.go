@@ -26,13 +26,16 @@ func newChaosCommand(g *global) *cobra.Command {
 		Short: "Inject faults into a test cluster under load and check for data loss",
 		Long: `Start six nodes in DIR, which must be new or empty. Inject faults into the nodes and
 their disks, clocks and mounts while S3, NBD and FUSE clients run. Then read all
-data back and check the clients' histories.
+data back and check the clients' histories. Some faults also kill the nodes whose
+loss "cairn status", "cairn plan --without" or "cairn node ok-to-stop" promises to
+survive.
 
 The run does not touch other clusters or the host's network and mounts. Faults that
 the host cannot inject (some need root) are skipped and reported.
 
-The exit code is 1 if data was lost or wrong, "cairn status" hid a fault, the
-cluster did not heal, or orphaned shards were not collected.`,
+The exit code is 1 if data was lost or wrong, "cairn status" hid a fault, a
+promise was broken, the cluster did not heal, or orphaned shards were not
+collected.`,
 		Example: "  cairn chaos /var/tmp/chaos\n  cairn chaos /var/tmp/long --duration 1h --seed 7 --nemeses power-loss,cut",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
