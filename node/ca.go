@@ -2,13 +2,16 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/pki"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -50,7 +53,7 @@ func (n *Node) SignServer(hosts []string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ca.SignServer(hosts, cluster.CaLinks, n.opts.Clock())
+	return ca.SignServer(hosts, cluster.CaLinks, n.opts.Clock(), n.systemTime())
 }
 
 // RotateCA begins to replace the cluster's CA. The nodes finish that by themselves.
@@ -97,9 +100,28 @@ func (n *Node) followCA(ctx context.Context) error {
 		return n.registerDisks(ctx)
 	}
 	if g := n.rootServer.Raft(); g != nil && g.IsLeader() {
-		return n.root.RetireCA(ctx)
+		return cmp.Or(n.root.RetireCA(ctx), n.renewCA(ctx, cluster))
 	}
 	return nil
+}
+
+// plausibleYear is one that has begun. A host that has lost its time starts long before it.
+const plausibleYear = 2025
+
+// renewCA replaces a CA that is outside its dates by both the cluster time and the system clock, as
+// one is that was made under a wrong clock. Nodes ignore those dates, but clients such as curl do not.
+func (n *Node) renewCA(ctx context.Context, cluster *pb.ClusterRow) error {
+	start, end, err := pki.Dates(cluster.CaCert)
+	if err != nil || len(cluster.FormerCaCert) > 0 || n.ClusterVersion() < version.V3 {
+		return err
+	}
+	for _, now := range []time.Time{n.opts.Clock(), n.systemTime()} {
+		if now.Year() < plausibleYear || now.After(start) && now.Before(end) {
+			return nil
+		}
+	}
+	n.log.Warn("the cluster's CA is not valid now, and is rotated", "valid_from", start, "valid_until", end)
+	return n.RotateCA(ctx)
 }
 
 func (n *Node) adoptCA(cluster *pb.ClusterRow) error {
@@ -138,15 +160,25 @@ func (n *Node) publishCA() {
 }
 
 // AddToReport has f complete each of the node's reports with what only its services know.
-func (n *Node) AddToReport(f func(*pb.ReportReply)) { n.servicesReport.Store(&f) }
+// Call it from one goroutine. Each function runs after those that were added before.
+func (n *Node) AddToReport(f func(*pb.ReportReply)) {
+	all := f
+	if earlier := n.servicesReport.Load(); earlier != nil {
+		all = func(r *pb.ReportReply) {
+			(*earlier)(r)
+			f(r)
+		}
+	}
+	n.servicesReport.Store(&all)
+}
 
 func (n *Node) completeReport(r *pb.ReportReply) {
-	r.CertificateExpiry = map[string]int64{}
-	if end, err := pki.Expiry(n.CA()); err == nil {
-		r.CertificateExpiry["ca"] = end.Unix()
+	r.CertificateStart, r.CertificateExpiry = map[string]int64{}, map[string]int64{}
+	if start, end, err := pki.Dates(n.CA()); err == nil {
+		r.CertificateStart["ca"], r.CertificateExpiry["ca"] = start.Unix(), end.Unix()
 	}
 	if c := n.opts.Credentials; c != nil {
-		r.CertificateExpiry["node"] = c.NotAfter().Unix()
+		r.CertificateStart["node"], r.CertificateExpiry["node"] = c.NotBefore().Unix(), c.NotAfter().Unix()
 	}
 	if f := n.servicesReport.Load(); f != nil {
 		(*f)(r)

@@ -19,7 +19,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// MethodJoin is the one call that needs no certificate.
+// MethodJoin admits a node with a token. It needs no certificate.
 const MethodJoin fabric.Method = 0x0205
 
 // caLabel names the CA's key among the sealed secrets.
@@ -28,8 +28,9 @@ const caLabel = "cluster CA key"
 func (n *Node) clusterKey() pki.ClusterKey { return pki.ClusterKey(n.id.ClusterKey) }
 
 // Join makes the identity of a node that was invited by a token: it asks a
-// member, which registers it and signs its certificate.
-func Join(ctx context.Context, cfg *config.Config, token string) error {
+// member, which registers it and signs its certificate. rootKeys, if known, are the names
+// of the root keys that the node will run with, in their order.
+func Join(ctx context.Context, cfg *config.Config, token string, rootKeys ...string) error {
 	t, err := pki.ParseToken(token)
 	if err != nil {
 		return err
@@ -38,6 +39,7 @@ func Join(ctx context.Context, cfg *config.Config, token string) error {
 	if err != nil {
 		return err
 	}
+	req.RootKeys = rootKeys
 	head, err := proto.Marshal(req)
 	if err != nil {
 		return err
@@ -108,12 +110,15 @@ func (id *Identity) accept(cfg *config.Config, raw []byte) error {
 	return id.Save(cfg.Dir)
 }
 
+// openFabric is a fabric with methods that callers without a certificate may use.
+type openFabric interface {
+	HandleOpen(fabric.Method, fabric.Handler)
+}
+
 // serveJoins lets nodes in that have no certificate yet, where the fabric has a
 // door for them; nodes of one process are invited without.
 func (n *Node) serveJoins() {
-	if f, ok := n.opts.Fabric.(interface {
-		HandleOpen(fabric.Method, fabric.Handler)
-	}); ok {
+	if f, ok := n.opts.Fabric.(openFabric); ok {
 		f.HandleOpen(MethodJoin, n.serveJoin)
 	}
 }
@@ -188,6 +193,9 @@ func (n *Node) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
 		return err
 	}
 	if err := root.CheckVersion(n.root.View().Cluster(), r.Node); err != nil {
+		return err
+	}
+	if err := n.checkRootKeys(r.RootKeys); err != nil {
 		return err
 	}
 	old := n.root.View().NodeNamed(r.Node.Name)

@@ -2,9 +2,9 @@ package node
 
 import (
 	"context"
-	"errors"
 	"time"
 
+	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -16,37 +16,43 @@ import (
 )
 
 // MethodRenew asks a member for a new certificate; the caller's present one says
-// for whom.
+// for whom. Nodes of release 0.2.0 call it.
 const MethodRenew fabric.Method = 0x0207
 
-// How often a node looks whether its certificate is to be renewed, and how long
-// it waits after all others refused. There are months left then.
+// How often a node looks whether its certificate is to be renewed, and how long it waits
+// after a failure while the certificate is still valid.
 const (
 	renewInterval = time.Second
 	renewPause    = time.Minute
 )
 
-// renewCertificates replaces the node's certificate whenever two thirds of its
-// life are over. A node that was off for the last third cannot connect any more,
-// and must join again.
+// renewCertificates replaces the node's certificate whenever that is due; see [pki.Credentials.Due].
 func (n *Node) renewCertificates(ctx context.Context) {
-	for ctx.Err() == nil {
-		wait := renewInterval
+	if f, ok := n.opts.Fabric.(openFabric); ok {
+		f.HandleOpen(methodRenewLapsed, n.serveLapsedRenewal)
+	}
+	creds, failures := n.opts.Credentials, rate.Sometimes{Interval: renewPause}
+	var next time.Time
+	for ; ctx.Err() == nil; retry.Sleep(ctx, renewInterval) {
 		if err := n.followCA(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("cannot follow the rotation of the CA yet", "err", err)
 		}
-		if !n.opts.Clock().Before(n.opts.Credentials.RenewAt()) {
-			if err := n.renew(ctx); err != nil && ctx.Err() == nil {
-				n.log.Error("the node's certificate was not renewed", "expires", n.opts.Credentials.NotAfter(), "err", err)
-				wait = renewPause
-			}
+		now := n.opts.Clock()
+		if !creds.Lapsed(now) && (!creds.Due(now) || time.Now().Before(next)) {
+			continue
 		}
-		retry.Sleep(ctx, wait)
+		if err := n.renew(ctx); err != nil && ctx.Err() == nil {
+			next = time.Now().Add(renewPause)
+			failures.Do(func() {
+				n.log.Error("the node's certificate was not renewed yet; check the clocks and start the other nodes",
+					"valid_from", creds.NotBefore(), "expires", creds.NotAfter(), "err", err)
+			})
+		}
 	}
 }
 
-// renew makes a key pair and has a member sign it: any other, or, if there is
-// none, itself. A crash before it is written leaves the old one, good for months.
+// renew makes a key pair and signs it. A node that has no cluster map, and so no key of the CA,
+// asks another. A crash before the result is written leaves the old certificate, to be renewed again.
 func (n *Node) renew(ctx context.Context) error {
 	key, keyPEM, err := pki.NewKey()
 	if err != nil {
@@ -56,7 +62,10 @@ func (n *Node) renew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cert, err := n.askRenewal(ctx, public)
+	cert, err := n.sign(n.root.View().Cluster(), n.id.Node, public)
+	if store.Is(err, store.KindUnavailable) && n.opts.Credentials.Lapsed(n.opts.Clock()) {
+		cert, err = n.askLapsedRenewal(ctx, public)
+	}
 	if err != nil {
 		return err
 	}
@@ -71,34 +80,13 @@ func (n *Node) renew(ctx context.Context) error {
 	return nil
 }
 
-func (n *Node) askRenewal(ctx context.Context, public []byte) (cert []byte, err error) {
-	head, err := proto.Marshal(&pb.RenewRequest{PublicKey: public})
-	if err != nil {
-		return nil, err
+// systemTime returns the time by which the node's connections check certificates. It differs from
+// the cluster time if the clock is wrong, or if it was corrected while the node was cut off.
+func (n *Node) systemTime() time.Time {
+	if c := n.opts.Credentials; c != nil {
+		return c.Now()
 	}
-	var errs []error
-	ask := func(to placement.NodeID) bool {
-		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-		defer cancel()
-		msg, err := n.fabric.Call(ctx, to, MethodRenew, &fabric.Message{Head: head})
-		defer msg.Release()
-		var r pb.RenewReply
-		if err == nil {
-			err = proto.Unmarshal(msg.Head, &r)
-		}
-		cert = r.NodeCert
-		errs = append(errs, err)
-		return err == nil
-	}
-	for _, m := range n.root.View().Nodes() {
-		if id := nodeID(m); id != n.id.Node && ask(id) {
-			return cert, nil
-		}
-	}
-	if ask(n.id.Node) {
-		return cert, nil
-	}
-	return nil, errors.Join(errs...)
+	return time.Now()
 }
 
 // Credentials returns what clients know this node by. Nodes of one process have no
@@ -130,10 +118,14 @@ func (n *Node) serveRenewal(_ context.Context, from fabric.Peer, req *fabric.Mes
 	if err := proto.Unmarshal(req.Head, &r); err != nil {
 		return nil, store.Errorf(store.KindInvalid, "renew certificate", "%w", err)
 	}
-	if n.root.View().Node(from.Node) == nil {
-		return nil, store.Errorf(store.KindDenied, "renew certificate", "node %d is not in the map", from.Node)
+	return n.renewalFor(from.Node, r.PublicKey)
+}
+
+func (n *Node) renewalFor(node placement.NodeID, public []byte) (*fabric.Message, error) {
+	if n.root.View().Node(node) == nil {
+		return nil, store.Errorf(store.KindDenied, "renew certificate", "node %d is not in the map", node)
 	}
-	cert, err := n.sign(n.root.View().Cluster(), from.Node, r.PublicKey)
+	cert, err := n.sign(n.root.View().Cluster(), node, public)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +139,7 @@ func (n *Node) sign(cluster *pb.ClusterRow, id placement.NodeID, public []byte) 
 	if err != nil {
 		return nil, err
 	}
-	cert, err := ca.SignNode(id, public, n.opts.Clock())
+	cert, err := ca.SignNode(id, public, n.opts.Clock(), n.systemTime())
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "sign certificate", "%w", err)
 	}

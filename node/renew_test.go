@@ -19,7 +19,7 @@ import (
 )
 
 // Two processes renew their certificates when two thirds of their life are over,
-// each signed by the other, and make new connections when the first ones have
+// and make new connections when the first ones have
 // expired; what they renewed is what they start with.
 func TestCertificatesAreRenewed(t *testing.T) {
 	dir := t.TempDir()

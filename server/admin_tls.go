@@ -10,6 +10,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/pki"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -32,7 +33,7 @@ func (c *issuedCertificate) get(hello *tls.ClientHelloInfo) (*tls.Certificate, e
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ca := c.node.CA()
-	if time.Since(c.issued) < reissueAfter && bytes.Equal(ca, c.ca) {
+	if time.Since(c.issued) < reissueAfter && bytes.Equal(ca, c.ca) && !pki.Lapsed(c.current.Leaf, time.Now()) {
 		return c.current, nil
 	}
 	cert, err := c.node.SignServer(c.hosts())
@@ -87,7 +88,7 @@ func (s *Server) allowsAdminHTTP() bool {
 // report adds the services' part to the node's report. It is called once all have started.
 func (s *Server) report(r *pb.ReportReply) {
 	for name, cert := range s.certs {
-		r.CertificateExpiry[name] = cert.NotAfter().Unix()
+		r.CertificateStart[name], r.CertificateExpiry[name] = cert.NotBefore().Unix(), cert.NotAfter().Unix()
 	}
 	if s.admin != nil {
 		r.PlainAdminFrom = s.admin.PlainClient()

@@ -20,6 +20,7 @@
 //	operator    evictions, upgrades and Secrets of a cluster in Kubernetes
 //	console     the web console, a client of the admin and AWS APIs
 //	inspect     the load and diagnostics of every node, for `cairn top` and support bundles
+//	keyguard    compares the root keys of the nodes, and rejects a node whose key differs
 //	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
 //	remote      the mount protocol: the store interfaces over the network, both ends
 //	filebucket  a filesystem directory served as an S3 bucket

@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/server/console"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/server/inspect"
+	"github.com/cairn-storage/cairn/server/keyguard"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -46,6 +47,7 @@ type Server struct {
 	checks     checks
 
 	// In start order; nil if disabled or not started.
+	rootKeys  *keyguard.Guard
 	inspector *inspect.Inspector
 	console   *console.Console
 	admin     *admin.Server
@@ -73,8 +75,9 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)
-	s.kms = kms.New(cfg.Names, key, cfg.RootKeys...)
-	s.bucketKeys = sse.New(cfg.Names, key, cfg.RootKeys...)
+	s.rootKeys = s.guardRootKeys()
+	s.kms = kms.New(cfg.Names, key, s.rootKeys.Ring()...)
+	s.bucketKeys = sse.New(cfg.Names, key, s.rootKeys.Ring()...)
 	s.targets = targets.New(cfg.Names, s.kms, guard)
 	if err := s.start(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -83,6 +86,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 }
 
 func (s *Server) start(ctx context.Context) error {
+	s.node.AddToReport(s.reportRootKeys) // before any node joins through this one
 	if err := s.startAdmin(); err != nil {
 		return err
 	}
@@ -93,6 +97,9 @@ func (s *Server) start(ctx context.Context) error {
 		if err := s.cfg.WaitReady(ctx); err != nil {
 			return err
 		}
+	}
+	if err := s.rootKeys.Admit(ctx); err != nil {
+		return err
 	}
 	if s.cfg.Founder {
 		if _, _, err := s.RootCredentials(ctx); err != nil {
@@ -219,5 +226,6 @@ func (s *Server) Close() error {
 	if s.admin != nil {
 		errs = append(errs, s.admin.Close())
 	}
+	s.rootKeys.Close()
 	return errors.Join(errs...)
 }

@@ -15,25 +15,27 @@ type Certificate struct {
 	Node    string
 	Name    string // ca, node, s3, nbd or admin
 	Expires time.Time
+	Starts  time.Time // 1970 if the node does not report it
 }
 
 // Certificates returns those of the nodes that answered.
 func (f *Facts) Certificates() (all []Certificate) {
 	for _, n := range f.Nodes {
-		expiry := f.ReportOf(n.Id).GetCertificateExpiry()
+		expiry, start := f.ReportOf(n.Id).GetCertificateExpiry(), f.ReportOf(n.Id).GetCertificateStart()
 		for _, name := range sortedKeys(expiry) {
-			all = append(all, Certificate{n.Name, name, time.Unix(expiry[name], 0).UTC()})
+			all = append(all, Certificate{n.Name, name, time.Unix(expiry[name], 0).UTC(), time.Unix(start[name], 0).UTC()})
 		}
 	}
 	return all
 }
 
-func okCertificates(*view) string { return "no certificate expires within 14 days" }
+func okCertificates(*view) string { return "all certificates are valid for the next 14 days" }
 
 func findCertificates(v *view) (out []Condition) {
 	seenCA := false
 	for _, cert := range v.Certificates() {
-		if cert.Expires.Sub(v.Now) > expiryWarning || cert.Name == "ca" && seenCA {
+		early := cert.Starts.After(v.Now)
+		if !early && cert.Expires.Sub(v.Now) > expiryWarning || cert.Name == "ca" && seenCA {
 			continue
 		}
 		c := Condition{Name: "certificate-expiring", Severity: Warning, Later: true, Affected: []string{cert.Node}}
@@ -50,6 +52,11 @@ func findCertificates(v *view) (out []Condition) {
 			c.Name, c.Severity, c.Later, verb = "certificate-expired", Critical, false, "expired"
 		}
 		c.What = fmt.Sprintf("%s %s at %s", whose, verb, cert.Expires.Format(time.RFC3339))
+		if early {
+			c.Name, c.Severity, c.Later = "certificate-not-yet-valid", Critical, false
+			c.What = fmt.Sprintf("%s is not valid before %s", whose, cert.Starts.Format(time.RFC3339))
+			c.Next = "check the clocks; if they are right, " + c.Next
+		}
 		out = append(out, c)
 	}
 	if waiting := root.AwaitingCA(v.Facts.Cluster, v.Nodes); len(v.Facts.Cluster.GetFormerCaCert()) > 0 && len(waiting) > 0 {

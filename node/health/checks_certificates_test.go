@@ -20,3 +20,11 @@ func TestCertificatesAreReportedBeforeTheyExpire(t *testing.T) {
 		require.NotContains(t, c.What, "the node certificate")
 	}
 }
+
+func TestACertificateThatIsNotYetValidIsReported(t *testing.T) {
+	in := func(days int) int64 { return time.Now().AddDate(0, 0, days).Unix() }
+	report := &pb.ReportReply{CertificateStart: map[string]int64{"ca": in(-1), "s3": in(1)}, CertificateExpiry: map[string]int64{"ca": in(99), "s3": in(99)}}
+	early := conditionNamed(t, Compute(oneNode(report)), "certificate-not-yet-valid")
+	require.Equal(t, Critical, early.Severity)
+	require.Contains(t, early.What, "the s3 certificate")
+}

@@ -109,13 +109,14 @@ func PublicKey(key *ecdsa.PrivateKey) ([]byte, error) {
 	return x509.MarshalPKIXPublicKey(key.Public())
 }
 
-// SignNode returns the certificate (PEM) of a node for the public key (DER).
-func (ca *CA) SignNode(id placement.NodeID, public []byte, now time.Time) ([]byte, error) {
+// SignNode returns the certificate (PEM) of a node for the public key (DER). It is valid for
+// [NodeLife] from now, and also by each of the other clocks.
+func (ca *CA) SignNode(id placement.NodeID, public []byte, now time.Time, others ...time.Time) ([]byte, error) {
 	pub, err := x509.ParsePKIXPublicKey(public)
 	if err != nil {
 		return nil, fmt.Errorf("public key of node %d: %w", id, err)
 	}
-	tmpl := template(fmt.Sprintf("cairn node %d", id), now, NodeLife)
+	tmpl := template(fmt.Sprintf("cairn node %d", id), now, NodeLife, others...)
 	tmpl.DNSNames = []string{fabric.NodeName(id)}
 	tmpl.KeyUsage = x509.KeyUsageDigitalSignature
 	tmpl.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
@@ -126,13 +127,14 @@ func (ca *CA) SignNode(id placement.NodeID, public []byte, now time.Time) ([]byt
 	return encodeCert(der), nil
 }
 
-func template(name string, now time.Time, life time.Duration) *x509.Certificate {
+func template(name string, now time.Time, life time.Duration, others ...time.Time) *x509.Certificate {
+	earliest, latest := span(now, others...)
 	serial, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	return &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: name},
-		NotBefore:    now.Add(-time.Hour),
-		NotAfter:     now.Add(life),
+		NotBefore:    earliest.Add(-backdating),
+		NotAfter:     latest.Add(life),
 	}
 }
 

@@ -19,9 +19,10 @@ type Credentials struct {
 }
 
 type credentialState struct {
-	ca   []byte
-	pool *x509.CertPool
-	pair *tls.Certificate
+	ca      []byte
+	caStart time.Time
+	pool    *x509.CertPool
+	pair    *tls.Certificate
 }
 
 // NewCredentials reads a node's certificate and key and the CA's certificate, all
@@ -48,18 +49,16 @@ func (c *Credentials) Set(caPEM, certPEM, keyPEM []byte) error {
 		return fmt.Errorf("node certificate: %w", err)
 	}
 	signer := x509.NewCertPool()
-	signer.AddCert(ca)
+	signer.AddCert(undated(ca))
 	chain, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
 	if err == nil {
-		// Backdated by an hour, so this is when it was signed, and a CA from a slower clock is valid.
-		err = verifyChain(chain, x509.VerifyOptions{Roots: signer, CurrentTime: pair.Leaf.NotBefore.Add(time.Hour), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+		// A node must start with a certificate that is outside its dates, in order to renew it.
+		err = verifyChain(chain, x509.VerifyOptions{Roots: signer, CurrentTime: pair.Leaf.NotBefore, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	}
 	if err != nil {
 		return fmt.Errorf("node certificate: %w", err)
 	}
-	state := &credentialState{ca: caPEM, pool: x509.NewCertPool(), pair: &pair}
-	state.pool.AppendCertsFromPEM(caPEM)
-	c.state.Store(state)
+	c.state.Store(&credentialState{ca: caPEM, caStart: ca.NotBefore, pool: undatedPool(caPEM), pair: &pair})
 	return nil
 }
 
@@ -112,7 +111,7 @@ func (c *Credentials) Fingerprint() ([]byte, error) { return Fingerprint(c.CA())
 // life are over.
 func (c *Credentials) RenewAt() time.Time {
 	leaf := c.state.Load().pair.Leaf
-	return leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore) / 3)
+	return leaf.NotAfter.Add(-min(leaf.NotAfter.Sub(leaf.NotBefore), backdating+NodeLife) / 3)
 }
 
 // NotAfter returns when the certificate expires.

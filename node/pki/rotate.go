@@ -46,12 +46,12 @@ func (ca *CA) Rotate(links []byte, now time.Time) (next *CA, nextLinks []byte, e
 
 // SignServer returns a new key with a certificate for host names and IP addresses. It is no
 // certificate of a node: it cannot be used to call one, or to answer as one.
-func (ca *CA) SignServer(hosts []string, links []byte, now time.Time) (*tls.Certificate, error) {
+func (ca *CA) SignServer(hosts []string, links []byte, now time.Time, others ...time.Time) (*tls.Certificate, error) {
 	key, keyPEM, err := NewKey()
 	if err != nil {
 		return nil, err
 	}
-	tmpl := template("cairn admin API", now, NodeLife)
+	tmpl := template("cairn admin API", now, NodeLife, others...)
 	tmpl.KeyUsage, tmpl.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	for _, host := range hosts {
 		if ip := net.ParseIP(host); ip != nil {
@@ -93,7 +93,7 @@ func Expiry(certPEM []byte) (time.Time, error) {
 func verifyChain(chain []*x509.Certificate, opts x509.VerifyOptions) error {
 	opts.Intermediates = x509.NewCertPool()
 	for _, c := range chain[1:] {
-		opts.Intermediates.AddCert(c)
+		opts.Intermediates.AddCert(undated(c))
 	}
 	_, err := chain[0].Verify(opts)
 	return err

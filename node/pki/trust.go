@@ -43,7 +43,7 @@ func verifyServer(s tls.ConnectionState, fingerprint []byte) error {
 			continue
 		}
 		pool := x509.NewCertPool()
-		pool.AddCert(ca)
+		pool.AddCert(undated(ca))
 		err = verifyChain(s.PeerCertificates, x509.VerifyOptions{Roots: pool})
 		break
 	}

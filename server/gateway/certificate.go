@@ -39,5 +39,8 @@ func (c *Certificate) TLS() *tls.Config {
 	}
 }
 
+// NotBefore returns when the certificate becomes valid.
+func (c *Certificate) NotBefore() time.Time { return c.current.Load().Leaf.NotBefore }
+
 // NotAfter returns when the certificate expires.
 func (c *Certificate) NotAfter() time.Time { return c.current.Load().Leaf.NotAfter }

@@ -19,8 +19,11 @@ type local struct {
 	key  *xgcm.Key
 }
 
+// Derived is the name of the key of [OfCluster].
+const Derived = "cluster"
+
 // OfCluster returns the root key that every node has: one derived from the cluster's key.
-func OfCluster(clusterKey [32]byte) Key { return newLocal("cluster", clusterKey[:]) }
+func OfCluster(clusterKey [32]byte) Key { return newLocal(Derived, clusterKey[:]) }
 
 // Parse reads keys of 64 hex digits each, with white space or commas between them.
 func Parse(text string) (Ring, error) {

@@ -37,10 +37,44 @@ type Wrapped struct {
 	Sealed []byte
 }
 
-// Wrap seals a secret under the first key.
+// Stored is a wrapped secret with what it is bound to.
+type Stored struct {
+	Wrapped
+	Bound []byte
+}
+
+// Conditional is a key that may not always wrap, for example while other nodes lack it.
+type Conditional interface {
+	Key
+	// MayWrap reports whether to wrap with this key rather than with a later one of the ring. With
+	// an error, none of them may wrap.
+	MayWrap(ctx context.Context) (bool, error)
+}
+
+// Names returns the names of the keys, in their order.
+func (r Ring) Names() (names []string) {
+	for _, k := range r {
+		names = append(names, k.Name())
+	}
+	return names
+}
+
+// Wrap seals a secret under the first key that may wrap.
 func (r Ring) Wrap(ctx context.Context, secret, bound []byte) (Wrapped, error) {
-	sealed, err := r[0].Wrap(ctx, secret, bound)
-	return Wrapped{r[0].Name(), sealed}, err
+	for _, k := range r {
+		if c, ok := k.(Conditional); ok {
+			allowed, err := c.MayWrap(ctx)
+			if err != nil {
+				return Wrapped{}, err
+			}
+			if !allowed {
+				continue
+			}
+		}
+		sealed, err := k.Wrap(ctx, secret, bound)
+		return Wrapped{k.Name(), sealed}, err
+	}
+	return Wrapped{}, store.Errorf(store.KindUnavailable, "wrap key", "none of this node's root keys may wrap; run `cairn doctor`")
 }
 
 // Unwrap opens a secret with the key that wrapped it; without that one the error is

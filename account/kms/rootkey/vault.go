@@ -58,6 +58,17 @@ func Vault(keyURL, tokenFile string) (Key, error) {
 	return v, nil
 }
 
+// InService reports whether a key is kept by a service. Its name then does not identify it, and
+// it can stop working.
+func InService(k Key) bool {
+	_, ok := k.(*vault)
+	return ok
+}
+
+// ErrRejected means that a service has answered, and that the key cannot process the input. For
+// a secret that was wrapped a moment ago, it means that another key has wrapped it.
+var ErrRejected = errors.New("status 400")
+
 // Name leaves the host out, which may change.
 func (v *vault) Name() string { return "vault:" + v.mount + "/" + v.key }
 
@@ -105,6 +116,9 @@ func (v *vault) post(ctx context.Context, to string, in transit) (transit, error
 		return transit{}, err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusBadRequest {
+		return transit{}, ErrRejected
+	}
 	if resp.StatusCode != http.StatusOK { // its text is left out: a proxy's may repeat the request
 		return transit{}, fmt.Errorf("status %d", resp.StatusCode)
 	}

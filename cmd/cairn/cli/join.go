@@ -77,7 +77,7 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 	if err != nil {
 		jctx, cancel := context.WithTimeout(ctx, joinTime)
 		defer cancel()
-		if err := node.Join(jctx, cfg, token); err != nil {
+		if err := node.Join(jctx, cfg, token, joinRootKeys(cfg, o.once)...); err != nil {
 			return fmt.Errorf("join: %w", err)
 		}
 	}

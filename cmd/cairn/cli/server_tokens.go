@@ -81,7 +81,7 @@ func joinThrough(ctx context.Context, cfg *config.Config, tokens map[string]stri
 			continue
 		}
 		attempt, cancel := context.WithTimeout(ctx, joinTime)
-		err := node.Join(attempt, cfg, tokens[member])
+		err := node.Join(attempt, cfg, tokens[member], joinRootKeys(cfg, false)...)
 		cancel()
 		if err == nil {
 			return nil

@@ -1,0 +1,46 @@
+package health
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+func TestRootKeyConditions(t *testing.T) {
+	has := func(name string, wrapped uint64) *pb.RootKeyState {
+		return &pb.RootKeyState{Name: name, Configured: true, Wrapped: wrapped}
+	}
+	keys := func(keys ...*pb.RootKeyState) *pb.RootKeyReport { return &pb.RootKeyReport{Keys: keys} }
+	failing := has("A", 1)
+	failing.Error = "status 503"
+	for name, c := range map[string]struct {
+		a, b *pb.RootKeyReport
+		want []string
+	}{
+		"same":            {keys(has("A", 1)), keys(has("A", 1)), nil},
+		"an old node":     {keys(has("A", 1)), nil, nil},
+		"a second key":    {keys(has("A", 1), has("B", 0)), keys(has("A", 1)), nil},
+		"a new first key": {keys(has("B", 0), has("A", 1)), keys(has("A", 1)), []string{"root-keys-differ b"}},
+		"one lacks it":    {keys(has("A", 1)), keys(has("B", 0)), []string{"root-key-missing b", "root-keys-differ a"}},
+		"all lack it":     {keys(has("B", 0), &pb.RootKeyState{Name: "A", Wrapped: 1}), keys(has("B", 0)), []string{"root-key-missing a, b"}},
+		"Vault is sealed": {keys(has("A", 1)), keys(failing), []string{"root-key-unusable b"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			facts := &Facts{
+				Nodes: []*pb.NodeRow{{Id: 1, Name: "a"}, {Id: 2, Name: "b"}},
+				Reports: map[placement.NodeID]*Report{
+					1: {ReportReply: &pb.ReportReply{RootKeys: c.a}}, 2: {ReportReply: &pb.ReportReply{RootKeys: c.b}},
+				},
+			}
+			var got []string
+			for _, found := range findRootKeys(&view{Facts: facts}) {
+				require.NotEqual(t, Info, found.Severity, "doctor must fail")
+				got = append(got, found.Name+" "+list(found.Affected))
+			}
+			require.Equal(t, c.want, got)
+		})
+	}
+}

@@ -1,0 +1,60 @@
+package keyguard
+
+import (
+	"context"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+// Peer is another node of the cluster.
+type Peer struct {
+	Name   string
+	Report *pb.RootKeyReport // nil: it gave none
+	Old    bool              // its release may be one that gives none
+}
+
+// PeersOf returns a [Config.Peers] that asks the other nodes in the cluster map of n.
+func PeersOf(n *node.Node) func(context.Context) []Peer {
+	return func(ctx context.Context) []Peer {
+		ctx, cancel := context.WithTimeout(ctx, health.AskTime)
+		defer cancel()
+		rows := n.Root().View().Nodes()
+		peers := make([]Peer, 0, len(rows))
+		var asking sync.WaitGroup
+		for _, row := range rows {
+			id := placement.NodeID(row.Id)
+			if id == n.ID() {
+				continue
+			}
+			peers = append(peers, Peer{Name: row.Name, Old: version.Cluster(row.MaxVersion) < version.V4})
+			p := &peers[len(peers)-1]
+			if state, _ := n.Root().Live().Node(id); state != root.Down {
+				asking.Go(func() { p.Report = ask(ctx, n.Fabric(), id) })
+			}
+		}
+		asking.Wait()
+		return peers
+	}
+}
+
+func ask(ctx context.Context, f fabric.Fabric, id placement.NodeID) *pb.RootKeyReport {
+	msg, err := f.Call(ctx, id, health.MethodReport, &fabric.Message{})
+	if err != nil {
+		return nil
+	}
+	defer msg.Release()
+	var report pb.ReportReply
+	if proto.Unmarshal(msg.Head, &report) != nil {
+		return nil
+	}
+	return report.RootKeys
+}

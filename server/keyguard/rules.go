@@ -1,0 +1,109 @@
+package keyguard
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// member is what is known of another node.
+type member struct {
+	name     string
+	keys     []string // nil: not known
+	wrapping string
+	old      bool // its release does not report keys
+}
+
+// evidence is all that a node decides by.
+type evidence struct {
+	keys   []string          // its own, in their order; the last one is the derived key
+	stored map[string]uint64 // how many stored keys each root key wraps
+	others []member
+}
+
+// sides returns the other nodes that are known to have a key, and those that are known to lack it.
+func (e *evidence) sides(key string) (have, lack []member) {
+	for _, m := range e.others {
+		switch {
+		case slices.Contains(m.keys, key):
+			have = append(have, m)
+		case m.keys != nil:
+			lack = append(lack, m)
+		}
+	}
+	return have, lack
+}
+
+// rejection returns why the node must not serve, or nil.
+func (e *evidence) rejection() error {
+	old := 0
+	for _, m := range e.others {
+		if m.old {
+			old++
+		}
+	}
+	for _, m := range e.others {
+		for i, key := range m.keys {
+			if slices.Contains(e.keys, key) {
+				continue
+			}
+			have, lack := e.sides(key)
+			with, without := len(have), 1+len(lack)+old
+			inUse := e.stored[key] > 0 || m.wrapping == key
+			if inUse && with >= without || i == 0 && with > without {
+				return e.lacks(key, have)
+			}
+		}
+	}
+	return nil
+}
+
+func (e *evidence) lacks(key string, have []member) error {
+	hint := fmt.Sprintf("give this node the same encryption settings, key file and CAIRN_ROOT_KEY as %s, and start it again", have[0].name)
+	for _, own := range e.keys {
+		if _, lack := e.sides(own); e.stored[own] > 0 && len(lack) > 0 {
+			hint = fmt.Sprintf("keep this node's key %q: it wraps stored keys, and %s cannot unwrap them. "+
+				"Add the missing key before it, start this node, and run `cairn bucket key rewrap` on it", own, names(lack))
+		}
+	}
+	return &store.Error{
+		Op: "compare root keys", Kind: store.KindConflict, Hint: hint,
+		Err: fmt.Errorf("this node does not have the root key %q of %s", key, names(have)),
+	}
+}
+
+// choice returns the key that the node may wrap with. It is final if the node need not ask again.
+func (e *evidence) choice() (key string, final bool, err error) {
+	first := e.keys[0]
+	have, lack := e.sides(first)
+	if len(lack) == 0 {
+		return first, first == rootkey.Derived || 2*(1+len(have)) > 1+len(e.others), nil
+	}
+	for _, key := range e.keys[1 : len(e.keys)-1] {
+		if _, lack := e.sides(key); len(lack) == 0 {
+			return key, false, nil
+		}
+	}
+	unconfigured := func(m member) bool { return len(m.keys) == 1 }
+	switch {
+	case e.stored[first] == 0 && slices.ContainsFunc(lack, unconfigured):
+		return rootkey.Derived, false, nil
+	case 1+len(have) > len(lack):
+		return first, false, nil
+	}
+	return "", false, &store.Error{
+		Op: "wrap key", Kind: store.KindUnavailable, Err: fmt.Errorf("this node's root key %q is missing on %s", first, names(lack)),
+		Hint: "give all nodes the same root keys; `cairn doctor` says which ones differ",
+	}
+}
+
+func names(members []member) string {
+	var all []string
+	for _, m := range members {
+		all = append(all, m.name)
+	}
+	return strings.Join(all, ", ")
+}
