@@ -169,7 +169,7 @@ func (s *Server) startS3() error {
 	cfg := gateway.Config{
 		Limits: s3api.Limits{Requests: budgets.S3Requests, UploadMemory: budgets.Transfers, DownloadMemory: budgets.Transfers, SelectMemory: budgets.Selects},
 		Addr:   set.S3, Cert: cert, Region: set.Region, AnyRegion: set.AnyRegion(), Domains: set.Domains,
-		RejectV2: set.RejectSignatureV2, Proxies: proxies, Health: &s.checks,
+		RejectV2: set.RejectSignatureV2, Proxies: proxies, Health: &s.checks, TempDir: set.Dir,
 		Plain: set.Encryption.Plain(), Classic: set.NewBuckets == "classic", Day: set.LifecycleDay, RestoreTime: set.RestoreTime,
 		Store: s.cfg.Engine.Store(), IAM: s.iam, Keys: s.bucketKeys, Targets: s.targets, Monitor: s.monitor,
 		Audit: s.audit, Ready: s.audit.DeliverBy, Services: maps.Clone(s.volumes.APIs),

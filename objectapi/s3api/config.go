@@ -61,6 +61,8 @@ type Config struct {
 	Now func() time.Time
 
 	Limits Limits
+	// TempDir takes the piece lists of long reads that do not fit in memory; the system's if empty.
+	TempDir string
 
 	// Logger gets one line for each request; nil: none.
 	Logger *slog.Logger

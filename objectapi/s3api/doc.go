@@ -36,7 +36,8 @@
 //
 // # Reading
 //
-// One query gives the record and where its bytes are. The first piece is fetched
+// One query gives the record and where its bytes are. If they are more than one page of pieces,
+// all pages are read at once (pieces.go), so that a read needs no row later. The first piece is fetched
 // before the status line is sent, so errors up to there are proper S3 errors; a
 // later failure cuts the connection. An answer is never short and successful. If
 // the object was replaced and its blobs collected before anything was sent, the

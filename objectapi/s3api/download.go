@@ -174,12 +174,12 @@ func (d *download) shed(size int) {
 func (d *download) fill(size int) error {
 	for len(d.queue) <= readAhead {
 		first := len(d.queue) == 0
-		// The source asks for further pieces only when none is queued: it then stops keeping
+		// The source turns to its next page only when none is queued: it then stops keeping
 		// the blobs of the earlier ones, which shed may need again.
 		if !first && (len(d.src.left) == 0 || size < slowSize) {
 			return nil
 		}
-		p, ok, err := d.src.next(d.ctx, size)
+		p, ok, err := d.src.next(size)
 		if !ok || err != nil {
 			return err
 		}

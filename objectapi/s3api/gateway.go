@@ -62,6 +62,7 @@ type Gateway struct {
 	encoding  *semaphore.Weighted // bytes of uploads that have an encrypted copy and parity
 	downloads *budget
 	selects   *budget
+	lists     *listRoom
 	inFlight  atomic.Int64
 	strangers atomic.Int64 // of those in flight, the anonymous ones
 	discards  atomic.Int64 // refused requests whose bodies are still read
@@ -121,6 +122,7 @@ func New(cfg Config) (*Gateway, error) {
 		encoding:       semaphore.NewWeighted(max(cfg.Limits.UploadMemory/4, 4*store.MaxBlob)),
 		downloads:      newBudget(cfg.Limits.DownloadMemory),
 		selects:        newBudget(cfg.Limits.SelectMemory),
+		lists:          newListRoom(cfg.TempDir),
 		observer:       observer,
 		tracer:         otel.Tracer("cairn/objectapi"),
 		drains:         make(chan drain, queuedDrains),

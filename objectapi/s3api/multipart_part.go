@@ -86,7 +86,7 @@ func (q *request) uploadPartCopy() error {
 	q.set(sourceVersionHeader, from.shownVersion(&src.obj.Record))
 	q.setEncryption(&q.sealing.Info)
 	return q.slowly(func() (*s3xml.Writer, error) {
-		return rereading(read, src, open, func(src *source) (*s3xml.Writer, error) { return q.copyPart(t, src) })
+		return rereading(q.ctx(), read, src, open, func(src *source) (*s3xml.Writer, error) { return q.copyPart(t, src) })
 	})
 }
 

@@ -1,6 +1,7 @@
 package s3api
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"unicode/utf8"
@@ -163,15 +164,21 @@ func (q *request) openCopySource(from copySource, w machine.Window) (*source, er
 
 // run copies and returns the answer.
 func (c *copying) run(read capacity.Read, src *source) (*s3xml.Writer, error) {
-	return rereading(read, src, func() (*source, error) { return c.open(machine.Whole) }, c.once)
+	return rereading(c.q.ctx(), read, src, func() (*source, error) { return c.open(machine.Whole) }, c.once)
 }
 
 // rereading runs f, again with the source opened anew if its data was collected
 // meanwhile because it was replaced.
-func rereading(read capacity.Read, src *source, open func() (*source, error), f func(*source) (*s3xml.Writer, error)) (*s3xml.Writer, error) {
+func rereading(ctx context.Context, read capacity.Read, src *source, open func() (*source, error), f func(*source) (*s3xml.Writer, error)) (*s3xml.Writer, error) {
+	pinned := func(src *source) (*s3xml.Writer, error) {
+		defer src.unpin()
+		if err := src.pin(ctx, read); err != nil {
+			return nil, err
+		}
+		return f(src)
+	}
 	for try := 0; ; try++ {
-		src.narrow(read)
-		doc, err := f(src)
+		doc, err := pinned(src)
 		if !errors.Is(err, errCollected) || try == rereads {
 			return doc, err
 		}

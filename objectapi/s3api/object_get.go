@@ -73,11 +73,14 @@ func (q *request) sendObject(sel selection) error {
 	if err := q.unlock(src); err != nil {
 		return err
 	}
+	defer src.unpin()
+	if err := src.pin(q.ctx(), read); err != nil {
+		return err
+	}
 	n, status, err := q.describe(src.obj, sel)
 	if err != nil {
 		return err
 	}
-	src.narrow(read)
 	d := src.fetch(q.ctx())
 	defer d.close()
 	parts, err := d.next()

@@ -2,9 +2,11 @@ package s3api
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 
+	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3select"
 	"github.com/cairn-storage/cairn/store"
@@ -31,11 +33,29 @@ func (q *request) selectObject() error {
 	if err != nil {
 		return err
 	}
-	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{Of: of})
+	for try := 0; ; try++ {
+		err := q.runSelect(sel, of)
+		if q.w.started() || !errors.Is(err, errCollected) || try == rereads {
+			return err
+		}
+		if sel, err = s3select.Parse(doc, q.g.now); err != nil { // a select runs once
+			return err
+		}
+	}
+}
+
+func (q *request) runSelect(sel *s3select.Select, of machine.VersionID) error {
+	read := capacity.BeginRead(q.g.store)
+	defer read.Done()
+	src, err := q.g.openSource(q.ctx(), q.contents, q.key, machine.Window{Of: of, Len: -1})
 	if err != nil {
 		return err
 	}
 	if err := q.unlock(src); err != nil {
+		return err
+	}
+	defer src.unpin()
+	if err := src.pin(q.ctx(), read); err != nil {
 		return err
 	}
 	if err := q.g.selects.take(q.ctx(), sel.Memory()); err != nil {
@@ -50,7 +70,7 @@ func (q *request) selectObject() error {
 	return s3select.WriteError(eventWriter{q}, toS3(err))
 }
 
-// objectRanges reads ranges of the version that a source has unlocked. It holds
+// objectRanges reads ranges of the version that a source has unlocked and pinned. It holds
 // download memory only during a call, however long a select takes between calls.
 type objectRanges struct {
 	ctx context.Context
@@ -59,13 +79,10 @@ type objectRanges struct {
 
 // ReadAt implements io.ReaderAt for ranges within the object.
 func (o objectRanges) ReadAt(p []byte, off int64) (int, error) {
-	of := o.of
-	defer of.g.store.Reading()()
-	src, err := of.g.openSource(o.ctx, of.contents, of.key, machine.Window{Off: off, Len: int64(len(p)), Version: of.obj.Version})
+	src, err := o.of.slice(off, int64(len(p)))
 	if err != nil {
 		return 0, err
 	}
-	src.opener, src.unlocked = of.opener, true
 	d := src.fetch(o.ctx)
 	defer d.close()
 	n, err := io.ReadFull(d.reader(), p)

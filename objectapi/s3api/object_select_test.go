@@ -119,8 +119,9 @@ func TestSelectNeverMixesObjects(t *testing.T) {
 			return nil
 		}
 	})
-	_, err := selected(t, e.alice(), selectCSV(b, "k", "SELECT MIN(_1), MAX(_1) FROM S3Object"))
-	code(t, "OperationAborted", err)
+	got, err := selected(t, e.alice(), selectCSV(b, "k", "SELECT MIN(_1), MAX(_1) FROM S3Object"))
+	require.NoError(t, err)
+	require.Equal(t, "old,old\n", got)
 }
 
 func TestSelectsWaitForMemory(t *testing.T) {

@@ -2,6 +2,7 @@ package s3api
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
@@ -11,8 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// source walks the pieces of an object's bytes, asking the machine for further
-// ones as it goes. It belongs to one goroutine.
+// source walks the pieces of an object's bytes. It has only the first page of them until it is
+// pinned. It belongs to one goroutine.
 type source struct {
 	g *Gateway
 	contents
@@ -21,7 +22,10 @@ type source struct {
 	left []machine.Piece
 	at   int // bytes of left[0] that were given out
 
-	read capacity.Read // keeps the blobs of obj and left; nil: the caller keeps all blobs
+	// These are set by pin.
+	read capacity.Read
+	list *pieceList
+	page int // of list, that left is the rest of
 
 	unlocked bool
 	opener   *frame.Key // nil: the object is plain
@@ -48,10 +52,9 @@ func (g *Gateway) openSource(ctx context.Context, in contents, key string, w mac
 
 // next returns the next piece of at most most bytes, unless it is compressed and
 // so can only be read whole; ok is false behind the last.
-// A replacement of the object in the meantime is [store.KindConflict].
-func (s *source) next(ctx context.Context, most int) (p machine.Piece, ok bool, err error) {
+func (s *source) next(most int) (p machine.Piece, ok bool, err error) {
 	if len(s.left) == 0 {
-		if ok, err := s.more(ctx); !ok || err != nil {
+		if ok, err := s.more(); !ok || err != nil {
 			return p, false, err
 		}
 	}
@@ -66,37 +69,57 @@ func (s *source) next(ctx context.Context, most int) (p machine.Piece, ok bool, 
 	return p, true, nil
 }
 
-// more asks for the pieces behind those that were given.
-func (s *source) more(ctx context.Context) (ok bool, err error) {
-	end := s.obj.Off + s.obj.Len
-	if s.obj.Next >= end {
-		return false, nil
+// pin makes the source independent of the object's rows, so that it can be read to its end whatever
+// happens to the object. read was begun before the source was opened. From now on it keeps only the
+// blobs that the source needs: a slow client must not stop a full cluster from reclaiming the others.
+// If the object was replaced before all its pieces were listed, the error is errCollected.
+func (s *source) pin(ctx context.Context, read capacity.Read) error {
+	s.read, s.list = read, newPieceList(s.g.lists, s.obj)
+	for next, end := s.obj.Next, s.obj.Off+s.obj.Len; next < end; {
+		o, err := s.objects.Get(ctx, s.ns, s.key, machine.Window{Off: next, Len: end - next, Version: s.obj.Version})
+		switch {
+		case store.Is(err, store.KindNotFound) || store.Is(err, store.KindConflict):
+			return errors.Join(errCollected, err)
+		case err != nil:
+			return err
+		case o.Next <= next:
+			return store.Errorf(store.KindCorrupt, "get object", "%d bytes are missing", end-next)
+		}
+		if err := s.list.add(next, o.Pieces); err != nil {
+			return err
+		}
+		next = o.Next
 	}
-	if s.read != nil {
-		s.read.Widen()
-		defer s.narrow(s.read)
-	}
-	o, err := s.objects.Get(ctx, s.ns, s.key, machine.Window{
-		Off: s.obj.Next, Len: end - s.obj.Next, Version: s.obj.Version,
-	})
-	if err != nil {
-		return false, err
-	}
-	s.obj.Next, s.left = o.Next, o.Pieces
-	return len(s.left) > 0, nil
+	s.narrow()
+	return nil
 }
 
-// narrow has a read, begun before the source was opened, keep only the blobs that the
-// source needs: a slow client must not stop a full cluster from reclaiming the others.
-func (s *source) narrow(read capacity.Read) {
-	var blobs []store.BlobID
-	for i := range s.left {
-		if p := &s.left[i]; p.Data == nil {
-			blobs = append(blobs, p.Ref.Blob)
-		}
+// unpin frees what pin has taken, also if that failed. The caller ends the read.
+func (s *source) unpin() { s.list.close() }
+
+// narrow has the read keep the blobs from the current page on, if the list has their ids.
+func (s *source) narrow() {
+	if blobs, known := s.list.blobsFrom(s.page); known {
+		s.read.Narrow(blobs)
+		s.read.Narrow(nil) // a read keeps those of its last two calls, and no earlier piece is in flight
 	}
-	s.read = read
-	read.Narrow(blobs)
+}
+
+// more turns to the next page of pieces.
+func (s *source) more() (ok bool, err error) {
+	if s.list == nil || s.page == len(s.list.pages) {
+		return false, nil
+	}
+	s.page++
+	s.narrow()
+	s.left, err = s.list.page(s.page)
+	return len(s.left) > 0, err
+}
+
+// slice returns a source of n bytes of a pinned one, from off on. It may be called concurrently.
+func (s *source) slice(off, n int64) (*source, error) {
+	pieces, err := s.list.between(off, off+n)
+	return &source{g: s.g, contents: s.contents, key: s.key, obj: s.obj, left: pieces, unlocked: s.unlocked, opener: s.opener}, err
 }
 
 // unread makes a piece, or the end of one, the next that is given out.

@@ -55,6 +55,7 @@ type Config struct {
 	RejectV2    bool // see s3api.Config
 	Proxies     forwarded.Proxies
 	Limits      s3api.Limits
+	TempDir     string // see s3api.Config
 	Health      Health // nil: no health checks
 	Domains     []string
 	Day         time.Duration           // of rules that count days; 24 hours if zero
@@ -93,7 +94,7 @@ func Start(cfg Config) (*Server, error) {
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
 		Day: cfg.Day, RestoreTime: cfg.RestoreTime, RejectV2: cfg.RejectV2, Limits: cfg.Limits,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
-		Targets: cfg.Targets, Connect: sinks.Open,
+		Targets: cfg.Targets, Connect: sinks.Open, TempDir: cfg.TempDir,
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
