@@ -29,7 +29,7 @@ func (f *Facts) Certificates() (all []Certificate) {
 	return all
 }
 
-func okCertificates(*view) string { return "all certificates are valid for the next 14 days" }
+func okCertificates(*view) string { return "no certificate expires within 14 days" }
 
 func findCertificates(v *view) (out []Condition) {
 	seenCA := false
