@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bytes"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -70,7 +69,7 @@ func TestIdleClusterReportsHungDisks(t *testing.T) {
 	awaitCondition(t, c, "metadata-disk-hung", "c1")
 	s := awaitCondition(t, c, "disk-hung", "c1")
 	require.NotEqual(t, health.Healthy, s.Verdict)
-	require.False(t, slices.ContainsFunc(s.Data.Policies, func(p health.Policy) bool { return p.Groups > 0 && p.Zones+p.Nodes > 0 }))
+	require.Contains(t, s.Summary, "survives no loss")
 	require.False(t, mayStop())
 
 	thaw()
