@@ -96,6 +96,12 @@ func (b *backlog) unlistedIn(pg *placement.PG) (slots uint16) {
 	return slots
 }
 
+// missingIn returns the slots that blobs lack. An entry from before a re-encoding can name more
+// slots than the group has.
+func missingIn(pg *placement.PG, m *pb.MissingShards) uint16 {
+	return uint16(m.Slots & (1<<len(pg.Holders) - 1))
+}
+
 // slotsOn returns a bit for each slot that is on, or is leaving, a chosen disk.
 func slotsOn(pg *placement.PG, chosen func(placement.DiskID) bool) (slots uint16) {
 	for i, d := range pg.Holders {
@@ -123,7 +129,7 @@ func (o *Outlook) debts() Debts {
 	for i := range o.f.PGs {
 		pg := &o.f.PGs[i]
 		for _, m := range o.backlog.missing[pg.ID] {
-			absent := uint16(m.Slots) | slotsOn(pg, func(d placement.DiskID) bool { return !o.serves(d) })
+			absent := missingIn(pg, m) | slotsOn(pg, func(d placement.DiskID) bool { return !o.serves(d) })
 			add(uint32(max(parity[pg.Policy]-bits.OnesCount16(absent), 0)), m.Blobs, timeOfMs(m.OldestMs))
 		}
 	}

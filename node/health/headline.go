@@ -20,6 +20,8 @@ func promise(s *Status) string {
 	both := data.And(reads)
 	words := both.String()
 	switch {
+	case words != s.Data.blobs.And(reads).String():
+		words += " (limited by volume journals)"
 	case words != reads.String():
 		words += " (limited by data)"
 	case words == data.String():

@@ -103,6 +103,7 @@ type Data struct {
 
 	holds    bool // margin is set
 	margin   placement.Margin
+	blobs    placement.Margin  // margin without regard to volume journals
 	journals *placement.Margin // of unflushed volume writes; nil if there are none
 }
 

@@ -37,7 +37,9 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 	}
 	o.topo = topo
 	o.addPolicies()
+	o.Data.blobs = o.Data.margin
 	o.addJournals()
+	o.addTakeovers()
 	o.VolumesWait = o.strandsVolumes(loss)
 	return o, nil
 }

@@ -35,7 +35,7 @@ func (o *Outlook) worstBlob(p placement.Policy, pg *placement.PG) placement.Marg
 	}
 	m := lacking(0)
 	for _, missing := range o.backlog.missing[pg.ID] {
-		m = m.And(lacking(uint16(missing.Slots)))
+		m = m.And(lacking(missingIn(pg, missing)))
 	}
 	if slots := o.backlog.unlistedIn(pg); slots != 0 {
 		m = m.And(atLeast(lacking(slots), o.byAckRule(p, pg, damaged)))
@@ -79,8 +79,8 @@ func (o *Outlook) unreadable(p placement.Policy, pg *placement.PG) bool {
 	for _, m := range o.backlog.missing[pg.ID] {
 		// An entry with more slots than the code can spare lists slots that moved during the write.
 		// They need a check, and are not known to be missing.
-		acknowledged := bits.OnesCount32(m.Slots) <= int(p.M)
-		if acknowledged && o.f.Now.Sub(time.UnixMilli(m.OldestMs)) > lateAfter && tooFew(uint16(m.Slots)) {
+		acknowledged := bits.OnesCount16(missingIn(pg, m)) <= int(p.M)
+		if acknowledged && o.f.Now.Sub(time.UnixMilli(m.OldestMs)) > lateAfter && tooFew(missingIn(pg, m)) {
 			return true
 		}
 	}

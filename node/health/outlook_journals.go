@@ -7,6 +7,11 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 )
 
+// maxJournalReplicas is how many disks a journal segment has at most.
+const maxJournalReplicas = 3
+
+func noNode(placement.Node) bool { return false }
+
 // addJournals limits the margin to that of the volume writes that are not in blobs yet.
 func (o *Outlook) addJournals() {
 	// A journal replica stays readable on a disk that is marked out.
@@ -14,7 +19,7 @@ func (o *Outlook) addJournals() {
 	for _, n := range o.f.Nodes {
 		for _, j := range o.f.ReportOf(n.Id).GetJournals() {
 			var copies placement.PG
-			for _, d := range j.Disks[:min(len(j.Disks), placement.MaxShards)] {
+			for _, d := range j.Disks[:min(len(j.Disks), maxJournalReplicas)] {
 				copies.Holders = append(copies.Holders, placement.DiskID(d))
 			}
 			m := placement.BlobMargin(o.topo, 1, &copies, 0, serves)
@@ -37,13 +42,11 @@ func (o *Outlook) Journals() (m placement.Margin, ok bool) {
 	return *o.Data.journals, true
 }
 
-// strandsVolumes reports whether a lost node owns a volume that keeps too few journal replicas for
-// a takeover. The new owner must fence two of three replicas, or one of fewer.
+// strandsVolumes reports whether a lost node owns a volume that no other node could take over.
 func (o *Outlook) strandsVolumes(loss Loss) bool {
 	for _, owner := range loss.Nodes {
 		for _, j := range o.f.ReportOf(owner).GetOpenJournals() {
-			left := slices.DeleteFunc(slices.Clone(j.Disks), func(d uint32) bool { return o.disks[placement.DiskID(d)] != diskServes })
-			if len(left) < max(len(j.Disks)-1, 1) {
+			if !o.canFence(j.Disks, noNode) {
 				return true
 			}
 		}
@@ -51,11 +54,75 @@ func (o *Outlook) strandsVolumes(loss Loss) bool {
 	return false
 }
 
-// VolumesReadable reports whether the journals let all volumes be read. A volume is read without
-// an owner only while its group has no quorum.
+// canFence reports whether a new owner reaches enough replicas of an open journal segment without
+// the lost nodes: two of three, or one of fewer.
+func (o *Outlook) canFence(replicas []uint32, lost func(placement.Node) bool) bool {
+	left := 0
+	for _, d := range replicas {
+		if n, _ := o.topo.NodeOf(placement.DiskID(d)); o.disks[placement.DiskID(d)] == diskServes && !lost(n) {
+			left++
+		}
+	}
+	return left >= max(len(replicas)-1, 1)
+}
+
+// hasQuorumWithout reports whether some metadata group keeps its quorum. Its volumes then need an
+// owner to be read; without a quorum they are read from any one journal replica.
+func (o *Outlook) hasQuorumWithout(lost func(placement.Node) bool) bool {
+	return slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool {
+		left := slices.DeleteFunc(g.atLeast(votes), func(id uint32) bool {
+			n, _ := o.topo.Node(placement.NodeID(id))
+			return lost(n)
+		})
+		return g.ID != uint32(root.Group) && len(left) >= placement.Majority(len(g.voters))
+	})
+}
+
+// addTakeovers limits the margin to the losses after which every open volume can still be read.
+func (o *Outlook) addTakeovers() {
+	for _, n := range o.f.Nodes {
+		owner, _ := o.topo.Node(placement.NodeID(n.Id))
+		for _, j := range o.f.ReportOf(n.Id).GetOpenJournals() {
+			m := o.Data.margin
+			m.After[2] = -1
+			m.After[0] = o.nodesBeforeStranding(owner, j.Disks, "", m.After[0])
+			for _, zone := range o.topo.Zones() {
+				m.After[1] = o.nodesBeforeStranding(owner, j.Disks, zone, m.After[1])
+			}
+			o.Data.limitTo(m)
+		}
+	}
+}
+
+// nodesBeforeStranding returns how many nodes, up to most, may be lost on top of a zone before a
+// volume cannot be read. It tries the loss of the owner with each subset of the segment's replicas.
+func (o *Outlook) nodesBeforeStranding(owner placement.Node, replicas []uint32, zone string, most int) int {
+	replicas = replicas[:min(len(replicas), maxJournalReplicas)]
+	for subset := range 1 << len(replicas) {
+		var extra []placement.NodeID
+		add := func(n placement.Node) {
+			if n.Zone != zone && !slices.Contains(extra, n.ID) {
+				extra = append(extra, n.ID)
+			}
+		}
+		add(owner)
+		for i, d := range replicas {
+			if n, known := o.topo.NodeOf(placement.DiskID(d)); known && subset&(1<<i) != 0 {
+				add(n)
+			}
+		}
+		lost := func(n placement.Node) bool { return n.Zone == zone || slices.Contains(extra, n.ID) }
+		if len(extra) <= most && !o.canFence(replicas, lost) && o.hasQuorumWithout(lost) {
+			most = len(extra) - 1
+		}
+	}
+	return most
+}
+
+// VolumesReadable reports whether the journals let all volumes be read.
 func (o *Outlook) VolumesReadable() bool {
 	if m, ok := o.Journals(); ok && m.Disks < 0 {
 		return false
 	}
-	return !o.VolumesWait || !slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return g.ID != uint32(root.Group) && g.Quorum })
+	return !o.VolumesWait || !o.hasQuorumWithout(noNode)
 }

@@ -257,7 +257,7 @@ func TestUnflushedVolumeWritesLimitThePromise(t *testing.T) {
 	f.Reports[1].Journals = []*pb.JournalReplicas{{Disks: []uint32{1, 3, 5}}}
 	require.Equal(t, fullPromise, Compute(f).Summary)
 	f.Reports[2].Journals = []*pb.JournalReplicas{{Disks: []uint32{2, 3}}}
-	require.Contains(t, Compute(f).Summary, "1 zone, no more (limited by data)")
+	require.Contains(t, Compute(f).Summary, "1 zone, no more (limited by volume journals)")
 	require.False(t, without(t, f, 2, 3).Readable())
 }
 
@@ -269,6 +269,12 @@ func TestTakeoverNeedsTwoJournalReplicas(t *testing.T) {
 	require.False(t, without(t, f, 1, 3).Writable())
 	require.False(t, without(t, f, 1, 3).Readable())
 	require.True(t, without(t, f, 1, 2, 3).Readable(), "without a quorum it is read without an owner")
+	require.Equal(t, fullPromise, Compute(f).Summary)
+
+	// Without zone a, four voters would remain, and one journal replica.
+	f.Reports[5].Stalls = []*pb.StallReport{{Disk: 5, ForMs: 10_000}}
+	require.Contains(t, Compute(f).Summary, "not of a node (limited by volume journals)")
+	require.False(t, without(t, f, 1).Readable())
 }
 
 func TestWeakerClassIsNamed(t *testing.T) {
