@@ -93,4 +93,5 @@ func (s *Server) report(r *pb.ReportReply) {
 	if s.admin != nil {
 		r.PlainAdminFrom = s.admin.PlainClient()
 	}
+	s.reportJournals(r)
 }
