@@ -115,6 +115,7 @@
 //	fill            backfill: repair, drain, rebalancing and re-encoding
 //	worker          garbage collection and the repair backlog
 //	scrub           finds damage in shards, journals and metadata
+//	writeprobe      finds disks that complete no writes
 //	space           measures writable capacity
 //	topology        checks and tracks an operator's plans
 //	health          computes status and diagnoses
