@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"sync/atomic"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -37,17 +36,14 @@ type Page struct {
 type Table struct {
 	store store.Store
 	name  string
-	ns    atomic.Uint64 // 0 until it is known
 }
 
 // Open returns the table of a name. It does no I/O.
 func Open(s store.Store, name string) *Table { return &Table{store: s, name: name} }
 
-// namespace returns 0 if the table does not exist and is not to be made.
+// namespace returns 0 if the table does not exist and is not to be made. The result is not
+// cached: a recovery may lose a table, which is then made again.
 func (t *Table) namespace(ctx context.Context, create bool) (store.NS, error) {
-	if ns := t.ns.Load(); ns != 0 {
-		return store.NS(ns), nil
-	}
 	n, err := t.store.Lookup(ctx, store.NameTable, t.name)
 	if store.Is(err, store.KindNotFound) {
 		if !create {
@@ -58,9 +54,7 @@ func (t *Table) namespace(ctx context.Context, create bool) (store.NS, error) {
 	if err != nil && !store.Is(err, store.KindExists) {
 		return 0, err
 	}
-	ns := store.MakeNS(store.KindTable, n.ID)
-	t.ns.Store(uint64(ns))
-	return ns, nil
+	return store.MakeNS(store.KindTable, n.ID), nil
 }
 
 // Write applies a batch of at most [MaxBatch] bytes to a partition, whose name is not empty. A

@@ -42,7 +42,13 @@ func (h *Host) dropLogs(ctx context.Context) error {
 func (h *Host) dropLog(ctx context.Context, holder uint32, l store.Log) error {
 	row, err := h.rows.Volume(ctx, l.NS, machine.Branch(l.Num))
 	switch {
+	case store.ReasonOf(err) == store.ReasonUnproven:
+		return nil
 	case store.Is(err, store.KindNotFound):
+		// A recovery may have lost the rows since the logs were listed. Then listing them fails.
+		if _, err := h.cfg.Journals.Logs(ctx, holder, l, 1); err != nil {
+			return err
+		}
 		return h.cfg.Journals.Drop(ctx, holder, l, store.ForgetLog)
 	case store.Is(err, store.KindConflict):
 		return nil // it is in the recycle bin, with its journal

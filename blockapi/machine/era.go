@@ -8,8 +8,9 @@ import (
 )
 
 var (
-	_ store.Restorer = (*Machine)(nil)
-	_ store.Referrer = (*Machine)(nil)
+	_ store.Restorer   = (*Machine)(nil)
+	_ store.Renumberer = (*Machine)(nil)
+	_ store.Referrer   = (*Machine)(nil)
 )
 
 // Restore implements [store.Restorer]. The journals' holders know later volumes, epochs
@@ -34,13 +35,43 @@ func (*Machine) Restore(e store.Era, col store.Col, value []byte) ([]byte, error
 	case colBranch:
 		r := &branchRec{}
 		return edit(r, func() error {
-			if r.owner != "" {
-				r.owner, r.lease = "", 0
-			}
+			r.disown()
 			return cmp.Or(store.Advance(e, &r.epoch), store.Advance(e, &r.segment))
 		})
 	}
 	return value, nil
+}
+
+// Renumber implements [store.Renumberer]. It moves the same counters as a restore. An owner that
+// still runs is refused from then on, and the next one replays the journal.
+func (*Machine) Renumber(tx store.Txn, e store.Era) error {
+	v := view{tx}
+	f, err := load[familyRec](v, colFamily, nil, "family row")
+	if err != nil {
+		return err
+	}
+	f = cmp.Or(f, &familyRec{}) // the lost entries may have made its first volume
+	store.Skip(e, &f.lastBranch)
+	store.Skip(e, &f.lastSnapshot)
+	tx.Put(colFamily, Key, nil, encode(f))
+	return v.walk(colBranch, nil, nil, func(suffix, value []byte) (bool, error) {
+		r := &branchRec{}
+		if err := decode(value, r, store.KindCorrupt, "branch row"); err != nil {
+			return true, err
+		}
+		r.disown()
+		store.Skip(e, &r.epoch)
+		store.Skip(e, &r.segment)
+		tx.Put(colBranch, Key, suffix, encode(r))
+		return false, nil
+	})
+}
+
+// disown ends the lease of a branch's owner, if it has one.
+func (r *branchRec) disown() {
+	if r.owner != "" {
+		r.owner, r.lease = "", 0
+	}
 }
 
 // Refs implements [store.Referrer].

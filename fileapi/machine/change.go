@@ -117,7 +117,7 @@ func (c *change) dir(n Ino) (*inode, error) {
 // others have on it back.
 func (c *change) alter(x *inode) error {
 	if !x.altered {
-		x.Version++
+		x.Version = c.layout.nextVersion(&x.Attr)
 	}
 	x.changed, x.altered, x.Ctime = true, true, c.now
 	return c.contest(x)
@@ -237,6 +237,7 @@ func (c *change) filesystem() (*fsRec, error) {
 	case f.ended:
 		return nil, deleted()
 	}
+	c.layout.skipRetired(f)
 	c.fs = f
 	return f, nil
 }

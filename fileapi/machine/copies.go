@@ -130,7 +130,7 @@ func (c *change) updateCopies(col store.Col, suffix, row []byte) error {
 // alive checks that a session is not over.
 func (v view) alive(id SessionID) error {
 	over, err := v.isOver(id)
-	if err == nil && over {
+	if err == nil && (over || v.retiredSession(id)) {
 		err = sessionOver(id)
 	}
 	return err

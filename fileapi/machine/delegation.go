@@ -34,6 +34,7 @@ func (n *Numbers) wire(c *wire.Coder) {
 
 // drawFiles reserves up to count numbers; fewer at the end of a block.
 func (c *change) drawFiles(dir *inode, count uint32) (*Numbers, error) {
+	c.retireBlock(dir)
 	first, err := c.fileNumber(dir)
 	if err != nil {
 		return nil, err

@@ -122,7 +122,7 @@ func rowFormats() []wiretest.Format {
 		rowFormat("lifecycle", &Lifecycle{testRules, 1, 2, Tiers{3, 4, 5}, 6, Tiers{7, 8, 9}, 10, 11, "no space"}),
 		bornFormat("entry behind a snapshot", &entryRec{Root + 1, TypeFile, 3}, 300),
 		rowFormat("compaction", &Compaction{1, 300, 2, true, Place{Root + 1, 3}}), rowFormat("candidate", &candidateRec{300, 50}),
-		rowFormat("layout", &Layout{regionSize, true}), rowFormat("allocator", &allocatorRec{2 * Root, regionSize}),
+		rowFormat("layout", &Layout{First: regionSize, Split: true}), rowFormat("allocator", &allocatorRec{2 * Root, regionSize}),
 		rowFormat("copies", &copiesRec{[]Ino{regionSize, 2 * regionSize}}), rowFormat("horizon", &horizonRec{300, 2}),
 		rowFormat("ledger", &ledgerRec{debts: []*debt{{debtee{dir: Root}, -300, 1, Usage{400, 0}, true}, {debtee: debtee{uid: 7}, bytes: 300}}}),
 	}

@@ -39,7 +39,7 @@ type regionHead struct {
 }
 
 func (v view) mergeRegions(col store.Col, lower, upper, from []byte, f visitor) (err error) {
-	if v.layout == (Layout{}) {
+	if v.layout.whole() {
 		return v.walk(col, Root, from, f)
 	}
 	it, err := v.rd.Iter(col, lower, upper)

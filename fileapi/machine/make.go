@@ -176,6 +176,9 @@ func (x *Make) number(c *change, dir *inode) (Ino, error) {
 	if x.Type == TypeDir {
 		return c.drawBlocks(c.layout.RegionFor(&dir.Attr, x.Name), 1)
 	}
+	if x.promised == 0 {
+		c.retireBlock(dir)
+	}
 	no, err := c.fileNumber(dir)
 	if err == nil && x.promised != 0 && no != x.promised {
 		err = refuse(store.KindConflict, ReasonVersion, "%v, not %v", no, x.promised)

@@ -22,17 +22,27 @@ const (
 
 // Layout says how a filesystem's inode numbers are divided.
 //
-// Format 1 of its row: u8 format | uvarint first | u8 split.
+// Format 1 of its row: u8 format | uvarint first | u8 split, has era | if it has one: u8 era.
 type Layout struct {
 	// First is where the root's region ends. 0: there is no other, as in a filesystem of an earlier version.
 	First Ino
 	// Split says that the filesystem has, or once had, several ranges.
 	Split bool
+
+	era store.Era // see generation.go; clients are not told
 }
+
+// whole reports whether the filesystem has neither regions nor ranges.
+func (l Layout) whole() bool { return l.First == 0 && !l.Split }
 
 func (l *Layout) wire(c *wire.Coder) {
 	wire.Uvarint(c, &l.First)
-	c.Bool(&l.Split)
+	hasEra := l.era != 0
+	c.Bools(&l.Split, &hasEra)
+	if hasEra {
+		wire.U8(c, &l.era)
+		c.Require(l.era != 0)
+	}
 }
 
 // Region returns the first number of an inode's region.
@@ -107,6 +117,9 @@ func (c *change) drawBlocks(region Ino, count uint32) (first Ino, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if c.layout.retired(r.next) {
+		return c.drawRenewed(region, count)
+	}
 	if size := Ino(count) << blockBits; r.successor == 0 && r.next+size <= c.layout.End(region) {
 		r.next += size
 		c.putAllocator(region, r)
@@ -138,6 +151,9 @@ func (c *change) drawLast(count uint64) (first Ino, err error) {
 
 // drawn reports whether the block of a number has been drawn.
 func (c *change) drawn(n Ino) (bool, error) {
+	if c.layout.retired(n) { // perhaps in lost entries, and never again
+		return true, c.usable()
+	}
 	if c.layout.First == 0 {
 		f, err := c.filesystem()
 		return err == nil && uint64(n>>blockBits) <= f.block, err
@@ -156,7 +172,7 @@ func (*divide) wire(*wire.Coder) {}
 
 func (*divide) apply(c *change) (wirer, error) {
 	f, err := c.filesystem()
-	if err != nil || c.layout != (Layout{}) {
+	if err != nil || !c.layout.whole() {
 		return nil, err
 	}
 	last := Ino(f.block) << blockBits
@@ -165,7 +181,7 @@ func (*divide) apply(c *change) (wirer, error) {
 	}
 	first := last&^(regionSize-1) + regionSize
 	f.block, f.changed = uint64((first+spreadRegions*regionSize)>>blockBits)-1, true
-	c.put(colLayout, Root, nil, &Layout{First: first})
+	c.put(colLayout, Root, nil, &Layout{First: first, era: c.layout.era})
 	return nil, nil
 }
 
@@ -174,7 +190,7 @@ func (c *change) undivide() error {
 	if c.layout.Split {
 		return hinted(refuse(store.KindNotEmpty, ReasonNotEmpty, "a filesystem that was split"), "a replica begins as a new filesystem")
 	}
-	if c.layout.First != regionSize {
+	if c.layout.First != regionSize || c.layout.era != 0 {
 		return nil
 	}
 	used := false
@@ -224,7 +240,9 @@ type askLayout struct{}
 
 func (*askLayout) wire(*wire.Coder) {}
 
-func (*askLayout) read(v view) (wirer, error) { return &v.layout, nil }
+func (*askLayout) read(v view) (wirer, error) {
+	return &Layout{First: v.layout.First, Split: v.layout.Split}, nil
+}
 
 // Layout returns how the filesystem's inode numbers are divided. A node of an older version fails it with
 // [store.KindUnknownFormat].

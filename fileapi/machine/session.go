@@ -75,7 +75,7 @@ func sessionOver(id SessionID) error {
 // live returns a session that is not over.
 func (v view) live(id SessionID) (*sessionRec, error) {
 	r, err := v.session(id)
-	if err == nil && (r == nil || r.over) {
+	if err == nil && (r == nil || r.over || v.retiredSession(id)) {
 		err = sessionOver(id)
 	}
 	return r, err

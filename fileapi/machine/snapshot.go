@@ -113,6 +113,7 @@ func (c *change) takeSnapshot(name string) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.layout.skipRetiredSnapshots(s)
 	s.last++
 	s.newest = s.last
 	c.put(colNewest, Root, nil, s)

@@ -105,6 +105,14 @@ func (n *inode) noticed(data uint64) {
 	}
 }
 
+// forgetVersion drops a file's pages after a recovery, which may have set its version back.
+func (n *inode) forgetVersion() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.mu.data = 0
+	n.fs.changes.add(Change{Ino: n.no, Pages: true})
+}
+
 // told notes attributes that the kernel gets. If they have another size or time of change than
 // the last ones, it forgets the file's pages by itself, and must not be told to: it takes no
 // attributes that were under way then, and would read up to the old end once more.

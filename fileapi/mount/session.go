@@ -53,6 +53,11 @@ func (s *session) begin(ctx context.Context) error {
 	s.fs.leases.forget()
 	s.fs.inodes.forget(s.fs.locks.forget())
 	s.fs.locks.forgetRecords()
+	if old != noSession && store.EraOf(uint64(old)) != store.EraOf(uint64(o.Session)) {
+		for _, n := range s.fs.inodes.list() {
+			n.forgetVersion()
+		}
+	}
 	s.note(old, o.Session, began, o.Now)
 	return nil
 }

@@ -2,7 +2,6 @@ package meta
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -33,9 +32,6 @@ const (
 
 // againPause is how long a request for a range that is changing waits for a new map.
 const againPause = 10 * time.Millisecond
-
-// reasonNamespace marks a namespace that the root does not know.
-const reasonNamespace = "namespace"
 
 // Client sends commands and queries to the groups that own their keys. It is
 // the [store.Rows] of a node.
@@ -201,7 +197,7 @@ func (c *Client) Used(ctx context.Context, ns store.NS, key []byte, blobs []stor
 		})
 	})
 	switch {
-	case store.Is(err, store.KindNotFound) && store.ReasonOf(err) == reasonNamespace:
+	case isAbsent(err):
 		return used, nil
 	case err == nil && len(raw) != len(blobs):
 		err = store.Errorf(store.KindInternal, "ask for blobs", "%d answers for %d blobs", len(raw), len(blobs))
@@ -213,9 +209,8 @@ func (c *Client) Used(ctx context.Context, ns store.NS, key []byte, blobs []stor
 }
 
 // Resolve asks the owner of key about blob (see the MetaResolve command): whether
-// a row refers to it, and if not, whether it is dead for good. A namespace that
-// the root does not know any more was empty when it went, and is never used
-// again: its blobs are dead.
+// a row refers to it, and if not, whether it is dead for good. A namespace whose
+// deletion the root group proves is never used again: its blobs are dead.
 func (c *Client) Resolve(ctx context.Context, ns store.NS, key []byte, blob store.BlobID) (dead, used bool, err error) {
 	return c.resolve(ctx, &pb.MetaResolve{Ns: uint64(ns), Key: key, Blob: blob[:]})
 }
@@ -237,8 +232,8 @@ func (c *Client) resolve(ctx context.Context, r *pb.MetaResolve) (dead, used boo
 	raw, err := c.named(ctx, store.NS(r.Ns), r.Key, func(ctx context.Context, at *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
 		return c.send(ctx, to, at.Group, name, &pb.MetaCommand{Cmd: &pb.MetaCommand_Resolve{Resolve: r}})
 	})
-	if store.Is(err, store.KindNotFound) && store.ReasonOf(err) == reasonNamespace {
-		return true, false, nil
+	if isAbsent(err) {
+		return isDeleted(err), false, nil
 	}
 	if err != nil {
 		return false, false, err
@@ -367,9 +362,7 @@ func (c *Client) locate(ctx context.Context, ns store.NS, key []byte) (*pb.Range
 			return nil, leader.Target{}, err
 		}
 		if r, ok = view.RangeOf(ns, key); !ok {
-			return nil, leader.Target{}, &store.Error{
-				Op: "route", Kind: store.KindNotFound, Reason: reasonNamespace, Resource: fmt.Sprintf("namespace %d", ns.ID()),
-			}
+			return nil, leader.Target{}, c.absent(ctx, ns)
 		}
 	}
 	t := leader.Target{Group: raftgroup.GroupID(r.Group), Members: view.GroupNodes(r.Group)}

@@ -50,7 +50,7 @@ func (c *Client) ForceReshape(ctx context.Context, ns store.NS, group uint32) er
 
 func (c *Client) reshape(ctx context.Context, ns store.NS, group uint32, force bool) error {
 	d, err := c.root.Directory(ctx, ns, group)
-	if err != nil || d.Version == 1 {
+	if err != nil || d.Version == 1 || d.Version == 0 && !d.Deleted {
 		return err
 	}
 	if d.Version == 0 {

@@ -45,9 +45,13 @@ func (c *Client) fates(ctx context.Context, blobs []store.Owned, ask func(*pb.Me
 		}
 		q, places := fatesQuery(blobs, all, first)
 		raw, err := ask(q)
-		if store.Is(err, store.KindNotFound) && store.ReasonOf(err) == reasonNamespace {
+		if isAbsent(err) {
+			state := pb.Fate_PENDING
+			if isDeleted(err) {
+				state = pb.Fate_DEAD
+			}
 			for _, i := range slices.Concat(places...) {
-				all[i] = &pb.Fate{State: pb.Fate_DEAD}
+				all[i] = &pb.Fate{State: state}
 			}
 			continue
 		} else if err != nil {

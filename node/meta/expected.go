@@ -22,7 +22,7 @@ func (c *Client) Expected(ctx context.Context, o store.Owner, blob store.BlobID,
 		})
 	})
 	switch {
-	case store.Is(err, store.KindNotFound) && store.ReasonOf(err) == reasonNamespace:
+	case isAbsent(err):
 		return false, nil
 	case err != nil:
 		return false, err

@@ -43,7 +43,7 @@ func (f *fsm) Apply(tx *raftgroup.Txn, at store.Time, cmd []byte) ([]byte, error
 	case *pb.MetaCommand_Run:
 		return f.run(tx, at, c.Run)
 	case *pb.MetaCommand_Adopt:
-		return nil, f.adopt(tx, c.Adopt)
+		return nil, f.adopt(tx, at, c.Adopt)
 	case *pb.MetaCommand_Collected:
 		if err := collected(tx, at, c.Collected); err != nil {
 			return nil, err
@@ -67,6 +67,8 @@ func (f *fsm) Apply(tx *raftgroup.Txn, at store.Time, cmd []byte) ([]byte, error
 		return f.settle(tx, at, c.Settle)
 	case *pb.MetaCommand_Retire:
 		return nil, retire(tx, at, c.Retire)
+	case *pb.MetaCommand_BeginGeneration:
+		return nil, f.beginGeneration(tx, at, store.Era(c.BeginGeneration))
 	}
 	return nil, unknownFormat("metadata command of a newer version", 0)
 }
@@ -143,7 +145,7 @@ func (f *fsm) Committed(_ uint64, _ store.Time, changes iter.Seq[raftgroup.Chang
 // adopt takes in a range that this group was given. Range ids are never reused
 // and a group keeps the row of every range it ever had, so a late duplicate
 // cannot bring back one that has moved on.
-func (f *fsm) adopt(tx *raftgroup.Txn, a *pb.MetaAdopt) error {
+func (f *fsm) adopt(tx *raftgroup.Txn, at store.Time, a *pb.MetaAdopt) error {
 	key := rangeKey(a.Range)
 	_, ok, err := tx.Get(key)
 	if err != nil || ok || f.mirror.of(store.NS(a.Ns)).version > 0 {
@@ -154,7 +156,12 @@ func (f *fsm) adopt(tx *raftgroup.Txn, a *pb.MetaAdopt) error {
 	if err != nil {
 		return err
 	}
+	pins, err := f.renumberAdopted(tx, at, r)
+	if err != nil {
+		return err
+	}
 	tx.Put(key, row)
+	f.mirror.change(r.ns, pins)
 	f.mirror.set(r.ns, 1, []*rangeRow{r})
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/killpoint"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -90,8 +91,11 @@ func (s *Steward) look(ctx context.Context, g *replica, all bool) (work bool) {
 		}
 	}
 	if all {
+		era := store.Era(view.Cluster().Era)
 		for ns, has := range g.mirror.all {
-			if has.version > 1 && has.version != deleted && len(view.Ranges(ns)) == 0 {
+			// A namespace whose name a recovery has lost was not emptied first.
+			mayHaveRows := has.version > 1 || ns.ID() < era.First() && view.Version() >= version.V4
+			if mayHaveRows && has.version != deleted && len(view.Ranges(ns)) == 0 {
 				behind = append(behind, ns)
 			}
 		}

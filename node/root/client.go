@@ -189,8 +189,13 @@ func (c *Client) watchOnce(ctx context.Context, at placement.NodeID) error {
 	defer cancel()
 	c.lag.watching(cancel)
 	epoch, _ := c.view.Epoch()
+	return c.fetch(ctx, at, c.view, &pb.WatchRequest{Epoch: epoch})
+}
+
+// fetch reads all pages of a replica's answer into a view.
+func (c *Client) fetch(ctx context.Context, at placement.NodeID, view *View, req *pb.WatchRequest) error {
 	var all []*pb.Row
-	req := &pb.WatchRequest{Epoch: epoch}
+	var epoch uint64
 	for {
 		head, err := proto.Marshal(req)
 		if err != nil {
@@ -205,7 +210,7 @@ func (c *Client) watchOnce(ctx context.Context, at placement.NodeID) error {
 		}
 		all = append(all, reply.Rows...)
 		if !reply.More {
-			return c.view.Update(all, epoch, reply.Full)
+			return view.Update(all, epoch, reply.Full)
 		}
 		req.After = reply.Rows[len(reply.Rows)-1].Key
 	}

@@ -29,6 +29,12 @@
 // With the root's quorum lost, views and liveness stand still and only
 // topology, names and placement cannot change. Reads and writes of data go on.
 //
+// # Generations
+//
+// A restore (restore.go) or a recovery that may lose entries (generation.go) moves the counters
+// past all that the lost entries can have issued, and holds garbage collection until an operator
+// accepts the result. A recovery also moves the epoch, so every view loads all rows again.
+//
 // # Crashes
 //
 // A command is applied exactly once, by (client, seq). A client that dies

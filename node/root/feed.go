@@ -64,7 +64,11 @@ func (f *fsm) Committed(_ uint64, _ store.Time, changes iter.Seq[raftgroup.Chang
 			})
 		}
 	}
-	if epoch != 0 {
+	switch {
+	case epoch == 0:
+	case epoch>>epochBits != f.feed.now()>>epochBits:
+		f.feed.reset(epoch) // a watcher of the last generation may have rows of lost entries
+	default:
 		f.feed.add(epoch, rows)
 	}
 }

@@ -88,6 +88,8 @@ func (ch *change) run(c *pb.RootCommand) (proto.Message, error) {
 		return nil, ch.stepPlan(c.StepPlan)
 	case *pb.RootCommand_AcceptRestore:
 		return nil, ch.acceptRestore()
+	case *pb.RootCommand_BeginGeneration:
+		return nil, ch.beginGeneration(c.BeginGeneration)
 	case *pb.RootCommand_ChangeRange:
 		return ch.changeRange(c.ChangeRange)
 	case *pb.RootCommand_ReplaceRanges:
@@ -116,21 +118,29 @@ func (ch *change) put(key []byte, m proto.Message) {
 
 // get reads a row into m; ok is false if there is none.
 func (ch *change) get(key []byte, m proto.Message) (ok bool, err error) {
-	v, ok, err := ch.tx.Get(key)
+	return getRow(ch.tx, key, m)
+}
+
+func getRow(rows raftgroup.Rows, key []byte, m proto.Message) (ok bool, err error) {
+	v, ok, err := rows.Get(key)
 	if err != nil || !ok {
 		return false, err
 	}
 	return true, decodeRow(v, m)
 }
 
-func (ch *change) bumpEpoch() error {
+func (ch *change) epoch() (uint64, error) {
 	v, ok, err := ch.tx.Get(keyEpoch)
+	if err != nil || !ok {
+		return 0, err
+	}
+	return binary.BigEndian.Uint64(v), nil
+}
+
+func (ch *change) bumpEpoch() error {
+	epoch, err := ch.epoch()
 	if err != nil {
 		return err
-	}
-	var epoch uint64
-	if ok {
-		epoch = binary.BigEndian.Uint64(v)
 	}
 	ch.tx.Put(keyEpoch, binary.BigEndian.AppendUint64(nil, epoch+1))
 	return nil

@@ -109,7 +109,9 @@ func (ch *change) updateName(n *pb.NameRow) (proto.Message, error) {
 		return nil, err
 	}
 	row.Owner, row.State, row.Attrs = n.Owner, n.State, n.Attrs
-	row.Gen++
+	if row.Gen, err = ch.nextGen(row.Gen); err != nil {
+		return nil, err
+	}
 	ch.put(keyName(store.NameKind(n.Kind), n.Name), row)
 	return row, nil
 }

@@ -70,7 +70,9 @@ func (ch *change) changeRange(c *pb.ChangeRange) (proto.Message, error) {
 		return nil, errRangeChanged
 	}
 	r := all[i]
-	r.Gen = directoryVersion(all) + 1
+	if r.Gen, err = ch.nextGen(directoryVersion(all)); err != nil {
+		return nil, err
+	}
 	switch x := c.Change.(type) {
 	case *pb.ChangeRange_Split:
 		err = ch.split(all, r, x.Split, c.Manual)

@@ -35,7 +35,13 @@ func (ch *change) register(r *pb.RegisterNode) (proto.Message, error) {
 		return nil, err
 	}
 	node := proto.Clone(r.Node).(*pb.NodeRow)
+	skipped, err := ch.skippedNode(node.Id)
 	switch {
+	case err != nil:
+		return nil, err
+	case skipped && old == nil:
+	case skipped:
+		return nil, store.Errorf(store.KindExists, "register node", "%s joined in log entries that a recovery lost, and another node has its name now", node.Name)
 	case old == nil && node.Id != 0:
 		return nil, store.Errorf(store.KindInvalid, "register node", "%s claims to be node %d, which does not exist", node.Name, node.Id)
 	case old == nil:
@@ -112,13 +118,18 @@ func (ch *change) nodeByName(name string) (found *pb.NodeRow, err error) {
 
 // scan runs f on every value of a column as earlier commands left it.
 func (ch *change) scan(col byte, f func(value []byte) error) error {
+	return ch.scanRows(col, func(_, value []byte) error { return f(value) })
+}
+
+// scanRows is [change.scan] with the keys.
+func (ch *change) scanRows(col byte, f func(key, value []byte) error) error {
 	it, err := ch.tx.Iter([]byte{col}, []byte{col + 1})
 	if err != nil {
 		return err
 	}
 	defer it.Close()
 	for it.Next() {
-		if err := f(it.Value()); err != nil {
+		if err := f(it.Key(), it.Value()); err != nil {
 			return err
 		}
 	}

@@ -74,6 +74,11 @@ func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, req *fabric.Mess
 		return nil, err
 	}
 	d.Version = directoryVersion(all)
+	if len(all) == 0 {
+		if d.Deleted, err = provenDeleted(snap, store.NS(d.Ns)); err != nil {
+			return nil, err
+		}
+	}
 	d.Ranges = slices.DeleteFunc(all, func(r *pb.RangeRow) bool { return d.Group != 0 && !Concerns(r, d.Group) })
 	return encode(&d)
 }

@@ -57,7 +57,7 @@ func editRow[M proto.Message](value []byte, row M, change func(M) error) ([]byte
 	return EncodeRow(row), err
 }
 
-// AcceptRestore lets collection go on, which a restore has held. It may be repeated.
+// AcceptRestore lets collection go on, which a restore or a recovery has held. It may be repeated.
 func (c *Client) AcceptRestore(ctx context.Context) error {
 	if err := c.Sync(ctx); err != nil || !c.view.Cluster().CollectionHeld {
 		return err

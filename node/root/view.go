@@ -61,7 +61,7 @@ func (v *View) resetLocked() {
 func (v *View) Update(rows []*pb.Row, epoch uint64, full bool) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if epoch <= v.epoch && !full {
+	if epoch < v.epoch || epoch == v.epoch && !full {
 		return nil
 	}
 	if full {

@@ -51,10 +51,11 @@
 // holder lacks is written there before it is dropped here. After a re-encoding the old
 // shards are strays too; each goes when its successor is listed, or its blob is dead.
 //
-// # After a restore
+// # After a restore or a recovery with loss
 //
-// Rows from a backup are no proof that a blob is dead. Until an operator accepts them,
-// nothing is deleted or dropped; debts are paid, and strays are copied home.
+// Rows from a backup or from a shortened log are no proof that a blob is dead. Until an
+// operator accepts them, nothing is deleted or dropped; debts are paid, and strays are copied
+// home. What a scan found dead in an earlier generation is forgotten.
 //
 // # Two leaders, crashes
 //

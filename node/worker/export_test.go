@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // DiskPassWith runs the first disk pass of another worker, which has a changed configuration.
@@ -12,4 +13,15 @@ func (w *Worker) DiskPassWith(ctx context.Context, change func(*Config)) (comple
 	other := &Worker{cfg: w.cfg, sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{}, unread: map[placement.PGID]unreferenced{}}
 	change(&other.cfg)
 	return other.diskPass(ctx)
+}
+
+// DeleteFoundIn ends a scan that began in a generation and found a blob dead.
+func (w *Worker) DeleteFoundIn(ctx context.Context, era uint32, blob store.BlobID) error {
+	view := w.cfg.Root.View()
+	topo, err := view.Topology()
+	if err != nil {
+		return err
+	}
+	other := &Worker{cfg: w.cfg}
+	return other.deleteUnread(ctx, topo, view.PG(placement.PGID(blob.PG())), unreferenced{blobs: []store.BlobID{blob}, era: era})
 }

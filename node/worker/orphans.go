@@ -112,9 +112,10 @@ func each(ctx context.Context, d *disk.Disk, pg placement.PGID, f func([]disk.En
 // referred to, and then, before anything is deleted, with one. What is proven dead goes
 // also if the scan is not complete, which is an error.
 func (w *Worker) collectOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG) error {
+	era := w.cfg.Root.View().Cluster().Era
 	old, deleted, unlisted := w.listGroup(ctx, topo, pg)
 	dead, err := w.deadOf(ctx, old, deleted)
-	return errors.Join(unlisted, err, w.deleteUnread(ctx, topo, pg, unreferenced{dead, time.Now(), w.cfg.Clock().Add(maxHorizon)}))
+	return errors.Join(unlisted, err, w.deleteUnread(ctx, topo, pg, unreferenced{dead, time.Now(), w.cfg.Clock().Add(maxHorizon), era}))
 }
 
 // listGroup returns the blobs of which a shard is listed and that are old enough

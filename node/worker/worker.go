@@ -177,7 +177,7 @@ func (w *Worker) leaderPass(ctx context.Context) {
 	wg.Wait()
 }
 
-// onHold reports whether the rows are those of a restore that nobody has accepted.
+// onHold reports whether the rows are those of a restore or a recovery that nobody has accepted.
 func (w *Worker) onHold() bool { return w.cfg.Root.View().Cluster().CollectionHeld }
 
 func (w *Worker) forget(id raftgroup.GroupID) {

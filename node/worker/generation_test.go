@@ -1,0 +1,24 @@
+package worker_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
+)
+
+// A scan finds a blob dead and waits for a read. Meanwhile a recovery may bring its reference back.
+func TestVerdictsOfAnEarlierGenerationAreForgotten(t *testing.T) {
+	o := startOne(t)
+	n, blob := o.Node("a1"), o.blob(o.ns, "k").Blob
+	_, err := n.Groups()[0].Propose(t.Context(), raftgroup.Command{Data: root.GenerationCommand(1, nil)})
+	require.NoError(t, err)
+	require.NoError(t, n.Root().AcceptRestore(t.Context()))
+
+	require.NoError(t, n.Worker().DeleteFoundIn(t.Context(), 0, blob))
+	require.True(t, o.stored()[blob])
+	require.NoError(t, n.Worker().DeleteFoundIn(t.Context(), 1, blob))
+	require.False(t, o.stored()[blob])
+}
