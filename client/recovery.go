@@ -64,7 +64,12 @@ type RecoveryPlan struct {
 	Survivors []string        `json:"survivors"`
 	Groups    []GroupRecovery `json:"groups"`
 	Losses    []string        `json:"losses"` // what may be lost; empty if nothing is
-	Done      bool            `json:"done"`
+	// Generation is the one that the recovery begins because log entries may be lost, or 0. Garbage
+	// collection is then held until [Client.AcceptRestore].
+	Generation uint8 `json:"generation,omitempty"`
+	// Finalizes says that the recovery also finalizes the upgrade, because a generation needs that.
+	Finalizes bool `json:"finalizes,omitempty"`
+	Done      bool `json:"done"`
 }
 
 // GroupRecovery is the part of a recovery for one Raft group.

@@ -196,7 +196,10 @@ func (n *Node) exchange(ctx context.Context, addr string) {
 	call, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	reply, err := fabric.CallOpen(call, addr, n.opts.Credentials.AnyMemberTLS(), methodAddresses, req)
-	if n.fence.check(err); err != nil {
+	if !n.fence.givenUp.survivor() { // to a survivor, a node of the other half may respond
+		n.fence.check(err)
+	}
+	if err != nil {
 		return
 	}
 	defer reply.Release()

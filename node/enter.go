@@ -51,6 +51,9 @@ func (n *Node) enter(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := n.reclaimNumber(ctx); err != nil {
+		return err
+	}
 	if err := n.settleDisks(ctx); err != nil {
 		return err
 	}

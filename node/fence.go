@@ -15,12 +15,17 @@ import (
 // reasonRemoved marks the error that a removed node gets for each of its calls.
 const reasonRemoved = "removed"
 
-// fence is the node's RPC transport. It passes no call to or from a removed node.
+// givenUpHint is in that error if a recovery removed the node.
+const givenUpHint = "`cairn recover` gave it up as lost"
+
+// fence is the node's RPC transport. It passes no call to or from a removed node, and none at all
+// once this node is removed.
 type fence struct {
 	fabric.Fabric
 	removed atomic.Pointer[[]placement.NodeID] // sorted
-	// expelled is called when a peer says that this node is removed.
-	expelled func()
+	givenUp givenUp
+	// expelled is called when a peer says that this node is removed, by a recovery or otherwise.
+	expelled func(givenUp bool)
 }
 
 func (f *fence) blocks(id placement.NodeID) bool {
@@ -33,45 +38,62 @@ func (f *fence) without(nodes []placement.NodeID) []placement.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), f.blocks)
 }
 
-func removedError(id placement.NodeID) *store.Error {
-	return &store.Error{
+func (f *fence) removedError(id placement.NodeID) *store.Error {
+	e := &store.Error{
 		Op: "call", Kind: store.KindUnavailable, Reason: reasonRemoved, Resource: fmt.Sprintf("node %d", id),
 		Err: errors.New("it was removed from the cluster"),
 	}
+	if f.givenUp.has(id) {
+		e.Hint = givenUpHint
+	}
+	return e
+}
+
+// rejects returns why no call passes between this node and a peer, or nil.
+func (f *fence) rejects(peer placement.NodeID) error {
+	switch {
+	case f.blocks(f.Self()):
+		return f.removedError(f.Self())
+	case f.blocks(peer):
+		return f.removedError(peer)
+	}
+	return nil
 }
 
 // Call implements [fabric.Fabric].
 func (f *fence) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
-	if f.blocks(to) {
-		return nil, removedError(to)
+	if err := f.rejects(to); err != nil {
+		return nil, err
 	}
 	reply, err := f.Fabric.Call(ctx, to, m, req)
 	if err == nil && f.blocks(to) { // a vote or an acknowledgement that was on its way must not count
 		reply.Release()
 		return nil, store.Errorf(store.KindTimeout, "call", "node %d was removed during the call", to)
 	}
-	f.check(err)
+	if !f.blocks(to) {
+		f.check(err)
+	}
 	return reply, err
 }
 
 // check stops the node if err says that it is removed. A peer may also pass on such an error
 // about another node.
 func (f *fence) check(err error) {
-	if e, ok := errors.AsType[*store.Error](err); ok && e.Reason == reasonRemoved && e.Resource == removedError(f.Self()).Resource {
-		f.expelled()
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Reason == reasonRemoved && e.Resource == f.removedError(f.Self()).Resource {
+		f.expelled(e.Hint == givenUpHint)
 	}
 }
 
 // Handle implements [fabric.Fabric].
 func (f *fence) Handle(m fabric.Method, h fabric.Handler) {
 	f.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-		if f.blocks(from.Node) {
-			return nil, removedError(from.Node)
+		if err := f.rejects(from.Node); err != nil {
+			return nil, err
 		}
 		reply, err := h(ctx, from, req)
 		if err == nil && f.blocks(from.Node) { // recovery has not seen what this would acknowledge
 			reply.Release()
-			return nil, removedError(from.Node)
+			return nil, f.removedError(from.Node)
 		}
 		return reply, err
 	})
@@ -80,10 +102,13 @@ func (f *fence) Handle(m fabric.Method, h fabric.Handler) {
 // openFence puts the fence around the node's transport, unless the node itself is removed.
 func (n *Node) openFence() error {
 	if slices.Contains(n.id.Removed, n.id.Node) {
-		return n.expelledError()
+		_, givenUp := n.id.GivenUp[n.id.Node]
+		return n.expelledError(givenUp)
 	}
 	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel}
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
+	n.fence.givenUp.since, n.fence.givenUp.wake = n.started, make(chan struct{}, 1)
+	n.fence.givenUp.load(n.id)
 	n.fabric = n.fence
 	return nil
 }
@@ -110,21 +135,31 @@ func (n *Node) followRemovals() {
 		removed = append(removed, nodeID(row))
 	}
 	if slices.Contains(removed, n.id.Node) {
-		n.expel()
+		n.expel(false)
 	} else if err := n.fenceOff(removed); err != nil {
 		n.log.Warn("cannot fence removed nodes", "err", err)
 	}
 }
 
 // expel stops this node for good.
-func (n *Node) expel() {
+func (n *Node) expel(givenUp bool) {
 	if n.expelled.Swap(true) {
 		return
 	}
-	n.fatal(errors.Join(n.expelledError(), n.fenceOff([]placement.NodeID{n.id.Node})))
+	var noted error
+	if givenUp {
+		noted = n.amendGivenUp(func(id *Identity) { id.GivenUp[id.Node] = "" })
+	}
+	n.fatal(errors.Join(n.expelledError(givenUp), noted, n.fenceOff([]placement.NodeID{n.id.Node})))
 }
 
-func (n *Node) expelledError() error {
+func (n *Node) expelledError(givenUp bool) error {
+	const reuse = "to use this host again, move its directory away and join with a new token; see \"Removed nodes\" in docs/operate/failures.md"
+	if givenUp {
+		return conflict("run node",
+			fmt.Errorf("node %s was removed from the cluster: `cairn recover` gave it up as lost and the other nodes went on without it, so its data is out of date", n.id.Name),
+			"keep its directory and its disks, which may have the only copy of writes that the recovery lost; "+reuse)
+	}
 	return conflict("run node", fmt.Errorf("node %s was removed from the cluster", n.id.Name),
-		"to use this host again, empty its directory and its disks, and join with a new token")
+		"keep its disks until `cairn status` reports the cluster healthy; "+reuse)
 }

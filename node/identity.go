@@ -47,14 +47,18 @@ type Identity struct {
 	// Founder is set on the node that the cluster began with, in the incarnation
 	// that began it: it alone may start the root group from nothing.
 	Founder bool `json:"founder,omitempty"`
-	// Era is that of the restore that made this identity. Restoring is set until
-	// that is complete.
+	// Era is that of the restore that made this identity, or of a later recovery.
+	// Restoring is set until the restore is complete.
 	Era       store.Era `json:"era,omitempty"`
 	Restoring bool      `json:"restoring,omitempty"`
 	// Seeds are other nodes to ask for the map, with their addresses.
 	Seeds map[placement.NodeID]string `json:"seeds,omitempty"`
 	// Removed are the nodes that this one never talks to again, in order. It may be among them.
 	Removed []placement.NodeID `json:"removed,omitempty"`
+	// GivenUp are those of Removed that a recovery gave up, each with its address until it is known
+	// to have stopped. SplitFrom are those that were found running as a cluster of their own.
+	GivenUp   map[placement.NodeID]string `json:"given_up,omitempty"`
+	SplitFrom []placement.NodeID          `json:"split_from,omitempty"`
 	// Writer is the writer number of the last start. The SpareWriters numbers after it are
 	// reserved for starts without a quorum.
 	Writer       uint32 `json:"writer,omitempty"`

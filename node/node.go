@@ -179,7 +179,7 @@ func (n *Node) open(ctx context.Context) error {
 	n.serveJoins()
 	n.guardIdentity(ctx)
 	n.fabric.Handle(MethodRenew, n.serveRenewal)
-	recovery.Survivor{Fabric: n.fabric, View: n.root.View(), Groups: n.Groups, Fence: n.fenceOff}.Serve()
+	n.serveRecovery(ctx)
 	n.running.Go(func() { n.followMap(ctx) })
 	n.running.Go(func() { n.balanceLeaders(ctx) })
 	n.running.Go(func() { n.begin(ctx) })

@@ -19,7 +19,11 @@ func (n *Node) serveReport(ctx context.Context) {
 		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
 		Incarnation: n.id.Incarnation, Stalls: n.startWriteProbes(ctx).stalls,
 		Host: n.host, Groups: n.Groups, Disks: n.data.ByID, Journal: n.holders.Stats, View: n.root.View(),
-		Owed: n.owed, Mirror: n.mirrorState, Complete: n.completeReport,
+		Owed: n.owed, Mirror: n.mirrorState,
+		Complete: func(r *pb.ReportReply) {
+			r.SplitFrom = n.fence.givenUp.splitFrom()
+			n.completeReport(r)
+		},
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {
 			if !n.isReady() {
 				return nil

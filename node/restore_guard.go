@@ -16,7 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// eraFile, on a data disk, has the era of the last restore in decimal. It outlives the
+// eraFile, on a data disk, has the era of the last restore or recovery in decimal. It outlives the
 // node's directory, as the numbers do that were used in that era.
 const eraFile = "era"
 
@@ -50,7 +50,7 @@ func checkRestorable(fs vfs.FS, cfg *config.Config, id *Identity) (disks []strin
 	}
 	seen = max(seen, old.Era)
 	if repeated := old.Restoring && old.Era == id.Era; seen > id.Era || seen == id.Era && !repeated {
-		return nil, notRestorable(cfg.Name, fmt.Sprintf("it was restored before, in restore generation %d", seen),
+		return nil, notRestorable(cfg.Name, fmt.Sprintf("it was restored before, or recovered with loss, in restore generation %d", seen),
 			fmt.Sprintf("if the other nodes are running, start or join this one and it copies their metadata; otherwise restore all nodes with --generation %d", int(seen)+1))
 	}
 	return disks, nil

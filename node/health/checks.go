@@ -8,7 +8,7 @@ import (
 
 // checks is the registry. Names are stable: alerts and scripts know them.
 var checks = []check{
-	{"nodes", okNodes, findNodes},
+	{"nodes", okNodes, findSplitAndNodes},
 	{"zones", okZones, findZones},
 	{"root", okRoot, findRoot},
 	{"metadata", okMetadata, findMetadata},

@@ -176,8 +176,8 @@ func findDeletes(v *view) []Condition {
 	if v.Facts.Cluster.GetCollectionHeld() {
 		return []Condition{{
 			Name: "collection-held", Severity: Warning, Affected: []string{},
-			What: "the metadata was restored from a backup: garbage collection is suspended, so no space is freed",
-			Next: "check that it was the right backup, then run `cairn restore accept`",
+			What: "the metadata was restored from a backup or recovered with loss: garbage collection is suspended, so no space is freed",
+			Next: "check the result with `cairn restore check`, then run `cairn restore accept`",
 		}}
 	}
 	if v.Deletes.Overdue == 0 {

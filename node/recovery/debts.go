@@ -41,13 +41,13 @@ func (s Survivor) shortBlobs(ctx context.Context, g *raftgroup.Group, lost []uin
 }
 
 func (s Survivor) readable(ctx context.Context, debt meta.Debt, lost []uint32) bool {
-	pg := s.View.PG(placement.PGID(debt.Blob.PG()))
+	pg := s.Root.View().PG(placement.PGID(debt.Blob.PG()))
 	if pg == nil {
 		return false
 	}
-	need, owed := int(s.View.Policy(pg.Policy).K), map[int]placement.NodeID{}
+	need, owed := int(s.Root.View().Policy(pg.Policy).K), map[int]placement.NodeID{}
 	for slot, holder := range pg.Holders {
-		switch node := s.View.Disk(holder).GetNode(); {
+		switch node := s.Root.View().Disk(holder).GetNode(); {
 		case slices.Contains(lost, node):
 		case debt.Missing&(1<<slot) == 0:
 			need--

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Plan is what a recovery does, or did.
@@ -17,7 +19,11 @@ type Plan struct {
 	Groups    []Group  `json:"groups"`
 	// Losses says what may be lost. If it is empty, no acknowledged write is.
 	Losses []string `json:"losses"`
-	Done   bool     `json:"done"`
+	// Generation is the one that the recovery begins because log entries may be lost, or 0.
+	Generation store.Era `json:"generation,omitempty"`
+	// Finalizes says that beginning it raises the cluster version.
+	Finalizes bool `json:"finalizes,omitempty"`
+	Done      bool `json:"done"`
 }
 
 // Action is what a recovery does to a Raft group.
@@ -40,11 +46,16 @@ type Group struct {
 	From      string `json:"from,omitempty"` // the node with the most advanced log
 	Index     uint64 `json:"index"`          // of that log's last entry
 
+	id     uint32
 	source uint32
 	force  *pb.ForceRequest
-	led    bool
+	leader uint32 // 0: none
 	short  uint64 // blobs
 }
+
+func (g Group) isRoot() bool { return g.id == uint32(root.Group) }
+
+func (g Group) salvaged() bool { return g.Action == Salvage }
 
 // replicas are the surviving replicas of one group, by node.
 type replicas map[uint32]*pb.SurvivingReplica
@@ -78,15 +89,18 @@ func (rs replicas) mostAdvanced() (source uint32) {
 // decide judges a group by the configuration in its most advanced log.
 func (rs replicas) decide(id uint32) Group {
 	if len(rs) == 0 {
-		return Group{Action: Missing}
+		return Group{id: id, Action: Missing}
 	}
-	g := Group{source: rs.mostAdvanced()}
+	g := Group{id: id, source: rs.mostAdvanced()}
 	best := rs[g.source]
 	g.Voters, g.Index, g.short = len(best.Voters), best.LastIndex, best.ShortBlobs
 	g.force = &pb.ForceRequest{Group: id, LastIndex: best.LastIndex, LastTerm: best.LastTerm}
 	for _, node := range slices.Sorted(maps.Keys(rs)) {
 		r := rs[node]
-		g.force.Term, g.led = max(g.force.Term, r.Term+1), g.led || r.Leads
+		g.force.Term = max(g.force.Term, r.Term+1)
+		if r.Leads && (g.leader == 0 || r.Term > rs[g.leader].Term) {
+			g.leader = node
+		}
 		if !rs.votes(best, node) {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/killpoint"
-	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/root"
@@ -48,6 +48,8 @@ type Cluster struct {
 type run struct {
 	Cluster
 	lost, survivors []uint32
+	reports         []*pb.SurvivorReport // of the last inspection, in the order of survivors
+	gen             generation
 }
 
 // Plan returns what [Cluster.Recover] would do. It changes nothing.
@@ -73,7 +75,7 @@ func (c Cluster) Recover(ctx context.Context, req Request) (*Plan, error) {
 	if len(plan.Losses) > 0 && !req.AcceptLoss {
 		return nil, reject("bring back more nodes, or repeat the command with --accept-loss", "data may be lost: %s", strings.Join(plan.Losses, "; "))
 	}
-	if err := r.carryOut(ctx, req.AcceptLoss); err != nil {
+	if err := r.carryOut(ctx); err != nil {
 		return nil, &store.Error{Op: "recover", Kind: store.KindOf(err), Err: err, Hint: "run the same command again; it continues safely"}
 	}
 	plan.Done = true
@@ -144,6 +146,11 @@ func (r *run) plan(ctx context.Context) (*Plan, error) {
 			p.Losses = append(p.Losses, fmt.Sprintf("%d of the blobs of group %s were written while a node was down or slow, and keep too few shards", g.short, g.Name))
 		}
 	}
+	if r.gen, err = r.planGeneration(groups); err != nil {
+		return nil, err
+	}
+	p.Generation = r.gen.era
+	p.Finalizes = p.Generation != 0 && r.Root.View().Version() < version.V4
 	p.Losses = append(p.Losses, health.Collect(ctx, r.Fabric, r.Root).LostWithout(r.lost)...)
 	return p, nil
 }
@@ -154,11 +161,10 @@ func (r *run) inspect(ctx context.Context) (groups []Group, err error) {
 	for _, row := range r.Root.View().Groups() {
 		byGroup[row.Id] = replicas{}
 	}
-	reports, err := r.callAll(ctx, methodInspect)
-	if err != nil {
+	if r.reports, err = r.callAll(ctx, methodInspect); err != nil {
 		return nil, err
 	}
-	for i, report := range reports {
+	for i, report := range r.reports {
 		if len(report.Responding) > 0 {
 			return nil, r.notLost(report.Responding...)
 		}
@@ -182,7 +188,9 @@ func (r *run) callAll(ctx context.Context, m fabric.Method) ([]*pb.SurvivorRepor
 	var calls sync.WaitGroup
 	for i, node := range r.survivors {
 		reports[i] = &pb.SurvivorReport{}
-		calls.Go(func() { errs[i] = r.call(ctx, node, m, &pb.LostNodes{Nodes: r.lost}, reports[i]) })
+		calls.Go(func() {
+			errs[i] = r.call(ctx, node, m, &pb.LostNodes{Nodes: r.lost, Era: uint32(r.gen.era)}, reports[i])
+		})
 	}
 	calls.Wait()
 	for i, err := range errs {
@@ -209,55 +217,4 @@ func (r *run) call(ctx context.Context, node uint32, m fabric.Method, req, reply
 	}
 	defer msg.Release()
 	return proto.Unmarshal(msg.Head, reply)
-}
-
-func (r *run) carryOut(ctx context.Context, acceptLoss bool) error {
-	if _, err := r.callAll(ctx, methodFence); err != nil {
-		return err
-	}
-	r.Killpoint.At("recover/fenced")
-	whole := ctx
-	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
-	defer cancel()
-	for {
-		waiting, err := r.forceGroups(ctx, acceptLoss)
-		if err != nil {
-			return err
-		}
-		if waiting == "" {
-			break
-		}
-		if retry.Sleep(ctx, 200*time.Millisecond) != nil {
-			return store.Errorf(store.KindTimeout, "wait for leaders", "group %s has elected none", waiting)
-		}
-	}
-	r.Killpoint.At("recover/elected")
-	if err := r.Root.RemoveNodes(ctx, r.lost); err != nil {
-		return err
-	}
-	return r.RepairRanges(whole)
-}
-
-// forceGroups replaces the voters of each group that lacks a majority. It returns the name of a
-// group that has no leader yet, if there is one.
-func (r *run) forceGroups(ctx context.Context, acceptLoss bool) (waiting string, err error) {
-	groups, err := r.inspect(ctx)
-	if err != nil {
-		return "", err
-	}
-	for _, g := range groups {
-		switch {
-		case g.Action == Missing, g.Action == Salvage && !acceptLoss:
-			return "", store.Errorf(store.KindConflict, "replace voters", "group %s has lost replicas since the plan was made", g.Name)
-		case g.Action == Keep && g.led:
-			continue
-		case g.Action != Keep:
-			// A conflict means that the log has changed, which the next inspection sees.
-			if err := r.call(ctx, g.source, methodForce, g.force, &pb.LostNodes{}); err != nil && !store.Is(err, store.KindConflict) {
-				return "", err
-			}
-		}
-		waiting = g.Name
-	}
-	return waiting, nil
 }

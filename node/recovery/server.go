@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -20,6 +21,11 @@ const (
 	methodInspect fabric.Method = 0x0230
 	methodFence   fabric.Method = 0x0231
 	methodForce   fabric.Method = 0x0232
+
+	// Release 0.2.0 serves none of these.
+	methodPropose fabric.Method = 0x0233
+	methodChanges fabric.Method = 0x0234
+	methodReload  fabric.Method = 0x0235
 )
 
 // pingTimeout is how long a node that is said to be lost has to respond.
@@ -28,11 +34,15 @@ const pingTimeout = 2 * time.Second
 // Survivor is a node's part in a recovery.
 type Survivor struct {
 	Fabric fabric.Fabric
-	View   *root.View
+	Root   *root.Client
+	// MaxVersion is the newest cluster version that the node knows.
+	MaxVersion version.Cluster
 	// Groups returns the node's replicas.
 	Groups func() []*raftgroup.Group
-	// Fence durably ends all calls to and from the nodes.
-	Fence func([]placement.NodeID) error
+	// GiveUp durably ends all calls to and from the nodes, and records a generation unless it is 0.
+	GiveUp func([]placement.NodeID, store.Era) error
+	// Era returns the latest generation that the node has recorded.
+	Era func() (store.Era, error)
 }
 
 // Serve registers the survivor's methods.
@@ -40,6 +50,9 @@ func (s Survivor) Serve() {
 	handle(s.Fabric, methodInspect, s.inspect)
 	handle(s.Fabric, methodFence, s.fence)
 	handle(s.Fabric, methodForce, s.force)
+	handle(s.Fabric, methodPropose, s.propose)
+	handle(s.Fabric, methodChanges, s.changes)
+	handle(s.Fabric, methodReload, s.reload)
 }
 
 func handle[R any, P interface {
@@ -61,7 +74,11 @@ func handle[R any, P interface {
 }
 
 func (s Survivor) inspect(ctx context.Context, lost *pb.LostNodes) (proto.Message, error) {
-	report := &pb.SurvivorReport{Responding: s.responding(ctx, lost.Nodes)}
+	report, err := s.describeMap()
+	if err != nil {
+		return nil, err
+	}
+	report.Responding = s.responding(ctx, lost.Nodes)
 	probing, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for _, g := range s.Groups() {
@@ -92,6 +109,24 @@ func (s Survivor) inspect(ctx context.Context, lost *pb.LostNodes) (proto.Messag
 	return report, nil
 }
 
+// describeMap returns a report of how far the node and its view have come.
+func (s Survivor) describeMap() (*pb.SurvivorReport, error) {
+	era, err := s.Era()
+	if err != nil {
+		return nil, err
+	}
+	view := s.Root.View()
+	report := &pb.SurvivorReport{MaxVersion: uint32(s.MaxVersion), Era: max(uint32(era), view.Cluster().Era)}
+	report.Epoch, _ = view.Epoch()
+	for _, n := range view.Nodes() {
+		report.Nodes = append(report.Nodes, n.Id)
+	}
+	for _, g := range view.Groups() {
+		report.Groups = append(report.Groups, g.Id)
+	}
+	return report, nil
+}
+
 func (s Survivor) responding(ctx context.Context, nodes []uint32) []uint32 {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
@@ -110,16 +145,41 @@ func (s Survivor) responding(ctx context.Context, nodes []uint32) []uint32 {
 }
 
 func (s Survivor) fence(_ context.Context, lost *pb.LostNodes) (proto.Message, error) {
-	return &pb.LostNodes{}, s.Fence(nodeIDs(lost.Nodes))
+	return &pb.LostNodes{}, s.GiveUp(nodeIDs(lost.Nodes), store.Era(lost.Era))
+}
+
+func (s Survivor) group(id uint32) (*raftgroup.Group, error) {
+	groups := s.Groups()
+	i := slices.IndexFunc(groups, func(g *raftgroup.Group) bool { return uint32(g.ID()) == id })
+	if i < 0 {
+		return nil, store.Errorf(store.KindConflict, "recover", "group %d no longer runs on this node", id)
+	}
+	return groups[i], nil
 }
 
 func (s Survivor) force(ctx context.Context, r *pb.ForceRequest) (proto.Message, error) {
-	groups := s.Groups()
-	i := slices.IndexFunc(groups, func(g *raftgroup.Group) bool { return uint32(g.ID()) == r.Group })
-	if i < 0 {
-		return nil, store.Errorf(store.KindConflict, "recover", "group %d no longer runs on this node", r.Group)
+	g, err := s.group(r.Group)
+	if err != nil {
+		return nil, err
 	}
-	return &pb.LostNodes{}, groups[i].Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters), r.Command)
+	return &pb.LostNodes{}, g.Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters), r.Command)
+}
+
+func (s Survivor) propose(ctx context.Context, c *pb.GroupCommand) (proto.Message, error) {
+	g, err := s.group(c.Group)
+	if err != nil {
+		return nil, err
+	}
+	_, err = g.Propose(ctx, raftgroup.Command{Data: c.Command, Freeing: true})
+	return &pb.LostNodes{}, err
+}
+
+func (s Survivor) changes(ctx context.Context, r *pb.RootReplica) (proto.Message, error) {
+	return s.Root.ChangesSince(ctx, placement.NodeID(r.Node))
+}
+
+func (s Survivor) reload(ctx context.Context, r *pb.RootReplica) (proto.Message, error) {
+	return &pb.LostNodes{}, s.Root.Reload(ctx, placement.NodeID(r.Node))
 }
 
 func nodeIDs(nodes []uint32) (ids []placement.NodeID) {

@@ -20,9 +20,13 @@ func newRecoverCommand(g *global) *cobra.Command {
 		Long: `Remove nodes that are lost for good, and restore the quorum of every Raft group from
 the remaining nodes. Run it against any one of them; all of them must be up.
 
+Power off the lost nodes first. A node that is only cut off goes on serving old data,
+and with enough others it accepts writes, until it reaches one of the remaining nodes.
+
 Without --yes it shows the plan and changes nothing. If three of six voters remain,
 no acknowledged write is lost. With fewer, the plan says what may be lost, and the
-command needs --accept-loss. The lost nodes can never rejoin with their old state.
+command needs --accept-loss. If metadata may be lost, garbage collection is then held
+until you run "cairn restore accept". The lost nodes can never rejoin with their old state.
 
 An interrupted recovery continues when you run the command again. See
 docs/operate/failures.md.`,
@@ -87,7 +91,19 @@ func renderRecovery(p *client.RecoveryPlan) string {
 		fmt.Fprintln(w, "\nNo acknowledged write is lost: the remaining nodes have all metadata, and enough\nshards of every placement group.")
 	} else {
 		flags += " --accept-loss"
-		fmt.Fprintf(w, "\nData may be lost:\n  - %s\n", plain(strings.Join(p.Losses, "\n  - ")))
+		fmt.Fprintln(w, "\nData may be lost:")
+		for _, loss := range p.Losses {
+			fmt.Fprintf(w, "  - %s\n", plain(loss))
+		}
+	}
+	if p.Generation != 0 {
+		fmt.Fprintf(w, "\nThe recovery begins generation %d. Garbage collection is held until you run\n`cairn restore accept`.\n", p.Generation)
+	}
+	if p.Finalizes {
+		fmt.Fprintln(w, "It also finalizes the upgrade: no node can go back to its previous release.")
+	}
+	if len(p.Lost) > 0 {
+		fmt.Fprintf(w, "\n%s\n\n", powerOffWarning(p))
 	}
 	if p.Done {
 		fmt.Fprintln(w, "The cluster is recovered. Join new nodes to restore its redundancy (`cairn node token`).\n`cairn restore check` lists any data that cannot be read.")
@@ -95,4 +111,13 @@ func renderRecovery(p *client.RecoveryPlan) string {
 		fmt.Fprintf(w, "Nothing was changed. To recover, repeat the command with %s.\n", flags)
 	}
 	return w.String()
+}
+
+func powerOffWarning(p *client.RecoveryPlan) string {
+	advice := "Power off %s first."
+	if p.Done {
+		advice = "Keep %s powered off, and keep their disks."
+	}
+	return fmt.Sprintf(advice, strings.Join(p.Lost, ", ")) +
+		"\nNodes that are only cut off go on serving old data, and may accept writes that are\nthen lost, until they reach one of the remaining nodes."
 }

@@ -1,0 +1,120 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// serveRecovery lets the node take part in recoveries, and follows up on them.
+func (n *Node) serveRecovery(ctx context.Context) {
+	recovery.Survivor{
+		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.recordedEra,
+	}.Serve()
+	n.opts.Fabric.Handle(methodGivenUp, n.serveGivenUp)
+	n.running.Go(func() { n.notifyGivenUp(ctx) })
+	n.running.Go(func() { n.mustStart(ctx, n.followGenerations) })
+}
+
+// beginEra records a generation, unless that is 0. The logs are about to get commands of cluster
+// version 4, so from now on an older binary refuses the directory.
+func (id *Identity) beginEra(era store.Era) {
+	id.Era = max(id.Era, era)
+	if era != 0 && version.Active(id.ClusterVersion) < version.V4 {
+		id.ClusterVersion, id.ClusterRelease = uint32(version.V4), version.Release
+	}
+}
+
+func (n *Node) recordedEra() (store.Era, error) {
+	id, err := LoadIdentity(n.cfg.Dir)
+	if err != nil {
+		return 0, err
+	}
+	return id.Era, nil
+}
+
+// followGenerations does what each new generation asks of a running node.
+func (n *Node) followGenerations(ctx context.Context) error {
+	select {
+	case <-n.registered:
+	case <-ctx.Done():
+		return nil
+	}
+	var seen uint32
+	newer := func(v *root.View) bool { return v.Cluster().Era > seen && v.Version() >= version.V4 }
+	for n.root.Wait(ctx, newer) == nil {
+		seen = n.root.View().Cluster().Era
+		if err := n.registerAgain(ctx); err != nil {
+			return err
+		}
+		n.recordEra(store.Era(seen))
+	}
+	return nil
+}
+
+// recordEra marks the node and its disks as a restore does, so that no later restore or recovery
+// uses the generation again.
+func (n *Node) recordEra(era store.Era) {
+	if recorded, err := n.recordedEra(); err != nil || recorded < era {
+		if err := n.amend(func(id *Identity) { id.beginEra(era) }); err != nil {
+			n.log.Warn("cannot record the generation", "err", err)
+		}
+	}
+	for _, d := range n.Disks() {
+		ours, seen, err := survivingDisks(&config.Config{Disks: []config.Disk{d}}, n.id)
+		if err == nil && len(ours) > 0 && seen < era {
+			err = durable.WriteFile(filepath.Join(d.Path, eraFile), fmt.Appendln(nil, era), 0o600)
+		}
+		if err != nil {
+			n.log.Warn("cannot record the generation on a disk", "path", d.Path, "err", err)
+		}
+	}
+}
+
+// registerAgain registers the node and its disks if a recovery has lost the rows of any.
+func (n *Node) registerAgain(ctx context.Context) error {
+	view := n.root.View()
+	complete := view.Node(n.id.Node) != nil
+	for id := range n.data.ByID() {
+		complete = complete && view.Disk(id) != nil
+	}
+	if complete {
+		return nil
+	}
+	if err := n.reclaimNumber(ctx); err != nil {
+		return err
+	}
+	if err := n.paths.lock(ctx); err != nil {
+		return err
+	}
+	defer n.paths.unlock()
+	return n.registerDisks(ctx)
+}
+
+// reclaimNumber registers a node under its own number if it joined in entries that a recovery lost.
+func (n *Node) reclaimNumber(ctx context.Context) error {
+	view := n.root.View()
+	if view.Node(n.id.Node) != nil || view.Cluster().Era == 0 || view.Version() < version.V4 {
+		return nil
+	}
+	row := nodeRow(n.cfg, n.id.Incarnation)
+	row.Id = uint32(n.id.Node)
+	for {
+		err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{Register: &pb.RegisterNode{Node: row}}}, nil)
+		if err == nil || ctx.Err() != nil || !retryable(err) {
+			return err
+		}
+		n.noteQuorum(err)
+		retry.Sleep(ctx, time.Second)
+	}
+}

@@ -1,0 +1,108 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// generation is what a recovery does about lost entries. The zero value does nothing.
+type generation struct {
+	era      store.Era
+	salvaged []uint32 // the groups that may have lost entries
+	// everywhere also renumbers the metadata groups that lost nothing. The ranges of a filesystem
+	// share its sessions, so it is set if one may have lost entries and another not.
+	everywhere bool
+}
+
+// planGeneration goes by the reports of the last inspection.
+func (r *run) planGeneration(groups []Group) (gen generation, err error) {
+	for _, g := range groups {
+		if g.salvaged() {
+			gen.salvaged = append(gen.salvaged, g.id)
+			gen.everywhere = gen.everywhere || !g.isRoot() && hasSplitFilesystem(r.Root.View())
+		}
+	}
+	if len(gen.salvaged) == 0 {
+		return gen, nil
+	}
+	if err := cmp.Or(r.checkVersions(), r.checkMembers()); err != nil {
+		return gen, err
+	}
+	var latest uint32
+	for _, report := range r.reports {
+		latest = max(latest, report.Era)
+	}
+	if latest >= math.MaxUint8 {
+		return gen, reject("bring back more nodes", "the cluster has used all its %d generations", latest)
+	}
+	gen.era = store.Era(latest + 1)
+	return gen, nil
+}
+
+func hasSplitFilesystem(view *root.View) bool {
+	return slices.ContainsFunc(view.Reshaped(), func(ns store.NS) bool { return ns.Kind() == store.KindFile })
+}
+
+// checkVersions rejects survivors that could not apply the commands of a generation.
+func (r *run) checkVersions() error {
+	var behind []uint32
+	for i, report := range r.reports {
+		if version.Cluster(report.MaxVersion) < version.V4 {
+			behind = append(behind, r.survivors[i])
+		}
+	}
+	if len(behind) == 0 {
+		return nil
+	}
+	return reject("restart those nodes with cairn "+version.Release+" or later, which needs no quorum, and repeat the command",
+		"log entries may be lost, and a safe recovery from that needs cluster version %d, which is unknown to %s", version.V4, strings.Join(r.names(behind), ", "))
+}
+
+// checkMembers rejects a coordinator that would leave out nodes or groups of which a survivor knows.
+func (r *run) checkMembers() error {
+	view := r.Root.View()
+	unknownNode := func(id uint32) bool { return view.Node(placement.NodeID(id)) == nil }
+	unknownGroup := func(id uint32) bool { return len(view.GroupNodes(id)) == 0 }
+	node, report := r.newestMap()
+	if slices.ContainsFunc(report.Nodes, unknownNode) || slices.ContainsFunc(report.Groups, unknownGroup) {
+		name := r.names([]uint32{node})[0]
+		return reject("run the command against "+name, "%s knows nodes or Raft groups that were added after this node last heard the root group", name)
+	}
+	return nil
+}
+
+// newestMap returns the survivor whose view has come furthest.
+func (r *run) newestMap() (node uint32, report *pb.SurvivorReport) {
+	report = slices.MaxFunc(r.reports, func(a, b *pb.SurvivorReport) int { return cmp.Compare(a.Epoch, b.Epoch) })
+	return r.survivors[slices.Index(r.reports, report)], report
+}
+
+// command returns what begins the generation in a group, or nil if the group needs nothing.
+func (r *run) command(ctx context.Context, g Group) ([]byte, error) {
+	switch {
+	case r.gen.era == 0:
+		return nil, nil
+	case g.isRoot() && g.salvaged():
+		newest, _ := r.newestMap()
+		newer := &pb.MapChanges{}
+		if err := r.call(ctx, newest, methodChanges, &pb.RootReplica{Node: g.source}, newer); err != nil {
+			return nil, err
+		}
+		return root.GenerationCommand(r.gen.era, newer), nil
+	case g.isRoot():
+		return root.GenerationCommand(r.gen.era, nil), nil
+	case r.gen.everywhere || slices.Contains(r.gen.salvaged, g.id):
+		return meta.GenerationCommand(r.gen.era)
+	}
+	return nil, nil
+}
