@@ -154,7 +154,7 @@ func (n *Node) expel(givenUp bool) {
 }
 
 func (n *Node) expelledError(givenUp bool) error {
-	const reuse = "to use this host again, move its directory away and join with a new token; see \"Removed nodes\" in docs/operate/failures.md"
+	const reuse = "to use them again, join this host with a new token, a new --dir and the same disks, and run `cairn disk reopen` for each"
 	if givenUp {
 		return conflict("run node",
 			fmt.Errorf("node %s was removed from the cluster: `cairn recover` gave it up as lost and the other nodes went on without it, so its data is out of date", n.id.Name),

@@ -55,7 +55,7 @@ func (n *Node) serveLapsedRenewal(_ context.Context, _ fabric.Peer, req *fabric.
 		return nil, store.Errorf(store.KindDenied, "renew certificate", "%w", err)
 	}
 	if n.fence.blocks(node) {
-		return nil, removedError(node)
+		return nil, n.fence.removedError(node)
 	}
 	return n.renewalFor(node, r.PublicKey)
 }

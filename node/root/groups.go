@@ -35,7 +35,7 @@ func (c *Client) AddGroup(ctx context.Context) (*pb.GroupRow, error) {
 	groups := c.view.Groups()
 	e := &Electorate{Nodes: c.view.Nodes(), Plan: c.view.Plan(), Up: func(uint32) bool { return true }, Gone: func(uint32) bool { return false }}
 	e.Count(groups...)
-	row := newGroup(c.view, e, groups[len(groups)-1].Id+1)
+	row := newGroup(c.view, e, nextGroup(c.view.Cluster(), groups[len(groups)-1].Id))
 	if len(row.Members) == 0 {
 		return nil, store.Errorf(store.KindUnavailable, op, "no node can take a vote")
 	}
