@@ -105,8 +105,8 @@ func newRestoreAcceptCommand(g *global) *cobra.Command {
 		Use:   "accept",
 		Short: "Accept a restore and resume garbage collection",
 		Long: `A restored cluster deletes no shards, so that you can still restore a newer backup.
-This command resumes garbage collection, which permanently deletes all data that the
-restored metadata does not reference.`,
+Neither does one after "cairn recover" has lost metadata. This command resumes garbage
+collection, which permanently deletes all data that the metadata does not reference.`,
 		Example: "  cairn restore accept",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
