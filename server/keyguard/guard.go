@@ -137,7 +137,8 @@ func (g *Guard) disproves(ctx context.Context, k *pb.RootKeyState) bool {
 // Report describes the node's keys for the other nodes and for the status.
 func (g *Guard) Report() *pb.RootKeyReport {
 	r := &pb.RootKeyReport{}
-	if d := g.latest.Load(); d != nil {
+	// A later key only stands in until the node asks again, so the others need not keep it.
+	if d := g.latest.Load(); d != nil && d.key == g.names[0] {
 		r.Wrapping = d.key
 	}
 	usage, tests := g.usage.get(), g.services.results()

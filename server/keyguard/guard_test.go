@@ -123,6 +123,19 @@ func TestAFirstKeyWrapsOnceAllNodesHaveIt(t *testing.T) {
 	require.ErrorContains(t, c.start("b"), keys[0].Name())
 }
 
+func TestAKeyThatOnlyStoodInCanBeRemoved(t *testing.T) {
+	c := newCluster(t)
+	keys, err := rootkey.Parse(strings.Repeat("1a", 32) + " " + strings.Repeat("2b", 32))
+	require.NoError(t, err)
+	for _, ring := range []rootkey.Ring{keys[1:], keys} {
+		for _, name := range []string{"a", "b", "c"} {
+			require.NoError(t, c.start(name, ring...))
+		}
+	}
+	require.NoError(t, c.start("c", keys[0]))
+	require.Equal(t, keys[0].Name(), c.createKey("a"))
+}
+
 func TestAnotherVaultIsRejectedButAnUnreachableOneIsNot(t *testing.T) {
 	c := newCluster(t)
 	right, _ := startVault(t, 1)
