@@ -33,6 +33,7 @@ var checks = []check{
 	{"versions", okVersions, findVersions},
 	{"upgrade", okUpgrade, findUpgrade},
 	{"certificates", okCertificates, findCertificates},
+	{"root-keys", okRootKeys, findRootKeys},
 	{"admin-tls", okAdminTLS, findAdminTLS},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},
