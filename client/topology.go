@@ -130,6 +130,9 @@ type PolicyChange struct {
 	Groups   int    `json:"groups"`
 	Bytes    int64  `json:"bytes"`
 	NewBytes int64  `json:"new_bytes"`
+
+	FromClass string `json:"from_class"`
+	ToClass   string `json:"to_class"` // another one if the cluster can no longer offer FromClass
 }
 
 // PlanProgress is the progress of a plan, in slots.

@@ -79,3 +79,14 @@ func TestJournalOfADeadOwnerLeavesADrainingHolder(t *testing.T) {
 		requireNumber(t, d, 0, 1)
 	})
 }
+
+func TestJournalLeavesForTheOnlyHolderThatStays(t *testing.T) {
+	inBubble(t, gp3, func(t *testing.T, w *world, id catalog.VolumeID, _ [3]*process) {
+		all := w.journals.Holders()
+		for _, h := range all[1:] {
+			w.journals.Drain(h)
+		}
+		time.Sleep(time.Minute)
+		require.Equal(t, all[:1], slices.Compact(holdersOf(t, w, id)))
+	})
+}

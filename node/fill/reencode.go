@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -12,9 +13,8 @@ import (
 // wholeGroup stands for the slot in the key of a job that re-encodes.
 const wholeGroup = placement.MaxShards
 
-// Headroom is the share of each target disk that must be free for a group to begin: both
-// encodings are stored for a while, and clients must not find the disks full.
-const Headroom = 0.10
+// Headroom is the share of each target disk that must be free for a group to begin.
+const Headroom = root.ReencodeHeadroom
 
 // coordinator returns the disk whose node re-encodes a group, and which keeps the cursor.
 func coordinator(pg *placement.PG) placement.DiskID {

@@ -33,10 +33,12 @@ func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan
 		}
 	}
 	var waiting, next []*placement.PG
+	space := newTargetSpace(topo, p.client.live, plan.Reencoding)
 	for i := range rows {
 		switch pg := &rows[i]; {
 		case pg.Target != nil && topo.AllIn(pg.Target.Holders):
 			room--
+			space.promise(pg.Target.Holders)
 		case Successor(plan, pg.Policy) != 0 && pg.Moving() == 0 && !moving[pg.ID]:
 			waiting = append(waiting, pg)
 		}
@@ -47,7 +49,8 @@ func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan
 		}
 		sets := placement.CopysetsOf(topo, to, rows)
 		for _, pg := range waiting {
-			if Successor(plan, pg.Policy) == to.ID && len(sets) > 0 && len(next) < room {
+			if Successor(plan, pg.Policy) == to.ID && len(sets) > 0 && len(next) < room && space.fits(sets.For(pg.ID)) {
+				space.promise(sets.For(pg.ID))
 				next = append(next, new(pg.Targeted(to, sets.For(pg.ID))))
 			}
 		}

@@ -66,7 +66,7 @@ func (e *estimate) policy(ctx context.Context, old, next placement.Policy, sets 
 			rows = append(rows, &e.f.PGs[i])
 		}
 	}
-	r = Recoding{From: old.Label, To: next.Label, Groups: len(rows)}
+	r = Recoding{From: old.Label, To: next.Label, Groups: len(rows), FromClass: old.Class.String(), ToClass: next.Class.String()}
 	var before, after int64
 	for i, pg := range rows {
 		if i%max(len(rows)/sampleGroups, 1) == 0 {

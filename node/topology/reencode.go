@@ -19,6 +19,9 @@ type Recoding struct {
 	Groups   int    `json:"groups"`
 	Bytes    int64  `json:"bytes"`
 	NewBytes int64  `json:"new_bytes"`
+
+	FromClass string `json:"from_class"`
+	ToClass   string `json:"to_class"` // another one if the cluster can no longer offer FromClass
 }
 
 // Reencode plans the change to the policies that suit the cluster as it is now; if it has

@@ -110,6 +110,9 @@ func describePlan(p *client.Plan) any {
 	}
 	for _, r := range p.Reencode {
 		effects = append(effects, fmt.Sprintf("data in %s is re-encoded to %s, from %s to %s on disks", r.From, r.To, ui.Bytes(r.Bytes), ui.Bytes(r.NewBytes)))
+		if r.FromClass != r.ToClass {
+			effects = append(effects, fmt.Sprintf("data of the %s class moves to the %s class", r.FromClass, r.ToClass))
+		}
 	}
 	for _, l := range p.Losses {
 		effects = append(effects, fmt.Sprintf("protection is lost: %s will survive %s (now %s)", l.Of, l.After, l.Before))

@@ -87,6 +87,9 @@ func renderPolicies(w *textBuffer, p client.Plan) {
 		}
 		fmt.Fprintf(w, "To re-encode: %d placement groups, about %s on disk; that %s\n  from %s\n  to   %s\n",
 			r.Groups, size(uint64(r.Bytes)), gain, plain(r.From), plain(r.To))
+		if r.FromClass != r.ToClass {
+			fmt.Fprintf(w, "  The %s class no longer fits; its data moves to the %s class.\n", plain(r.FromClass), plain(r.ToClass))
+		}
 	}
 	if len(p.Reencode) > 0 {
 		fmt.Fprintln(w, "This cannot be undone. A metadata backup cannot locate data that was re-encoded after it\nwas taken, so take backups during the re-encoding and one at the end.")
