@@ -42,7 +42,7 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 		return Propose(f, Change{})
 	}
 	counts := placement.Counts(topo, slices.Concat(f.Policies, w.Added))
-	built, err := placement.Build(topo, w.Added, counts, f.PGs[len(f.PGs)-1].ID+1)
+	built, err := placement.Build(topo, w.Added, counts, root.NextPG(f.Cluster, f.PGs[len(f.PGs)-1].ID))
 	if err != nil {
 		return nil, refusal(err)
 	}
@@ -90,7 +90,7 @@ func (p *Plan) nameZone(f *health.Facts, c Change) error {
 		return nil
 	}
 	added := []placement.Policy{next}
-	rows, err := placement.Build(topo, added, placement.Counts(topo, slices.Concat(f.Policies, added)), f.PGs[len(f.PGs)-1].ID+1)
+	rows, err := placement.Build(topo, added, placement.Counts(topo, slices.Concat(f.Policies, added)), root.NextPG(f.Cluster, f.PGs[len(f.PGs)-1].ID))
 	if err != nil {
 		return refusal(err)
 	}
