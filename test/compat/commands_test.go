@@ -16,7 +16,6 @@ var (
 	flagLine       = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S)?`)
 	usageLine      = regexp.MustCompile(`(?m)^Usage:\n  (cairn(?: [a-z][\w-]*\b)*)(?: |$)`)
 	firstQuoted    = regexp.MustCompile(`(?m)^[^"\n]*"([^"]*)"`)
-	variable       = regexp.MustCompile(`CAIRN_[A-Z0-9_]+`)
 )
 
 // help returns the help of a command, which is given with the leading "cairn".

@@ -136,6 +136,12 @@ func (inv *inventory) writeObjects(t *testing.T, c *cluster) {
 }
 
 func (inv *inventory) put(t *testing.T, client *s3.Client, o object) {
+	require.NoError(t, o.put(t, client), o.Key)
+	inv.Objects = append(inv.Objects, o)
+}
+
+// put stores the object, and fills in its version and ETag.
+func (o *object) put(t *testing.T, client *s3.Client) error {
 	in := &s3.PutObjectInput{
 		Bucket: &o.Bucket, Key: &o.Key, Body: bytes.NewReader(o.body()), StorageClass: o.Class,
 		Metadata: map[string]string{"key": o.Key}, Tagging: aws.String("kept=yes"), ChecksumAlgorithm: types.ChecksumAlgorithmCrc32,
@@ -147,9 +153,10 @@ func (inv *inventory) put(t *testing.T, client *s3.Client, o object) {
 		in.SSEKMSKeyId = aws.String("alias/" + keyAlias)
 	}
 	out, err := client.PutObject(t.Context(), in)
-	require.NoError(t, err, o.Key)
-	o.Version, o.ETag = aws.ToString(out.VersionId), *out.ETag
-	inv.Objects = append(inv.Objects, o)
+	if err == nil {
+		o.Version, o.ETag = aws.ToString(out.VersionId), *out.ETag
+	}
+	return err
 }
 
 // minPartSize applies to all parts of an upload except the last.

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // The archive of a recording, and its contents.
@@ -40,6 +41,12 @@ type inventory struct {
 	Ciphertexts []ciphertext
 	Volumes     map[string][]string // the qemu-io commands that built each NBD export
 	Filesystems map[string]*filesystem
+
+	// These need cluster version 3.
+	Splits       []split
+	Settings     map[string]string // documents of plainBucket that are too large for the registry
+	Quota        string            // of the root account, as `cairn account quota` printed it
+	MetricsToken string
 }
 
 // content returns data that compresses well, even after erasure coding. Its period is a prime,
@@ -90,6 +97,9 @@ func (inv *inventory) write(t *testing.T, c *cluster) {
 		inv.writeFiles(t, c)
 	}
 	inv.writeVolumes(t, c)
+	if c.version(t) >= version.V3 {
+		inv.writeVersion3(t, c)
+	}
 }
 
 // verify reads everything back.
@@ -99,6 +109,7 @@ func (inv *inventory) verify(t *testing.T, c *cluster, stage string) {
 		t.Run("accounts", func(t *testing.T) { inv.verifyAccounts(t, c) })
 		t.Run("volumes", func(t *testing.T) { inv.verifyVolumes(t, c) })
 		t.Run("files", func(t *testing.T) { inv.verifyFiles(t, c) })
+		t.Run("version 3", func(t *testing.T) { inv.verifyVersion3(t, c) })
 	})
 	if !ok {
 		t.FailNow()
@@ -154,6 +165,9 @@ func TestDataOpens(t *testing.T) {
 		inv := readJSON[inventory](t, filepath.Join(dir, inventoryAtKill))
 		c, dev := startDev(t, today, filepath.Join(dir, clusterDir), dataFlags...)
 		inv.verify(t, c, "as recorded")
+		require.Less(t, c.version(t), version.Max, "only the operator finalizes an upgrade")
+		inv.write(t, c)
+		c.finalize(t)
 		inv.write(t, c)
 		inv.verify(t, c, "after new writes")
 		requireIntact(t, c)
@@ -192,8 +206,9 @@ func writeClusterKey(t *testing.T, devDir, file string) {
 }
 
 // upgradeProcesses covers what a recording cannot: node certificates, addresses, large encrypted
-// data, and the release's own CLI and mounts.
-func upgradeProcesses(t *testing.T, released string) {
+// data, and the release's own CLI and mounts. A release that upgrades one node at a time must also
+// read what today's version has written before the upgrade is finalized.
+func upgradeProcesses(t *testing.T, released string, rolling bool) {
 	link := filepath.Join(t.TempDir(), "cairn")
 	require.NoError(t, os.Symlink(released, link))
 	nodes, err := testproc.Start(t.Context(), testproc.Options{
@@ -226,13 +241,30 @@ func upgradeProcesses(t *testing.T, released string) {
 		n.Kill()
 	}
 
-	require.NoError(t, os.Remove(link))
-	require.NoError(t, os.Symlink(today, link))
-	startAll()
+	install := func(binary string) {
+		require.NoError(t, os.Remove(link))
+		require.NoError(t, os.Symlink(binary, link))
+		startAll()
+	}
+	install(today)
 	inv.verify(t, newClients, "after the upgrade")
 	inv.write(t, newClients)
+	if rolling {
+		require.NoError(t, nodes.Stop())
+		install(released)
+		inv.verify(t, oldClients, "after the rollback")
+		requireIntact(t, oldClients)
+		require.NoError(t, nodes.Stop())
+		install(today)
+	}
 	inv.write(t, oldClients)
 	inv.verify(t, oldClients, "with old clients")
 	inv.verify(t, newClients, "with new clients")
 	requireIntact(t, newClients)
+
+	if rolling {
+		newClients.finalize(t)
+		inv.write(t, oldClients)
+		inv.verify(t, oldClients, "finalized, with old clients")
+	}
 }

@@ -6,10 +6,13 @@
 //
 //	data.tar.zst  the directory of a killed `cairn dev`, a metadata backup, and an inventory of both
 //	session.txt   commands that exercise the CLI and the admin API, with their exit codes
-//	surface.txt   the release's commands, flags, settings, routes, JSON fields and metrics
+//	surface.txt   the release's commands, flags, settings, routes, JSON fields, metrics and chart
+//	              values, and the exported API of package client
 //
 // With TEST_CAIRN_ALL=1 the tests also build each release. They upgrade a cluster of its server
-// processes, and run its CLI and its mounts against today's servers.
+// processes, and run its CLI and its mounts against today's servers. A cluster of the latest
+// release is also upgraded one node at a time under load, rolled back, and finalized.
+// TEST_CAIRN_RELEASES names a directory with ready binaries, each called cairn-COMMIT.
 //
 // To add a release, append its commit to the list in main_test.go and run
 //

@@ -16,12 +16,16 @@ import (
 
 // releases are the released commits, oldest first.
 var releases = []release{
-	"d3c8829",
+	firstRelease,
+	"d528cad7", // 0.2.0
 }
+
+// firstRelease has no cluster version, no package client and no chart.
+const firstRelease release = "d3c8829"
 
 var (
 	record   = flag.String("record", "", "write testdata/COMMIT from this release")
-	prebuilt = flag.String("prebuilt", "", "a directory with binaries named cairn-COMMIT, to use instead of building releases")
+	prebuilt = flag.String("prebuilt", os.Getenv("TEST_CAIRN_RELEASES"), "a directory with binaries named cairn-COMMIT, to use instead of building those releases")
 )
 
 // repository is the root of today's source.
@@ -54,6 +58,13 @@ func eachRelease(t *testing.T, test func(*testing.T, release)) {
 	}
 }
 
+// eachLaterRelease leaves out the first release.
+func eachLaterRelease(t *testing.T, test func(*testing.T, release)) {
+	for _, r := range releases[1:] {
+		t.Run(string(r), func(t *testing.T) { test(t, r) })
+	}
+}
+
 // file returns the path of a file in the release's recording.
 func (r release) file(name string) string { return filepath.Join("testdata", string(r), name) }
 
@@ -65,8 +76,9 @@ func (r release) build(t *testing.T) (binary, source string) {
 	out, err := exec.CommandContext(t.Context(), "git", "-C", repository, "archive", "-o", archive, string(r)).CombinedOutput()
 	require.NoError(t, err, "%sthis test needs the full history; in a shallow clone, run `git fetch --unshallow`", out)
 	program(t, "tar", "-xf", archive, "-C", source)
-	if *prebuilt != "" {
-		return filepath.Join(*prebuilt, "cairn-"+string(r)), source
+	binary = filepath.Join(*prebuilt, "cairn-"+string(r))
+	if _, err := os.Stat(binary); *prebuilt != "" && err == nil {
+		return binary, source
 	}
 	binary = filepath.Join(t.TempDir(), "cairn")
 	// With -trimpath the build cache works although the source directory is new each time.
@@ -106,6 +118,9 @@ func TestReleasedBinary(t *testing.T) {
 			s.run(readSteps(t, r))
 			require.Empty(t, want.only(sessionKinds()...).missingFrom(s.seen))
 		})
-		t.Run("upgrade of server processes", func(t *testing.T) { upgradeProcesses(t, binary) })
+		t.Run("upgrade of server processes", func(t *testing.T) { upgradeProcesses(t, binary, r != firstRelease) })
+		if r == releases[len(releases)-1] {
+			t.Run("rolling upgrade", func(t *testing.T) { rollingUpgrade(t, binary) })
+		}
 	})
 }

@@ -90,8 +90,8 @@ func newSession(t *testing.T, client, server string, names surface) *session {
 	s.seen.add("output cairn dev", jsonFields("", dev.events[0], nil)...)
 	writeClusterKey(t, dir, filepath.Join(c.dir, "cluster.key"))
 	require.NoError(t, os.WriteFile(filepath.Join(c.dir, "large"), content(0, 200_000), 0o600))
-	s.values = map[string]string{"mountpoint": mountPoint(t), "webhook": s.admin.webhook}
-	for _, name := range []string{"address1", "address2", "address3"} {
+	s.values = map[string]string{"mountpoint": mountPoint(t), "emptydir": t.TempDir(), "webhook": s.admin.webhook}
+	for _, name := range []string{"address1", "address2", "address3", "address4"} {
 		s.values[name] = freeAddress(t)
 	}
 	return s

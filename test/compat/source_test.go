@@ -84,9 +84,11 @@ func (src *source) addFile(file *ast.File) {
 			if public {
 				src.public = append(src.public, typeName(pkg, n))
 			}
-		case *ast.BasicLit:
-			if pkg == "admin" && routePattern.MatchString(n.Value) {
-				src.routes = append(src.routes, strings.Trim(n.Value, `"`))
+		case *ast.CallExpr:
+			for _, arg := range n.Args {
+				if text, ok := arg.(*ast.BasicLit); ok && pkg == "admin" && routePattern.MatchString(text.Value) {
+					src.routes = append(src.routes, strings.Trim(text.Value, `"`))
+				}
 			}
 		}
 		return true
@@ -214,7 +216,7 @@ func (src *source) settings(structName, prefix string) (paths []string) {
 		inner := typeName(s.pkg, field.Type)
 		_, list := field.Type.(*ast.ArrayType)
 		switch {
-		case name == "":
+		case name == "" || name == "-":
 		case src.structs[inner] == nil:
 			paths = append(paths, prefix+name)
 		case list:
@@ -236,5 +238,16 @@ func documentedMetrics(t *testing.T, root string) (names []string) {
 	for _, m := range regexp.MustCompile("(?m)^\\| `(cairn_\\w+)`").FindAllSubmatch(text, -1) {
 		names = append(names, string(m[1]))
 	}
+	return names
+}
+
+// documentedVariables returns the environment variables in a release's table of settings.
+func documentedVariables(t *testing.T, root string) (names []string) {
+	text, err := os.ReadFile(filepath.Join(root, "docs", "reference", "config.md"))
+	require.NoError(t, err)
+	for _, m := range regexp.MustCompile("(?m)^\\| `[^`]+` \\| `(CAIRN_\\w+)`").FindAllSubmatch(text, -1) {
+		names = append(names, string(m[1]))
+	}
+	require.NotEmpty(t, names)
 	return names
 }

@@ -24,6 +24,8 @@ const surfaceFile = "surface.txt"
 //	mounted output cairn umount: .ok:bool             the same two, from steps that need FUSE
 //	metric cairn_files_call_seconds: histogram call=  type and labels
 //	struct admin.Volume: id name                      JSON fields in the source, optional ones too
+//	go Range: struct Name=string                      an exported name of package client, and its type
+//	chart cluster.replicas: integer                   a value of the Helm chart, and what it accepts
 type surface map[string]map[string]bool
 
 func (s surface) add(subject string, items ...string) {
@@ -94,11 +96,13 @@ func recordSurface(t *testing.T, r release, binary, sourceDir string) {
 	all := surface{}
 	listCommands(t, offline, all, "cairn")
 	all.add("settings file", src.settings("config.Config", "")...)
-	all.add("settings environment", variable.FindAllString(offline.run(t, "server", "--help"), -1)...)
+	all.add("settings environment", documentedVariables(t, sourceDir)...)
 	for _, route := range src.routes {
 		all.add("route " + route)
 	}
 	maps.Copy(all, src.publicStructs())
+	maps.Copy(all, clientAPI(t, sourceDir))
+	maps.Copy(all, chartValues(t, sourceDir))
 
 	s := newSession(t, binary, binary, all)
 	s.optional = src.optional
