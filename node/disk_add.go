@@ -95,14 +95,9 @@ func (n *Node) addDisk(ctx context.Context, d config.Disk, remember bool) (place
 	if err := n.prepareNewDisk(ctx, p); err != nil {
 		return 0, err
 	}
-	if remember {
-		err := n.amend(func(id *Identity) { id.AddedDisks = append(slices.DeleteFunc(id.AddedDisks, d.SamePath), d) })
-		if err != nil {
-			return 0, fmt.Errorf("record the new disk: %w", err)
-		}
+	if err := n.addPath(p, remember); err != nil {
+		return 0, err
 	}
-	n.paths.all = append(n.paths.all, p)
-	n.withAdded.Store(new(append(slices.Clone(n.Disks()), d)))
 	if err := n.attach(p); err != nil {
 		return 0, err
 	}
@@ -111,6 +106,22 @@ func (n *Node) addDisk(ctx context.Context, d config.Disk, remember bool) (place
 		return 0, err
 	}
 	return p.open.Identity().Disk, nil
+}
+
+// addPath makes a path one of the node's. The caller holds the turn.
+func (n *Node) addPath(p *diskPath, remember bool) error {
+	if err := n.adoptRestores(p.Disk); err != nil {
+		return err
+	}
+	if remember {
+		err := n.amend(func(id *Identity) { id.AddedDisks = append(slices.DeleteFunc(id.AddedDisks, p.SamePath), p.Disk) })
+		if err != nil {
+			return fmt.Errorf("record the new disk: %w", err)
+		}
+	}
+	n.paths.all = append(n.paths.all, p)
+	n.withAdded.Store(new(append(slices.Clone(n.Disks()), p.Disk)))
+	return nil
 }
 
 // prepareNewDisk checks a new path, and formats it if it is empty.
@@ -140,7 +151,7 @@ func (n *Node) prepareNewDisk(ctx context.Context, p *diskPath) error {
 		err = n.checkFound(ctx, p)
 	}
 	if err != nil {
-		return conflict(op, fmt.Errorf("%s: %w", p.Path, err), "use an empty directory")
+		return conflict(op, fmt.Errorf("%s: %w", p.Path, err), "use another directory, and leave this one as it is")
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
@@ -25,6 +26,8 @@ const (
 	pathInterval = 500 * time.Millisecond
 	// reopenAfter is how long a disk that failed to open is left alone.
 	reopenAfter = 30 * time.Second
+	// resumeAfter is the same for a disk that was only short of a resource.
+	resumeAfter = 3 * time.Second
 	// registerTimeout bounds one attempt to register a change.
 	registerTimeout = 5 * time.Second
 )
@@ -35,6 +38,8 @@ type diskPaths struct {
 	turn         chan struct{}
 	all          []*diskPath
 	unregistered bool // the last registration failed
+
+	tables *pebble.FileCache // shared by the disks' indexes
 }
 
 // diskPath is a configured path, the disk that belongs there, and the disk that is there.
@@ -51,6 +56,8 @@ type diskPath struct {
 
 	openErr error // of the last attempt to open found
 	retryAt time.Time
+
+	journalSuspect bool // a sync of the journal may have failed since it was last opened
 }
 
 func newDiskPaths(configured []config.Disk) *diskPaths {
@@ -304,7 +311,7 @@ func (n *Node) watchPaths(ctx context.Context) {
 }
 
 func (n *Node) checkPaths(ctx context.Context) error {
-	changed := n.paths.unregistered
+	changed := n.resumeSuspended() || n.paths.unregistered
 	for _, p := range n.paths.all {
 		if p.open != nil && diskfs.Displaced(p.open.FS()) {
 			n.log.Error("a disk was unmounted or removed", "disk", p.Path)

@@ -94,7 +94,7 @@ func (n *Node) replace(ctx context.Context, p *diskPath) (*pb.ReplaceDiskReply, 
 func (n *Node) checkEmpty(op string, p *diskPath) error {
 	e := &store.Error{
 		Op: op, Kind: store.KindNotEmpty, Resource: p.Path,
-		Hint: "cairn never overwrites data: mount an empty filesystem there, or empty the directory yourself",
+		Hint: "cairn never overwrites data: mount an empty filesystem there and keep this one until `cairn status` is healthy; to use a failed disk again, run `cairn disk reopen`",
 	}
 	if p.open != nil {
 		e.Err = fmt.Errorf("it holds disk %d, which is in use", p.open.Identity().Disk)

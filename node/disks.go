@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
@@ -20,12 +21,14 @@ import (
 // because it failed or is not mounted, is left out and reported: the others serve. See
 // "Disks" in the package's comment.
 func (n *Node) openDisks() error {
+	n.paths = newDiskPaths(n.cfg.Disks)
+	n.paths.tables = disk.NewTableCache()
+	n.onClose(func() error { n.paths.tables.Unref(); return nil })
 	n.data = data.NewServer(n.fabric, n.log)
 	n.data.Simulated = n.opts.Credentials == nil
 	n.onClose(func() error { return n.data.Close(!n.killed.Load()) })
 	n.holders = journal.NewServer(n.fabric, n.log)
 	n.onClose(func() error { return n.holders.Close(!n.killed.Load()) })
-	n.paths = newDiskPaths(n.cfg.Disks)
 	for _, p := range n.paths.all {
 		err := n.identify(p)
 		if p.empty && (n.cfg.FormatEmptyDisks || n.id.NewDir && within(n.cfg.Dir, p.Path)) {
@@ -43,6 +46,7 @@ func (n *Node) openDisks() error {
 	}
 	n.fabric.Handle(methodReplaceDisk, n.serveReplaceDisk)
 	n.fabric.Handle(methodAddDisk, n.serveAddDisk)
+	n.fabric.Handle(methodReopenDisk, n.serveReopenDisk)
 	return nil
 }
 
@@ -72,27 +76,52 @@ func (n *Node) format(p *diskPath) error {
 }
 
 // attach opens the disk at a path and serves it.
-func (n *Node) attach(p *diskPath) error {
-	d, err := n.opts.Volume(p.Path).Open(disk.Options{Capacity: p.Bytes, VerifyOneIn: verifyOneIn, Killpoint: n.opts.Killpoint})
+func (n *Node) attach(p *diskPath) error { return n.attachWith(p, false) }
+
+// attachWith is attach; with ignoreMark it also opens a disk that is marked as failed.
+func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
+	d, err := n.opts.Volume(p.Path).Open(disk.Options{
+		Capacity: p.Bytes, VerifyOneIn: verifyOneIn, Tables: n.paths.tables, IgnoreMark: ignoreMark, Killpoint: n.opts.Killpoint,
+	})
 	if err != nil {
-		p.openErr, p.retryAt = err, time.Now().Add(reopenAfter)
-		return err
+		return p.failedToOpen(err)
 	}
 	if st, err := d.Stats(); err == nil && st.Rebuilt {
 		n.log.Warn("a disk's index was damaged and has been rebuilt from its segments", "disk", p.Path, "shards", st.Shards)
 	}
-	p.open, p.problem, p.openErr = d, "", nil
+	p.open = d
 	n.data.Add(d, p.Path, diskClass(p.Class))
-	if diskClass(p.Class) == placement.DiskArchive {
-		return nil // it takes no journal
-	}
-	if err := n.holders.Add(d); err != nil {
-		if store.Is(err, store.KindUnknownFormat) {
-			return err
-		}
+	switch err := n.openJournal(p); {
+	case store.Is(err, store.KindUnknownFormat):
+		return err
+	case diskfs.Transient(err):
+		n.detach(p)
+		return p.failedToOpen(err)
+	case err != nil:
 		n.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
 	}
+	p.problem, p.openErr, p.journalSuspect = "", nil, false
 	return nil
+}
+
+func (n *Node) openJournal(p *diskPath) error {
+	switch {
+	case diskClass(p.Class) == placement.DiskArchive:
+		return nil // it takes no journal
+	case p.journalSuspect || p.open.JournalSuspect():
+		return n.holders.AddAfterFailure(p.open)
+	}
+	return n.holders.Add(p.open)
+}
+
+// failedToOpen records an error and when to try again, and returns it.
+func (p *diskPath) failedToOpen(err error) error {
+	pause := reopenAfter
+	if diskfs.Transient(err) || diskfs.Full(err) {
+		pause = resumeAfter
+	}
+	p.openErr, p.retryAt = err, time.Now().Add(pause)
+	return err
 }
 
 // detach stops serving a disk, and writes nothing more to it.
@@ -100,6 +129,7 @@ func (n *Node) detach(p *diskPath) {
 	if err := errors.Join(n.holders.Remove(p.open), n.data.Remove(p.open)); err != nil {
 		n.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
 	}
+	p.journalSuspect = p.journalSuspect || p.open.JournalSuspect()
 	p.open = nil
 }
 

@@ -68,6 +68,9 @@ func metaDir(cfg *config.Config) string { return filepath.Join(cfg.Dir, "meta") 
 
 // reincarnate makes the node one that Raft has never met.
 func (n *Node) reincarnate() error {
+	if err := n.checkNoMirror(); err != nil {
+		return err
+	}
 	if len(n.id.Seeds) == 0 {
 		return &store.Error{
 			Op: "open metadata", Kind: store.KindCorrupt, Resource: metaDir(n.cfg),

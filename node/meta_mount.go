@@ -13,7 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (n *Node) metaFS() vfs.FS { return cmp.Or(n.opts.MetaFS, vfs.Default) }
+func (n *Node) metaFS() vfs.FS { return cmp.Or(n.hostFS(), vfs.Default) }
 
 // metaMounted reports whether DIR/meta is on another filesystem than DIR.
 func (n *Node) metaMounted() bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,67 +13,142 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/mirror"
+	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// A node that is the root group's only voter mirrors its metadata to a data disk; see package
+// A node mirrors its metadata to a data disk while it is the only voter of a Raft group; see package
 // mirror.
 
-// mirroredNames are the entries of the node's directory that the Raft host writes.
-var mirroredNames = []string{"meta", "meta.marks"}
+// mirroredNames are the entries of the node's directory that are written through the mirror. The
+// counters are among them, or peers would take a restored node for an old image.
+var mirroredNames = []string{"meta", "meta.marks", witnessFile, witnessFile + ".new"}
 
-// remirrorAfter is the pause after a failed attempt to mirror.
-const remirrorAfter = time.Minute
+const (
+	// remirrorAfter is the pause after a failed attempt to mirror.
+	remirrorAfter = time.Minute
+	// mirrorDisksInterval is how often a sole voter looks at its paths although no disk was opened
+	// or closed.
+	mirrorDisksInterval = 10 * time.Second
+)
+
+// driveOf is replaced by tests, whose directories share a device.
+var driveOf = data.DriveOf
 
 // disksOf returns the configured disks that are mounted and formatted, and belong to the cluster.
-// A nil cluster matches all.
-func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk) {
+// A nil cluster matches all. It fails if a lack of resources hides a disk.
+func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk, err error) {
 	for _, d := range configured {
+		var drive uint64
 		id, err := disk.Identify(d.Path)
+		if err == nil {
+			drive, err = driveOf(d.Path)
+		}
+		if diskfs.Exhausted(err) {
+			return nil, fmt.Errorf("identify %s: %w", d.Path, err)
+		}
 		if err == nil && (cluster == nil || bytes.Equal(id.Cluster[:], cluster)) {
-			disks = append(disks, mirror.Disk{Path: d.Path, Drive: data.DriveOf(d.Path)})
+			disks = append(disks, mirror.Disk{Path: d.Path, Drive: drive})
 		}
 	}
-	return disks
+	return disks, nil
 }
 
 // openMirror runs before the metadata is opened, and leaves an existing mirror as it is: if the
 // directory turns out to be damaged, the mirror is what remains.
 func (n *Node) openMirror() error {
-	if n.opts.Credentials == nil || n.opts.MetaFS != nil {
+	if n.opts.MetaFS != nil {
 		return nil
 	}
-	switch restores := mirror.Restores(disksOf(n.Disks(), n.id.Cluster)); {
+	if err := checkDisksUnused(n.Disks()); err != nil || n.opts.Credentials == nil {
+		return err
+	}
+	disks, err := disksOf(n.Disks(), n.id.Cluster)
+	if err != nil {
+		return err
+	}
+	switch restores, err := mirror.ReadRestores(disks); {
+	case err != nil:
+		return err
 	case restores > n.id.MirrorRestores && n.id.NewDir: // it has joined anew
-		n.id.MirrorRestores = restores
-		if err := n.amend(func(id *Identity) { id.MirrorRestores = restores }); err != nil {
+		if err := n.raiseRestores(restores); err != nil {
 			return err
 		}
 	case restores > n.id.MirrorRestores:
 		return conflict("open metadata", fmt.Errorf("%s is out of date: the node has since run from a copy of its metadata mirror", n.cfg.Dir),
-			"move its contents away and start the node again; it then restores the mirror")
+			"start the node with the directory that it last ran from; if that is lost, keep this one and start it with a new, empty directory, into which it restores the mirror")
 	}
-	if len(n.id.Seeds) == 0 && len(n.cfg.Disks) > 1 {
-		n.mirror = mirror.New(n.cfg.Dir, n.log)
-		n.onClose(n.mirror.Close)
-	}
+	n.mirror = mirror.New(n.cfg.Dir, n.log)
+	n.onClose(n.mirror.Close)
 	return nil
+}
+
+// adoptRestores keeps a disk that comes from another node from making this directory seem out of
+// date at the next start.
+func (n *Node) adoptRestores(d config.Disk) error {
+	restores, err := mirror.ReadRestores([]mirror.Disk{{Path: d.Path}})
+	if err != nil || restores == 0 {
+		return err
+	}
+	return n.raiseRestores(restores)
+}
+
+func (n *Node) raiseRestores(restores uint64) error {
+	return n.amend(func(id *Identity) { id.MirrorRestores = max(id.MirrorRestores, restores) })
+}
+
+// checkNoMirror refuses to begin an empty log while the mirror has the one that is missing. The
+// node was then the only voter, whatever other nodes it knows.
+func (n *Node) checkNoMirror() error {
+	if n.mirror == nil {
+		return nil
+	}
+	disks, err := disksOf(n.Disks(), n.id.Cluster)
+	if err != nil {
+		return err
+	}
+	found, err := mirror.Find(disks)
+	if found == nil {
+		return err
+	}
+	id, err := parseIdentity(found.Identity, "the metadata mirror")
+	if err != nil || id.Incarnation != n.id.Incarnation {
+		return err
+	}
+	return &store.Error{
+		Op: "open metadata", Kind: store.KindCorrupt, Resource: metaDir(n.cfg),
+		Err:  errors.New("it is missing, and the metadata mirror has the only copy"),
+		Hint: "check that its disk is mounted; if it is lost, move " + filepath.Join(n.cfg.Dir, identityFile) + " away to start from the metadata mirror",
+	}
+}
+
+// soleVoter reports whether this node is the only voter of one of its Raft groups.
+func (n *Node) soleVoter() bool {
+	return slices.ContainsFunc(n.Groups(), func(g *raftgroup.Group) bool {
+		voters := slices.DeleteFunc(g.Members(), func(m raftgroup.Member) bool { return !m.Voter })
+		return len(voters) == 1 && voters[0].Node == n.id.Node
+	})
 }
 
 // renewMirror replaces or invalidates the mirror. It runs when the replicas have opened, and before
 // any command can reach them.
 func (n *Node) renewMirror() error {
-	if n.opts.Credentials == nil || n.opts.MetaFS != nil {
+	if n.mirror == nil {
 		return nil
 	}
-	disks := disksOf(n.Disks(), n.id.Cluster)
-	if n.mirror != nil && n.attachMirror(disks) {
+	disks, err := disksOf(n.Disks(), n.id.Cluster)
+	if err != nil {
+		return err
+	}
+	if n.soleVoter() && n.attachMirror(disks) == nil {
 		return nil
 	}
 	return mirror.Invalidate(disks)
@@ -86,49 +162,98 @@ func (n *Node) hostFS() vfs.FS {
 	return n.opts.MetaFS
 }
 
-// attachMirror tries each suitable disk, and reports whether one has the mirror.
-func (n *Node) attachMirror(disks []mirror.Disk) bool {
+var errNoMirrorDisk = errors.New("a mirror needs disks on two devices besides that of the metadata")
+
+// attachMirror tries each suitable disk until one has the mirror.
+func (n *Node) attachMirror(disks []mirror.Disk) error {
 	n.amending.Lock()
 	defer n.amending.Unlock()
 	identity, err := os.ReadFile(filepath.Join(n.cfg.Dir, identityFile))
 	if err != nil {
-		return false
+		return err
 	}
-	for _, d := range mirror.Choose(disks, data.DriveOf(metaDir(n.cfg))) {
-		err := n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: n.id.MirrorRestores})
+	id, err := parseIdentity(identity, identityFile)
+	if err != nil {
+		return err
+	}
+	drive, err := driveOf(metaDir(n.cfg))
+	if err != nil {
+		return err
+	}
+	err = errNoMirrorDisk
+	for _, d := range mirror.Choose(disks, drive) {
+		err = n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: id.MirrorRestores})
 		if err == nil {
-			return true
+			break
 		}
 		n.log.Warn("cannot mirror the metadata", "err", err)
 	}
-	return false
+	return err
 }
 
-// keepMirrored attaches a mirror when the disks allow one, and follows the disks.
+// mirrorWatch is what keepMirrored saw when it last acted.
+type mirrorWatch struct {
+	sole      bool
+	open      map[placement.DiskID]*disk.Disk
+	disks     []mirror.Disk
+	listAt    time.Time // when the paths are looked at again
+	attemptAt time.Time // when a mirror is tried again
+}
+
+// keepMirrored has a mirror attached while the node is a sole voter and its disks allow one.
 func (n *Node) keepMirrored(ctx context.Context) {
-	var known []mirror.Disk
-	var next time.Time
+	var w mirrorWatch
 	for ; ctx.Err() == nil; retry.Sleep(ctx, pathInterval) {
-		disks := disksOf(n.Disks(), n.id.Cluster)
-		changed := !slices.Equal(disks, known)
-		known = disks
-		at, _ := n.mirror.Disk()
-		if at != "" && !slices.ContainsFunc(disks, func(d mirror.Disk) bool { return d.Path == at }) {
-			n.mirror.Repoint(disks)
-			n.mirror.Detach(errors.New("the disk is missing"))
-			at = ""
-		}
-		switch {
-		case at != "" && changed:
-			n.mirror.Repoint(disks)
-		case at == "" && (changed || time.Now().After(next)):
-			if next = time.Now().Add(remirrorAfter); !n.attachMirror(disks) {
-				if err := mirror.Invalidate(disks); err != nil { // a disk may have returned with an old pointer
-					n.log.Error("cannot invalidate an old metadata mirror", "err", err)
-				}
-			}
+		if err := n.followMirror(&w); err != nil && !diskfs.Exhausted(err) {
+			n.log.Error("cannot invalidate an old metadata mirror", "err", err)
 		}
 	}
+}
+
+func (n *Node) followMirror(w *mirrorWatch) error {
+	sole, open, now := n.soleVoter(), n.data.ByID(), time.Now()
+	at, _ := n.mirror.Disk()
+	due := now.After(w.listAt) || at == "" && now.After(w.attemptAt)
+	if sole == w.sole && maps.Equal(open, w.open) && !(sole && due) {
+		return nil
+	}
+	disks, err := disksOf(n.Disks(), n.id.Cluster)
+	if err != nil {
+		return err
+	}
+	changed := sole != w.sole || !slices.Equal(disks, w.disks)
+	w.sole, w.open, w.disks, w.listAt = sole, open, disks, now.Add(mirrorDisksInterval)
+	if !sole {
+		n.mirror.End()
+		return w.repeatAfter(mirror.Invalidate(disks)) // a disk may have returned with an old pointer
+	}
+	if at != "" && changed {
+		n.mirror.Repoint(disks)
+		if !slices.ContainsFunc(disks, func(d mirror.Disk) bool { return d.Path == at }) {
+			n.mirror.Detach(errors.New("the disk is missing"))
+		}
+	}
+	if at, _ = n.mirror.Disk(); at != "" || !changed && now.Before(w.attemptAt) {
+		return nil
+	}
+	switch err := n.attachMirror(disks); {
+	case err == nil:
+		w.attemptAt = time.Now().Add(resumeAfter)
+		return nil
+	case diskfs.Exhausted(err):
+		w.attemptAt = time.Now().Add(resumeAfter)
+	default:
+		w.attemptAt = time.Now().Add(remirrorAfter)
+	}
+	return w.repeatAfter(mirror.Invalidate(disks))
+}
+
+// repeatAfter has the next round look at the disks again if err is a lack of resources.
+func (w *mirrorWatch) repeatAfter(err error) error {
+	if diskfs.Exhausted(err) {
+		w.open, w.disks = nil, nil
+	}
+	return err
 }
 
 // mirrorState returns whether the metadata is mirrored, and if not, what has failed.
@@ -144,12 +269,16 @@ func (n *Node) mirrorState() (mirrored bool, problem string) {
 }
 
 // RestoreFromMirror fills the directory of a node that has lost it from the mirror on its data
-// disks. It reports whether there was one.
+// disks. It reports whether there was one. The caller holds a [Reservation].
 func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
 	if _, err := LoadIdentity(cfg.Dir); !store.Is(err, store.KindNotFound) {
 		return false, nil
 	}
-	found, err := mirror.Find(disksOf(cfg.Disks, nil))
+	disks, err := disksOf(cfg.Disks, nil)
+	if err != nil {
+		return false, err
+	}
+	found, err := mirror.Find(disks)
 	if found == nil {
 		return false, err
 	}
@@ -159,6 +288,9 @@ func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
 	}
 	if cfg.Adopt(id.Name, id.Zone); id.Name != cfg.Name {
 		return false, conflict("start", fmt.Errorf("the disks belong to node %s, not to %s", id.Name, cfg.Name), "use that name, or other disks")
+	}
+	if err := checkDisksUnused(slices.Concat(cfg.Disks, id.AddedDisks)); err != nil {
+		return false, err
 	}
 	if err := durable.MkdirAll(vfs.Default, cfg.Dir, 0o700); err != nil {
 		return false, err

@@ -80,11 +80,16 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 			return nil, err
 		}
 	}
-	mirrors := disksOf(cfg.Disks, id.Cluster)
+	mirrors, err := disksOf(cfg.Disks, id.Cluster)
+	if err != nil {
+		return nil, err
+	}
 	if err := mirror.Invalidate(mirrors); err != nil {
 		return nil, err
 	}
-	id.MirrorRestores = mirror.Restores(mirrors)
+	if id.MirrorRestores, err = mirror.ReadRestores(mirrors); err != nil {
+		return nil, err
+	}
 	if err := beginRestore(r.fs, cfg, id, disks); err != nil {
 		return nil, err
 	}

@@ -27,7 +27,12 @@ func openDirect(f File, n int) (fd int, ok bool) {
 	if !ok || n < minDirect {
 		return 0, false
 	}
-	fd, err := unix.Open("/proc/self/fd/"+strconv.Itoa(file.fd), unix.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC, 0)
+	cached, err := file.acquire()
+	if err != nil {
+		return 0, false
+	}
+	defer file.release()
+	fd, err = unix.Open("/proc/self/fd/"+strconv.Itoa(int(cached.Fd())), unix.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC, 0)
 	return fd, err == nil
 }
 
@@ -60,6 +65,11 @@ func WriteBulk(f File, bufs [][]byte, off int64) error {
 		return f.WriteVec(bufs, off)
 	}
 	defer unix.Close(fd)
+	file := f.(*osFile)
+	if _, err := file.acquire(); err != nil {
+		return err
+	}
+	defer file.changed(true)
 	stage := arena.Get(min(left, maxStaged))
 	defer arena.Put(stage)
 	for src := (gather{rest: bufs}); left > 0; {

@@ -2,6 +2,10 @@
 // vectored writes, durable ones, and blocks reserved and given back. [OS] is a
 // directory of the operating system; package memfs is one in memory, for tests,
 // that crashes and fails.
+//
+// A process may hold any number of [OS] files. Their descriptors are a cache that takes an eighth
+// of its limit, plus those in use and those with unsynced writes. So any call on a file may have to
+// open it again, and fail with a [Transient] error. A file must not be renamed while it is open.
 package diskfs
 
 import "io"

@@ -1,6 +1,7 @@
 package diskfs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -36,14 +37,29 @@ func (fs osFS) Create(name string) (File, error) {
 func (fs osFS) Open(name string) (File, error) { return fs.open(name, os.O_RDWR) }
 
 func (fs osFS) open(name string, flag int) (File, error) {
-	if err := fs.pin.check(); err != nil {
-		return nil, err
-	}
-	f, err := os.OpenFile(fs.path(name), flag, 0o600)
+	file, inode, err := fs.openInode(name, flag)
 	if err != nil {
 		return nil, err
 	}
-	return &osFile{File: f, fd: int(f.Fd())}, nil
+	f := &osFile{fs: fs, name: name, inode: inode}
+	f.changes = 1 // another process may have left unsynced writes
+	descriptors.add(f, file)
+	f.release()
+	return f, nil
+}
+
+func (fs osFS) openInode(name string, flag int) (file *os.File, inode uint64, err error) {
+	if err := fs.pin.check(); err != nil {
+		return nil, 0, err
+	}
+	if file, err = openFile(fs.path(name), flag); err != nil {
+		return nil, 0, cmp.Or(fs.pin.check(), err) // it may have been unmounted just now
+	}
+	var st unix.Stat_t
+	if err := unix.Fstat(int(file.Fd()), &st); err != nil {
+		return nil, 0, errors.Join(err, file.Close())
+	}
+	return file, st.Ino, nil
 }
 
 func (fs osFS) Remove(name string) error {
@@ -73,7 +89,7 @@ func (fs osFS) SyncDir() error {
 	if err := fs.pin.check(); err != nil {
 		return err
 	}
-	d, err := os.Open(fs.dir)
+	d, err := openFile(fs.dir, os.O_RDONLY)
 	if err != nil {
 		return err
 	}
@@ -82,12 +98,15 @@ func (fs osFS) SyncDir() error {
 }
 
 func (fs osFS) Lock(name string) (io.Closer, error) {
-	f, err := os.OpenFile(fs.path(name), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := openFile(fs.path(name), os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return nil, err
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		f.Close()
+		if err != unix.EWOULDBLOCK {
+			return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
+		}
 		return nil, fmt.Errorf("%s is held by another process: %w", f.Name(), err)
 	}
 	return fs.pin.hold(f)
@@ -102,19 +121,26 @@ func (fs osFS) Space() (total, free int64, err error) {
 	return total, free, nil
 }
 
-// osFile is a file of an osFS. fd stays valid until Close.
+// osFile is a file of an osFS. Its descriptor is cached, and opened again by name when needed.
 type osFile struct {
-	*os.File
-	fd int
+	fs    osFS
+	name  string
+	inode uint64
+	descriptor
 }
 
 // maxVec is the kernel's bound on buffers of one call.
 const maxVec = 1024
 
 func (f *osFile) WriteVec(bufs [][]byte, off int64) error {
+	file, err := f.acquire()
+	if err != nil {
+		return err
+	}
+	defer f.changed(true)
 	for len(bufs) > 0 {
 		n := min(len(bufs), maxVec)
-		if err := f.writeOnce(bufs[:n], &off); err != nil {
+		if err := writeOnce(file, bufs[:n], &off); err != nil {
 			return err
 		}
 		bufs = bufs[n:]
@@ -124,11 +150,11 @@ func (f *osFile) WriteVec(bufs [][]byte, off int64) error {
 
 // writeOnce writes at most maxVec buffers and advances off. After a short write
 // it goes on buffer by buffer.
-func (f *osFile) writeOnce(bufs [][]byte, off *int64) error {
+func writeOnce(f *os.File, bufs [][]byte, off *int64) error {
 	var done int
 	var err error
 	for {
-		done, err = unix.Pwritev(f.fd, bufs, *off)
+		done, err = unix.Pwritev(int(f.Fd()), bufs, *off)
 		if err != unix.EINTR {
 			break
 		}
@@ -152,27 +178,50 @@ func (f *osFile) writeOnce(bufs [][]byte, off *int64) error {
 	return nil
 }
 
-func (f *osFile) Sync() error { return unix.Fdatasync(f.fd) }
+// change runs a change that writes no data.
+func (f *osFile) change(op func(fd int) error) error {
+	file, err := f.acquire()
+	if err != nil {
+		return err
+	}
+	defer f.changed(false)
+	for {
+		if err := op(int(file.Fd())); err != unix.EINTR {
+			return err
+		}
+	}
+}
+
+func (f *osFile) Truncate(size int64) error {
+	return f.change(func(fd int) error { return unix.Ftruncate(fd, size) })
+}
 
 func (f *osFile) Allocate(off, n int64) error {
-	return unix.Fallocate(f.fd, unix.FALLOC_FL_KEEP_SIZE, off, n)
+	return f.change(func(fd int) error { return unix.Fallocate(fd, unix.FALLOC_FL_KEEP_SIZE, off, n) })
 }
 
 func (f *osFile) Punch(off, n int64) error {
-	return unix.Fallocate(f.fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, off, n)
+	return f.change(func(fd int) error {
+		return unix.Fallocate(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, off, n)
+	})
 }
 
 // ReadAt takes a second look after an error. The page cache reads in pieces of up to
 // 2 MiB if it may read ahead, and one bad sector keeps back a whole piece, with what
 // others stored there. So it may not any more in this file.
 func (f *osFile) ReadAt(b []byte, off int64) (int, error) {
-	n, err := f.File.ReadAt(b, off)
+	file, err := f.acquire()
+	if err != nil {
+		return 0, err
+	}
+	defer f.release()
+	n, err := file.ReadAt(b, off)
 	if err == nil || err == io.EOF {
 		return n, err
 	}
-	_ = unix.Fadvise(f.fd, 0, 0, unix.FADV_RANDOM)
+	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_RANDOM)
 	f.DropCache(off, int64(len(b)))
-	return f.File.ReadAt(b, off)
+	return file.ReadAt(b, off)
 }
 
 // maxFolio is the largest piece that the page cache works in, and its alignment. It
@@ -181,12 +230,22 @@ const maxFolio = 2 << 20
 
 func (f *osFile) DropCache(off, n int64) {
 	start, end := off&^(maxFolio-1), (off+n+maxFolio-1)&^(maxFolio-1)
-	_ = unix.Fadvise(f.fd, start, end-start, unix.FADV_DONTNEED)
+	file, err := f.acquire()
+	if err != nil {
+		return // the read that follows reports it
+	}
+	defer f.release()
+	_ = unix.Fadvise(int(file.Fd()), start, end-start, unix.FADV_DONTNEED)
 }
 
 func (f *osFile) Stat() (size, allocated int64, err error) {
+	file, err := f.acquire()
+	if err != nil {
+		return 0, 0, err
+	}
+	defer f.release()
 	var st unix.Stat_t
-	if err := unix.Fstat(f.fd, &st); err != nil {
+	if err := unix.Fstat(int(file.Fd()), &st); err != nil {
 		return 0, 0, err
 	}
 	return st.Size, st.Blocks * 512, nil

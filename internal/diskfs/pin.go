@@ -46,7 +46,7 @@ func (p *pin) check() error {
 	}
 	now, err := os.Stat(l.file.Name())
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, unix.ENOTDIR) || err == nil && !os.SameFile(now, l.info) {
-		return fmt.Errorf("%s is gone: its directory was unmounted, emptied or replaced", l.file.Name())
+		return fmt.Errorf("%s is gone: %w", l.file.Name(), ErrDisplaced)
 	}
 	return nil
 }

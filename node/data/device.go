@@ -4,15 +4,11 @@ import (
 	"crypto/rand"
 	"fmt"
 	"hash/fnv"
-	"os"
-	"path/filepath"
-	"strings"
 	"sync"
-	"syscall"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/internal/bootid"
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // kernel names the running kernel, in whichever container. Where its boot id is hidden it
@@ -24,16 +20,14 @@ var kernel = sync.OnceValue(func() string {
 	return rand.Text()
 })
 
-// deviceOf returns a number that is the same for all directories of one filesystem of one
+// deviceOf returns a number that is the same for all directories of one filesystem or pool of one
 // running kernel, and one that is the same for all filesystems on one drive within a scope;
 // 0 if that cannot be told.
-func deviceOf(path, scope string) (filesystem, drive uint64) {
-	var st syscall.Stat_t
-	if syscall.Stat(path, &st) != nil {
+func deviceOf(at diskfs.Location, scope string) (filesystem, drive uint64) {
+	if at.Drive == "" {
 		return 0, 0
 	}
-	dev := fmt.Sprintf("%d:%d", unix.Major(uint64(st.Dev)), unix.Minor(uint64(st.Dev)))
-	return hash(kernel(), dev), hash(kernel(), scope, driveOf("/sys/dev/block", dev))
+	return hash(kernel(), at.Filesystem()), hash(kernel(), scope, at.Drive)
 }
 
 func hash(parts ...string) uint64 {
@@ -42,35 +36,28 @@ func hash(parts ...string) uint64 {
 	return h.Sum64()
 }
 
-// driveOf follows a block device, given as major:minor, through partitions and through
-// mappings of a single device (LVM, dm-crypt) down to the drive. A device that spans several,
-// or that sysfs does not list, stands for itself.
-func driveOf(sysfs, dev string) string {
-	for range 8 { // deeper than any real stack
-		dir, err := filepath.EvalSymlinks(filepath.Join(sysfs, dev))
-		if err != nil {
-			break
-		}
-		below := filepath.Dir(dir)
-		if _, err := os.Stat(filepath.Join(dir, "partition")); err != nil {
-			parts, _ := os.ReadDir(filepath.Join(dir, "slaves")) // none: it is a drive
-			if len(parts) != 1 {
-				break
-			}
-			below = filepath.Join(dir, "slaves", parts[0].Name())
-		}
-		next, err := os.ReadFile(filepath.Join(below, "dev"))
-		if err != nil {
-			break
-		}
-		dev = strings.TrimSpace(string(next))
-	}
-	return dev
+// DriveOf returns a number that is the same for all paths on one physical device or pool.
+func DriveOf(path string) (uint64, error) {
+	at, err := diskfs.Locate(path)
+	_, drive := deviceOf(at, "")
+	return drive, err
 }
 
-// DriveOf returns a number that is the same for all paths on one physical device; 0 if it is not
-// known.
-func DriveOf(path string) uint64 {
-	_, drive := deviceOf(path, "")
-	return drive
+// sizePools gives the disks on datasets of one ZFS pool the size that they have together: the data
+// of each dataset, and the free space once. beats are those of disks, in the same order.
+func sizePools(disks []member, beats []*pb.DiskBeat) {
+	used, free := map[string]uint64{}, map[string]uint64{}
+	counted := map[uint64]bool{}
+	for i, d := range disks {
+		if b := beats[i]; d.location.PartOfPool && !counted[d.location.Device] {
+			counted[d.location.Device] = true
+			used[d.location.Pool] += b.FsBytes - min(b.FsFree, b.FsBytes)
+			free[d.location.Pool] = max(free[d.location.Pool], b.FsFree)
+		}
+	}
+	for i, d := range disks {
+		if d.location.PartOfPool {
+			beats[i].FsBytes = used[d.location.Pool] + free[d.location.Pool]
+		}
+	}
 }

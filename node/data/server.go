@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
@@ -34,8 +35,8 @@ type Health uint8
 // The states.
 const (
 	Healthy Health = 0
-	Full    Health = 1 // at its reserve: reads and deletes only
-	Failed  Health = 2 // a write or sync failed: reads only, for good
+	Full    Health = 1 // at its reserve: reads and deletes only; or suspended
+	Failed  Health = 2 // a write or sync failed: reads only, until it is reopened
 )
 
 // String returns the health in a word.
@@ -68,12 +69,13 @@ type Server struct {
 // member is a disk and what the node knows of it.
 type member struct {
 	*disk.Disk
-	path   string
-	device uint64
-	drive  uint64
-	stop   func() // ends its maintenance, and waits for that
-	class  placement.DiskClass
-	id     placement.DiskID // 0 until the root has given it a number
+	path     string
+	location diskfs.Location
+	device   uint64
+	drive    uint64
+	stop     func() // ends its maintenance, and waits for that
+	class    placement.DiskClass
+	id       placement.DiskID // 0 until the root has given it a number
 }
 
 // NewServer registers the calls. Disks are added one by one.
@@ -101,7 +103,8 @@ func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 	if s.Simulated {
 		scope = fmt.Sprint(s.self)
 	}
-	m.device, m.drive = deviceOf(path, scope)
+	m.location, _ = diskfs.Locate(path) // a disk in memory has none
+	m.device, m.drive = deviceOf(m.location, scope)
 	s.mu.Lock()
 	s.disks = append(s.disks, m)
 	s.mu.Unlock()
@@ -223,6 +226,7 @@ func (s *Server) Beats() []*pb.DiskBeat {
 	for _, m := range disks {
 		out = append(out, beat(m))
 	}
+	sizePools(disks, out)
 	slices.SortFunc(out, func(a, b *pb.DiskBeat) int { return cmp.Compare(a.Disk, b.Disk) })
 	return out
 }
@@ -242,6 +246,9 @@ func beat(d member) *pb.DiskBeat {
 	}
 	if ferr := errors.Join(d.Failed(), err); ferr != nil {
 		b.Health, b.Why = uint32(Failed), ferr.Error()
+		if d.Suspended() || d.Failed() == nil && diskfs.Transient(err) { // it must not be marked out
+			b.Health = uint32(Full)
+		}
 	}
 	return b
 }

@@ -72,12 +72,17 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 
 // Add opens the journal of an open disk, which must be closed after the server,
 // and begins to maintain it.
-func (s *Server) Add(d *disk.Disk) error {
+func (s *Server) Add(d *disk.Disk) error { return s.add(d, false) }
+
+// AddAfterFailure is Add with [holder.Options.AfterFailure].
+func (s *Server) AddAfterFailure(d *disk.Disk) error { return s.add(d, true) }
+
+func (s *Server) add(d *disk.Disk, afterFailure bool) error {
 	st, err := d.Stats()
 	if err != nil {
 		return err
 	}
-	h, err := holder.Open(d, holder.Options{MaxBytes: min(max(st.Capacity/diskShare, minBytes), maxBytes)})
+	h, err := holder.Open(d, holder.Options{MaxBytes: min(max(st.Capacity/diskShare, minBytes), maxBytes), AfterFailure: afterFailure})
 	if err != nil {
 		return err
 	}

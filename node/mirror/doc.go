@@ -16,5 +16,6 @@
 //
 // A generation is complete and synced before a pointer names it, and the pointer with the highest
 // sequence number counts. Before the first change that the mirror misses is acknowledged, the
-// pointers say that no generation is exact. So [Find] never returns an old state.
+// pointers say that no generation is exact, or the generation has lost its identity. So [Find] never
+// returns an old state. A pointer that cannot be read for lack of descriptors is an error, not absent.
 package mirror

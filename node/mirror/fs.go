@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // hangTimeout is how long an operation waits for the mirror before it goes on without it.
@@ -79,7 +81,7 @@ func (m *FS) synced(original func() error, copy func(*generation) error) error {
 
 func begin(g *generation, copy func(*generation) error) <-chan error {
 	done := make(chan error, 1)
-	go func() { done <- copy(g) }()
+	go func() { done <- diskfs.Retry(descriptorTimeout, func() error { return copy(g) }) }()
 	return done
 }
 
@@ -218,9 +220,11 @@ type file struct {
 
 // Write implements vfs.File.
 func (f *file) Write(p []byte) (n int, err error) {
-	n, err = f.WriteAt(p, f.offset)
+	if n, err = f.WriteAt(p, f.offset); err != nil {
+		return 0, err // the mirror has none of it, so a retry must write all again
+	}
 	f.offset += int64(n)
-	return n, err
+	return n, nil
 }
 
 // WriteAt implements vfs.File.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/cairn-storage/cairn/internal/offsite"
 )
 
@@ -36,6 +38,8 @@ type generation struct {
 	pointer pointer
 	// root keeps operations on the disk even if it is unmounted lazily.
 	root   *os.Root
+	dir    *os.File // root as a file, so that revoke needs no new descriptor
+	lock   *os.File // see LockPath
 	copies sync.Map // *file → *os.File
 	ending sync.Once
 }
@@ -56,9 +60,12 @@ func Choose(disks []Disk, dirDrive uint64) (able []Disk) {
 
 // Attach copies the directory to a disk and mirrors it from then on. Changes wait while the files
 // other than tables are copied. all are the disks for the pointers. Calls of Attach, Repoint,
-// SetIdentity and Detach must not overlap.
+// SetIdentity, Detach and End must not overlap.
 func (m *FS) Attach(to Disk, all []Disk, c Contents) (err error) {
-	previous := newestPointer(all)
+	previous, err := newestPointer(all)
+	if err != nil {
+		return m.failed(to, err)
+	}
 	g := &generation{disk: to, all: all, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
 	path := filepath.Join(to.Path, folder, g.pointer.Generation)
 	if err := errors.Join(ignoreExisting(os.Mkdir(filepath.Dir(path), 0o700)), os.Mkdir(path, 0o700)); err != nil {
@@ -69,7 +76,7 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) (err error) {
 			err = m.failed(to, errors.Join(err, g.close(), os.RemoveAll(path)))
 		}
 	}()
-	if g.root, err = os.OpenRoot(path); err != nil {
+	if err := g.open(path); err != nil {
 		return err
 	}
 	tree := treeCopy{from: m.dir, to: g.root, names: c.Names}
@@ -85,6 +92,38 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) (err error) {
 	m.log.Info("the metadata is mirrored", "disk", to.Path)
 	removeOthers(all, g.pointer.Generation)
 	return nil
+}
+
+func (g *generation) open(path string) (err error) {
+	if g.lock, err = os.Open(LockPath(g.disk.Path)); err != nil {
+		return err
+	}
+	if err := unix.Flock(int(g.lock.Fd()), unix.LOCK_SH); err != nil {
+		return err
+	}
+	if g.root, err = os.OpenRoot(path); err != nil {
+		return err
+	}
+	g.dir, err = g.root.Open(".")
+	return err
+}
+
+// revoke makes sure that the generation is never restored. If no disk takes a pointer, it removes
+// the generation's identity, which works without descriptors and on a full or unmounted disk.
+func (g *generation) revoke() error {
+	err := writePointers(g.all, pointer{Restores: g.pointer.Restores}, Disk{})
+	if err == nil {
+		return nil
+	}
+	for _, failed := range eachDisk([]Disk{g.disk}, func(Disk) error {
+		return errors.Join(ignoreMissing(unix.Unlinkat(int(g.dir.Fd()), identityName, 0)), g.dir.Sync())
+	}) {
+		if failed == nil {
+			return nil
+		}
+		err = errors.Join(err, failed)
+	}
+	return err
 }
 
 // switchTo completes a generation and makes it the mirror, while no file changes.
@@ -105,7 +144,7 @@ func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
 		}
 	}
 	if err := writePointers(g.all, g.pointer, g.disk); err != nil {
-		return errors.Join(err, Invalidate(g.all))
+		return errors.Join(err, g.revoke())
 	}
 	m.current.Store(g)
 	m.problem = nil
@@ -141,6 +180,25 @@ func (m *FS) Detach(why error) {
 	}
 }
 
+// End ends a mirror that is no longer needed, and frees its space.
+func (m *FS) End() {
+	m.changes.Lock()
+	g := m.current.Load()
+	revoked := g != nil && g.revoke() == nil
+	if revoked {
+		m.current.Store(nil)
+	}
+	m.changes.Unlock()
+	m.mu.Lock()
+	m.problem = nil
+	m.mu.Unlock()
+	if revoked {
+		m.log.Info("the metadata has other voters, and is no longer mirrored")
+		_ = g.close() // nothing in it counts
+		removeOthers(g.all, "")
+	}
+}
+
 // Close releases the mirror, which stays exact. No file may be changed afterwards.
 func (m *FS) Close() error {
 	if g := m.current.Swap(nil); g != nil {
@@ -152,7 +210,7 @@ func (m *FS) Close() error {
 // abandon ends a mirror. No caller returns before the pointers say so.
 func (m *FS) abandon(g *generation, why error) {
 	g.ending.Do(func() {
-		why = m.failed(g.disk, errors.Join(why, Invalidate(g.all)))
+		why = m.failed(g.disk, errors.Join(why, g.revoke()))
 		m.log.Error("the metadata is no longer mirrored", "err", why)
 		m.current.CompareAndSwap(g, nil)
 		go g.close() // it may hang
@@ -197,8 +255,13 @@ func (g *generation) close() (err error) {
 		_ = c.(*os.File).Close() // all that counts was synced; a later write fails
 		return true
 	})
+	for _, f := range []*os.File{g.dir, g.lock} {
+		if f != nil {
+			err = errors.Join(err, f.Close())
+		}
+	}
 	if g.root != nil {
-		err = g.root.Close()
+		err = errors.Join(err, g.root.Close())
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/durable"
 )
 
@@ -16,6 +17,8 @@ const (
 	pointerFormat = 1
 	// pointerTimeout is how long a disk may take to store a pointer.
 	pointerTimeout = 10 * time.Second
+	// descriptorTimeout is how long an operation waits for a descriptor.
+	descriptorTimeout = 3 * time.Second
 )
 
 // pointer says which generation is exact.
@@ -25,6 +28,8 @@ type pointer struct {
 	Generation string `json:"generation,omitempty"` // empty: none
 	Key        []byte `json:"key,omitempty"`        // absent on the drive of the generation
 	Restores   uint64 `json:"restores,omitempty"`
+
+	unread error // a lack of resources kept it from being read
 }
 
 // eachDisk runs f for all disks at once, and returns the results that come in time.
@@ -46,18 +51,28 @@ func eachDisk[T any](disks []Disk, f func(Disk) T) (results []T) {
 }
 
 // newestPointer returns the pointer that counts, with its key if some disk has that. Its Sequence
-// is 0 if no disk has one.
-func newestPointer(disks []Disk) (newest pointer) {
+// is 0 if no disk has one. It fails if a lack of resources hides a pointer.
+func newestPointer(disks []Disk) (newest pointer, err error) {
 	for _, p := range eachDisk(disks, readPointer) {
+		if p.unread != nil {
+			return pointer{}, p.unread
+		}
 		if p.Sequence > newest.Sequence || p.Sequence == newest.Sequence && p.Key != nil {
 			newest = p
 		}
 	}
-	return newest
+	return newest, nil
 }
 
 func readPointer(d Disk) (p pointer) {
-	b, err := os.ReadFile(filepath.Join(d.Path, folder, pointerName))
+	var b []byte
+	err := diskfs.Retry(descriptorTimeout, func() (err error) {
+		b, err = os.ReadFile(filepath.Join(d.Path, folder, pointerName))
+		return err
+	})
+	if diskfs.Exhausted(err) {
+		return pointer{unread: err}
+	}
 	if err != nil || json.Unmarshal(b, &p) != nil {
 		return pointer{}
 	}
@@ -70,8 +85,13 @@ func readPointer(d Disk) (p pointer) {
 // writePointers stores a pointer on all disks. It fails unless one on another drive than that of
 // the mirror has it. Those come first, so the newest pointer never lacks its key.
 func writePointers(disks []Disk, p pointer, mirror Disk) error {
+	newest, err := newestPointer(disks)
+	if err != nil {
+		return err
+	}
+	p.Restores = max(p.Restores, newest.Restores)
 	// By the time, a pointer also outranks those on disks that are away now.
-	p.Format, p.Sequence = pointerFormat, max(newestPointer(disks).Sequence+1, uint64(time.Now().UnixMilli()))
+	p.Format, p.Sequence = pointerFormat, max(newest.Sequence+1, uint64(time.Now().UnixMilli()))
 	var others, same []Disk
 	for _, d := range disks {
 		if p.Generation != "" && d.Drive == mirror.Drive {
@@ -80,7 +100,7 @@ func writePointers(disks []Disk, p pointer, mirror Disk) error {
 			others = append(others, d)
 		}
 	}
-	err := errors.New("no other disk has stored the mirror's pointer")
+	err = errors.New("no other disk has stored the mirror's pointer")
 	for _, result := range eachDisk(others, p.write) {
 		if result == nil {
 			p.Key = nil
@@ -102,17 +122,22 @@ func (p pointer) write(d Disk) error {
 		return err
 	}
 	path := filepath.Join(dir, pointerName)
-	return errors.Join(durable.WriteFile(path, b, 0o600), syncParents(path))
+	return diskfs.Retry(descriptorTimeout, func() error {
+		if err := durable.WriteFile(path, b, 0o600); err != nil {
+			return err
+		}
+		return syncParents(path)
+	})
 }
 
 // Invalidate makes sure that no mirror on the disks is restored. Call it before the directory is
 // changed without a mirror.
 func Invalidate(disks []Disk) error {
-	p := newestPointer(disks)
+	p, err := newestPointer(disks)
 	if p.Generation == "" {
-		return nil
+		return err
 	}
-	err := writePointers(disks, pointer{Restores: p.Restores}, Disk{})
+	err = writePointers(disks, pointer{Restores: p.Restores}, Disk{})
 	if err != nil { // the disks may be full, and a generation without its identity is never restored
 		for _, removed := range eachDisk(disks, func(d Disk) error {
 			path := filepath.Join(d.Path, folder, p.Generation, identityName)
@@ -126,6 +151,18 @@ func Invalidate(disks []Disk) error {
 	return err
 }
 
-// Restores returns how often the directory was restored from the disks. A directory that knows of
-// fewer restores was replaced by its mirror, and is out of date.
-func Restores(disks []Disk) uint64 { return newestPointer(disks).Restores }
+// ReadRestores returns how often the directory was restored from the disks. A directory that knows
+// of fewer restores was replaced by its mirror, and is out of date.
+func ReadRestores(disks []Disk) (uint64, error) {
+	p, err := newestPointer(disks)
+	return p.Restores, err
+}
+
+// Restores is [ReadRestores] for callers that only report the count; 0 if it cannot be read.
+func Restores(disks []Disk) uint64 {
+	restores, _ := ReadRestores(disks)
+	return restores
+}
+
+// LockPath returns the directory on a disk that has a shared flock while a mirror is attached there.
+func LockPath(disk string) string { return filepath.Join(disk, folder) }

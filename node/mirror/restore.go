@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/offsite"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -21,13 +22,16 @@ type Found struct {
 
 // Find returns the exact mirror on the disks, or nil if they name none.
 func Find(disks []Disk) (*Found, error) {
-	p := newestPointer(disks)
+	p, err := newestPointer(disks)
 	if p.Generation == "" {
-		return nil, nil
+		return nil, err
 	}
 	problem := errors.New("the disk that holds it is missing")
 	for _, d := range disks {
 		sealed, err := os.ReadFile(filepath.Join(d.Path, folder, p.Generation, identityName))
+		if diskfs.Exhausted(err) {
+			return nil, err
+		}
 		if err != nil {
 			continue
 		}

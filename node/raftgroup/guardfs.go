@@ -7,9 +7,12 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // guardFS stands between the host and the file system. It is open until the
@@ -21,12 +24,32 @@ import (
 // a failed fsync must never be retried. So the guard tells the host first, who
 // stops acknowledging, and only then lets Pebble believe that all is well until
 // it is closed. The same mechanism is the simulated kill -9.
+//
+// A lack of descriptors, memory or quota is no failure of the disk. Calls other
+// than syncs wait until it has passed, or until the host stops.
 type guardFS struct {
 	vfs.FS
 	tripped atomic.Bool
 	once    sync.Once
 	onTrip  func(cause error)
 	closing chan struct{} // closed before the Pebble is closed
+
+	serving atomic.Bool // the host has opened and is not stopping
+}
+
+// await repeats op while it lacks a resource and the host serves.
+func (g *guardFS) await(op func() error) error {
+	return diskfs.RetryWhile(func(err error) bool {
+		return (diskfs.Exhausted(err) || errors.Is(err, syscall.EDQUOT)) && g.serving.Load()
+	}, op)
+}
+
+func awaitResult[T any](g *guardFS, op func() (T, error)) (result T, err error) {
+	err = g.await(func() error {
+		result, err = op()
+		return err
+	})
+	return result, err
 }
 
 func newGuardFS(fs vfs.FS, onTrip func(error)) *guardFS {
@@ -78,7 +101,7 @@ func (g *guardFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error)
 	if g.tripped.Load() {
 		return g.void(name)
 	}
-	f, err := g.FS.Create(name, c)
+	f, err := awaitResult(g, func() (vfs.File, error) { return g.FS.Create(name, c) })
 	return g.file(name, f, err)
 }
 
@@ -96,7 +119,7 @@ func (g *guardFS) OpenReadWrite(name string, c vfs.DiskWriteCategory, opts ...vf
 	if g.tripped.Load() {
 		return g.void(name)
 	}
-	f, err := g.FS.OpenReadWrite(name, c, opts...)
+	f, err := awaitResult(g, func() (vfs.File, error) { return g.FS.OpenReadWrite(name, c, opts...) })
 	return g.file(name, f, err)
 }
 
@@ -110,11 +133,25 @@ func (g *guardFS) void(name string) (vfs.File, error) {
 
 // OpenDir implements vfs.FS: directories are synced too.
 func (g *guardFS) OpenDir(name string) (vfs.File, error) {
-	f, err := g.FS.OpenDir(name)
+	f, err := awaitResult(g, func() (vfs.File, error) { return g.FS.OpenDir(name) })
 	if err != nil {
 		return nil, err
 	}
 	return &guardFile{File: f, g: g, name: name}, nil
+}
+
+// Open implements vfs.FS.
+func (g *guardFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+	f, err := awaitResult(g, func() (vfs.File, error) { return g.FS.Open(name, opts...) })
+	if err != nil {
+		return nil, err
+	}
+	return &guardFile{File: f, g: g, name: name, table: isTable(name)}, nil
+}
+
+// List implements vfs.FS.
+func (g *guardFS) List(dir string) ([]string, error) {
+	return awaitResult(g, func() ([]string, error) { return g.FS.List(dir) })
 }
 
 // change runs a change of a directory.
@@ -122,7 +159,7 @@ func (g *guardFS) change(fn func() error) error {
 	if g.tripped.Load() {
 		return nil
 	}
-	return fn()
+	return g.await(fn)
 }
 
 // Remove implements vfs.FS.
@@ -179,7 +216,12 @@ func (f *guardFile) Write(p []byte) (int, error) {
 	if f.g.tripped.Load() {
 		return len(p), nil
 	}
-	n, err := f.File.Write(p)
+	n := 0
+	err := f.g.await(func() error {
+		more, err := f.File.Write(p[n:])
+		n += more
+		return err
+	})
 	if err = f.judge("write", err); err == nil {
 		n = len(p)
 	}
@@ -191,11 +233,16 @@ func (f *guardFile) WriteAt(p []byte, off int64) (int, error) {
 	if f.g.tripped.Load() {
 		return len(p), nil
 	}
-	n, err := f.File.WriteAt(p, off)
+	n, err := awaitResult(f.g, func() (int, error) { return f.File.WriteAt(p, off) })
 	if err = f.judge("write", err); err == nil {
 		n = len(p)
 	}
 	return n, err
+}
+
+// ReadAt implements vfs.File.
+func (f *guardFile) ReadAt(p []byte, off int64) (int, error) {
+	return awaitResult(f.g, func() (int, error) { return f.File.ReadAt(p, off) })
 }
 
 // Sync implements vfs.File.

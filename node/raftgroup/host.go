@@ -67,6 +67,7 @@ func Open(o Options) (*Host, error) {
 		h.cancel()
 		return nil, err
 	}
+	h.guard.serving.Store(true)
 	h.peers = newPeers(h)
 	h.serve()
 	h.tasks.run(h.tend)
@@ -233,6 +234,7 @@ func (h *Host) stop() error {
 		return store.Errorf(store.KindInvalid, "close metadata", "closed twice")
 	}
 	h.closed = true
+	h.guard.serving.Store(false)
 	var running []*Group
 	for _, g := range h.groups {
 		running = append(running, g)

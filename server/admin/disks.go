@@ -69,6 +69,22 @@ func (s *Server) addDisk(r *http.Request) (any, error) {
 	return client.AddedDisk{Node: body.Node, Path: body.Path, Disk: uint32(id)}, err
 }
 
+// reopenDisk has no timeout of its own: opening a disk may have to rebuild its index.
+func (s *Server) reopenDisk(r *http.Request) (any, error) {
+	var body client.ReopenDiskRequest
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), replaceTimeout)
+	defer cancel()
+	n, row, err := s.findNode(ctx, body.Node)
+	if err != nil {
+		return nil, err
+	}
+	id, err := n.ReopenDisk(r.Context(), placement.NodeID(row.Id), body.Path)
+	return client.ReopenedDisk{Node: body.Node, Path: body.Path, Disk: uint32(id)}, err
+}
+
 // findNode returns the node to ask, and the current row of the node with a name.
 func (s *Server) findNode(ctx context.Context, name string) (*node.Node, *pb.NodeRow, error) {
 	n, err := s.first()

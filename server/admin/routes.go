@@ -57,6 +57,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))
 	m.HandleFunc("POST /v1/disks", answer(s.addDisk))
 	m.HandleFunc("POST /v1/disks/replace", answer(s.replaceDisk))
+	m.HandleFunc("POST /v1/disks/reopen", answer(s.reopenDisk))
 	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
 	m.HandleFunc("POST /v1/backup", s.backUp)
 	m.HandleFunc("POST /v1/backup/stored", answer(s.backupStored))

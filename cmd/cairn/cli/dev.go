@@ -98,6 +98,9 @@ func runDev(ctx context.Context, g *global, o devOptions) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.release()) }()
+	if err := checkPorts([]port{{"the admin API", set.Admin}, {"S3", set.S3}}); err != nil {
+		return err
+	}
 	log, logFile, err := devLog(o)
 	if err != nil {
 		return err

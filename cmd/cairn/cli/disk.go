@@ -12,9 +12,9 @@ import (
 )
 
 func newDiskCommand(g *global) *cobra.Command {
-	c := group("disk", "Add and replace disks")
+	c := group("disk", "Add, replace and reopen disks")
 	c.Example = "  cairn disk replace b1 /mnt/disk2"
-	c.AddCommand(newDiskAddCommand(g), newDiskReplaceCommand(g))
+	c.AddCommand(newDiskAddCommand(g), newDiskReplaceCommand(g), newDiskReopenCommand(g))
 	return c
 }
 

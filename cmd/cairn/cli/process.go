@@ -61,6 +61,7 @@ func (p *process) run(ctx context.Context) (err error) {
 	if err := p.startNode(ctx); err != nil {
 		return err
 	}
+	p.running.Go(func() { p.releaseReservation(ctx) })
 	if err := p.startServices(ctx); errors.Is(err, errStoppedEarly) {
 		return nil
 	} else if err != nil {
@@ -74,6 +75,17 @@ func (p *process) run(ctx context.Context) (err error) {
 		p.node.Resign()
 		return nil
 	}
+}
+
+// releaseReservation ends the reservation once the node holds the locks of its disks.
+func (p *process) releaseReservation(ctx context.Context) {
+	select {
+	case <-p.node.Registered():
+	case <-p.node.Ready():
+	case <-ctx.Done():
+		return
+	}
+	p.options.reserved.Release()
 }
 
 func (p *process) stop() error {

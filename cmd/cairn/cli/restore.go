@@ -58,6 +58,11 @@ func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) e
 	if err != nil {
 		return err
 	}
+	reserved, err := reserve(cfg, true)
+	if err != nil {
+		return err
+	}
+	defer reserved.Release()
 	lock, err := lockDir(cfg.Dir)
 	if err != nil {
 		return err

@@ -29,6 +29,8 @@ type serverOptions struct {
 	tokenDir, tokenSecret     string
 	kubernetesNode, zoneLabel string
 
+	reserved *node.Reservation // from before the first change until the node has its disks
+
 	testClock      string
 	testMaxVersion uint32 // see config.Config.MaxVersion
 }
@@ -184,12 +186,6 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP)
 	defer signal.Stop(hup)
-	if restored, err := node.RestoreFromMirror(cfg); err != nil {
-		return err
-	} else if restored {
-		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
-		node.CompleteConfig(cfg)
-	}
 	log, err := serverLog(g, cfg)
 	if err != nil {
 		return err
@@ -197,6 +193,18 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 	tokens, err := o.tokenStore(cfg)
 	if err != nil {
 		return err
+	}
+	if o.reserved == nil { // `cairn join` has taken it already
+		if o.reserved, err = reserveToRun(cfg, cfg.Found || tokens != nil); err != nil {
+			return err
+		}
+	}
+	defer o.reserved.Release()
+	if restored, err := node.RestoreFromMirror(cfg); err != nil {
+		return err
+	} else if restored {
+		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
+		node.CompleteConfig(cfg)
 	}
 	if err := o.adoptZone(ctx, cfg, log); err != nil {
 		return err

@@ -34,6 +34,11 @@ func runBootstrap(ctx context.Context, g *global, cfg *config.Config, o *serverO
 			Hint: "run the node with " + o.startCommand() + "; `cairn node token` then creates a join token",
 		}
 	}
+	reserved, err := reserve(cfg, true, clusterPort(cfg))
+	if err != nil {
+		return err
+	}
+	defer reserved.Release()
 	if _, err := foundIfAsked(ctx, cfg); err != nil {
 		return err
 	}

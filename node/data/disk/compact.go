@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -179,6 +180,9 @@ func (d *Disk) loadMove(seg *segment, rec *scanned) (*write, error) {
 		return nil, err
 	}
 	data, crc, err := d.readRow(row, 0, int(row.dataLen))
+	if diskfs.Transient(err) {
+		return nil, unavailable("move shard", err)
+	}
 	if err != nil {
 		return nil, nil // loseRest marks it
 	}
@@ -236,7 +240,11 @@ func (d *Disk) loseRest(seg *segment) error {
 			return true, nil
 		}
 		s := heldShard{id, row}
-		return true, d.mark(s, d.diagnose(s), ByCompaction)
+		what, err := d.diagnose(s)
+		if err != nil {
+			return false, err
+		}
+		return true, d.mark(s, what, ByCompaction)
 	})
 	if err != nil {
 		return err
@@ -256,17 +264,20 @@ func (d *Disk) lose(seg *segment, ids []ShardID) error {
 	defer b.Close()
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	var held []heldShard // first, so that a look-up that fails leaves the accounting as it was
 	for _, id := range ids {
 		row, exists, err := x.shard(id)
 		if err != nil {
 			return err
 		}
-		if !exists || row.seg != seg.num {
-			continue
+		if exists && row.seg == seg.num {
+			held = append(held, heldShard{id, row})
 		}
-		lost := row
-		lost.place, lost.flags = place{}, row.flags|flagBad
-		if err := d.setRow(b, id, &row, lost); err != nil {
+	}
+	for _, s := range held {
+		lost := s.shardRow
+		lost.place, lost.flags = place{}, s.flags|flagBad
+		if err := d.setRow(b, s.ShardID, &s.shardRow, lost); err != nil {
 			return err
 		}
 	}

@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
@@ -30,6 +32,11 @@ type Options struct {
 	VerifyOneIn int
 	// Now gives the time of tombstones; nil means time.Now.
 	Now func() time.Time
+	// Tables bounds the open tables of the index together with those of other disks; see
+	// [NewTableCache]. nil means a cache of its own.
+	Tables *pebble.FileCache
+	// IgnoreMark opens a disk that is marked as failed. The mark stays until [Disk.Verify].
+	IgnoreMark bool
 
 	Killpoint killpoint.Hook // nil but in tests
 }
@@ -89,6 +96,9 @@ type Disk struct {
 
 	recovered bool // it had not been closed in order
 	rebuilt   bool // its index was damaged and made anew
+	marked    bool // it was marked as failed
+
+	journalFailed atomic.Bool
 
 	// failed is why the disk takes no writes any more. It is set once.
 	failed atomic.Pointer[error]
@@ -110,7 +120,7 @@ func (v Volume) Format(id Identity) error {
 	for _, name := range names {
 		if _, seg := parseSegmentName(name); seg || name == superblockName {
 			return &store.Error{Op: "format disk", Kind: store.KindExists, Resource: name,
-				Hint: "the directory already holds a disk; to discard its data, empty the directory first"}
+				Hint: "the directory already holds a disk, which may have the only copy of some data; use another directory"}
 		}
 	}
 	// What is left of a format that a crash cut short.
@@ -140,6 +150,9 @@ func (v Volume) Open(opts Options) (*Disk, error) {
 		return nil, err
 	}
 	lock, err := v.fs.Lock("lock")
+	if errno, ok := errors.AsType[syscall.Errno](err); ok && errno != syscall.EWOULDBLOCK {
+		return nil, unavailable("open disk", err)
+	}
 	if err != nil {
 		return nil, &store.Error{Op: "open disk", Kind: store.KindConflict, Err: err, Hint: "stop the other process first"}
 	}
@@ -160,9 +173,10 @@ func (d *Disk) start() error {
 	if err != nil {
 		return err
 	}
-	if super.flags&flagFailed != 0 {
-		return &store.Error{Op: "open disk", Kind: store.KindCorrupt, Reason: "disk-failed",
-			Hint: "an fsync failed, or it returned other bytes than were written, so it may have lost writes; replace it, or empty it and format it as a new disk"}
+	d.marked = super.flags&flagFailed != 0
+	if d.marked && !d.opts.IgnoreMark {
+		return &store.Error{Op: "open disk", Kind: store.KindCorrupt, Reason: ReasonFailed,
+			Err: errors.New("it was marked as failed after a write error"), Hint: reopenHint}
 	}
 	d.recovered = super.flags&flagClean == 0
 	d.super.superblock = *super
@@ -171,6 +185,7 @@ func (d *Disk) start() error {
 		return err
 	}
 	d.salt = newSalt(super.UUID)
+	d.Filesystem() // now, because descriptors may be scarce later
 	if err := d.setSizes(); err != nil {
 		return err
 	}
@@ -279,35 +294,6 @@ func (d *Disk) Adopt(cluster [16]byte, id placement.DiskID) error {
 	}
 	d.super.superblock = next
 	return nil
-}
-
-// Failed returns why the disk takes no writes any more, or nil.
-func (d *Disk) Failed() error {
-	if p := d.failed.Load(); p != nil {
-		return *p
-	}
-	return nil
-}
-
-// fail stops all writing and returns the error that callers get. The mark that
-// keeps the disk from being opened again is an attempt: the device may refuse it
-// as well. A full filesystem, which only the index can run into this way, loses
-// nothing that was synced, and a damaged index is made anew when the disk is
-// opened, so they leave no mark.
-func (d *Disk) fail(cause error) error {
-	var err error = &store.Error{Op: "write to disk", Kind: store.KindUnavailable, Reason: "disk-failed", Err: cause,
-		Hint: "replace the disk; reads continue until then"}
-	if !d.failed.CompareAndSwap(nil, &err) {
-		return d.Failed()
-	}
-	if diskfs.Full(cause) || damaged(cause) {
-		return err
-	}
-	d.super.Lock()
-	defer d.super.Unlock()
-	d.super.flags |= flagFailed
-	_ = writeSuperblock(d.vol.fs, &d.super.superblock)
-	return err
 }
 
 // sampled reports whether this record is one of those to be read back.

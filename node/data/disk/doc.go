@@ -10,11 +10,15 @@
 //     fails is marked bad, so that listings show it to repair; nothing short or
 //     zero-filled is ever returned.
 //   - [Disk.Delete] and [Disk.Fence] are durable when they return.
-//   - A failed fsync, or an index that cannot be written, fails the disk for
-//     good: writes are refused from then on and a mark in the superblock keeps it
-//     from being opened again. The kernel forgets dirty pages after a failed
-//     fsync, so a retry that succeeds proves nothing. Reads go on. The same goes for
-//     a device that returned other bytes than were written three times within a day.
+//   - An I/O error of a write or an fsync fails the disk: writes are refused from
+//     then on, and a mark in the superblock keeps it from being opened again without
+//     [Options.IgnoreMark]. The kernel forgets dirty pages after a failed fsync, so a
+//     retry that succeeds proves nothing. Reads go on. The same goes for a device
+//     that returned other bytes than were written three times within a day.
+//   - A lack of descriptors, memory, space or quota marks neither the disk nor a shard.
+//     It fails the call. If it hits a sync or the index's log, the disk is
+//     [Disk.Suspended] until its owner opens it again, which reads the unsynced
+//     records back from the device.
 //   - Bytes that the device does not give are damage like bytes with a wrong sum: one
 //     bad sector costs the shards that lie in it, and neither the disk nor the space of
 //     its segment.

@@ -28,11 +28,18 @@ type index struct {
 
 // openIndex opens or, with create, makes the database in dir.
 func openIndex(fs vfs.FS, dir string, create bool) (*index, error) {
+	return openIndexWith(nil, fs, dir, create)
+}
+
+// openIndexWith is openIndex with a shared cache of open tables.
+func openIndexWith(tables *pebble.FileCache, fs vfs.FS, dir string, create bool) (*index, error) {
 	x := &index{}
+	files := &indexFS{FS: fs, x: x}
 	cache := pebble.NewCache(16 << 20)
 	defer cache.Unref()
 	opts := &pebble.Options{
-		FS:                 fs,
+		FS:                 files,
+		FileCache:          tables,
 		Cache:              cache,
 		FormatMajorVersion: pebble.FormatNewest,
 		MemTableSize:       4 << 20,
@@ -50,6 +57,12 @@ func openIndex(fs vfs.FS, dir string, create bool) (*index, error) {
 		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
 	db, err := pebble.Open(dir, opts)
+	if err == nil && x.err() != nil {
+		err = errors.Join(x.err(), db.Close())
+	}
+	if cause := files.transient.Load(); err != nil && cause != nil {
+		return nil, unavailable("open index", *cause)
+	}
 	if err != nil {
 		return nil, openError(err)
 	}

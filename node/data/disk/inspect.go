@@ -1,17 +1,21 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
-// inspect reads every byte of a shard's record and returns its first fault.
-func (d *Disk) inspect(s heldShard) fault {
+// inspect reads every byte of a shard's record and returns its first fault. An error
+// says that the host kept it from reading, so nothing is known.
+func (d *Disk) inspect(s heldShard) (fault, error) {
 	seg := d.segs.acquire(s.seg)
 	if seg == nil {
-		return fault{s.place, CauseTruncated}
+		return fault{s.place, CauseTruncated}, nil
 	}
 	defer d.segs.release(seg)
 	record := arena.Get(int(s.size()))
@@ -21,10 +25,12 @@ func (d *Disk) inspect(s heldShard) fault {
 	switch {
 	case at == len(record):
 		at, cause = d.salt.judge(s, record)
-	case err == io.EOF:
+	case diskfs.Transient(err):
+		return fault{}, unavailable("read shard", err)
+	case err == io.EOF, errors.Is(err, os.ErrNotExist):
 		cause = CauseTruncated
 	}
-	return fault{place{s.seg, s.off + uint32(at)}, cause}
+	return fault{place{s.seg, s.off + uint32(at)}, cause}, nil
 }
 
 // judge checks a record against its sums and its row; at is an offset in the record.
@@ -54,12 +60,12 @@ func (s salt) judge(sh heldShard, record []byte) (at int, cause Cause) {
 
 // diagnose returns the fault of a shard that has failed a check. If it passes now, the
 // device did not give the same bytes before.
-func (d *Disk) diagnose(s heldShard) fault {
-	what := d.inspect(s)
+func (d *Disk) diagnose(s heldShard) (fault, error) {
+	what, err := d.inspect(s)
 	if what.Cause == sound {
 		what.Cause = CauseUnreadable
 	}
-	return what
+	return what, err
 }
 
 // uncache makes the next read of n bytes at p come from the device.

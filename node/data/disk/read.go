@@ -45,6 +45,9 @@ func (d *Disk) Read(ctx context.Context, id ShardID, off, n int) (data []byte, c
 			d.count.read.Add(int64(n))
 			return data, crc, nil
 		}
+		if diskfs.Transient(err) {
+			return nil, 0, unavailable("read shard", err)
+		}
 		// The shard may have been deleted or moved meanwhile; what stays in its
 		// place gets a second look.
 		if row == last {
@@ -61,6 +64,8 @@ const ReasonDeleted = capacity.ReasonDeleted
 func (d *Disk) readable(id ShardID) (shardRow, error) {
 	row, exists, err := d.index.shard(id)
 	switch {
+	case diskfs.Transient(err):
+		return row, unavailable("read shard", err)
 	case err != nil:
 		return row, err
 	case !exists:
@@ -154,7 +159,11 @@ func (d *Disk) condemn(id ShardID, row shardRow, cause error) error {
 	if row.bad() {
 		return corrupt(id, cause)
 	}
-	if err := d.mark(s, d.diagnose(s), ByRead); err != nil {
+	what, err := d.diagnose(s)
+	if err != nil {
+		return err
+	}
+	if err := d.mark(s, what, ByRead); err != nil {
 		return errors.Join(corrupt(id, cause), err)
 	}
 	return corrupt(id, cause)
@@ -177,6 +186,9 @@ func (d *Disk) Describe(id ShardID) (sh Shard, length int, err error) {
 		h, err := d.readHeader(row)
 		if err == nil && h.ShardID == id {
 			return h.Shard, int(row.dataLen), nil
+		}
+		if diskfs.Transient(err) {
+			return sh, 0, unavailable("read shard", err)
 		}
 		if row == last {
 			return sh, 0, d.condemn(id, row, errors.Join(errDamaged, err))

@@ -37,7 +37,7 @@ func damaged(err error) bool {
 
 // loadIndex opens the index, recovers, and reads what is kept in memory.
 func (d *Disk) loadIndex() (err error) {
-	if d.index, err = openIndex(d.vol.index, d.vol.indexDir, false); err != nil {
+	if d.index, err = openIndexWith(d.opts.Tables, d.vol.index, d.vol.indexDir, false); err != nil {
 		return err
 	}
 	if err := errors.Join(d.countFindings(), d.loadPass()); err != nil {

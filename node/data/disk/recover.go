@@ -38,12 +38,18 @@ func (d *Disk) recoverSegment(seg *segment, start int64, last bool) error {
 	if seg.size <= end && seg.size >= segmentHeader {
 		return nil // nothing was appended
 	}
+	// After a failed sync the page cache shows records that the device never got. Pages that
+	// are still to be written stay.
+	seg.file.DropCache(start, seg.size-start)
 	sc := newScanner(seg, d.salt, start, seg.size)
 	defer sc.close()
 	var damaged []scanned
 	for rec, ok := sc.next(); ok; rec, ok = sc.next() {
 		rec.Owner.Key = nil
 		sc.verify(&rec)
+		if sc.err != nil {
+			return sc.err
+		}
 		if !rec.whole {
 			damaged = append(damaged, rec)
 			continue
@@ -110,7 +116,11 @@ func (d *Disk) replay(recs []scanned) error {
 			return err
 		}
 		if s := (heldShard{recs[i].ShardID, row}); s.bad() {
-			if err := d.addFinding(b, s.ShardID, d.diagnose(s), ByRecovery); err != nil {
+			what, err := d.diagnose(s)
+			if err != nil {
+				return err
+			}
+			if err := d.addFinding(b, s.ShardID, what, ByRecovery); err != nil {
 				return err
 			}
 		}

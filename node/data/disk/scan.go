@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // scanned is a record that a scan came across. Its owner key is valid until the
@@ -34,7 +35,7 @@ type scanner struct {
 
 	missed int64 // where the last bytes stand that the device did not give
 	misses int
-	err    error // the device gives too little to judge the segment; the scan has ended
+	err    error // too little can be read to judge the segment; the scan has ended
 }
 
 const (
@@ -72,6 +73,10 @@ func (s *scanner) load(off int64) {
 	want := min(int64(len(s.window)), s.size-off)
 	got, err := s.seg.file.ReadAt(s.window[:want], off)
 	s.start, s.fill = off, got
+	if diskfs.Transient(err) {
+		s.err = unavailable("scan "+segmentName(s.seg.num), err)
+		return
+	}
 	if got > 0 || err == nil || err == io.EOF {
 		return
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 const (
@@ -122,11 +124,11 @@ func (d *Disk) scrubRun(ctx context.Context, run []heldShard, withHeader bool) (
 
 // scrubShard marks a shard that fails twice on a device that is there. One that was
 // deleted or moved since the batch was made may fail without being damaged.
-func (d *Disk) scrubShard(s heldShard) error {
+func (d *Disk) scrubShard(s heldShard) (err error) {
 	var what fault
 	for range 2 {
-		if what = d.inspect(s); what.Cause == sound {
-			return nil
+		if what, err = d.inspect(s); err != nil || what.Cause == sound {
+			return err
 		}
 		if row, _, err := d.index.shard(s.ShardID); err != nil || row != s.shardRow {
 			return err
@@ -149,7 +151,10 @@ func (d *Disk) scrubSegmentHeader(num uint32) error {
 	defer d.segs.release(seg)
 	header := make([]byte, segmentHeader)
 	seg.file.DropCache(0, segmentHeader)
-	n, _ := seg.file.ReadAt(header, 0) // what cannot be read is damaged
+	n, err := seg.file.ReadAt(header, 0) // what the device cannot read is damaged
+	if diskfs.Transient(err) {
+		return unavailable("scrub disk", err)
+	}
 	if bytes.Equal(header[:n], encodeSegmentHeader(num, d.Identity().UUID)) {
 		return nil
 	}

@@ -56,7 +56,7 @@ func parseSegmentName(name string) (num uint32, ok bool) {
 	return uint32(v), ok && err == nil && v > 0 && segmentName(uint32(v)) == name
 }
 
-// segment is one open segment file. Fields from size on are owned by
+// segment is one segment file; package diskfs bounds their descriptors. Fields from size on are owned by
 // segments.mu.
 type segment struct {
 	num       uint32
@@ -112,7 +112,10 @@ func (s *segments) open(num uint32, uuid [16]byte) error {
 		return errors.Join(err, f.Close())
 	}
 	b := make([]byte, segmentHeader)
-	n, _ := f.ReadAt(b, 0) // what cannot be read is damaged
+	n, err := f.ReadAt(b, 0) // what the device cannot read is damaged
+	if diskfs.Transient(err) {
+		return errors.Join(err, f.Close())
+	}
 	if err := checkSegmentHeader(b[:n], num, uuid); err != nil {
 		return errors.Join(err, f.Close())
 	}
@@ -140,7 +143,13 @@ func (s *segments) create(num uint32, uuid [16]byte) (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = errors.Join(f.WriteVec([][]byte{encodeSegmentHeader(num, uuid)}, 0), f.Sync(), s.fs.SyncDir())
+	err = f.WriteVec([][]byte{encodeSegmentHeader(num, uuid)}, 0)
+	if err == nil {
+		err = f.Sync()
+	}
+	if err == nil {
+		err = s.fs.SyncDir()
+	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close(), s.fs.Remove(segmentName(num)))
 	}
@@ -170,7 +179,7 @@ func (s *segments) release(seg *segment) {
 	}
 }
 
-// remove deletes a segment; readers that hold it finish undisturbed.
+// remove deletes a segment. A reader that holds it may fail, and then finds the new row.
 func (s *segments) remove(seg *segment) error {
 	s.mu.Lock()
 	delete(s.mu.byNum, seg.num)

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/fnv"
@@ -8,11 +9,11 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cairn-storage/cairn/internal/bootid"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
 // shortPercent: a disk is short of space when clients can write less of its capacity.
@@ -107,10 +108,10 @@ func (d *Disk) Filesystem() uint64 {
 }
 
 // FilesystemOf returns a number that is equal for all directories of one mounted
-// filesystem and differs between hosts; 0 if the directory does not exist.
+// filesystem or pool, and differs between hosts; 0 if the directory does not exist.
 func FilesystemOf(dir string) uint64 {
-	var st syscall.Stat_t
-	if syscall.Stat(dir, &st) != nil {
+	at, err := diskfs.Locate(dir)
+	if err != nil {
 		return 0
 	}
 	host, err := bootid.Read()
@@ -118,6 +119,6 @@ func FilesystemOf(dir string) uint64 {
 		host, _ = os.Hostname() // an empty name only makes the figure of free space lower
 	}
 	h := fnv.New64a()
-	fmt.Fprintf(h, "%s/%d", host, st.Dev)
+	fmt.Fprintf(h, "%s/%s", host, cmp.Or(at.Pool, fmt.Sprint(at.Device)))
 	return h.Sum64() | 1
 }

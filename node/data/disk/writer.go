@@ -1,7 +1,9 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
@@ -49,6 +51,15 @@ type writer struct {
 	run      []*write           // placed behind seg.size, not written yet
 	inRun    map[ShardID]*write // the writes of run that clients sent
 	vec      [][]byte
+	replaced []replacement // by the run
+}
+
+// replacement is the new row of a shard, and the old one if it existed.
+type replacement struct {
+	id      ShardID
+	old     shardRow
+	existed bool
+	row     shardRow
 }
 
 // newWriter goes on in the last segment if nothing is odd about it.
@@ -62,7 +73,7 @@ func newWriter(d *Disk) (*writer, error) {
 		last := all[len(all)-1]
 		w.nextNum = max(w.nextNum, last.num+1)
 		// An append below the checkpoint would not be found after a crash.
-		if !(place{last.num, uint32(last.size)}).before(ckpt) && last.readableEnd() {
+		if !(place{last.num, uint32(last.size)}).before(ckpt) && !d.marked && last.readableEnd() {
 			w.seg, w.off, w.allocated, w.uncached = last, last.size, last.size, last.size
 		}
 	}
@@ -209,6 +220,10 @@ func (w *writer) roll() error {
 		w.seg.file.DropCache(w.uncached, w.seg.size-w.uncached)
 	}
 	seg, err := w.d.segs.create(w.nextNum, w.d.Identity().UUID)
+	if errors.Is(err, os.ErrExist) { // an earlier attempt could not remove it
+		w.nextNum++
+		return unavailable("write shard", err)
+	}
 	if err != nil {
 		return w.writeError(err)
 	}
@@ -219,10 +234,13 @@ func (w *writer) roll() error {
 }
 
 // writeError turns a failed write into the caller's error. A full disk is no
-// broken disk; everything else is.
+// broken disk, nor is one on a host that lacks a resource; everything else is.
 func (w *writer) writeError(err error) error {
 	if diskfs.Full(err) {
 		return noSpace(err)
+	}
+	if diskfs.Transient(err) {
+		return unavailable("write shard", err)
 	}
 	return w.d.fail(err)
 }
@@ -317,7 +335,7 @@ func (w *writer) reserve() {
 // takeBack removes what a failed append may have left and returns its error.
 func (w *writer) takeBack(end int64, cause error) error {
 	w.off, w.allocated = end, end
-	if w.d.Failed() != nil {
+	if w.d.Failed() != nil || diskfs.OutOfDescriptors(cause) {
 		return cause
 	}
 	if err := w.seg.file.Truncate(end); err != nil {
@@ -329,7 +347,9 @@ func (w *writer) takeBack(end int64, cause error) error {
 // indexRun makes the run's records visible and moves the checkpoint behind them.
 // A blob deleted while its shard was being written stays deleted.
 func (w *writer) indexRun() error {
-	if err := w.indexBatch(); err != nil {
+	if err := w.indexBatch(); diskfs.Transient(err) && w.d.index.err() == nil {
+		return unavailable("write shard", err) // a look-up failed; the records are dead bytes
+	} else if err != nil {
 		return w.d.fail(err)
 	}
 	w.d.opts.Killpoint.At("put/shard-indexed")
@@ -350,6 +370,8 @@ func (w *writer) indexBatch() error {
 	defer b.Close()
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	// All look-ups come first, so that one that fails leaves the accounting as it was.
+	w.replaced = w.replaced[:0]
 	for _, r := range w.run {
 		if r.twin != nil || r.err != nil {
 			continue
@@ -370,11 +392,15 @@ func (w *writer) indexBatch() error {
 			r.err = conflict("deleted")
 			continue
 		}
+		w.replaced = append(w.replaced, replacement{r.shard.ShardID, old, exists, r.row()})
+	}
+	for i := range w.replaced {
+		r := &w.replaced[i]
 		var before *shardRow
-		if exists {
-			before = &old
+		if r.existed {
+			before = &r.old
 		}
-		if err := w.d.setRow(b, r.shard.ShardID, before, r.row()); err != nil {
+		if err := w.d.setRow(b, r.id, before, r.row); err != nil {
 			return err
 		}
 	}
@@ -394,7 +420,7 @@ func (w *writer) verifySample() error {
 		row := r.row()
 		w.seg.file.DropCache(int64(row.off), row.size())
 		err := checkRecord(w.seg.file, row)
-		if err == nil {
+		if err == nil || diskfs.Transient(err) { // that is no sample
 			continue
 		}
 		r.err = &store.Error{Op: "write shard", Kind: store.KindCorrupt, Reason: "verify", Err: err,

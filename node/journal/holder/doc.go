@@ -14,8 +14,8 @@
 //     [store.KindCorrupt], or the segment is not whole. It never looks like less having
 //     been written; but for the last sync, of which see below. One damaged page costs no
 //     fence, drop or segment; if one may be lost, [Open] refuses the journal.
-//   - A failed write or sync fails the disk for good, see [disk.Disk.Fail]. Reads
-//     go on.
+//   - A failed sync, or an I/O error of a write, stops the disk, see [disk.Disk.Fail].
+//     Reads go on. A lack of descriptors or memory fails only the call, and is no damage.
 //   - The files take at most MaxBytes and leave the disk's reserve alone. Fences
 //     and drops may use the reserve, so a full journal can always be emptied.
 //

@@ -39,6 +39,9 @@ type Options struct {
 	MaxBytes int64
 	// Boot is new at each boot of the machine. Default: the kernel's boot id.
 	Boot [16]byte
+	// AfterFailure says that a sync may have failed in this boot. The journal is then read
+	// from the device, and trusted no more than after a power loss.
+	AfterFailure bool
 }
 
 func (o *Options) setDefaults() {
@@ -94,7 +97,7 @@ func Open(d Disk, o Options) (*Holder, error) {
 	if err := h.load(); err != nil {
 		return nil, errors.Join(err, h.closeFiles())
 	}
-	if h.life = binary.BigEndian.Uint64(o.Boot[:]) | 1; h.damage != nil {
+	if h.life = binary.BigEndian.Uint64(o.Boot[:]) | 1; h.damage != nil || o.AfterFailure {
 		h.life = rand.Uint64() | 1
 	}
 	return h, nil
@@ -197,6 +200,12 @@ func (h *Holder) freeLocked(f *file) bool { return f.live == 0 && f.readers == 0
 func (h *Holder) createFile(num uint32) (*file, error) {
 	fs := h.disk.FS()
 	raw, err := fs.Create(fileName(num))
+	if diskfs.Full(err) {
+		return nil, noSpace(err)
+	}
+	if diskfs.Transient(err) {
+		return nil, unavailable("write journal", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", fileName(num), err)
 	}
@@ -209,6 +218,11 @@ func (h *Holder) createFile(num uint32) (*file, error) {
 	defer h.mu.Unlock()
 	h.files[num] = f
 	return f, nil
+}
+
+// unavailable is the error of a call that met a [diskfs.Transient] error, and may be repeated.
+func unavailable(op string, cause error) error {
+	return &store.Error{Op: op, Kind: store.KindUnavailable, Err: cause}
 }
 
 func noSpace(cause error) error {

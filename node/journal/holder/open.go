@@ -62,6 +62,9 @@ func (h *Holder) openFiles() (all []*file, err error) {
 		f := &file{File: raw, num: num}
 		h.files[num] = f
 		h.disk.Took(h.o.FileBytes)
+		if h.o.AfterFailure {
+			f.DropCache(0, h.o.FileBytes)
+		}
 		if err := f.readHeader(h.disk.Identity().UUID); err != nil {
 			return nil, err
 		}
@@ -221,6 +224,9 @@ func (h *Holder) goOn(newest *file) error {
 	if err := newest.Sync(); err != nil {
 		return h.disk.Fail(err)
 	}
+	if h.o.AfterFailure {
+		newest.boot = [16]byte{}
+	}
 	for _, s := range h.segments {
 		if newest.boot != h.o.Boot && !s.resting || s.unsure {
 			s.lost = true
@@ -243,7 +249,7 @@ func (h *Holder) goOn(newest *file) error {
 // lostSynced is the error of a journal that cannot vouch for anything any more.
 func (h *Holder) lostSynced(format string, args ...any) error {
 	return &store.Error{Op: "open journal", Kind: store.KindCorrupt, Reason: "journal", Err: fmt.Errorf(format, args...),
-		Hint: "volumes continue on their other journal replicas; replace the disk, or empty it and format it as a new disk"}
+		Hint: "volumes continue on their other journal replicas; the shards on the disk are not affected; to use it for journals again, drain it and then replace it"}
 }
 
 var _ diskfs.File = (*file)(nil)

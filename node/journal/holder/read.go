@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -100,7 +101,9 @@ func (h *Holder) readRun(r run, id uint64, buf []byte) (b Batch, err error) {
 	f := h.files[r.file]
 	seed := f.seed
 	h.mu.Unlock()
-	if n, err := f.ReadAt(buf, int64(r.off)); n < len(buf) {
+	if n, err := f.ReadAt(buf, int64(r.off)); diskfs.Transient(err) {
+		return b, unavailable("read journal", err)
+	} else if n < len(buf) {
 		return b, damaged(r, fmt.Errorf("read %d bytes of %d: %w", n, len(buf), err))
 	}
 	x, ok := frameOf(buf, seed)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -38,6 +39,9 @@ func (h *Holder) Scrub(ctx context.Context, read func(n int64), found func(Range
 			}
 			part, n, cause := h.verify(rest, evicted)
 			h.end()
+			if diskfs.Transient(cause) {
+				return cause
+			}
 			if cause != nil {
 				found(part, cause)
 			}

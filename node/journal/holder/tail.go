@@ -58,6 +58,9 @@ func (h *Holder) writeLocked(x frame, table []byte, body [][]byte, frees bool) (
 	if diskfs.Full(err) { // only without Allocate
 		return run{}, noSpace(err)
 	}
+	if diskfs.Transient(err) {
+		return run{}, unavailable("write journal", err)
+	}
 	if err != nil {
 		return run{}, h.disk.Fail(err)
 	}
@@ -152,7 +155,9 @@ func (h *Holder) rotateLocked(frees bool) error {
 	table := h.checkpointLocked()
 	h.mu.Unlock()
 	if f.fresh {
-		if err := h.disk.FS().SyncDir(); err != nil {
+		if err := h.disk.FS().SyncDir(); diskfs.OutOfDescriptors(err) {
+			return unavailable("write journal", err)
+		} else if err != nil {
 			return h.disk.Fail(err)
 		}
 		f.fresh = false
@@ -163,6 +168,9 @@ func (h *Holder) rotateLocked(frees bool) error {
 	}
 	if diskfs.Full(err) && h.disk.Failed() == nil {
 		return noSpace(err)
+	}
+	if diskfs.Transient(err) && h.disk.Failed() == nil {
+		return unavailable("write journal", err)
 	}
 	if err != nil {
 		return h.disk.Fail(err)

@@ -1,0 +1,164 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/scrub"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const methodReopenDisk fabric.Method = 0x0623
+
+const reopenOp = "reopen disk"
+
+// ReopenDisk has a running node use the disk at a path again: one that has failed, or one whose
+// node was removed. The path need not be configured. The disk serves on return, and a scrub at full
+// speed verifies its shards; every read checks its own bytes meanwhile. Nothing is deleted, and an
+// interrupted call can be repeated.
+func (n *Node) ReopenDisk(ctx context.Context, at placement.NodeID, path string) (placement.DiskID, error) {
+	if row := n.root.View().Node(at); at != n.id.Node && version.Cluster(row.GetMaxVersion()) < version.V4 {
+		return 0, &store.Error{
+			Op: reopenOp, Kind: store.KindPrecondition, Reason: version.Reason, Resource: row.GetName(),
+			Err: errors.New("the node runs a release that cannot reopen disks"), Hint: "upgrade that node first",
+		}
+	}
+	reply := &pb.ReplaceDiskReply{}
+	err := call(ctx, n.fabric, at, methodReopenDisk, &pb.ReplaceDiskRequest{Path: path}, reply)
+	return placement.DiskID(reply.Disk), err
+}
+
+func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var r pb.ReplaceDiskRequest
+	if err := proto.Unmarshal(req.Head, &r); err != nil {
+		return nil, store.Errorf(store.KindInvalid, reopenOp, "%w", err)
+	}
+	if !n.isRegistered() {
+		return nil, &store.Error{Op: reopenOp, Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
+	}
+	d, err := n.reopenPath(ctx, filepath.Clean(r.Path))
+	if err != nil {
+		return nil, err
+	}
+	began, err := d.Verify(ctx)
+	if err != nil {
+		return nil, err
+	}
+	id := d.Identity().Disk
+	if began && n.isReady() { // wakes the scrub, and has it compare the index with other disks
+		if err := scrub.SetSpeed(ctx, n.fabric, n.id.Node, id, true); err != nil {
+			return nil, err
+		}
+	}
+	if err := n.root.TakeBack(ctx, id); err != nil {
+		return nil, err
+	}
+	n.log.Info("a disk is reopened, and its shards are being verified", "disk", r.Path)
+	return encode(&pb.ReplaceDiskReply{Disk: uint32(id)})
+}
+
+// reopenPath opens and registers the disk at a path, unless it is open and takes writes.
+func (n *Node) reopenPath(ctx context.Context, path string) (*disk.Disk, error) {
+	if err := n.paths.lock(ctx); err != nil {
+		return nil, err
+	}
+	defer n.paths.unlock()
+	if err := n.root.Sync(ctx); err != nil {
+		return nil, err
+	}
+	p := &diskPath{Disk: config.Disk{Path: path}}
+	configured := slices.IndexFunc(n.paths.all, func(other *diskPath) bool { return other.SamePath(p.Disk) })
+	if configured >= 0 {
+		p = n.paths.all[configured]
+	} else if !filepath.IsAbs(path) {
+		return nil, store.Errorf(store.KindInvalid, reopenOp, "%q is not an absolute path", path)
+	}
+	if p.open != nil && (p.open.Failed() != nil || diskfs.Displaced(p.open.FS())) {
+		n.detach(p)
+	}
+	if p.open == nil {
+		if err := n.checkReopen(ctx, p, configured < 0); err != nil {
+			return nil, err
+		}
+		if configured < 0 {
+			if err := n.addPath(p, true); err != nil {
+				return nil, err
+			}
+		}
+		if err := n.attachWith(p, true); err != nil {
+			n.leaveOut(p, err)
+			return nil, err
+		}
+	}
+	n.paths.remember()
+	return p.open, n.registerDisks(ctx)
+}
+
+// checkReopen rejects a path without a disk that this node may use. A new path takes the class
+// and the capacity that the disk had.
+func (n *Node) checkReopen(ctx context.Context, p *diskPath, newPath bool) error {
+	err := n.identify(p)
+	if p.empty {
+		return &store.Error{
+			Op: reopenOp, Kind: store.KindNotFound, Resource: p.Path, Err: errors.New("it holds no disk"),
+			Hint: "mount the disk there; for a new disk, use `cairn disk replace` or `cairn disk add`",
+		}
+	}
+	if err == nil && newPath {
+		row := n.diskByUUID(p.found.UUID[:])
+		p.Class = className(placement.DiskClass(row.GetClass()))
+		if total, _, err := diskfs.OS(p.Path).Space(); err == nil && int64(row.GetBytes()) < total {
+			p.Bytes = int64(row.GetBytes())
+		}
+	}
+	if other := n.paths.openAt(p.found.UUID[:]); err == nil && other != nil {
+		err = fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path)
+	}
+	if err == nil {
+		err = n.checkFound(ctx, p)
+	}
+	if err != nil {
+		return conflict(reopenOp, fmt.Errorf("%s: %w", p.Path, err), "check the path and the node; a disk of another node needs a path at which no other disk belongs")
+	}
+	return nil
+}
+
+func className(class placement.DiskClass) string {
+	switch class {
+	case placement.DiskHDD:
+		return "hdd"
+	case placement.DiskArchive:
+		return "archive"
+	}
+	return "ssd"
+}
+
+// resumeSuspended closes the suspended disks that can be opened again, and reports whether there
+// were any. attachFound then opens them. The caller holds the turn.
+func (n *Node) resumeSuspended() (closed bool) {
+	for _, p := range n.paths.all {
+		if p.open == nil || !p.open.Suspended() || time.Now().Before(p.retryAt) {
+			continue
+		}
+		p.retryAt = time.Now().Add(resumeAfter)
+		if p.open.CanResume() {
+			n.log.Warn("reopening a disk that was short of a resource", "disk", p.Path, "err", p.open.Failed())
+			n.detach(p)
+			closed = true
+		}
+	}
+	return closed
+}
