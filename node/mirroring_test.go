@@ -1,0 +1,120 @@
+package node
+
+import (
+	"hash/crc32"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/mirror"
+	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// startOnDrives starts nodes whose disks each count as a drive of their own.
+func startOnDrives(t *testing.T, disks int, names ...string) *processes {
+	original := driveOf
+	t.Cleanup(func() { driveOf = original })
+	driveOf = func(path string) (uint64, error) { return uint64(crc32.ChecksumIEEE([]byte(path))), nil }
+	return startProcessesWith(t, func(cfg *config.Config) {
+		cfg.Disks = nil
+		for range disks {
+			cfg.Disks = append(cfg.Disks, config.Disk{Path: t.TempDir(), Bytes: 1 << 30, Class: "ssd"})
+		}
+	}, names...)
+}
+
+func awaitMirror(t *testing.T, n *Node, want bool) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		mirrored, _ := n.mirrorState()
+		return mirrored == want
+	}, time.Minute, 20*time.Millisecond)
+}
+
+func restoresOf(t *testing.T, cfg *config.Config) uint64 {
+	disks, err := disksOf(cfg.Disks, nil)
+	require.NoError(t, err)
+	restores, err := mirror.ReadRestores(disks)
+	require.NoError(t, err)
+	return restores
+}
+
+func TestSecondStartChangesNothing(t *testing.T) {
+	c := startOnDrives(t, 2, "a1")
+	awaitMirror(t, c.nodes[0], true)
+	typo := *c.cfgs[0]
+	typo.Dir = filepath.Join(c.dir, "typo")
+	for _, cfg := range []*config.Config{&typo, {Dir: typo.Dir, Disks: typo.Disks[1:]}} {
+		_, err := Reserve(cfg)
+		require.True(t, store.Is(err, store.KindConflict), "%v", err)
+	}
+	_, err := RestoreFromMirror(&typo)
+	require.True(t, store.Is(err, store.KindConflict), "%v", err)
+	require.NoDirExists(t, typo.Dir)
+	require.Zero(t, restoresOf(t, &typo))
+
+	c.stops[0]()
+	c.start(0)
+	c.settle()
+}
+
+func TestReservationCoversEmptyDirectories(t *testing.T) {
+	disk := config.Disk{Path: t.TempDir()}
+	first, err := Reserve(&config.Config{Dir: t.TempDir(), Disks: []config.Disk{disk, disk}})
+	require.NoError(t, err)
+	second := &config.Config{Dir: t.TempDir(), Disks: []config.Disk{disk}}
+	_, err = Reserve(second)
+	require.True(t, store.Is(err, store.KindConflict), "%v", err)
+	first.Release()
+	again, err := Reserve(second)
+	require.NoError(t, err)
+	again.Release()
+	require.NoError(t, os.Remove(disk.Path), "something was written there")
+}
+
+func TestMirrorBeginsWhenADiskIsAdded(t *testing.T) {
+	c := startOnDrives(t, 1, "a1")
+	n := c.nodes[0]
+	await(t, n.Registered())
+	awaitMirror(t, n, false)
+	_, err := n.AddDisk(t.Context(), n.ID(), config.Disk{Path: t.TempDir(), Bytes: 1 << 30, Class: "ssd"})
+	require.NoError(t, err)
+	awaitMirror(t, n, true)
+}
+
+func TestMirrorFollowsTheNumberOfVoters(t *testing.T) {
+	c := startOnDrives(t, 2, "a1", "b1", "c1")
+	n, cfg := c.nodes[1], c.cfgs[1]
+	awaitMirror(t, c.nodes[0], false)
+	awaitMirror(t, n, false)
+	c.stops[0]()
+	c.stops[2]()
+	require.Eventually(t, func() bool {
+		_, err := n.Recovery().Recover(t.Context(), recovery.Request{Lost: []string{"a1", "c1"}, AcceptLoss: true})
+		return err == nil
+	}, time.Minute, 200*time.Millisecond)
+	awaitMirror(t, n, true)
+	c.stops[1]()
+
+	// The node still knows other nodes, and must not wait for them with an empty log.
+	require.NoError(t, os.RemoveAll(metaDir(cfg)))
+	_, err := Open(cfg, Options{Fabric: fabric.NewNetwork().Join(n.ID()), Logger: slog.New(slog.DiscardHandler), Credentials: &pki.Credentials{}})
+	require.ErrorContains(t, err, "the metadata mirror has the only copy")
+
+	require.NoError(t, os.RemoveAll(cfg.Dir))
+	restored, err := RestoreFromMirror(cfg)
+	require.NoError(t, err)
+	require.True(t, restored)
+	require.FileExists(t, filepath.Join(cfg.Dir, witnessFile))
+	c.start(1)
+	await(t, c.nodes[1].Registered())
+	require.Len(t, c.nodes[1].Root().View().RemovedNodes(), 2)
+}
