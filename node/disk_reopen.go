@@ -86,7 +86,7 @@ func (n *Node) reopenPath(ctx context.Context, path string) (*disk.Disk, error) 
 	} else if !filepath.IsAbs(path) {
 		return nil, store.Errorf(store.KindInvalid, reopenOp, "%q is not an absolute path", path)
 	}
-	if p.open != nil && (p.open.Failed() != nil || diskfs.Displaced(p.open.FS())) {
+	if p.open != nil && (p.open.NeedsReopening() || diskfs.Displaced(p.open.FS())) {
 		n.detach(p)
 	}
 	if p.open == nil {

@@ -166,7 +166,7 @@ func duplicateError(name, addr string) error {
 	return &store.Error{
 		Op: "start node", Kind: store.KindConflict, Reason: reasonDuplicate,
 		Err:  fmt.Errorf("node %s is already running at %s: this is a copy of it", name, addr),
-		Hint: "to add a node, empty this one's directory and disks and join under a new name; to move the node, stop it first",
+		Hint: "to add a node, join under a new name with a new directory and other disks; to move the node, stop it first",
 	}
 }
 

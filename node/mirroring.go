@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -181,7 +182,13 @@ func (n *Node) attachMirror(disks []mirror.Disk) error {
 		return err
 	}
 	err = errNoMirrorDisk
+	able := mirror.Choose(n.stayingDisks(disks), drive)
 	for _, d := range mirror.Choose(disks, drive) {
+		if !slices.Contains(able, d) {
+			able = append(able, d)
+		}
+	}
+	for _, d := range able {
 		err = n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: id.MirrorRestores})
 		if err == nil {
 			break
@@ -191,9 +198,30 @@ func (n *Node) attachMirror(disks []mirror.Disk) error {
 	return err
 }
 
+// stayingDisks leaves out the disks that are draining or marked out.
+func (n *Node) stayingDisks(disks []mirror.Disk) []mirror.Disk {
+	view := n.root.View()
+	return slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool {
+		id, _ := disk.Identify(d.Path) // one that cannot be read has no row
+		row := view.Disk(id.Disk)
+		return row != nil && (placement.AdminState(row.Admin) != placement.DiskIn || root.Leaves(view.Plan(), n.id.Node, id.Disk))
+	})
+}
+
+// mirrorShouldMove reports whether the mirror is on a disk that is leaving, and others can take it.
+func (n *Node) mirrorShouldMove(at string, disks []mirror.Disk) bool {
+	staying := n.stayingDisks(disks)
+	if slices.ContainsFunc(staying, func(d mirror.Disk) bool { return d.Path == at }) {
+		return false
+	}
+	drive, err := driveOf(metaDir(n.cfg))
+	return err == nil && len(mirror.Choose(staying, drive)) > 0
+}
+
 // mirrorWatch is what keepMirrored saw when it last acted.
 type mirrorWatch struct {
 	sole      bool
+	leaving   int // disks that are not in
 	open      map[placement.DiskID]*disk.Disk
 	disks     []mirror.Disk
 	listAt    time.Time // when the paths are looked at again
@@ -214,7 +242,13 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	sole, open, now := n.soleVoter(), n.data.ByID(), time.Now()
 	at, _ := n.mirror.Disk()
 	due := now.After(w.listAt) || at == "" && now.After(w.attemptAt)
-	if sole == w.sole && maps.Equal(open, w.open) && !(sole && due) {
+	leaving := 0
+	for id := range open {
+		if placement.AdminState(n.root.View().Disk(id).GetAdmin()) != placement.DiskIn {
+			leaving++
+		}
+	}
+	if sole == w.sole && leaving == w.leaving && maps.Equal(open, w.open) && !(sole && due) {
 		return nil
 	}
 	disks, err := disksOf(n.Disks(), n.id.Cluster)
@@ -222,7 +256,7 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 		return err
 	}
 	changed := sole != w.sole || !slices.Equal(disks, w.disks)
-	w.sole, w.open, w.disks, w.listAt = sole, open, disks, now.Add(mirrorDisksInterval)
+	w.sole, w.leaving, w.open, w.disks, w.listAt = sole, leaving, open, disks, now.Add(mirrorDisksInterval)
 	if !sole {
 		n.mirror.End()
 		return w.repeatAfter(mirror.Invalidate(disks)) // a disk may have returned with an old pointer
@@ -233,12 +267,18 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 			n.mirror.Detach(errors.New("the disk is missing"))
 		}
 	}
+	if at != "" && now.After(w.attemptAt) && n.mirrorShouldMove(at, disks) {
+		n.mirror.End()
+	}
 	if at, _ = n.mirror.Disk(); at != "" || !changed && now.Before(w.attemptAt) {
 		return nil
 	}
 	switch err := n.attachMirror(disks); {
 	case err == nil:
 		w.attemptAt = time.Now().Add(resumeAfter)
+		if at, _ = n.mirror.Disk(); n.mirrorShouldMove(at, disks) { // the other disks have just failed to take it
+			w.attemptAt = time.Now().Add(remirrorAfter)
+		}
 		return nil
 	case diskfs.Exhausted(err):
 		w.attemptAt = time.Now().Add(resumeAfter)

@@ -11,10 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -67,17 +70,17 @@ func TestSecondStartChangesNothing(t *testing.T) {
 }
 
 func TestReservationCoversEmptyDirectories(t *testing.T) {
-	disk := config.Disk{Path: t.TempDir()}
-	first, err := Reserve(&config.Config{Dir: t.TempDir(), Disks: []config.Disk{disk, disk}})
+	empty := config.Disk{Path: t.TempDir()}
+	first, err := Reserve(&config.Config{Dir: t.TempDir(), Disks: []config.Disk{empty, empty}})
 	require.NoError(t, err)
-	second := &config.Config{Dir: t.TempDir(), Disks: []config.Disk{disk}}
+	second := &config.Config{Dir: t.TempDir(), Disks: []config.Disk{empty}}
 	_, err = Reserve(second)
 	require.True(t, store.Is(err, store.KindConflict), "%v", err)
 	first.Release()
 	again, err := Reserve(second)
 	require.NoError(t, err)
 	again.Release()
-	require.NoError(t, os.Remove(disk.Path), "something was written there")
+	require.NoError(t, os.Remove(empty.Path), "something was written there")
 }
 
 func TestMirrorBeginsWhenADiskIsAdded(t *testing.T) {
@@ -88,6 +91,20 @@ func TestMirrorBeginsWhenADiskIsAdded(t *testing.T) {
 	_, err := n.AddDisk(t.Context(), n.ID(), config.Disk{Path: t.TempDir(), Bytes: 1 << 30, Class: "ssd"})
 	require.NoError(t, err)
 	awaitMirror(t, n, true)
+}
+
+func TestMirrorLeavesADrainingDisk(t *testing.T) {
+	n := startOnDrives(t, 3, "a1").nodes[0]
+	awaitMirror(t, n, true)
+	before, _ := n.mirror.Disk()
+	id, err := disk.Identify(before)
+	require.NoError(t, err)
+	drain := &pb.SetDisk{Disk: uint32(id.Disk), Admin: uint32(placement.DiskDraining), Reason: "it is old"}
+	require.NoError(t, n.Root().Propose(t.Context(), &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{SetDisk: drain}}, nil))
+	require.Eventually(t, func() bool {
+		at, _ := n.mirror.Disk()
+		return at != "" && at != before
+	}, time.Minute, 20*time.Millisecond)
 }
 
 func TestMirrorFollowsTheNumberOfVoters(t *testing.T) {

@@ -146,6 +146,16 @@ func (f *osFile) acquire() (*os.File, error) {
 	return descriptors.add(f, file), nil
 }
 
+// KeepOpen exempts a file from eviction until it is closed, so that it can be used after its removal.
+func KeepOpen(f File) error {
+	cached, ok := f.(*osFile)
+	if !ok {
+		return nil
+	}
+	_, err := cached.acquire()
+	return err
+}
+
 func (f *osFile) release() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -65,6 +65,16 @@ func TestSyncAfterAWriteNeedsNoDescriptor(t *testing.T) {
 	require.True(t, OutOfDescriptors(err), "%v", err)
 }
 
+func TestKeptFileOutlivesItsName(t *testing.T) {
+	fs := OS(t.TempDir())
+	files := createFiles(t, fs, 2)
+	require.NoError(t, KeepOpen(files[0]))
+	require.NoError(t, fs.Remove("0"))
+	for descriptors.shed() > 0 {
+	}
+	require.NoError(t, files[0].WriteVec([][]byte{{1}}, 0))
+}
+
 func TestEvictedFileIsNotConfusedWithAnother(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "disk")
 	require.NoError(t, os.Mkdir(dir, 0o700))

@@ -5,7 +5,8 @@
 //
 // A process may hold any number of [OS] files. Their descriptors are a cache that takes an eighth
 // of its limit, plus those in use and those with unsynced writes. So any call on a file may have to
-// open it again, and fail with a [Transient] error. A file must not be renamed while it is open.
+// open it again, and fail with a [Transient] error. A file that is to be used after it is
+// renamed or removed needs [KeepOpen].
 package diskfs
 
 import "io"

@@ -42,6 +42,9 @@ const (
 // String returns the health in a word.
 func (h Health) String() string { return [...]string{"healthy", "full", "failed"}[min(h, Failed)] }
 
+// AtReserve is why a disk is [Full], unless it is suspended.
+const AtReserve = "the disk is down to its reserved space"
+
 // ReasonNoDisk marks the error of a node that answers and does not have the disk.
 const ReasonNoDisk = "no-disk"
 
@@ -241,7 +244,7 @@ func beat(d member) *pb.DiskBeat {
 		b.Used, b.Free = uint64(st.Used), uint64(max(st.Free, 0))
 		b.Syncs, b.Written, b.BusyUs = uint64(st.Fsyncs), uint64(st.BytesWritten), uint64(st.Busy.Microseconds())
 		if st.Full() {
-			b.Health, b.Why = uint32(Full), "the disk is down to its reserved space"
+			b.Health, b.Why = uint32(Full), AtReserve
 		}
 	}
 	if ferr := errors.Join(d.Failed(), err); ferr != nil {

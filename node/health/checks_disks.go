@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -30,6 +31,11 @@ func (s *Status) eachDisk(f func(n Node, d Disk)) {
 
 func diskName(n Node, d Disk) string { return fmt.Sprintf("disk %d of %s", d.ID, n.Name) }
 
+func failedDiskAdvice(node, path string) string {
+	return fmt.Sprintf("keep its data: `cairn disk reopen %s %s` verifies its shards and uses the good ones; "+
+		"if the device is broken, mount an empty disk in its place and run `cairn disk replace`", node, cmp.Or(path, "PATH"))
+}
+
 func okDisks(v *view) string { return counted(len(v.Facts.Disks), "disk") + ", none failed" }
 
 func findDisks(v *view) (out []Condition) {
@@ -46,11 +52,14 @@ func findDisks(v *view) (out []Condition) {
 		case d.Health == data.Failed.String():
 			c.Name, c.Severity = "disk-failed", Critical
 			c.What = fmt.Sprintf("%s has failed: %s", diskName(n, d), d.Why)
-			c.Next = "mount an empty disk in its place and run `cairn disk replace`; its shards are rebuilt elsewhere"
+			c.Next = failedDiskAdvice(n.Name, d.Path)
 		case d.State == placement.DiskOut.String():
 			c.Name, c.Since = "disk-out", d.Since
 			c.What = fmt.Sprintf("%s is marked out: %s; its shards are being rebuilt elsewhere", diskName(n, d), d.Why)
 			c.Next = "bring the node back, or let the repair finish; see `cairn status`"
+			if d.Why == root.RemovedReason {
+				c.Next = "keep the disk until the repair has finished; to use it again, mount it on any node and run `cairn disk reopen NODE PATH`"
+			}
 		case d.State == placement.DiskDraining.String():
 			c.Name, c.Severity, c.Since = "disk-draining", Info, d.Since
 			c.What, c.Next = diskName(n, d)+" is draining", "`cairn plan status` reports when it is safe to remove"
@@ -95,6 +104,10 @@ func findSpace(v *view) (out []Condition) {
 		case d.Health == data.Full.String():
 			c.Name, c.Severity = "disk-full", Critical
 			c.What = diskName(n, d) + " is full and accepts no new shards"
+			if why := v.Beats[d.ID].GetWhy(); why != "" && why != data.AtReserve {
+				c.What = diskName(n, d) + " accepts no new shards: " + why
+				c.Next = "free space or quota on its filesystem, or raise the limit that the error names; the disk then resumes by itself"
+			}
 		case used >= fullAt:
 			c.Name, c.Severity, c.Later = "disk-nearly-full", Warning, true
 			c.What = fmt.Sprintf("%s is %.0f %% full", diskName(n, d), 100*used)

@@ -117,7 +117,7 @@ func findReplicas(v *view) (out []Condition) {
 			switch {
 			case r.State == "halted":
 				c.Name, c.Severity, c.What = "replica-halted", Critical, what+"has stopped: "+r.Why
-				c.Next = "if a newer version wrote its log, install that version; otherwise replace the node: empty its directory and join it again"
+				c.Next = "if a newer version wrote its log, install that version; otherwise, if the group has a healthy replica elsewhere, stop the node, move its metadata directory aside and start it; if not, keep the directory and see `cairn restore --help`"
 			case r.State == "muted":
 				c.Name, c.What, c.Next = "replica-muted", what+r.Why, "it resumes voting automatically; check the disk that holds its metadata"
 			case r.Behind > maxBehind:

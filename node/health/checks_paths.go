@@ -6,7 +6,9 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -42,10 +44,14 @@ func findMissingPaths(v *view) (out []Condition) {
 			if i >= 0 {
 				name = diskName(n, n.Disks[i])
 			}
+			next := fmt.Sprintf("mount it there and the node uses it immediately; or mount an empty disk and run `cairn disk replace %s %s`", n.Name, p.Path)
+			if strings.Contains(p.Problem, disk.ErrMarked.Error()) { // the row has only the text
+				next = failedDiskAdvice(n.Name, p.Path)
+			}
 			out = append(out, Condition{
 				Name: "disk-missing", Severity: Warning, Affected: []string{name},
 				What: fmt.Sprintf("%s is missing at %s: %s", name, p.Path, p.Problem),
-				Next: fmt.Sprintf("mount it there and the node uses it immediately; or mount an empty disk and run `cairn disk replace %s %s`", n.Name, p.Path),
+				Next: next,
 			})
 		}
 	}

@@ -93,7 +93,7 @@ func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.Repor
 				Disk: uint32(d.Identity().Disk), Shards: uint64(st.Shards), ShardBytes: uint64(st.Live), Bad: uint64(len(damaged)), Scrub: scrub,
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
-				DeadBytes: uint64(st.Dead()), Compaction: d.Compaction(), DamagedSlots: damagedSlots(damaged), Failed: d.Failed() != nil,
+				DeadBytes: uint64(st.Dead()), Compaction: d.Compaction(), DamagedSlots: damagedSlots(damaged), Failed: d.Failed() != nil && !d.Suspended(),
 			})
 		}
 	}

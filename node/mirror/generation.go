@@ -193,7 +193,7 @@ func (m *FS) End() {
 	m.problem = nil
 	m.mu.Unlock()
 	if revoked {
-		m.log.Info("the metadata has other voters, and is no longer mirrored")
+		m.log.Info("the metadata mirror is no longer needed there", "disk", g.disk.Path)
 		_ = g.close() // nothing in it counts
 		removeOthers(g.all, "")
 	}

@@ -9,6 +9,9 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
+// RemovedReason is the reason in the row of a disk that is out because its node was removed.
+const RemovedReason = removedReason
+
 // TakeBack marks a disk in that was marked out with its removed node, and is now registered with
 // another one. The planner does the same by itself for a disk that had failed or was silent.
 func (c *Client) TakeBack(ctx context.Context, id placement.DiskID) error {

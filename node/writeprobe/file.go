@@ -21,7 +21,7 @@ func ForData(fs diskfs.FS) *Probe {
 		if err != nil {
 			return nil, err
 		}
-		if err := fs.Remove(fileName); err != nil {
+		if err := errors.Join(diskfs.KeepOpen(f), fs.Remove(fileName)); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
 		return dataFile{f}, nil

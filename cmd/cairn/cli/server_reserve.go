@@ -28,6 +28,14 @@ func reserveToRun(cfg *config.Config, create bool) (*node.Reservation, error) {
 	return reserve(cfg, create, clusterPort(cfg), port{"the admin API", cfg.Admin}, port{"S3", cfg.S3}, port{"NBD", cfg.NBD}, port{"mounts", cfg.Files})
 }
 
+// reserveToJoin is reserve for a new node. With once it will not run, and needs no ports.
+func reserveToJoin(cfg *config.Config, once bool) (*node.Reservation, error) {
+	if once {
+		return reserve(cfg, true)
+	}
+	return reserveToRun(cfg, true)
+}
+
 func mayHaveMirror(d config.Disk) bool {
 	_, err := os.Stat(mirror.LockPath(d.Path))
 	return err == nil

@@ -176,7 +176,7 @@ func (d *Disk) start() error {
 	d.marked = super.flags&flagFailed != 0
 	if d.marked && !d.opts.IgnoreMark {
 		return &store.Error{Op: "open disk", Kind: store.KindCorrupt, Reason: ReasonFailed,
-			Err: errors.New("it was marked as failed after a write error"), Hint: reopenHint}
+			Err: ErrMarked, Hint: reopenHint}
 	}
 	d.recovered = super.flags&flagClean == 0
 	d.super.superblock = *super

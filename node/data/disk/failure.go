@@ -18,6 +18,9 @@ const (
 	ReasonSuspended = "disk-suspended"
 )
 
+// ErrMarked is why a failed disk is not opened.
+var ErrMarked = errors.New("it was marked as failed after a write error")
+
 const reopenHint = "keep its data: `cairn disk reopen NODE PATH` verifies its shards and uses the good ones; " +
 	"replace the disk if the kernel log shows errors of the device"
 
@@ -28,6 +31,9 @@ func (d *Disk) Failed() error {
 	}
 	return nil
 }
+
+// NeedsReopening reports whether the disk takes no writes or has a broken index.
+func (d *Disk) NeedsReopening() bool { return d.Failed() != nil || d.index.err() != nil }
 
 // Suspended reports whether the disk takes no writes through no fault of its own.
 func (d *Disk) Suspended() bool { return store.ReasonOf(d.Failed()) == ReasonSuspended }

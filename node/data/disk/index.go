@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/node/pebbleerr"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -48,7 +49,7 @@ func openIndexWith(tables *pebble.FileCache, fs vfs.FS, dir string, create bool)
 		Logger:             pebbleLogger{x},
 	}
 	opts.EventListener = &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
-		x.fail(store.Errorf(store.KindCorrupt, "read index", "%w", i.Details))
+		x.fail(store.Errorf(store.KindCorrupt, "read index", "file %s is damaged: %w", i.Path, i.Details))
 	}}
 	// Compactions are granted when one is wanted or ends; Pebble's default also
 	// wakes up ten times a second to see whether one is allowed by now.
@@ -143,7 +144,7 @@ func (x *index) get(key []byte, f func([]byte) error) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, err
+		return false, explain(err)
 	}
 	return true, errors.Join(f(v), closer.Close())
 }
@@ -188,7 +189,12 @@ func (x *index) scan(lower, upper []byte, f func(key, value []byte) (more bool, 
 			break
 		}
 	}
-	return it.Close()
+	return explain(it.Close())
+}
+
+// explain names the damaged file in an error of Pebble's.
+func explain(err error) error {
+	return pebbleerr.Explain(err, "`cairn disk reopen NODE PATH` rebuilds the index from the disk's segments")
 }
 
 // scanShards calls f with every shard in [lower, upper).

@@ -63,7 +63,7 @@ func (d *Disk) List(ctx context.Context, pg uint32, after store.BlobID, limit in
 			c = graves
 		}
 		if !c.ok {
-			return entries, false, c.it.Error()
+			return entries, false, explain(c.it.Error())
 		}
 		if n := len(entries); n >= limit && entries[n-1].Blob != store.BlobID(c.blob()) {
 			return entries, true, nil
