@@ -206,7 +206,7 @@ func (n *Node) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
 			continue
 		}
 		if taken := n.checkDiskFree(ctx, row); taken != nil {
-			err = conflict("join", taken, "take that disk out of this node's configuration; if it is a copy, empty it")
+			err = conflict("join", taken, "take that disk out of this node's configuration, or stop the node that uses it")
 		}
 	}
 	if store.Is(err, store.KindConflict) {

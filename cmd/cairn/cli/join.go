@@ -75,6 +75,10 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 		return usagef("a join token is required: create one with `cairn node token` on a running node (see `cairn join --help`)")
 	}
 	if err != nil {
+		if o.reserved, err = reserveToJoin(cfg, o.once); err != nil {
+			return err
+		}
+		defer o.reserved.Release()
 		jctx, cancel := context.WithTimeout(ctx, joinTime)
 		defer cancel()
 		if err := node.Join(jctx, cfg, token, joinRootKeys(cfg, o.once)...); err != nil {
