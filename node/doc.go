@@ -50,7 +50,10 @@
 // nothing is written there. Paths are watched: a disk that is unmounted is closed, and one that
 // appears is opened. A disk is known by its UUID, so the disks of a node may swap paths. A disk
 // of another cluster is never opened. One of another node is taken over only at a new path, and
-// only if that node does not use it.
+// only if that node does not use it. A disk that is marked as failed is opened only by
+// [Node.ReopenDisk]; one that was short of a resource is reopened as soon as that has passed.
+//
+// A process calls [Reserve] before it changes a node's directory or disks.
 //
 // # Clones and old images
 //

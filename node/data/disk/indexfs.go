@@ -22,13 +22,15 @@ func NewTableCache() *pebble.FileCache {
 const descriptorTimeout = 2 * time.Second
 
 // indexFS is the file system of an index. It waits briefly for descriptors. It also hides the
-// errors of the write-ahead log from Pebble, which would panic: they break the index instead,
-// before any commit that they affect returns.
+// errors that Pebble does not survive: those of the write-ahead log and of directory syncs, and
+// those of the last steps of opening, when its background work has begun. They break the index
+// instead, before any commit that they affect returns.
 type indexFS struct {
 	vfs.FS
 	x *index
 	// transient is an error of the host that a call has met. Pebble does not pass on every cause.
 	transient atomic.Pointer[error]
+	logBegun  atomic.Bool
 }
 
 func (fs *indexFS) try(op func() error) error {
@@ -54,12 +56,45 @@ func (fs *indexFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 
 // OpenDir implements vfs.FS.
 func (fs *indexFS) OpenDir(name string) (vfs.File, error) {
-	return tryFor(fs, func() (vfs.File, error) { return fs.FS.OpenDir(name) })
+	dir, err := tryFor(fs, func() (vfs.File, error) { return fs.FS.OpenDir(name) })
+	if err != nil {
+		return nil, err
+	}
+	return indexDir{dir, fs.x}, nil
+}
+
+type indexDir struct {
+	vfs.File
+	x *index
+}
+
+// Sync implements vfs.File.
+func (d indexDir) Sync() error {
+	if err := d.File.Sync(); err != nil {
+		d.x.fail(err)
+	}
+	return nil
+}
+
+// Rename implements vfs.FS. Pebble renames only the file of its options, which it can do without.
+func (fs *indexFS) Rename(old, name string) error {
+	if fs.x.err() != nil {
+		return nil
+	}
+	if err := fs.FS.Rename(old, name); err != nil {
+		fs.x.fail(err)
+	}
+	return nil
 }
 
 // List implements vfs.FS.
 func (fs *indexFS) List(dir string) ([]string, error) {
-	return tryFor(fs, func() ([]string, error) { return fs.FS.List(dir) })
+	names, err := tryFor(fs, func() ([]string, error) { return fs.FS.List(dir) })
+	if err != nil && fs.logBegun.Load() { // Pebble is looking for obsolete files
+		fs.x.fail(err)
+		return nil, nil
+	}
+	return names, err
 }
 
 // Stat implements vfs.FS.
@@ -87,7 +122,11 @@ func (fs *indexFS) ReuseForWrite(old, name string, c vfs.DiskWriteCategory) (vfs
 func (fs *indexFS) Unwrap() vfs.FS { return fs.FS }
 
 func (fs *indexFS) create(name string, open func() (vfs.File, error)) (vfs.File, error) {
-	if filepath.Ext(name) != ".log" {
+	switch filepath.Ext(name) {
+	case ".log":
+		fs.logBegun.Store(true)
+	case ".dbtmp": // the options
+	default:
 		return tryFor(fs, open)
 	}
 	log := &logFile{x: fs.x}
@@ -100,7 +139,7 @@ func (fs *indexFS) create(name string, open func() (vfs.File, error)) (vfs.File,
 	return log, nil
 }
 
-// logFile is a write-ahead log that takes no more changes once its index is broken. File is nil
+// logFile is a write-ahead log, or the options, and takes no more changes once its index is broken. File is nil
 // if that happened before it was created.
 type logFile struct {
 	vfs.File
