@@ -53,6 +53,9 @@ func (n *Node) presence(ctx context.Context, id placement.NodeID) (answer *pb.Pr
 // attached to two hosts.
 func (n *Node) checkDiskFree(ctx context.Context, d *pb.DiskRow) error {
 	owner := placement.NodeID(d.Node)
+	if n.root.View().Node(owner).GetRemoved() {
+		return nil // no node takes its calls any more
+	}
 	answer, maybeUp := n.presence(ctx, owner)
 	switch name := n.root.View().Node(owner).GetName(); {
 	case slices.Contains(answer.GetDisks(), d.Id):

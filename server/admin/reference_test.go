@@ -33,7 +33,7 @@ var referenceSections = []struct {
 	files []string
 }{
 	{"Health and diagnostics", []string{"status.go", "scrub.go", "diagnostics.go", "history.go"}},
-	{"Topology", []string{"topology.go", "recovery.go"}},
+	{"Topology", []string{"topology.go", "disk_reopen.go", "recovery.go"}},
 	{"Metadata ranges", []string{"ranges.go"}},
 	{"Upgrades", []string{"upgrade.go"}},
 	{"Tokens and the CA", []string{"credentials.go"}},

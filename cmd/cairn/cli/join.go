@@ -75,6 +75,9 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 		return usagef("a join token is required: create one with `cairn node token` on a running node (see `cairn join --help`)")
 	}
 	if err != nil {
+		if _, err := pki.ParseToken(token); err != nil {
+			return fmt.Errorf("join: %w", err)
+		}
 		if o.reserved, err = reserveToJoin(cfg, o.once); err != nil {
 			return err
 		}
