@@ -16,7 +16,8 @@ type Outlook struct {
 	Metadata Metadata
 	Data     Data
 	// VolumesWait is set if no other node could take over a volume of a lost node.
-	VolumesWait bool
+	VolumesWait       bool
+	volumesUnreadable bool
 
 	f       *Facts
 	topo    *placement.Topology // nil if the map is inconsistent
@@ -40,7 +41,7 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 	o.Data.blobs = o.Data.margin
 	o.addJournals()
 	o.addTakeovers()
-	o.VolumesWait = o.strandsVolumes(loss)
+	o.addLostVolumes(loss)
 	return o, nil
 }
 

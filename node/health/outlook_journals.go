@@ -42,39 +42,51 @@ func (o *Outlook) Journals() (m placement.Margin, ok bool) {
 	return *o.Data.journals, true
 }
 
-// strandsVolumes reports whether a lost node owns a volume that no other node could take over.
-func (o *Outlook) strandsVolumes(loss Loss) bool {
-	for _, owner := range loss.Nodes {
-		for _, j := range o.f.ReportOf(owner).GetOpenJournals() {
-			if !o.canFence(j.Disks, noNode) {
-				return true
-			}
+// addLostVolumes finds the open volumes that cannot be written or read after a loss.
+func (o *Outlook) addLostVolumes(loss Loss) {
+	for _, n := range o.f.Nodes {
+		ownerLost := slices.Contains(loss.Nodes, n.Id)
+		for _, j := range o.f.ReportOf(n.Id).GetOpenJournals() {
+			unreadable := o.strands(j.Disks, ownerLost, noNode)
+			o.volumesUnreadable = o.volumesUnreadable || unreadable
+			o.VolumesWait = o.VolumesWait || unreadable || ownerLost && o.replicasLeft(j.Disks, noNode) < toFence(j.Disks)
 		}
 	}
-	return false
 }
 
-// canFence reports whether a new owner reaches enough replicas of an open journal segment without
-// the lost nodes: two of three, or one of fewer.
-func (o *Outlook) canFence(replicas []uint32, lost func(placement.Node) bool) bool {
-	left := 0
+// toFence returns how many replicas of an open segment a new owner must reach.
+func toFence(replicas []uint32) int { return max(len(replicas)-1, 1) }
+
+// strands reports whether an open journal segment keeps its volume from being read without the
+// lost nodes. While its group has a quorum a volume needs an owner. Without a quorum it is read
+// from any one replica of each open segment.
+func (o *Outlook) strands(replicas []uint32, ownerLost bool, lost func(placement.Node) bool) bool {
+	switch left := o.replicasLeft(replicas, lost); {
+	case left >= toFence(replicas):
+		return false
+	case left == 0:
+		return ownerLost || o.someGroup(false, lost)
+	}
+	return ownerLost && o.someGroup(true, lost)
+}
+
+func (o *Outlook) replicasLeft(replicas []uint32, lost func(placement.Node) bool) (left int) {
 	for _, d := range replicas {
 		if n, _ := o.topo.NodeOf(placement.DiskID(d)); o.disks[placement.DiskID(d)] == diskServes && !lost(n) {
 			left++
 		}
 	}
-	return left >= max(len(replicas)-1, 1)
+	return left
 }
 
-// hasQuorumWithout reports whether some metadata group keeps its quorum. Its volumes then need an
-// owner to be read; without a quorum they are read from any one journal replica.
-func (o *Outlook) hasQuorumWithout(lost func(placement.Node) bool) bool {
+// someGroup reports whether some metadata group keeps, or else loses, its quorum without the lost nodes.
+func (o *Outlook) someGroup(keepsQuorum bool, lost func(placement.Node) bool) bool {
 	return slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool {
 		left := slices.DeleteFunc(g.atLeast(votes), func(id uint32) bool {
 			n, _ := o.topo.Node(placement.NodeID(id))
 			return lost(n)
 		})
-		return g.ID != uint32(root.Group) && len(left) >= placement.Majority(len(g.voters))
+		return g.ID != uint32(root.Group) && keepsQuorum == (len(left) >= placement.Majority(len(g.voters)))
 	})
 }
 
@@ -95,24 +107,26 @@ func (o *Outlook) addTakeovers() {
 }
 
 // nodesBeforeStranding returns how many nodes, up to most, may be lost on top of a zone before a
-// volume cannot be read. It tries the loss of the owner with each subset of the segment's replicas.
+// volume cannot be read. It tries each subset of the segment's replicas and the volume's owner.
 func (o *Outlook) nodesBeforeStranding(owner placement.Node, replicas []uint32, zone string, most int) int {
 	replicas = replicas[:min(len(replicas), maxJournalReplicas)]
-	for subset := range 1 << len(replicas) {
+	for subset := range 1 << (len(replicas) + 1) {
 		var extra []placement.NodeID
 		add := func(n placement.Node) {
 			if n.Zone != zone && !slices.Contains(extra, n.ID) {
 				extra = append(extra, n.ID)
 			}
 		}
-		add(owner)
+		if subset&(1<<len(replicas)) != 0 {
+			add(owner)
+		}
 		for i, d := range replicas {
 			if n, known := o.topo.NodeOf(placement.DiskID(d)); known && subset&(1<<i) != 0 {
 				add(n)
 			}
 		}
 		lost := func(n placement.Node) bool { return n.Zone == zone || slices.Contains(extra, n.ID) }
-		if len(extra) <= most && !o.canFence(replicas, lost) && o.hasQuorumWithout(lost) {
+		if len(extra) <= most && o.strands(replicas, lost(owner), lost) {
 			most = len(extra) - 1
 		}
 	}
@@ -124,5 +138,5 @@ func (o *Outlook) VolumesReadable() bool {
 	if m, ok := o.Journals(); ok && m.Disks < 0 {
 		return false
 	}
-	return !o.VolumesWait || !o.hasQuorumWithout(noNode)
+	return !o.volumesUnreadable
 }

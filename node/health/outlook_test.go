@@ -277,6 +277,14 @@ func TestTakeoverNeedsTwoJournalReplicas(t *testing.T) {
 	require.False(t, without(t, f, 1).Readable())
 }
 
+func TestReadsNeedOneReplicaOfEachOpenSegment(t *testing.T) {
+	f := sixNodes(t)
+	f.Reports[1].OpenJournals = []*pb.JournalReplicas{{Disks: []uint32{1, 3}}}
+	require.True(t, without(t, f, 1, 2, 4).Readable())
+	require.False(t, without(t, f, 1, 3, 4).Readable())
+	require.Contains(t, Compute(f).Summary, "1 zone, no more (limited by volume journals)")
+}
+
 func TestWeakerClassIsNamed(t *testing.T) {
 	f := sixNodes(t)
 	f.Reports[1].UsedPgs = []uint32{uint32(groupFor(f, store.ClassEconomy, store.MaxBlob).ID)}

@@ -29,7 +29,8 @@
 // when it is flushed.
 //
 // A holder that is being drained is left in the same way, also by a log that nobody writes
-// to: it passes over all segments that name the holder, which go with the next flush.
+// to: it passes over all segments that name the holder, which go with the next flush. So are
+// segments that were registered during an outage, once more holders are available.
 //
 // If records are to be durable and too few holders are left that could say so, the volume
 // is asked to flush ([Config.Urge]).

@@ -98,7 +98,7 @@ func (l *Log) goodSpares(holders []uint32) (n int) {
 	leaving := l.cfg.Journals.Leaving()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	first, _ := l.pastLeavingLocked(leaving)
+	first, _ := l.pastLeavingLocked(leaving, len(holders))
 	for _, s := range l.mu.spares[first:] {
 		if l.worthLocked(s.holders) >= l.worthLocked(holders) {
 			n++

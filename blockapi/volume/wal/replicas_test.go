@@ -28,3 +28,19 @@ func TestReplicasAreThoseThatHaveTheRecords(t *testing.T) {
 		require.ElementsMatch(t, []uint32{1, 2}, l.Replicas()[0])
 	}, 1, 1, 1)
 }
+
+func TestIdleLogWidensAfterAnOutage(t *testing.T) {
+	run(t, func(e *env) {
+		e.journals.Kill(3)
+		l, _ := e.open()
+		e.write(l, 1, 10)
+		require.Len(t, l.OpenReplicas()[0], 2)
+
+		e.journals.Start(3)
+		time.Sleep(3 * vacateEvery)
+		require.NotEmpty(t, l.OpenReplicas())
+		for _, disks := range l.OpenReplicas() {
+			require.Len(t, disks, 3)
+		}
+	}, 1, 1, 1)
+}

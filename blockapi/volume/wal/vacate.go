@@ -4,34 +4,49 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
-// vacateEvery is how often a log looks whether one of its holders is being drained.
+// vacateEvery is how often a log looks whether one of its holders is being drained, or more
+// holders are available than its segments have.
 const vacateEvery = 2 * time.Second
 
 // pastLeavingLocked returns the first spare from which on no segment has one of the leaving
-// holders, and whether the present one or a spare before that has.
-func (l *Log) pastLeavingLocked(leaving []uint32) (first int, found bool) {
+// holders or fewer than width holders, and whether the present one or a spare before that has.
+func (l *Log) pastLeavingLocked(leaving []uint32, width int) (first int, found bool) {
 	leaves := func(id uint32) bool { return slices.Contains(leaving, id) }
+	unfit := func(holders []uint32) bool { return len(holders) < width || slices.ContainsFunc(holders, leaves) }
 	for i, s := range l.mu.spares {
-		if slices.ContainsFunc(s.holders, leaves) {
+		if unfit(s.holders) {
 			first = i + 1
 		}
 	}
 	s := l.presentLocked()
-	return first, first > 0 || s != nil && slices.ContainsFunc(s.holders, leaves)
+	return first, first > 0 || s != nil && unfit(s.holders)
 }
 
 func (l *Log) mustVacate() bool {
 	leaving := l.cfg.Journals.Leaving()
+	if l.hasUnfit(leaving, 0) {
+		return true
+	}
+	if !l.hasUnfit(nil, machine.MaxHolders) {
+		return false
+	}
+	now, err := l.cfg.Journals.Place(1)
+	return err == nil && l.hasUnfit(nil, len(now[0]))
+}
+
+func (l *Log) hasUnfit(leaving []uint32, width int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, found := l.pastLeavingLocked(leaving)
+	_, found := l.pastLeavingLocked(leaving, width)
 	return found
 }
 
-// vacate goes on behind all segments that have a leaving holder, unless records would be
-// acknowledged on fewer holders there although more stay in the cluster.
+// vacate goes on behind all segments that have a leaving holder or too few, unless records would
+// be acknowledged on fewer holders there although more stay in the cluster.
 func (l *Log) vacate(context.Context) error {
 	if !l.mustVacate() {
 		return nil
@@ -45,7 +60,7 @@ func (l *Log) vacate(context.Context) error {
 	staying := slices.DeleteFunc(slices.Clone(l.cfg.Journals.Holders()), func(id uint32) bool { return slices.Contains(leaving, id) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	first, found := l.pastLeavingLocked(leaving)
+	first, found := l.pastLeavingLocked(leaving, len(now[0]))
 	s := l.presentLocked()
 	if !found || s == nil || l.mu.err != nil {
 		return nil
