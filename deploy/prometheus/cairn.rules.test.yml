@@ -148,6 +148,24 @@ tests:
               runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndataunreadable
       - {alertname: CairnDataUnreadable, eval_time: 7m}
 
+  - name: CairnDataUnwritable
+    interval: 1m
+    input_series:
+      - {series: 'cairn_healthy{cluster="a",instance="1"}', values: 0x11}
+      - {series: 'cairn_healthy{cluster="a",instance="2"}', values: 0x11}
+      - {series: 'cairn_condition{cluster="a",instance="1",condition="data-unwritable",severity="warning"}', values: 1x4 stale}
+      - {series: 'cairn_condition{cluster="a",instance="2",condition="data-unwritable",severity="warning"}', values: 1x4 stale}
+    alert_rule_test:
+      - {alertname: CairnDataUnwritable, eval_time: 1m}
+      - alertname: CairnDataUnwritable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {cluster: a, condition: data-unwritable, severity: critical}
+            exp_annotations:
+              summary: "Cluster a rejects new data."
+              runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndataunwritable
+      - {alertname: CairnDataUnwritable, eval_time: 7m}
+
   - name: CairnDataLost
     interval: 1m
     input_series:

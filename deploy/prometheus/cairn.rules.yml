@@ -80,7 +80,7 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnnoquorum
 
       - alert: CairnMetadataFault
-        expr: cluster_condition:cairn_condition:agreed{condition=~"replica-halted|replicas-disagree|replica-damaged|group-time-ahead|root-silent"}
+        expr: cluster_condition:cairn_condition:agreed{condition=~"metadata-disk-hung|replica-halted|replicas-disagree|replica-damaged|group-time-ahead|root-silent"}
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -97,6 +97,14 @@ groups:
           summary: "Some data in cluster {{ $labels.cluster }} cannot be read: {{ $labels.condition }}."
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndataunreadable
 
+      - alert: CairnDataUnwritable
+        expr: cluster_condition:cairn_condition:agreed{condition="data-unwritable"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} rejects new data."
+          runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndataunwritable
+
       - alert: CairnDataLost
         expr: cluster_condition:cairn_condition:agreed{condition="data-lost"}
         for: 1m
@@ -108,7 +116,7 @@ groups:
       # During a rolling upgrade some node is always catching up.
       - alert: CairnRedundancyReduced
         expr: |
-          cluster_condition:cairn_condition:agreed{condition=~"redundancy-reduced|repairing|debts|bad-shards|journal-damaged|group-reduced|replica-behind|replica-muted"}
+          cluster_condition:cairn_condition:agreed{condition=~"redundancy-reduced|repairing|debts|debts-unknown|bad-shards|journal-damaged|group-reduced|replica-behind|replica-muted"}
           unless on (cluster) cluster_condition:cairn_condition:agreed{condition="versions-differ"}
         for: 1h
         labels: {severity: warning}
@@ -117,7 +125,7 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnredundancyreduced
 
       - alert: CairnDiskFault
-        expr: cluster_condition:cairn_condition:agreed{condition=~"disk-failed|disk-missing|disk-out|disk-slow|journal-missing"}
+        expr: cluster_condition:cairn_condition:agreed{condition=~"disk-failed|disk-hung|disk-missing|disk-out|disk-slow|journal-missing"}
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -303,6 +311,7 @@ groups:
             condition!~"data-unreadable|journal-lost|data-lost|redundancy-reduced|repairing|debts|bad-shards|journal-damaged",
             condition!~"group-reduced|replica-behind|replica-muted|disk-failed|disk-missing|disk-out|disk-slow|journal-missing",
             condition!~"damage-found|volume-impaired|scrub-overdue|comparison-overdue|no-recent-backup|backup-failed|cluster-full",
+            condition!~"metadata-disk-hung|disk-hung|debts-unknown|data-unwritable",
             condition!~"metadata-disk-full|disk-nearly-full|disk-full|journal-full|clock-skew|versions-differ",
           }
         for: 1h
