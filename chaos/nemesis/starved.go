@@ -157,6 +157,9 @@ func (f *Fault) withOwnDataDisk(ctx context.Context, during func() error) (err e
 		_, err = f.Victim.WaitClean(ctx)
 	}
 	if err == nil {
+		err = f.writeCanaries(ctx, nil) // none may be acknowledged during the fault
+	}
+	if err == nil {
 		err = during()
 	}
 	f.Victim.Kill()

@@ -13,6 +13,7 @@ package promise
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -120,15 +121,24 @@ func askPlan(ctx context.Context, c Cluster, nodes []Node, rng *rand.Rand) (*Pro
 	return nil, nil
 }
 
-// askOKToStop asks about one node after the other, until one may stop.
+// askOKToStop asks about one node after the other, until one may stop. The answer is that clients
+// notice nothing, so it promises no writes in a cluster whose status shows no space for them.
 func askOKToStop(ctx context.Context, c Cluster, nodes []Node, rng *rand.Rand) (*Promise, error) {
+	status, err := c.StatusJSON(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var s struct{ Space struct{ Usable *uint64 } }
+	if json.Unmarshal(status, &s) != nil || s.Space.Usable == nil {
+		return nil, fmt.Errorf("%w: it lacks space.usable", ErrWording)
+	}
 	for _, name := range (tolerance{nodes: len(nodes)}).draw(nodes, rng) {
 		ok, err := c.OKToStop(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		if ok {
-			return &Promise{Source: OKToStop, Said: name + " can stop now", Loss: []string{name}, Writes: true}, nil
+			return &Promise{Source: OKToStop, Said: name + " can stop now", Loss: []string{name}, Writes: *s.Space.Usable > 0}, nil
 		}
 	}
 	return nil, nil

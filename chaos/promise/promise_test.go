@@ -86,13 +86,16 @@ func TestJSONPromisesOnlyWhatAllPartsSurvive(t *testing.T) {
 }
 
 func TestPlanAndOKToStopPromiseWhatWasAsked(t *testing.T) {
+	const room, full = `{"space": {"usable": 1}}`, `{"space": {"usable": 0}}`
 	sizes := map[bool]int{}
 	for seed := range uint64(20) {
 		p := ask(t, canned{readable: 3, writable: 2}, PlanWithout, seed)
 		sizes[p.Writes] = len(p.Loss)
-		require.Equal(t, []string{"a2"}, ask(t, canned{mayStop: "a2"}, OKToStop, seed).Loss)
+		require.Equal(t, []string{"a2"}, ask(t, canned{json: room, mayStop: "a2"}, OKToStop, seed).Loss)
 	}
 	require.Equal(t, map[bool]int{false: 3, true: 2}, sizes)
 	require.Nil(t, ask(t, canned{}, PlanWithout, 0))
-	require.Nil(t, ask(t, canned{mayStop: "a1"}, OKToStop, 0))
+	require.Nil(t, ask(t, canned{json: room, mayStop: "a1"}, OKToStop, 0))
+	require.True(t, ask(t, canned{json: room, mayStop: "b1"}, OKToStop, 0).Writes)
+	require.False(t, ask(t, canned{json: full, mayStop: "b1"}, OKToStop, 0).Writes)
 }
