@@ -86,6 +86,7 @@ type ReportReply struct {
 	Blocked           bool                   `protobuf:"varint,71,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                                                                                     // a stalled disk blocks the report: it has no replicas and no disks
 	Journals          []*JournalReplicas     `protobuf:"bytes,72,rep,name=journals,proto3" json:"journals,omitempty"`                                                                                                                    // that have unflushed writes of the volumes that this process owns
 	OpenJournals      []*JournalReplicas     `protobuf:"bytes,73,rep,name=open_journals,json=openJournals,proto3" json:"open_journals,omitempty"`                                                                                        // that those volumes may write to next
+	Volumes           *VolumesReport         `protobuf:"bytes,74,opt,name=volumes,proto3" json:"volumes,omitempty"`                                                                                                                      // absent in release 0.2.0, and until the services start
 	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // like certificate_expiry; absent in release 0.2.0
 	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                         // removed nodes that it has found running as a cluster of their own
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent in release 0.2.0, and until the services start
@@ -280,6 +281,13 @@ func (x *ReportReply) GetJournals() []*JournalReplicas {
 func (x *ReportReply) GetOpenJournals() []*JournalReplicas {
 	if x != nil {
 		return x.OpenJournals
+	}
+	return nil
+}
+
+func (x *ReportReply) GetVolumes() *VolumesReport {
+	if x != nil {
+		return x.Volumes
 	}
 	return nil
 }
@@ -689,6 +697,67 @@ func (x *JournalReplicas) GetDisks() []uint32 {
 	return nil
 }
 
+// VolumesReport says for which volumes a report speaks, and what their unflushed blobs lack.
+type VolumesReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Process       string                 `protobuf:"bytes,1,opt,name=process,proto3" json:"process,omitempty"`                                                                                // as the volumes that it owns name it
+	Abandoned     map[string]uint64      `protobuf:"bytes,2,rep,name=abandoned,proto3" json:"abandoned,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by volume, the epoch in which it failed to open or close it
+	Missing       []*MissingShards       `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"`                                                                                // of the blobs that only journals refer to
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VolumesReport) Reset() {
+	*x = VolumesReport{}
+	mi := &file_health_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VolumesReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VolumesReport) ProtoMessage() {}
+
+func (x *VolumesReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VolumesReport.ProtoReflect.Descriptor instead.
+func (*VolumesReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *VolumesReport) GetProcess() string {
+	if x != nil {
+		return x.Process
+	}
+	return ""
+}
+
+func (x *VolumesReport) GetAbandoned() map[string]uint64 {
+	if x != nil {
+		return x.Abandoned
+	}
+	return nil
+}
+
+func (x *VolumesReport) GetMissing() []*MissingShards {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
 // BacklogReport is the repair backlog of a group, read when the report was requested.
 type BacklogReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -700,7 +769,7 @@ type BacklogReport struct {
 
 func (x *BacklogReport) Reset() {
 	*x = BacklogReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +781,7 @@ func (x *BacklogReport) String() string {
 func (*BacklogReport) ProtoMessage() {}
 
 func (x *BacklogReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +794,7 @@ func (x *BacklogReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
 func (*BacklogReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BacklogReport) GetMissing() []*MissingShards {
@@ -755,7 +824,7 @@ type MissingShards struct {
 
 func (x *MissingShards) Reset() {
 	*x = MissingShards{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +836,7 @@ func (x *MissingShards) String() string {
 func (*MissingShards) ProtoMessage() {}
 
 func (x *MissingShards) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +849,7 @@ func (x *MissingShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
 func (*MissingShards) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MissingShards) GetPg() uint32 {
@@ -832,7 +901,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +913,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +926,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -962,7 +1031,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1043,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1056,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -1059,7 +1128,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1140,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1153,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{11}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -1138,7 +1207,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1219,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1232,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{12}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -1287,7 +1356,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1368,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1381,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{13}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1380,7 +1449,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1392,7 +1461,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1405,7 +1474,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{14}
+	return file_health_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1455,7 +1524,8 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xea\t\n" +
+	"\rReportRequest\"\x9a\n" +
+	"\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1483,7 +1553,8 @@ const file_health_proto_rawDesc = "" +
 	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +
 	"\ablocked\x18G \x01(\bR\ablocked\x122\n" +
 	"\bjournals\x18H \x03(\v2\x16.cairn.JournalReplicasR\bjournals\x12;\n" +
-	"\ropen_journals\x18I \x03(\v2\x16.cairn.JournalReplicasR\fopenJournals\x12U\n" +
+	"\ropen_journals\x18I \x03(\v2\x16.cairn.JournalReplicasR\fopenJournals\x12.\n" +
+	"\avolumes\x18J \x01(\v2\x14.cairn.VolumesReportR\avolumes\x12U\n" +
 	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x12\x1d\n" +
 	"\n" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
@@ -1527,7 +1598,14 @@ const file_health_proto_rawDesc = "" +
 	"\x06for_ms\x18\x02 \x01(\x03R\x05forMs\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\"'\n" +
 	"\x0fJournalReplicas\x12\x14\n" +
-	"\x05disks\x18\x01 \x03(\rR\x05disks\"_\n" +
+	"\x05disks\x18\x01 \x03(\rR\x05disks\"\xda\x01\n" +
+	"\rVolumesReport\x12\x18\n" +
+	"\aprocess\x18\x01 \x01(\tR\aprocess\x12A\n" +
+	"\tabandoned\x18\x02 \x03(\v2#.cairn.VolumesReport.AbandonedEntryR\tabandoned\x12.\n" +
+	"\amissing\x18\x03 \x03(\v2\x14.cairn.MissingShardsR\amissing\x1a<\n" +
+	"\x0eAbandonedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"_\n" +
 	"\rBacklogReport\x12.\n" +
 	"\amissing\x18\x01 \x03(\v2\x14.cairn.MissingShardsR\amissing\x12\x1e\n" +
 	"\n" +
@@ -1638,7 +1716,7 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
 	(*ReportReply)(nil),     // 1: cairn.ReportReply
@@ -1647,56 +1725,61 @@ var file_health_proto_goTypes = []any{
 	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
 	(*StallReport)(nil),     // 5: cairn.StallReport
 	(*JournalReplicas)(nil), // 6: cairn.JournalReplicas
-	(*BacklogReport)(nil),   // 7: cairn.BacklogReport
-	(*MissingShards)(nil),   // 8: cairn.MissingShards
-	(*OwedReport)(nil),      // 9: cairn.OwedReport
-	(*FillReport)(nil),      // 10: cairn.FillReport
-	(*PaceReport)(nil),      // 11: cairn.PaceReport
-	(*DiskReport)(nil),      // 12: cairn.DiskReport
-	(*HostReport)(nil),      // 13: cairn.HostReport
-	(*ProcessReport)(nil),   // 14: cairn.ProcessReport
-	nil,                     // 15: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 16: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 17: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 18: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 19: cairn.OwedReport.DebtsByDiskEntry
-	nil,                     // 20: cairn.DiskReport.DamagedSlotsEntry
-	(*MetaScrubReport)(nil), // 21: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 22: cairn.JobReport
-	(*ScrubReport)(nil),     // 23: cairn.ScrubReport
+	(*VolumesReport)(nil),   // 7: cairn.VolumesReport
+	(*BacklogReport)(nil),   // 8: cairn.BacklogReport
+	(*MissingShards)(nil),   // 9: cairn.MissingShards
+	(*OwedReport)(nil),      // 10: cairn.OwedReport
+	(*FillReport)(nil),      // 11: cairn.FillReport
+	(*PaceReport)(nil),      // 12: cairn.PaceReport
+	(*DiskReport)(nil),      // 13: cairn.DiskReport
+	(*HostReport)(nil),      // 14: cairn.HostReport
+	(*ProcessReport)(nil),   // 15: cairn.ProcessReport
+	nil,                     // 16: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 17: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 18: cairn.VolumesReport.AbandonedEntry
+	nil,                     // 19: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 20: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 21: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 22: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 23: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 24: cairn.JobReport
+	(*ScrubReport)(nil),     // 25: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
 	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	12, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	13, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	14, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	10, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	11, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	21, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	22, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	15, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	13, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	14, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	15, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	11, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	12, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	23, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	24, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	16, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
 	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
 	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
 	6,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
-	16, // 12: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	2,  // 13: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	3,  // 14: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	9,  // 15: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	7,  // 16: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	8,  // 17: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	17, // 18: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	18, // 19: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	22, // 20: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	22, // 21: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	19, // 22: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	23, // 23: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	22, // 24: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	20, // 25: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	7,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
+	17, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	2,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	3,  // 15: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	10, // 16: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	8,  // 17: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	18, // 18: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
+	9,  // 19: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
+	9,  // 20: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	19, // 21: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	20, // 22: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	24, // 23: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	24, // 24: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	21, // 25: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	25, // 26: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	24, // 27: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	22, // 28: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1712,7 +1795,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
