@@ -25,9 +25,11 @@ func (t *table) noteSpace(d placement.Disk, live *root.Live, old *table) {
 	switch beat := live.Disk(d.ID); {
 	case beat == nil:
 		// A new leader of the root group has no heartbeats yet. That makes no room.
-		if old != nil && old.full[d.ID] {
+		// Once its node is down, the disk counts like any that is down, as it does in the status.
+		if state, _ := live.Node(d.Node); old != nil && old.full[d.ID] && state != root.Down {
 			t.full[d.ID] = true
 		}
+	case beat.Starved: // counts as down: its shards are backfilled when it resumes
 	case data.Health(beat.Health) == data.Full:
 		t.full[d.ID] = true
 		t.nearlyFull[d.ID] = true

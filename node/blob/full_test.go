@@ -45,3 +45,14 @@ func TestNoSpaceOnlyIfFullDisksRuleOutEveryGroup(t *testing.T) {
 		require.Equal(t, want, store.KindOf(err), "%s: %v", disks, err)
 	}
 }
+
+func TestWritesPassADiskWithoutDescriptors(t *testing.T) {
+	b, beats := newBench(t, 2), &pb.HeartbeatReply{}
+	for id := uint32(1); id <= 6; id++ {
+		beats.Nodes, beats.Disks = append(beats.Nodes, &pb.NodeLiveness{Node: id}), append(beats.Disks, &pb.DiskBeat{Disk: id})
+	}
+	beats.Disks[0].Health, beats.Disks[0].Starved = uint32(data.Full), true
+	b.live.Set(beats, time.Now())
+	_, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(placement.SmallBlob))
+	require.NoError(t, err)
+}

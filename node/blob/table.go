@@ -138,7 +138,7 @@ func (c *Client) writable(d placement.Disk, now time.Time, worst data.Health) bo
 		return false
 	}
 	beat := c.live.Disk(d.ID)
-	return beat != nil && data.Health(beat.Health) <= worst
+	return beat != nil && !beat.Starved && data.Health(beat.Health) <= worst
 }
 
 // choose sorts the open groups of a policy by what the usable disks make of them.

@@ -250,7 +250,7 @@ func beat(d member) *pb.DiskBeat {
 	if ferr := errors.Join(d.Failed(), err); ferr != nil {
 		b.Health, b.Why = uint32(Failed), ferr.Error()
 		if d.Suspended() || d.Failed() == nil && diskfs.Transient(err) { // it must not be marked out
-			b.Health = uint32(Full)
+			b.Health, b.Starved = uint32(Full), !diskfs.Full(ferr) && !st.Full()
 		}
 	}
 	return b

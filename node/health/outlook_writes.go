@@ -15,25 +15,32 @@ type writeTarget struct {
 }
 
 func (o *Outlook) full(d placement.DiskID) bool {
-	return o.f.Beats[d].GetHealth() == uint32(data.Full) && o.topo.Counted(d)
+	return o.f.Beats[d].GetHealth() == uint32(data.Full) && !o.starved(d) && o.topo.Counted(d)
 }
+
+// starved reports whether a disk rejects writes for lack of descriptors or memory. Writers treat
+// it as down.
+func (o *Outlook) starved(d placement.DiskID) bool { return o.f.Beats[d].GetStarved() }
+
+// works reports whether a disk takes writes if it has room.
+func (o *Outlook) works(d placement.DiskID) bool { return o.serves(d) && !o.starved(d) }
 
 func neverFull(placement.DiskID) bool { return false }
 
 // TakesData reports whether the standard class is known to accept new blobs of any size.
-func (o *Outlook) TakesData() bool { return o.takesData(writeTarget{o.serves, o.full}, 0) }
+func (o *Outlook) TakesData() bool { return o.takesData(writeTarget{o.works, o.full}, 0) }
 
 // TakesDataGivenRoom is [Outlook.TakesData] as if no disk were full.
-func (o *Outlook) TakesDataGivenRoom() bool { return o.takesData(writeTarget{o.serves, neverFull}, 0) }
+func (o *Outlook) TakesDataGivenRoom() bool { return o.takesData(writeTarget{o.works, neverFull}, 0) }
 
 // PolicyTakesData reports whether a policy is known to accept new blobs.
 func (o *Outlook) PolicyTakesData(p placement.Policy) bool {
-	return o.policyTakesData(p, writeTarget{o.serves, o.full}, 0)
+	return o.policyTakesData(p, writeTarget{o.works, o.full}, 0)
 }
 
 // rejectsData reports whether the standard class is known to reject new blobs.
 func (o *Outlook) rejectsData() bool {
-	mayWork := func(d placement.DiskID) bool { return o.disks[d] >= diskDoubtful && o.topo.Counted(d) }
+	mayWork := func(d placement.DiskID) bool { return o.disks[d] >= diskDoubtful && o.topo.Counted(d) && !o.starved(d) }
 	return !o.takesData(writeTarget{mayWork, o.full}, 0)
 }
 
@@ -41,12 +48,12 @@ func (o *Outlook) rejectsData() bool {
 // any zone, if zone is set, and of any so many nodes.
 func (o *Outlook) takesDataAfter(zone bool, nodes int) bool {
 	if !zone || o.topo == nil {
-		return o.takesData(writeTarget{o.serves, o.full}, nodes)
+		return o.takesData(writeTarget{o.works, o.full}, nodes)
 	}
 	for _, lost := range o.topo.Zones() {
 		remains := func(d placement.DiskID) bool {
 			n, _ := o.topo.NodeOf(d)
-			return n.Zone != lost && o.serves(d)
+			return n.Zone != lost && o.works(d)
 		}
 		if !o.takesData(writeTarget{remains, o.full}, nodes) {
 			return false
