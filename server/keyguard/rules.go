@@ -52,13 +52,19 @@ func (e *evidence) rejection() error {
 			}
 			have, lack := e.sides(key)
 			with, without := len(have), 1+len(lack)+old
-			inUse := e.stored[key] > 0 || m.wrapping == key
+			// A key that wraps nothing yet does not outweigh one that does.
+			inUse := e.stored[key] > 0 || m.wrapping == key && !e.unwrapsMoreThan(m)
 			if inUse && with >= without || i == 0 && with > without {
 				return e.lacks(key, have)
 			}
 		}
 	}
 	return nil
+}
+
+// unwrapsMoreThan reports whether this node has a key that wraps stored keys and that m lacks.
+func (e *evidence) unwrapsMoreThan(m member) bool {
+	return slices.ContainsFunc(e.keys, func(key string) bool { return e.stored[key] > 0 && !slices.Contains(m.keys, key) })
 }
 
 func (e *evidence) lacks(key string, have []member) error {

@@ -47,6 +47,7 @@ func TestWhichNodeStartsAndWhatItWrapsWith(t *testing.T) {
 		"no key":                              {evidenceOf("", "A", "A*", "A*"), rejected},
 		"beside a node with another key":      {evidenceOf("A", "A", "B", "A*"), "A"},
 		"two that start and differ":           {evidenceOf("A", "", "B", "down"), none},
+		"beside one that wraps nothing yet":   {evidenceOf("A", "A", "B*", "down"), none},
 		"nobody responds":                     {evidenceOf("A", "A", "down", "down"), "A"},
 		"all have lost a key":                 {evidenceOf("B", "A", "B*", "B*"), "B"},
 		"a single node has lost a key":        {evidenceOf("B", "A"), "B"},
