@@ -50,7 +50,7 @@ done
 find -L deploy -type f \( -name node.example.yaml -o -name 'compose*.yaml' -o -path 'deploy/prometheus/*' -o -path 'deploy/grafana/*' -o -path 'deploy/helm/*' \) ! -name '*.go' |
 	while read -r file; do put "$to/share/cairn/${file#deploy/}" <"$file"; done
 # The links between the pages work as they do in a checkout.
-find README.md SECURITY.md docs -type f | tar -cf - -T - | (mkdir -p "$to/share/doc/cairn" && tar -xf - --no-same-owner --no-same-permissions -C "$to/share/doc/cairn")
+find README.md CHANGELOG.md SECURITY.md docs -type f | tar -cf - -T - | (mkdir -p "$to/share/doc/cairn" && tar -xf - --no-same-owner --no-same-permissions -C "$to/share/doc/cairn")
 ln -sfn ../../cairn "$to/share/doc/cairn/deploy"
 cd - >/dev/null
 
