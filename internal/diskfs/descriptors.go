@@ -135,7 +135,36 @@ func (f *osFile) acquire() (*os.File, error) {
 	case closed:
 		return nil, os.ErrClosed
 	}
-	file, inode, err := f.fs.openInode(f.name, os.O_RDWR)
+	file, err := f.reopen(os.O_RDWR)
+	if err != nil {
+		return nil, err
+	}
+	return descriptors.add(f, file), nil
+}
+
+// acquireToRead is acquire for a call that changes nothing. A file that can no longer be opened
+// for writing, as on a filesystem that became read-only after an error, gets a descriptor that is
+// not cached.
+func (f *osFile) acquireToRead() (file *os.File, cached bool, err error) {
+	file, err = f.acquire()
+	if !isAny(err, unix.EROFS, unix.EACCES, unix.EPERM) {
+		return file, true, err
+	}
+	file, err = f.reopen(os.O_RDONLY)
+	return file, false, err
+}
+
+func (f *osFile) releaseRead(file *os.File, cached bool) {
+	if cached {
+		f.release()
+		return
+	}
+	_ = file.Close() // nothing was written
+}
+
+// reopen opens the file again by its name.
+func (f *osFile) reopen(flag int) (*os.File, error) {
+	file, inode, err := f.fs.openInode(f.name, flag)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +172,7 @@ func (f *osFile) acquire() (*os.File, error) {
 		_ = file.Close() // nothing was written
 		return nil, fmt.Errorf("%s was replaced by another file: %w", f.fs.path(f.name), os.ErrNotExist)
 	}
-	return descriptors.add(f, file), nil
+	return file, nil
 }
 
 // KeepOpen exempts a file from eviction until it is closed, so that it can be used after its removal.

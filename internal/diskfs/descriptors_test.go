@@ -93,3 +93,21 @@ func TestEvictedFileIsNotConfusedWithAnother(t *testing.T) {
 	_, err = files[2].ReadAt(make([]byte, 1), 0)
 	require.True(t, Transient(err), "an unmounted disk is not damaged: %v", err)
 }
+
+func TestEvictedFilesAreReadFromAReadOnlyFilesystem(t *testing.T) {
+	dir := t.TempDir()
+	limitDescriptors(t, 64)
+	files := createFiles(t, OS(dir), 50)
+	if err := unix.Mount(dir, dir, "", unix.MS_BIND, ""); err != nil {
+		t.Skip("mounting needs root:", err)
+	}
+	t.Cleanup(func() { require.NoError(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+	require.NoError(t, unix.Mount("", dir, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+	require.ErrorIs(t, files[0].WriteVec([][]byte{{0}}, 0), unix.EROFS)
+	for i, f := range files {
+		b := make([]byte, 1)
+		_, err := f.ReadAt(b, 0)
+		require.NoError(t, err)
+		require.Equal(t, byte(i), b[0])
+	}
+}

@@ -210,11 +210,11 @@ func (f *osFile) Punch(off, n int64) error {
 // 2 MiB if it may read ahead, and one bad sector keeps back a whole piece, with what
 // others stored there. So it may not any more in this file.
 func (f *osFile) ReadAt(b []byte, off int64) (int, error) {
-	file, err := f.acquire()
+	file, cached, err := f.acquireToRead()
 	if err != nil {
 		return 0, err
 	}
-	defer f.release()
+	defer f.releaseRead(file, cached)
 	n, err := file.ReadAt(b, off)
 	if err == nil || err == io.EOF {
 		return n, err
@@ -230,20 +230,20 @@ const maxFolio = 2 << 20
 
 func (f *osFile) DropCache(off, n int64) {
 	start, end := off&^(maxFolio-1), (off+n+maxFolio-1)&^(maxFolio-1)
-	file, err := f.acquire()
+	file, cached, err := f.acquireToRead()
 	if err != nil {
 		return // the read that follows reports it
 	}
-	defer f.release()
+	defer f.releaseRead(file, cached)
 	_ = unix.Fadvise(int(file.Fd()), start, end-start, unix.FADV_DONTNEED)
 }
 
 func (f *osFile) Stat() (size, allocated int64, err error) {
-	file, err := f.acquire()
+	file, cached, err := f.acquireToRead()
 	if err != nil {
 		return 0, 0, err
 	}
-	defer f.release()
+	defer f.releaseRead(file, cached)
 	var st unix.Stat_t
 	if err := unix.Fstat(int(file.Fd()), &st); err != nil {
 		return 0, 0, err
