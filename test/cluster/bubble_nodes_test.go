@@ -86,6 +86,8 @@ type boot struct {
 	off     atomic.Bool
 	clients atomic.Int32 // that are using it
 
+	diskFault atomic.Int32
+
 	mu   sync.Mutex // keeps the segments from changing
 	left media      // by the loss of power
 }
@@ -102,14 +104,17 @@ func (b *bubble) equip(name string, o *node.Options) {
 		m = last.powerOff()
 	}
 	n := &boot{Fabric: o.Fabric, media: m, latency: time.Duration(b.seed%2) * 10 * time.Millisecond}
-	m.segments.Before = func(string) error {
+	m.segments.Before = func(op string) error {
+		if op == "sync" {
+			n.hangWhile(hungDataDisk)
+		}
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		return nil
 	}
-	o.Fabric, o.MetaFS = n, m.meta
+	o.Fabric, o.MetaFS = n, n.faultyMeta()
 	o.LogSegmentBytes = 256 << 10 // a MemFS copies the whole file at each sync
-	o.Volume = func(path string) disk.Volume { return disk.NewVolume(m.segments, m.index, path) }
+	o.Volume = func(path string) disk.Volume { return disk.NewVolume(faultySegments{m.segments, n}, m.index, path) }
 	o.OnFatal = func(err error) {
 		if !n.off.Load() {
 			b.t.Errorf("%s gives up: %v", name, err)

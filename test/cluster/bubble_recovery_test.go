@@ -53,10 +53,16 @@ func (b *bubble) loseZoneAndNode() {
 		return err
 	})
 	b.powerOn(0)
+	b.replaceDestroyed("a1")
+}
+
+// replaceDestroyed has a survivor let empty nodes with the names of the destroyed ones join.
+func (b *bubble) replaceDestroyed(survivor string) {
+	lost := b.destroyed
 	for _, name := range lost {
 		b.Wipe(name)
 		b.boot(name).forget()
-		b.Invite(name, "a1")
+		b.Invite(name, survivor)
 	}
 	b.destroyed = nil
 	for _, name := range lost {

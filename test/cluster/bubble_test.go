@@ -40,8 +40,9 @@ func TestBubble(t *testing.T) {
 	points, kills := killPoints(t), map[string]int{}
 	killedAt := regexp.MustCompile(`loses its power at (\S+)`)
 	var (
-		mu  sync.Mutex
-		cpu time.Duration
+		mu       sync.Mutex
+		cpu      time.Duration
+		promises int
 	)
 	try := func(t *testing.T, seed int) {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestBubble$", "-test.v", "-test.timeout=2m", fmt.Sprint("-seed=", seed))
@@ -54,6 +55,7 @@ func TestBubble(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		promises += strings.Count(string(out), promiseKept)
 		for _, m := range killedAt.FindAllSubmatch(out, -1) {
 			kills[string(m[1])]++
 		}
@@ -67,8 +69,9 @@ func TestBubble(t *testing.T) {
 		})
 	}
 	require.NoError(t, running.Wait())
-	t.Logf("%v of CPU; kills: %v", cpu.Round(time.Second), kills)
+	t.Logf("%v of CPU; %d promises checked; kills: %v", cpu.Round(time.Second), promises, kills)
 	if *seeds >= 2*len(points) && !t.Failed() {
+		require.Positive(t, promises, "no promise was checked")
 		require.Empty(t, slices.DeleteFunc(points, func(p string) bool { return kills[p] > 0 }),
 			"no node was killed at these points: have bubble.provoke lead there")
 	}
@@ -106,6 +109,10 @@ func runSeed(t *testing.T, seed int, points []string) {
 		time.Sleep(time.Second)
 		b.inflict(f)
 	}
+	last := finaleOf(seed)
+	if last != noFinale && last != recoveryWithLoss {
+		b.checkPromise(last)
+	}
 	stop()
 	b.await("all nodes serve", b.serving)
 	b.await("the cluster is healthy", b.healthy)
@@ -122,4 +129,7 @@ func runSeed(t *testing.T, seed int, points []string) {
 	b.await("the cluster is healthy", b.healthy)
 	b.await("collection has left all shards", b.withLive(b.whole))
 	b.readBack()
+	if last == recoveryWithLoss {
+		b.recoverWithLoss()
+	}
 }
