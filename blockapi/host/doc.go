@@ -13,6 +13,8 @@
 //   - While the volume's metadata group has only a read quorum, reads go on without an owner and
 //     see every flushed write. Writes wait, and so do reads of bytes that were written through
 //     this process and not flushed.
+//   - The journal of a volume whose owner has died is flushed within seconds, also if no client
+//     asks for the volume, unless that could lose a write (adopt.go).
 //   - The performance of the volume's type holds for all its users together.
 //   - A volume that nobody here has open and nobody asks for is flushed and given up
 //     after five minutes.

@@ -65,6 +65,7 @@ func (p *place) beginGiveUp(s *site, forGood bool, limit time.Duration, result c
 	}
 	began := p.beginLocked(func(t *task) {
 		err := s.own.close(limit)
+		p.host.setAbandoned(p.id, s.own.epoch, err != nil)
 		p.end(t, nil, nil)
 		result <- err
 	})

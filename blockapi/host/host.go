@@ -77,6 +77,8 @@ type Host struct {
 		sync.Mutex
 		places map[catalog.VolumeID]*place
 		untidy map[store.NS]bool // families to look through at once
+
+		abandoned map[catalog.VolumeID]uint64 // see [Journals]
 	}
 }
 
@@ -107,6 +109,7 @@ func New(cfg Config) (*Host, error) {
 	h.open = h.openVolume
 	h.life, h.end = context.WithCancel(context.Background())
 	h.mu.places = make(map[catalog.VolumeID]*place)
+	h.mu.abandoned = make(map[catalog.VolumeID]uint64)
 	h.mu.untidy, h.untidy = make(map[store.NS]bool), make(chan struct{}, 1)
 	if cfg.Registerer != nil {
 		if err := cfg.Registerer.Register(metrics{h}); err != nil {
@@ -116,6 +119,7 @@ func New(cfg Config) (*Host, error) {
 	h.peers.Serve(store.KindBlock, h.serve)
 	h.running.Go(h.clean)
 	h.running.Go(h.tidy)
+	h.running.Go(h.watchOwners)
 	return h, nil
 }
 

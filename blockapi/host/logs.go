@@ -3,9 +3,7 @@ package host
 import (
 	"context"
 	"errors"
-	"fmt"
 
-	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -82,24 +80,4 @@ func (h *Host) dropLeft(ctx context.Context, holder uint32, l store.Log, epoch u
 		return nil
 	}
 	return h.cfg.Journals.Drop(ctx, holder, l, last)
-}
-
-// vacate sees to it that a volume has a living owner if its journal is on a holder that is
-// being drained: only an owner moves a journal.
-func (h *Host) vacate(ctx context.Context, id catalog.VolumeID) {
-	leaving := h.cfg.Journals.Leaving()
-	if len(leaving) == 0 {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, firstOpening)
-	defer cancel()
-	segments, err := h.rows.Segments(ctx, id.Family, id.Branch)
-	if err == nil && segments.On(leaving) {
-		p := h.use(id)
-		defer h.unuse(p)
-		_, err = p.find(ctx)
-	}
-	if err != nil {
-		h.later(fmt.Errorf("move the journal of %s off a draining disk: %w", id, err))
-	}
 }

@@ -108,6 +108,8 @@ func (p *place) open(ctx context.Context, t *task, row *machine.Takeover, force 
 	p.mu.Unlock()
 	opening, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	// Until the journal is recovered, this process is the owner on record but does not report it.
+	p.host.setAbandoned(p.id, row.Volume.Epoch+1, len(row.Segments) > 0)
 	v, err := p.host.open(opening, p.id, force)
 	if err != nil {
 		p.mu.Lock()
@@ -118,6 +120,7 @@ func (p *place) open(ctx context.Context, t *task, row *machine.Takeover, force 
 		}
 		return nil, err
 	}
+	p.host.setAbandoned(p.id, 0, false)
 	info := v.Info()
 	if row.Volume.Owner != "" || len(row.Segments) > 0 || info.Epoch != row.Volume.Epoch+1 {
 		outliveReads()

@@ -103,7 +103,9 @@ func (h *Host) tidyFamily(ctx context.Context, ns store.NS) error {
 	}
 	flattened, owned := 0, false
 	err = h.eachVolume(ctx, ns, func(v *machine.Volume) error {
-		h.vacate(ctx, catalog.VolumeID{Family: ns, Branch: v.Branch})
+		if err := h.adopt(ctx, catalog.VolumeID{Family: ns, Branch: v.Branch}, nil); !errors.Is(err, errJournalsKept) {
+			h.later(err)
+		}
 		owned = owned || v.Owner != ""
 		if v.Depth <= machine.FlattenDepth {
 			return nil

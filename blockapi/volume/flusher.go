@@ -150,6 +150,7 @@ func (v *Volume) flushed(l *layer, chunks []machine.ChunkRuns, took time.Duratio
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.showLocked(chunks)
+	v.noteIncompleteLocked(l)
 	for number := range l.unsure {
 		v.forgetLocked(number)
 	}

@@ -1,6 +1,10 @@
 package volume
 
-import "time"
+import (
+	"time"
+
+	"github.com/cairn-storage/cairn/store"
+)
 
 // Stats is how a volume does.
 type Stats struct {
@@ -12,6 +16,9 @@ type Stats struct {
 	Flushes   uint64        // since it was opened
 	FlushTime time.Duration // of the last one
 	Failing   bool          // flushes fail, and are tried again
+
+	// Incomplete are the blobs with missing shards that only the journal refers to.
+	Incomplete []store.Placed `json:"-"`
 }
 
 // Stats returns the present values.
@@ -20,5 +27,6 @@ func (v *Volume) Stats() Stats {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	s.Flushes, s.FlushTime, s.Failing = v.flush.count, v.flush.took, v.flush.failing
+	s.Incomplete = v.incompleteLocked()
 	return s
 }

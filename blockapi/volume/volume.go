@@ -52,6 +52,7 @@ type Volume struct {
 		wanted    chan struct{} // somebody would like that
 		writers   atomic.Int32  // long writes under way
 		shunned   atomic.Int64  // until when no blobs are made for writes, in nanoseconds
+		flushed   []flushedBlob // guarded by image.mu
 	}
 	space   admission
 	wake    chan struct{} // the flusher

@@ -9,7 +9,7 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-// backlog is the evidence about blobs that lack shards, from all metadata groups and disks.
+// backlog is the evidence about blobs that lack shards, from all metadata groups, volume owners and disks.
 type backlog struct {
 	missing map[placement.PGID][]*pb.MissingShards
 	unknown []uint32 // the groups whose backlog is not known in full
@@ -30,6 +30,9 @@ func (f *Facts) backlog() *backlog {
 			f.addBacklog(b, g)
 		}
 	}
+	for _, n := range f.Nodes {
+		b.add(f.ReportOf(n.Id).GetVolumes().GetMissing())
+	}
 	for _, d := range f.Disks {
 		r := f.diskReport(d)
 		for pg, slots := range r.GetDamagedSlots() {
@@ -42,11 +45,15 @@ func (f *Facts) backlog() *backlog {
 	return b
 }
 
-func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
-	r, current := f.backlogSource(g)
-	for _, m := range r.GetBacklog().GetMissing() {
+func (b *backlog) add(missing []*pb.MissingShards) {
+	for _, m := range missing {
 		b.missing[placement.PGID(m.Pg)] = append(b.missing[placement.PGID(m.Pg)], m)
 	}
+}
+
+func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
+	r, current := f.backlogSource(g)
+	b.add(r.GetBacklog().GetMissing())
 	switch {
 	case !current, r.Backlog.GetIncomplete(), r.Backlog == nil && r.Owed == nil:
 		b.unknown = append(b.unknown, g.Id)

@@ -39,7 +39,7 @@ func okJournals(v *view) string {
 }
 
 func findJournals(v *view) (out []Condition) {
-	out = findVolumeLosses(v)
+	out = append(findVolumeLosses(v), findWeakJournals(v)...)
 	v.eachDisk(func(n Node, d Disk) {
 		c := Condition{Severity: Warning, Affected: []string{diskName(n, d)}}
 		switch {

@@ -6,10 +6,14 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 )
 
-// VolumeLosses are the volumes whose newest writes may have gone with lost disks.
+// VolumeLosses is what the metadata of the volumes says about their newest writes.
 type VolumeLosses struct {
 	Unreadable []string // a part of their journal is on lost disks only
 	Impaired   []string // they were recovered without it
+
+	Unreported [][]uint32 // the disks of the journal segments that no node reports
+	Unowned    []string   // the volumes with such segments whose owner is gone or silent
+	Unknown    bool       // the metadata has not been read since nodes or disks came or went
 }
 
 // LostDisks returns the disks that are marked out or retired, and cannot be read.
@@ -20,6 +24,32 @@ func (f *Facts) LostDisks() (lost []uint32) {
 		}
 	}
 	return lost
+}
+
+// findWeakJournals is about journals that survive less than new ones would.
+func findWeakJournals(v *view) (out []Condition) {
+	if v.Volumes.Unknown {
+		out = append(out, Condition{
+			Name: "journals-unknown", Severity: Warning, Affected: []string{},
+			What: "the metadata of the volumes has not been read yet, so it is not known what their journals survive",
+			Next: "wait a few seconds; bring back the nodes that are down",
+		})
+	}
+	if names := v.Volumes.Unowned; len(names) > 0 {
+		out = append(out, Condition{
+			Name: "journal-unowned", Severity: Warning, Affected: names,
+			What: fmt.Sprintf("no node serves %s, whose newest writes may be in the journal only", list(names)),
+			Next: "wait a few seconds for another node to flush the journal; if this lasts, bring back the nodes that are down, or attach the volume",
+		})
+	}
+	if disks := v.outlook.deadJournalDisks(); len(disks) > 0 {
+		out = append(out, Condition{
+			Name: "journal-degraded", Severity: Warning, Affected: disks,
+			What: fmt.Sprintf("volume journals still have replicas on %s, which cannot be used", list(disks)),
+			Next: "bring the disks back; the journals move by themselves with the next write, or once the disks have failed or are marked out",
+		})
+	}
+	return out
 }
 
 func findVolumeLosses(v *view) (out []Condition) {

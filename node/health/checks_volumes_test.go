@@ -16,7 +16,7 @@ func TestLostJournalIsNotHealthy(t *testing.T) {
 		Volumes: VolumeLosses{Unreadable: []string{"vol-1"}},
 	}
 	require.Equal(t, []uint32{1}, f.LostDisks())
-	got, summary := verdict(f, &Status{Conditions: findJournals(&view{f, &Status{}})})
+	got, summary := verdict(f, &Status{Conditions: findJournals(&view{f, &Status{outlook: &Outlook{f: f}}})})
 	require.Equal(t, Unavailable, got)
 	require.Contains(t, summary, "vol-1")
 }

@@ -22,6 +22,7 @@ type Outlook struct {
 	f       *Facts
 	topo    *placement.Topology // nil if the map is inconsistent
 	disks   map[placement.DiskID]diskState
+	retired map[placement.DiskID]bool
 	backlog *backlog
 }
 
@@ -30,7 +31,7 @@ type Outlook struct {
 func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 	o := &Outlook{
 		Metadata: f.metadata(loss), Data: Data{Margin: "holds nothing", Policies: []Policy{}},
-		f: f, disks: f.diskStates(loss), backlog: f.backlog(),
+		f: f, disks: f.diskStates(loss), retired: f.retiredDisks(), backlog: f.backlog(),
 	}
 	topo, err := f.Topology()
 	if err != nil {
@@ -42,6 +43,7 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 	o.addJournals()
 	o.addTakeovers()
 	o.addLostVolumes(loss)
+	o.addUnownedWrites()
 	return o, nil
 }
 

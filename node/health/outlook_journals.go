@@ -5,6 +5,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxJournalReplicas is how many disks a journal segment has at most.
@@ -12,17 +13,66 @@ const maxJournalReplicas = 3
 
 func noNode(placement.Node) bool { return false }
 
+func (f *Facts) retiredDisks() map[placement.DiskID]bool {
+	retired := map[placement.DiskID]bool{}
+	for _, d := range f.Disks {
+		if placement.AdminState(d.Admin) == placement.DiskRetired {
+			retired[placement.DiskID(d.Id)] = true
+		}
+	}
+	return retired
+}
+
+// journalServes reports whether the journal of a disk can be read. A journal replica stays readable
+// on a disk that is marked out.
+func (o *Outlook) journalServes(d placement.DiskID) bool {
+	beat := o.f.Beats[d]
+	return o.disks[d] == diskServes && !o.retired[d] && (beat == nil || beat.Journal != nil)
+}
+
+// openSegment is a journal segment that the next owner of its volume has to fence.
+type openSegment struct {
+	disks []uint32
+	owner placement.NodeID // 0: no node reports the volume, so it counts as having no owner
+}
+
+func (f *Facts) openSegments() (segments []openSegment) {
+	for _, n := range f.Nodes {
+		for _, j := range f.ReportOf(n.Id).GetOpenJournals() {
+			segments = append(segments, openSegment{j.Disks, placement.NodeID(n.Id)})
+		}
+	}
+	for _, disks := range f.Volumes.Unreported {
+		segments = append(segments, openSegment{disks: disks})
+	}
+	return segments
+}
+
+// deadJournalDisks names the disks of open segments whose journals cannot be read.
+func (o *Outlook) deadJournalDisks() (names []string) {
+	named := map[uint32]bool{}
+	for _, s := range o.f.openSegments() {
+		for _, d := range s.disks {
+			named[d] = true
+		}
+	}
+	for _, d := range o.f.Disks {
+		if named[d.Id] && !o.journalServes(placement.DiskID(d.Id)) {
+			names = append(names, o.f.diskName(d))
+		}
+	}
+	return names
+}
+
 // addJournals limits the margin to that of the volume writes that are not in blobs yet.
 func (o *Outlook) addJournals() {
-	// A journal replica stays readable on a disk that is marked out.
-	serves := func(d placement.DiskID) bool { return o.disks[d] == diskServes }
 	for _, n := range o.f.Nodes {
 		for _, j := range o.f.ReportOf(n.Id).GetJournals() {
 			var copies placement.PG
 			for _, d := range j.Disks[:min(len(j.Disks), maxJournalReplicas)] {
 				copies.Holders = append(copies.Holders, placement.DiskID(d))
 			}
-			m := placement.BlobMargin(o.topo, 1, &copies, 0, serves)
+			m := placement.BlobMargin(o.topo, 1, &copies, 0, o.journalServes)
 			if o.Data.journals != nil {
 				m = m.And(*o.Data.journals)
 			}
@@ -44,12 +94,31 @@ func (o *Outlook) Journals() (m placement.Margin, ok bool) {
 
 // addLostVolumes finds the open volumes that cannot be written or read after a loss.
 func (o *Outlook) addLostVolumes(loss Loss) {
-	for _, n := range o.f.Nodes {
-		ownerLost := slices.Contains(loss.Nodes, n.Id)
-		for _, j := range o.f.ReportOf(n.Id).GetOpenJournals() {
-			unreadable := o.strands(j.Disks, ownerLost, noNode)
-			o.volumesUnreadable = o.volumesUnreadable || unreadable
-			o.VolumesWait = o.VolumesWait || unreadable || ownerLost && o.replicasLeft(j.Disks, noNode) < toFence(j.Disks)
+	for _, s := range o.f.openSegments() {
+		ownerLost := s.owner == 0 || slices.Contains(loss.Nodes, uint32(s.owner))
+		unreadable := o.strands(s.disks, ownerLost, noNode)
+		o.volumesUnreadable = o.volumesUnreadable || unreadable
+		o.VolumesWait = o.VolumesWait || unreadable || ownerLost && o.replicasLeft(s.disks, noNode) < toFence(s.disks)
+	}
+	if o.f.Volumes.Unknown {
+		o.Data.limitTo(noMargin)
+		o.volumesUnreadable = true
+	}
+}
+
+// addUnownedWrites allows for the large writes of volumes without an owner. They are in blobs that
+// only the journal refers to, and no report says which shards those lack.
+func (o *Outlook) addUnownedWrites() {
+	if len(o.f.Volumes.Unowned) == 0 {
+		return
+	}
+	margin := func(p placement.Policy, pg *placement.PG) placement.Margin {
+		return o.byAckRule(p, pg, o.backlog.damagedIn(pg))
+	}
+	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.f.used(), margin) {
+		if h.Rows > 0 && o.f.Policies[i].Class == store.ClassStandard {
+			o.Data.limitTo(atLeast(h.Margin, noMargin))
+			o.volumesUnreadable = o.volumesUnreadable || h.Margin.Disks < 0
 		}
 	}
 }
@@ -72,7 +141,7 @@ func (o *Outlook) strands(replicas []uint32, ownerLost bool, lost func(placement
 
 func (o *Outlook) replicasLeft(replicas []uint32, lost func(placement.Node) bool) (left int) {
 	for _, d := range replicas {
-		if n, _ := o.topo.NodeOf(placement.DiskID(d)); o.disks[placement.DiskID(d)] == diskServes && !lost(n) {
+		if n, _ := o.topo.NodeOf(placement.DiskID(d)); o.journalServes(placement.DiskID(d)) && !lost(n) {
 			left++
 		}
 	}
@@ -92,24 +161,28 @@ func (o *Outlook) someGroup(keepsQuorum bool, lost func(placement.Node) bool) bo
 
 // addTakeovers limits the margin to the losses after which every open volume can still be read.
 func (o *Outlook) addTakeovers() {
-	for _, n := range o.f.Nodes {
-		owner, _ := o.topo.Node(placement.NodeID(n.Id))
-		for _, j := range o.f.ReportOf(n.Id).GetOpenJournals() {
-			m := o.Data.margin
-			m.After[2] = -1
-			m.After[0] = o.nodesBeforeStranding(owner, j.Disks, "", m.After[0])
-			for _, zone := range o.topo.Zones() {
-				m.After[1] = o.nodesBeforeStranding(owner, j.Disks, zone, m.After[1])
-			}
-			o.Data.limitTo(m)
+	for _, s := range o.f.openSegments() {
+		m := o.Data.margin
+		m.After[2] = -1
+		m.After[0] = o.nodesBeforeStranding(s, "", m.After[0])
+		for _, zone := range o.topo.Zones() {
+			m.After[1] = o.nodesBeforeStranding(s, zone, m.After[1])
 		}
+		switch {
+		case m.After[0] < 0: // the volume cannot be read now
+			m = noMargin
+		case m.After[0] == 0: // the promise of a zone would include each of its nodes
+			m.After[1] = -1
+		}
+		o.Data.limitTo(m)
 	}
 }
 
 // nodesBeforeStranding returns how many nodes, up to most, may be lost on top of a zone before a
 // volume cannot be read. It tries each subset of the segment's replicas and the volume's owner.
-func (o *Outlook) nodesBeforeStranding(owner placement.Node, replicas []uint32, zone string, most int) int {
-	replicas = replicas[:min(len(replicas), maxJournalReplicas)]
+func (o *Outlook) nodesBeforeStranding(s openSegment, zone string, most int) int {
+	owner, owned := o.topo.Node(s.owner)
+	replicas := s.disks[:min(len(s.disks), maxJournalReplicas)]
 	for subset := range 1 << (len(replicas) + 1) {
 		var extra []placement.NodeID
 		add := func(n placement.Node) {
@@ -117,7 +190,7 @@ func (o *Outlook) nodesBeforeStranding(owner placement.Node, replicas []uint32, 
 				extra = append(extra, n.ID)
 			}
 		}
-		if subset&(1<<len(replicas)) != 0 {
+		if owned && subset&(1<<len(replicas)) != 0 {
 			add(owner)
 		}
 		for i, d := range replicas {
@@ -126,7 +199,7 @@ func (o *Outlook) nodesBeforeStranding(owner placement.Node, replicas []uint32, 
 			}
 		}
 		lost := func(n placement.Node) bool { return n.Zone == zone || slices.Contains(extra, n.ID) }
-		if len(extra) <= most && o.strands(replicas, lost(owner), lost) {
+		if len(extra) <= most && o.strands(replicas, !owned || lost(owner), lost) {
 			most = len(extra) - 1
 		}
 	}

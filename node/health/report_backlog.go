@@ -28,29 +28,43 @@ func readBacklog(g *raftgroup.Group, deadline time.Time) *pb.BacklogReport {
 		return r // the replica's report says that it is halted or quarantined
 	}
 	defer rows.Close()
-	type kind struct {
-		pg    uint32
-		slots uint16
-	}
-	kinds, read := map[kind]*pb.MissingShards{}, 0
+	kinds, read := missingKinds{}, 0
 	for debt, err := range meta.Debts(rows, store.BlobID{}) {
 		read++
 		if err != nil || read%backlogBatch == 0 && time.Now().After(deadline) {
 			return r
 		}
-		created := int64(store.TimeOf(store.Epoch2020)) + 1000*int64(debt.Blob.Created())
-		k := kind{debt.Blob.PG(), debt.Missing}
-		m := kinds[k]
-		if m == nil {
-			m = &pb.MissingShards{Pg: k.pg, Slots: uint32(k.slots), OldestMs: created}
-			kinds[k] = m
-			r.Missing = append(r.Missing, m)
-		}
-		m.Blobs++
-		m.OldestMs = min(m.OldestMs, created)
+		r.Missing = kinds.add(r.Missing, debt.Blob, debt.Missing)
 	}
 	r.Incomplete = false
 	return r
+}
+
+// MissingShards summarizes blobs that lack shards for a report.
+func MissingShards(blobs []store.Placed) (summary []*pb.MissingShards) {
+	kinds := missingKinds{}
+	for _, b := range blobs {
+		summary = kinds.add(summary, b.Blob, b.Missing)
+	}
+	return summary
+}
+
+// missingKinds indexes a summary by placement group and missing slots.
+type missingKinds map[[2]uint32]*pb.MissingShards
+
+// add counts a blob in a summary, and returns the summary.
+func (kinds missingKinds) add(summary []*pb.MissingShards, blob store.BlobID, slots uint16) []*pb.MissingShards {
+	created := int64(store.TimeOf(store.Epoch2020)) + 1000*int64(blob.Created())
+	kind := [2]uint32{blob.PG(), uint32(slots)}
+	m := kinds[kind]
+	if m == nil {
+		m = &pb.MissingShards{Pg: blob.PG(), Slots: uint32(slots), OldestMs: created}
+		kinds[kind] = m
+		summary = append(summary, m)
+	}
+	m.Blobs++
+	m.OldestMs = min(m.OldestMs, created)
+	return summary
 }
 
 // damagedSlots returns, by placement group, a bit for each slot that has one of the shards.

@@ -49,15 +49,20 @@ func (c *Client) Holders() []uint32 {
 	return out
 }
 
-// Leaving implements [store.Journals].
+// Leaving implements [store.Journals]. Besides the disks that are being drained, it returns those
+// whose journals have left already: the disk is marked out, retired or failed, or has no open journal.
 func (c *Client) Leaving() (out []uint32) {
-	plan := c.view.Plan()
 	// To move a journal uses it up, and after a restore a newer backup may need it.
-	if len(plan.GetNodes())+len(plan.GetDisks()) == 0 || c.view.Cluster().CollectionHeld {
+	if c.view.Cluster().GetCollectionHeld() {
 		return nil
 	}
+	plan := c.view.Plan()
 	for _, d := range c.view.Disks() {
-		if placement.AdminState(d.Admin) != placement.DiskIn && root.Leaves(plan, placement.NodeID(d.Node), placement.DiskID(d.Id)) {
+		id, state := placement.DiskID(d.Id), placement.AdminState(d.Admin)
+		drained := state != placement.DiskIn && root.Leaves(plan, placement.NodeID(d.Node), id)
+		beat := c.live.Disk(id)
+		broken := beat != nil && (beat.Journal == nil || data.Health(beat.Health) == data.Failed)
+		if drained || !state.Counted() || broken && placement.DiskClass(d.Class) != placement.DiskArchive {
 			out = append(out, d.Id)
 		}
 	}

@@ -67,6 +67,12 @@ func parseName(s string) (placement.NodeID, uint32, error) {
 	return placement.NodeID(n), uint32(w), nil
 }
 
+// NodeOf returns the node of a process; ok is false if the name is not one of this package.
+func NodeOf(process string) (n placement.NodeID, ok bool) {
+	n, _, err := parseName(process)
+	return n, err == nil
+}
+
 // Self implements [store.Peers].
 func (p *Peers) Self() string { return p.self }
 

@@ -48,6 +48,7 @@ func OKToStop(f *health.Facts, name string) (*StopCheck, error) {
 	c.checkGroups(after)
 	c.checkBacklog(f, others)
 	c.checkData(now, after)
+	c.checkVolumes(f, after)
 	c.OK = len(c.Reasons) == 0
 	return c, nil
 }
@@ -122,14 +123,24 @@ func (c *StopCheck) checkBacklog(f *health.Facts, others []*pb.NodeRow) {
 	}
 }
 
+func (c *StopCheck) checkVolumes(f *health.Facts, after *health.Outlook) {
+	switch m, unflushed := after.Journals(); {
+	case f.Volumes.Unknown:
+		c.addf("the metadata of the volumes has not been read yet")
+	case unflushed && m.Disks < 0:
+		c.addf("the newest writes to some volume would have no journal replica left")
+	case after.VolumesWait:
+		c.addf("too few journal replicas of some volume would remain for another node to take it over")
+	case !after.VolumesReadable():
+		c.addf("the newest writes to some volume that no node serves might be unreadable")
+	}
+}
+
 func (c *StopCheck) checkData(now, after *health.Outlook) {
 	for _, p := range after.Data.Policies {
 		if !p.Readable() {
 			c.addf("some data in %s would be unreadable", policyName(p))
 		}
-	}
-	if m, ok := after.Journals(); ok && m.Disks < 0 {
-		c.addf("the newest writes to some volume would have no journal replica left")
 	}
 	// If full disks reject writes already, the stop takes nothing from clients.
 	if !after.TakesDataGivenRoom() || now.TakesData() && !after.TakesData() {

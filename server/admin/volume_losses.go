@@ -2,11 +2,17 @@ package admin
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/peers"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 const (
@@ -16,52 +22,126 @@ const (
 	lossTimeout = 5 * time.Minute
 	// lossRest is how many times its own duration the result of a scan is reused.
 	lossRest = 10
+	// calmRest is how long a scan is reused that found nothing while every node reported.
+	calmRest = 10 * time.Minute
 )
 
-// lossScanner finds the volumes that have lost writes with disks. A scan reads a row of every
-// volume, so callers share it.
+// lossScanner finds the volumes that have lost writes with disks, and the journals that no node
+// reports. A scan reads a row of every volume, so callers share it.
 type lossScanner struct {
 	mu      sync.Mutex
 	last    health.VolumeLosses
-	next    time.Time     // no scan begins before
+	state   string        // of the cluster at the last scan; see volumeState
+	next    time.Time     // no scan of the same state begins before
 	running chan struct{} // closed when the current scan ends; nil: there is none
 	cancel  context.CancelFunc
 }
 
+// lossScan scans the volumes. It is calm if the result holds until the state of the cluster changes.
+type lossScan func(context.Context) (found health.VolumeLosses, calm bool, err error)
+
 // collect gathers the facts of a status.
 func (s *Server) collect(ctx context.Context, n *node.Node) *health.Facts {
 	f := health.Collect(ctx, n.Fabric(), n.Root())
-	if v, lost := s.block.Load(), f.LostDisks(); v != nil && len(lost) > 0 {
-		f.Volumes = s.losses.get(ctx, func(ctx context.Context) (l health.VolumeLosses, err error) {
-			l.Unreadable, l.Impaired, err = v.LostJournals(ctx, lost)
-			return l, err
+	switch v := s.block.Load(); {
+	case f.Names["volumes"] == 0:
+	case v == nil:
+		f.Volumes.Unknown = true
+	default:
+		facts := *f // the scan may outlive this call
+		f.Volumes = s.losses.get(ctx, volumeState(f), func(ctx context.Context) (health.VolumeLosses, bool, error) {
+			return scanVolumes(ctx, v.Service, &facts)
 		})
 	}
 	return f
 }
 
-// get returns the newest result. A scan that fails leaves the one before: its cause, such as a
-// group without a quorum, is a condition of its own.
-func (l *lossScanner) get(ctx context.Context, scan func(context.Context) (health.VolumeLosses, error)) health.VolumeLosses {
-	if done := l.begin(scan); done != nil {
-		select {
-		case <-done:
-		case <-time.After(lossWait):
-		case <-ctx.Done():
-		}
+// volumeState describes the inputs of a scan other than the volumes' rows.
+func volumeState(f *health.Facts) string {
+	var b strings.Builder
+	fmt.Fprint(&b, f.LostDisks(), f.Cluster.GetCollectionHeld())
+	for _, n := range f.Nodes {
+		r := f.ReportOf(n.Id)
+		fmt.Fprintln(&b, n.Id, r.GetStartedMs(), r.GetVolumes().GetProcess(), r.GetVolumes().GetAbandoned())
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.last
+	return b.String()
 }
 
-// begin starts a scan if one is due, and returns the channel that its end closes.
-func (l *lossScanner) begin(scan func(context.Context) (health.VolumeLosses, error)) <-chan struct{} {
+func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts) (l health.VolumeLosses, calm bool, err error) {
+	reports := map[string]*pb.VolumesReport{}
+	for _, n := range f.Nodes {
+		if r := f.ReportOf(n.Id).GetVolumes(); r != nil {
+			reports[r.Process] = r
+		}
+	}
+	journals, err := volumes.UnreportedJournals(ctx, func(v *control.Volume) bool {
+		r := reports[v.Owner]
+		return r != nil && r.Abandoned[v.ID.String()] != v.Epoch
+	})
+	if err != nil {
+		return l, false, err
+	}
+	for _, j := range journals {
+		l.Unreported = append(l.Unreported, j.Segments...)
+		if reports[j.Volume.Owner] != nil || !mayBeRunning(f, j.Volume.Owner) {
+			l.Unowned = append(l.Unowned, j.Volume.ID.String())
+		}
+	}
+	l.Unreported = slices.CompactFunc(slices.SortedFunc(slices.Values(l.Unreported), slices.Compare), slices.Equal)
+	if lost := f.LostDisks(); len(lost) > 0 {
+		l.Unreadable, l.Impaired, err = volumes.LostJournals(ctx, lost)
+	}
+	return l, len(reports) == len(f.Nodes) && len(journals)+len(l.Unreadable)+len(l.Impaired) == 0, err
+}
+
+// mayBeRunning reports whether an owner that sent no report on its volumes may serve them all the
+// same: its node responds without naming a process, as release 0.2.0 does, or it is a dev cluster.
+func mayBeRunning(f *health.Facts, owner string) bool {
+	n, ok := peers.NodeOf(owner)
+	if !ok {
+		return owner != ""
+	}
+	r := f.ReportOf(uint32(n))
+	return r != nil && r.Volumes == nil
+}
+
+// get returns the newest result for a state of the cluster, or that there is none. A scan that fails
+// leaves the one before.
+func (l *lossScanner) get(ctx context.Context, state string, scan lossScan) health.VolumeLosses {
+	ctx, cancel := context.WithTimeout(ctx, lossWait)
+	defer cancel()
+	for range 2 { // the scan that is running may be of another state
+		if done := l.begin(state, scan); done != nil {
+			select {
+			case <-done:
+			case <-ctx.Done():
+			}
+		}
+		if found := l.result(state); !found.Unknown {
+			return found
+		}
+	}
+	return l.result(state)
+}
+
+func (l *lossScanner) result(state string) health.VolumeLosses {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	found := l.last
+	found.Unknown = l.state != state
+	return found
+}
+
+// begin starts a scan if one is due, and returns a channel to wait on if a newer result is needed.
+func (l *lossScanner) begin(state string, scan lossScan) <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
-	if l.running != nil || began.Before(l.next) {
+	switch {
+	case state == l.state && (l.running != nil || began.Before(l.next)):
 		return nil
+	case l.running != nil:
+		return l.running
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lossTimeout)
 	done := make(chan struct{})
@@ -69,12 +149,16 @@ func (l *lossScanner) begin(scan func(context.Context) (health.VolumeLosses, err
 	go func() {
 		defer close(done)
 		defer cancel()
-		found, err := scan(ctx)
+		found, calm, err := scan(ctx)
+		rest := min(lossRest*time.Since(began), time.Minute)
+		if calm {
+			rest = calmRest
+		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.running = nil
 		if err == nil {
-			l.last, l.next = found, time.Now().Add(min(lossRest*time.Since(began), time.Minute))
+			l.last, l.state, l.next = found, state, time.Now().Add(rest)
 		}
 	}()
 	return done

@@ -1,5 +1,6 @@
 package gateway
 
-// JournalReplicas returns the sets of disks that hold unflushed writes of this process's volumes,
-// and the sets that those volumes may write to next.
-func (v *Volumes) JournalReplicas() (unflushed, open [][]uint32) { return v.host.JournalReplicas() }
+import "github.com/cairn-storage/cairn/blockapi/host"
+
+// Journals describes the journals of this process's volumes.
+func (v *Volumes) Journals() host.Journals { return v.host.Journals() }

@@ -28,7 +28,7 @@
 // lacks. In the background the ended segment is synced, sealed in the rows, and trimmed
 // when it is flushed.
 //
-// A holder that is being drained is left in the same way, also by a log that nobody writes
+// A holder that is drained or lost is left in the same way, also by a log that nobody writes
 // to: it passes over all segments that name the holder, which go with the next flush. So are
 // segments that were registered during an outage, once more holders are available.
 //

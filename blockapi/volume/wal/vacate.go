@@ -8,7 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
-// vacateEvery is how often a log looks whether one of its holders is being drained, or more
+// vacateEvery is how often a log looks whether one of its holders is drained or lost, or more
 // holders are available than its segments have.
 const vacateEvery = 2 * time.Second
 
