@@ -26,6 +26,14 @@ func (p Policy) AckLevel(pg *PG) Level {
 	return p.Level
 }
 
+// PartialLevel returns the failure domain that a write survives if it goes to a row with
+// disks that are down: a node, or a disk if the policy promises no more.
+func (p Policy) PartialLevel() Level { return min(p.Level, LevelNode) }
+
+// YieldsToCopies reports whether blobs are stored as copies as soon as disks that are down leave
+// the policy no row. Other policies yield only when those disks are marked out.
+func (p Policy) YieldsToCopies() bool { return p.Level == LevelDisk }
+
 // AckedAt is [Policy.Acked] for another level: what a writer falls back to when
 // no row can keep its promise, for instance three copies on three one-disk nodes
 // of which one is down. A shard on a disk that t does not know does not count.

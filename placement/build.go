@@ -83,7 +83,7 @@ func widest(policies []Policy) int {
 // copies p.
 func hasWider(policies []Policy, p Policy) bool {
 	for _, q := range policies {
-		if q.Class == p.Class && q.State == StateOpen && q.N() > p.N() {
+		if q.Class == p.Class && q.State == StateOpen && (q.N() > p.N() || p.K == 1 && q.K > 1) {
 			return true
 		}
 	}

@@ -44,8 +44,12 @@ func ChoosePolicies(t *Topology) ([]Policy, error) {
 	}
 	std := standardPolicy(zones, maxChosen)
 	chosen := []Policy{std}
-	if std.N() > 3 {
+	switch {
+	case std.N() > 3:
 		chosen = append(chosen, Policy{K: 1, M: 2, Level: std.Level, Class: store.ClassStandard})
+	case std.K > 1:
+		// RS(2,1) on three disks needs them all. Two copies are as safe, and can be written without one.
+		chosen = append(chosen, Policy{K: 1, M: 1, Level: std.Level, Class: store.ClassStandard})
 	}
 	if p, ok := economyPolicy(zones); ok && p.Overhead() < std.Overhead() {
 		chosen = append(chosen, p)

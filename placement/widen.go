@@ -15,7 +15,8 @@ type Widening struct {
 
 // Widen compares the open policies with those that [ChoosePolicies] gives now. A policy
 // that is chosen again stays, as does one of a class for which none is. It fails with
-// [store.KindPrecondition] if a successor has fewer shards or data shards, or survives less.
+// [store.KindPrecondition] if a successor survives less, or is narrower. Only the codes of
+// one machine may become narrower, to spread over several.
 func Widen(t *Topology, policies []Policy) (*Widening, error) {
 	chosen, err := ChoosePolicies(t)
 	if err != nil {
@@ -36,6 +37,9 @@ func Widen(t *Topology, policies []Policy) (*Widening, error) {
 			if old.K == next.K && old.M == next.M && old.Level == next.Level {
 				continue
 			}
+			if hasWider(policies, old) && old.K == 1 && old.M > next.M && old.Level == next.Level {
+				continue // a machine that shrank to three disks keeps its three copies
+			}
 			if err := checkSuccessor(t, old, next); err != nil {
 				return nil, err
 			}
@@ -43,8 +47,27 @@ func Widen(t *Topology, policies []Policy) (*Widening, error) {
 		}
 		w.Added = append(w.Added, next)
 	}
+	if err := w.mergeCopies(t, policies); err != nil {
+		return nil, err
+	}
 	return w, nil
 }
+
+// mergeCopies gives the copies of small blobs the successor of the standard code, if that is
+// copies too.
+func (w *Widening) mergeCopies(t *Topology, policies []Policy) error {
+	code, _ := Select(policies, store.ClassStandard, store.MaxBlob)
+	copies, _ := Select(policies, store.ClassStandard, 1)
+	next := w.Successors[code.ID]
+	if _, replaced := w.Successors[copies.ID]; replaced || next.K != 1 {
+		return nil
+	}
+	w.Successors[copies.ID] = next
+	return checkSuccessor(t, copies, next)
+}
+
+// NarrowerThan reports whether the policy has fewer shards or data shards than another.
+func (p Policy) NarrowerThan(other Policy) bool { return p.K < other.K || p.N() < other.N() }
 
 // checkSuccessor does not count the loss of two zones, which three copies happen to
 // survive: no class promises it, and the metadata has no majority then.
@@ -55,7 +78,8 @@ func checkSuccessor(t *Topology, old, next Policy) error {
 			Err: fmt.Errorf("%s suits these nodes and %s", next.Code(), why), Hint: "add nodes first",
 		}
 	}
-	if next.K < old.K || next.N() < old.N() {
+	leavesMachine := old.Level == LevelDisk && next.Level > LevelDisk
+	if next.NarrowerThan(old) && !leavesMachine {
 		return refuse("is narrower; codes can only be widened")
 	}
 	before, err := Promise(t, old)

@@ -203,7 +203,7 @@ func first(a, b error) error {
 
 // enough applies the acknowledgement rule. A group that was picked although
 // some of its holders are away, because no other group is left, is held to the
-// rule at node level: better two copies of three than an error.
+// rule at node level, or at disk level on one machine: better two copies of three than an error.
 func (j *putJob) enough() bool { return j.meets(j.acked) }
 
 // possible reports whether the shards still under way could meet the rule.
@@ -216,7 +216,7 @@ func (j *putJob) meets(mask uint16) bool {
 	if j.whole {
 		return j.policy.Acked(j.pg, j.topo, mask)
 	}
-	return j.policy.AckedAt(placement.LevelNode, j.pg, j.topo, mask)
+	return j.policy.AckedAt(j.policy.PartialLevel(), j.pg, j.topo, mask)
 }
 
 // placed is the receipt.

@@ -39,8 +39,8 @@ type choices struct {
 	usable           diskSet         // may take new shards
 	full             diskSet         // rule out their groups
 	normal, fallback []*placement.PG // all holders usable
-	partial          []*placement.PG // some are not, the rest meets the rule at node level
-	outOfDisks       bool            // too many disks are marked out for any group to take a blob
+	partial          []*placement.PG // some are not, the rest meets the rule at the partial level
+	outOfDisks       bool            // so many disks are gone that its blobs are stored as copies
 	reserve          *choices        // the same if full disks are usable; nil if none is full
 }
 
@@ -106,7 +106,11 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 		if ch.empty() {
 			ch = t.choose(p, rows[p.ID], writable, t.full) // better slow than not at all
 		}
-		ch.outOfDisks = ch.empty() && t.choose(p, rows[p.ID], counted, nil).empty()
+		remaining := counted
+		if p.YieldsToCopies() {
+			remaining = working
+		}
+		ch.outOfDisks = ch.empty() && t.choose(p, rows[p.ID], remaining, nil).empty()
 		ch.avoid(slow)
 		if len(t.full) > 0 {
 			ch.reserve = t.choose(p, rows[p.ID], working, t.full.without(working))
@@ -117,7 +121,7 @@ func (c *Client) newTable(old *table, epoch uint64, now time.Time) (*table, erro
 }
 
 // selectPolicy returns the policy for a new blob. While the cluster has too few disks left for its
-// erasure code, as after a recovery, blobs are stored as copies.
+// erasure code, as after a recovery or on one machine with a disk missing, blobs are stored as copies.
 func (t *table) selectPolicy(class store.Class, size int) (placement.Policy, bool) {
 	p, ok := placement.Select(t.policies, class, size)
 	if ok && t.byPolicy[p.ID].outOfDisks {
@@ -152,7 +156,7 @@ func (t *table) choose(p placement.Policy, rows []*placement.PG, usable, full di
 		switch {
 		case !takesBlobs(pg), len(full) > 0 && full.of(pg) != 0:
 		case mask != p.All():
-			if p.AckedAt(placement.LevelNode, pg, t.topo, mask) {
+			if p.AckedAt(p.PartialLevel(), pg, t.topo, mask) {
 				ch.partial = append(ch.partial, pg)
 			}
 		case pg.Class == placement.PGFallback:

@@ -42,7 +42,11 @@ func writeClause(s *Status, m placement.Margin) string {
 		return s.outlook.takesDataAfter(z == 1, nodes)
 	}
 	switch {
-	case m.Disks <= 0, voters >= nodes && takesData(nodes):
+	case m.Disks <= 0:
+		return ""
+	case voters >= nodes && takesData(nodes) && s.outlook.needsEveryDisk():
+		return "; the loss of a disk may leave it read-only"
+	case voters >= nodes && takesData(nodes):
 		return ""
 	case voters < nodes-1 || s.Metadata.writes.Disks < 0 || !takesData(nodes-1):
 		return "; fewer losses may leave it read-only"

@@ -25,6 +25,11 @@ func (o *Outlook) starved(d placement.DiskID) bool { return o.f.Beats[d].GetStar
 // works reports whether a disk takes writes if it has room.
 func (o *Outlook) works(d placement.DiskID) bool { return o.serves(d) && !o.starved(d) }
 
+// stillTried reports whether writers may send shards to a disk that does not serve.
+func (o *Outlook) stillTried(d placement.DiskID) bool {
+	return (o.disks[d] == diskHung || o.disks[d] == diskDoubtful) && o.topo.Counted(d)
+}
+
 func neverFull(placement.DiskID) bool { return false }
 
 // TakesData reports whether the standard class is known to accept new blobs of any size.
@@ -62,6 +67,23 @@ func (o *Outlook) takesDataAfter(zone bool, nodes int) bool {
 	return true
 }
 
+// needsEveryDisk reports whether the standard class has the code of one machine, and the loss of
+// some drive would stop its writes even if no disk were full.
+func (o *Outlook) needsEveryDisk() bool {
+	code, _ := placement.Select(o.f.Policies, store.ClassStandard, store.MaxBlob)
+	if code.Level != placement.LevelDisk || o.topo == nil {
+		return false
+	}
+	drives := o.f.drives()
+	return slices.ContainsFunc(o.topo.Disks(), func(lost placement.Disk) bool {
+		lostDrive, known := drives[lost.ID]
+		remains := func(d placement.DiskID) bool {
+			return d != lost.ID && (!known || drives[d] != lostDrive) && o.works(d)
+		}
+		return !o.takesData(writeTarget{remains, neverFull}, 0)
+	})
+}
+
 // takesData reports whether small and large blobs can be written after the loss of any so many nodes.
 func (o *Outlook) takesData(to writeTarget, nodes int) bool {
 	copies, formed := placement.Select(o.f.Policies, store.ClassStandard, 1)
@@ -69,8 +91,12 @@ func (o *Outlook) takesData(to writeTarget, nodes int) bool {
 		return true // there is nothing to judge
 	}
 	code, _ := placement.Select(o.f.Policies, store.ClassStandard, store.MaxBlob)
-	if !o.policyTakesData(code, writeTarget{o.topo.Counted, neverFull}, 0) {
-		code = copies // as the writer does while too many disks are marked out
+	remains := o.topo.Counted
+	if code.YieldsToCopies() {
+		remains = func(d placement.DiskID) bool { return to.works(d) || o.stillTried(d) }
+	}
+	if !o.policyTakesData(code, writeTarget{remains, neverFull}, 0) {
+		code = copies // as the writer does
 	}
 	return o.policyTakesData(copies, to, nodes) && o.policyTakesData(code, to, nodes)
 }
@@ -90,6 +116,10 @@ func (o *Outlook) policyTakesData(p placement.Policy, to writeTarget, nodes int)
 		}
 		pg.Prev = nil // new shards go to the holders
 		whole := slotsOn(&pg, to.works) == p.All()
+		if p.PartialLevel() == placement.LevelDisk {
+			// A write with shards missing must survive the loss of one more disk.
+			return whole && nodes == 0 || placement.BlobMargin(o.topo, int(p.K)+1, &pg, 0, to.works).After[0] >= nodes
+		}
 		// A write with shards missing must survive the loss of one more node.
 		return whole && nodes == 0 || placement.BlobMargin(o.topo, int(p.K), &pg, 0, to.works).After[0] > nodes
 	})

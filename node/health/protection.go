@@ -110,6 +110,13 @@ func findNarrowCodes(v *view) []Condition {
 			Next: "run `cairn plan --reencode`, then `cairn apply --reencode`",
 		}}
 	}
+	if copies, ok := placement.Select(widened.Added, store.ClassStandard, 1); ok && len(widened.Successors) == 0 && v.outlook.needsEveryDisk() {
+		return []Condition{{
+			Name: "protection-below-hardware", Severity: Warning, Later: true, Affected: []string{current.Code()},
+			What: fmt.Sprintf("writes stop if a disk is lost: %s needs every disk, and there is no policy of %s to stand in", current.Code(), copies.Code()),
+			Next: "run `cairn apply --reencode`; it adds that policy and moves no data",
+		}}
+	}
 	return nil
 }
 

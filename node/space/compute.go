@@ -49,6 +49,21 @@ func Compute(c Cluster) Figure {
 	for _, r := range c.Reports {
 		f.Reclaimable += r.Queued
 	}
+	f.Writable, f.Known = c.writable(policy, disks)
+	if !f.Known && policy.YieldsToCopies() {
+		copies, _ := placement.Select(c.Policies, store.ClassStandard, 1)
+		f.Writable, f.Known = c.writable(copies, disks)
+	}
+	var all bool
+	if f.fullGroups, all = c.fullGroups(); all {
+		f.Space = withFullMetadata(f.Space)
+	}
+	return f
+}
+
+// writable returns the payload that a policy still takes. known is false if none of its groups has
+// enough working disks.
+func (c Cluster) writable(policy placement.Policy, disks map[placement.DiskID]disk.Space) (_ uint64, known bool) {
 	var payload float64
 	s := newFilling(disks, policy.K)
 	var open []*placement.PG
@@ -59,15 +74,10 @@ func Compute(c Cluster) Figure {
 	}
 	for _, takes := range writeOrder(policy, c.Topology) {
 		pgs := slices.DeleteFunc(slices.Clone(open), func(pg *placement.PG) bool { return !takes(pg, s.slots(pg, false)) })
-		f.Known = f.Known || len(pgs) > 0
+		known = known || len(pgs) > 0
 		payload += s.fill(pgs, open)
 	}
-	f.Writable = uint64(payload)
-	var all bool
-	if f.fullGroups, all = c.fullGroups(); all {
-		f.Space = withFullMetadata(f.Space)
-	}
-	return f
+	return uint64(payload), known
 }
 
 // withFullMetadata returns the space of a namespace whose metadata disks are full. Blobs that are
@@ -139,7 +149,7 @@ func writeOrder(p placement.Policy, t *placement.Topology) []rule {
 		func(pg *placement.PG, slots uint16) bool { return slots == p.All() && pg.Class != placement.PGFallback },
 		func(_ *placement.PG, slots uint16) bool { return slots == p.All() },
 		func(pg *placement.PG, slots uint16) bool {
-			return slots == p.All() || p.AckedAt(placement.LevelNode, pg, t, slots)
+			return slots == p.All() || p.AckedAt(p.PartialLevel(), pg, t, slots)
 		},
 	}
 }
