@@ -39,6 +39,9 @@ func conditionNames(t *testing.T) (names []string) {
 	require.NoError(t, err)
 	pattern := regexp.MustCompile(`(?:Name: |c\.Name[^=]*= )"([a-z-]+)"`)
 	for _, file := range files {
+		if strings.HasSuffix(file, "_test.go") {
+			continue // the names there are those of nodes
+		}
 		b, err := os.ReadFile(file)
 		require.NoError(t, err)
 		for _, m := range pattern.FindAllStringSubmatch(string(b), -1) {
