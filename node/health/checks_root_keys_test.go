@@ -44,3 +44,19 @@ func TestRootKeyConditions(t *testing.T) {
 		})
 	}
 }
+
+// Only c1, whose release reports no keys, can have the key B.
+func TestNoPromiseWhileARootKeyIsMissing(t *testing.T) {
+	f := wellCluster(t, "a1", "b1", "c1")
+	for _, node := range []placement.NodeID{1, 2} {
+		f.Reports[node].RootKeys = &pb.RootKeyReport{Keys: []*pb.RootKeyState{{Name: "A", Configured: true}, {Name: "B", Wrapped: 1}}}
+	}
+	require.NotContains(t, Compute(f).Summary, "loss of 1 zone")
+	require.False(t, without(t, f, 3).Readable())
+	require.True(t, without(t, f, 3).LosesRootKey)
+	require.False(t, without(t, f, 1).LosesRootKey, "a1 may restart, to be given the key")
+
+	f.Reports[1].RootKeys.Keys[1].Configured = true
+	require.True(t, without(t, f, 3).Readable())
+	require.True(t, without(t, f, 1).LosesRootKey)
+}

@@ -18,6 +18,10 @@ type Outlook struct {
 	// VolumesWait is set if no other node could take over a volume of a lost node.
 	VolumesWait       bool
 	volumesUnreadable bool
+	// MissingRootKeys wrap stored keys, and no remaining node is known to have them. LosesRootKey
+	// is set if a lost node may have one.
+	MissingRootKeys []string
+	LosesRootKey    bool
 
 	f       *Facts
 	topo    *placement.Topology // nil if the map is inconsistent
@@ -43,6 +47,7 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 	o.addJournals()
 	o.addTakeovers()
 	o.addLostVolumes(loss)
+	o.addRootKeys(loss)
 	o.addUnownedWrites()
 	return o, nil
 }
@@ -99,7 +104,7 @@ func (p *Policy) Readable() bool { return p.Unreadable == 0 && !p.unproven }
 
 // Readable reports whether all data and metadata are known to be readable.
 func (o *Outlook) Readable() bool {
-	return o.VolumesReadable() &&
+	return o.VolumesReadable() && len(o.MissingRootKeys) == 0 &&
 		!slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.KeepsReads() }) &&
 		!slices.ContainsFunc(o.Data.Policies, func(p Policy) bool { return !p.Readable() })
 }

@@ -116,6 +116,9 @@ func partsOf(f *health.Facts, after *health.Outlook) (parts []Part) {
 		}
 		parts = append(parts, part)
 	}
+	for _, name := range after.MissingRootKeys {
+		parts = append(parts, Part{Name: "root key " + name, State: "no remaining node is known to have it"})
+	}
 	journals := Part{Name: "volume journals", Readable: after.VolumesReadable(), Writable: after.VolumesReadable() && after.Writable()}
 	if m, unflushed := after.Journals(); after.VolumesWait {
 		journals.State = "too few replicas remain to take over some volumes"

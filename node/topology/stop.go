@@ -142,6 +142,9 @@ func (c *StopCheck) checkData(now, after *health.Outlook) {
 			c.addf("some data in %s would be unreadable", policyName(p))
 		}
 	}
+	if after.LosesRootKey {
+		c.addf("no other node is known to have a root key that wraps stored keys; see `cairn doctor`")
+	}
 	// If full disks reject writes already, the stop takes nothing from clients.
 	if !after.TakesDataGivenRoom() || now.TakesData() && !after.TakesData() {
 		c.addf("too few disks would remain for new data")
