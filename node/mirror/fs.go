@@ -16,7 +16,7 @@ import (
 )
 
 // hangTimeout is how long an operation waits for the mirror before it goes on without it.
-const hangTimeout = 30 * time.Second
+const hangTimeout = 10 * time.Second
 
 // FS is the operating system's file system, with the changes below one directory mirrored while a
 // mirror is attached. A failure of the mirror detaches it and is not reported to the caller.
