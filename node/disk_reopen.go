@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -116,6 +117,9 @@ func (n *Node) checkReopen(ctx context.Context, p *diskPath, newPath bool) error
 			Op: reopenOp, Kind: store.KindNotFound, Resource: p.Path, Err: errors.New("it holds no disk"),
 			Hint: "mount the disk there; for a new disk, use `cairn disk replace` or `cairn disk add`",
 		}
+	}
+	if errors.Is(err, syscall.EIO) {
+		return conflict(reopenOp, fmt.Errorf("%s: %w", p.Path, err), "its filesystem has stopped; check the kernel log, unmount it and mount it again, then repeat the command")
 	}
 	if err == nil && newPath {
 		row := n.diskByUUID(p.found.UUID[:])

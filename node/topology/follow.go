@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,7 +79,7 @@ func (p *Progress) count(f *health.Facts) {
 func obstacles(f *health.Facts) (waits []string) {
 	for _, d := range f.Disks {
 		id, state := placement.DiskID(d.Id), placement.AdminState(d.Admin)
-		name := fmt.Sprintf("disk %d of %s", d.Id, nodeByID(f, d.Node).GetName())
+		name := fmt.Sprintf("disk %d of %s", d.Id, cmp.Or(nodeByID(f, d.Node).GetName(), "a removed node"))
 		switch beat := f.Beats[id]; {
 		case !state.Counted() && underWay(f.Plan) != nil && (root.Leaves(f.Plan, placement.NodeID(d.Node), id) || nodeByID(f, d.Node) == nil):
 			// Its groups are re-encoded without it.

@@ -55,7 +55,7 @@ func renderUpgrade(s *client.UpgradeStatus) string {
 	case "upgrading":
 		fmt.Fprintf(&b, "Some nodes do not know version %d yet.\n\n", s.Target)
 	default:
-		b.WriteString("There is nothing to finalize.\n\n")
+		b.WriteString("The upgrade is finalized.\n\n")
 	}
 	printTable(&b, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "NODE\tZONE\tSTATE\tVERSION\tCLUSTER VERSIONS")
