@@ -38,7 +38,7 @@ func (f *fsm) beginGeneration(tx *raftgroup.Txn, at store.Time, e store.Era) err
 	all, pins := maps.Collect(f.mirror.all), map[store.NS][]pin{}
 	for _, ns := range slices.Sorted(maps.Keys(all)) {
 		for _, r := range all[ns].ranges {
-			if r.state == receiving {
+			if r.state == receiving { // see renumberReceived
 				continue
 			}
 			changed, err := f.renumber(tx, at, r, e)
@@ -59,6 +59,16 @@ func (f *fsm) beginGeneration(tx *raftgroup.Txn, at store.Time, e store.Era) err
 func (f *fsm) renumberAdopted(tx *raftgroup.Txn, at store.Time, r *rangeRow) ([]pin, error) {
 	e, err := readEra(tx)
 	if err != nil || r.ns.ID() >= e.First() {
+		return nil, err
+	}
+	return f.renumber(tx, at, r, e)
+}
+
+// renumberReceived renumbers a range whose move began before the group's generation, once all its
+// rows have arrived. A move has the number of a version of the range directory.
+func (f *fsm) renumberReceived(tx *raftgroup.Txn, at store.Time, r *rangeRow) ([]pin, error) {
+	e, err := readEra(tx)
+	if err != nil || r.move >= e.First() {
 		return nil, err
 	}
 	return f.renumber(tx, at, r, e)

@@ -76,9 +76,15 @@ func (f *fsm) ingest(tx *raftgroup.Txn, at store.Time, c *pb.MetaIngest) error {
 		f.setRewound(tx, rewound)
 	}
 	f.mirror.change(r.ns, pins)
-	if c.FrozenMs != 0 {
-		f.setState(tx, r, received)
+	if c.FrozenMs == 0 {
+		return nil
 	}
+	pins, err := f.renumberReceived(tx, at, r)
+	if err != nil {
+		return err
+	}
+	f.mirror.change(r.ns, pins)
+	f.setState(tx, r, received)
 	return nil
 }
 
