@@ -186,7 +186,12 @@ func (n *Node) openGroups() {
 			n.addresses.fromMap(id, p.Addr)
 		}
 	}
-	for _, g := range view.Groups() {
+	era := view.Recovered()
+	groups := view.Groups()
+	if view.Recovered() != era || !n.joinGeneration(era) {
+		return
+	}
+	for _, g := range groups {
 		for _, m := range g.Members {
 			if m.Node != uint32(n.id.Node) {
 				continue

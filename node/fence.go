@@ -24,6 +24,7 @@ type fence struct {
 	fabric.Fabric
 	removed atomic.Pointer[[]placement.NodeID] // sorted
 	givenUp givenUp
+	history history
 	// expelled is called when a peer says that this node is removed, by a recovery or otherwise.
 	expelled func(givenUp bool)
 }
@@ -72,6 +73,7 @@ func (f *fence) Call(ctx context.Context, to placement.NodeID, m fabric.Method, 
 	}
 	if !f.blocks(to) {
 		f.check(err)
+		f.history.check(to, err)
 	}
 	return reply, err
 }
@@ -88,6 +90,9 @@ func (f *fence) check(err error) {
 func (f *fence) Handle(m fabric.Method, h fabric.Handler) {
 	f.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
 		if err := f.rejects(from.Node); err != nil {
+			return nil, err
+		}
+		if err := f.history.admits(from.Node, m, req); err != nil {
 			return nil, err
 		}
 		reply, err := h(ctx, from, req)
@@ -109,6 +114,8 @@ func (n *Node) openFence() error {
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
 	n.fence.givenUp.since, n.fence.givenUp.wake = n.started, make(chan struct{}, 1)
 	n.fence.givenUp.load(n.id)
+	n.fence.history.followed.Store(uint32(n.id.History))
+	n.fence.history.news = make(chan sighting, 1)
 	n.fabric = n.fence
 	return nil
 }

@@ -109,8 +109,10 @@ func (n *Node) giveUp(nodes []placement.NodeID, era store.Era) error {
 			id.GivenUp[node] = cmp.Or(addrs[node], n.root.View().Node(node).GetAddr(), id.GivenUp[node])
 		}
 		id.SplitFrom = nil
-		id.beginEra(era)
 	})
+	if err == nil {
+		err = n.recordHistory(era)
+	}
 	if err != nil {
 		return fmt.Errorf("record the lost nodes: %w", err)
 	}

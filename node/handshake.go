@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -32,7 +33,8 @@ const (
 var errExcluded = store.Errorf(store.KindUnavailable, "raft call", "this node is a clone or was started from an old disk image, and does not participate in Raft")
 
 // raftGate is the fabric as the node's Raft replicas see it: their calls pass only between two
-// processes that have had a handshake. Each call begins with the caller's run.
+// processes that have had a handshake and follow the same generation. Each call begins with the sum
+// of the caller's run and that generation, which is 0 until a recovery with loss.
 type raftGate struct {
 	fabric.Fabric
 	node *Node
@@ -49,7 +51,8 @@ func (g raftGate) Call(ctx context.Context, to placement.NodeID, m fabric.Method
 	if n.excluded() {
 		return nil, errExcluded
 	}
-	head := binary.BigEndian.AppendUint64(make([]byte, 0, runSize+len(req.Head)), n.witness.run)
+	stamp := n.witness.run + uint64(n.fence.history.current())
+	head := binary.BigEndian.AppendUint64(make([]byte, 0, runSize+len(req.Head)), stamp)
 	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body, Idempotent: req.Idempotent}
 	if n.witness.trustedRun(to) != 0 {
 		if reply, err := g.Fabric.Call(ctx, to, m, req); err == nil || store.ReasonOf(err) != reasonHandshake {
@@ -72,11 +75,23 @@ func (g raftGate) Handle(m fabric.Method, h fabric.Handler) {
 		if g.node.excluded() {
 			return nil, errExcluded
 		}
-		if len(req.Head) < runSize || binary.BigEndian.Uint64(req.Head) != g.node.witness.trustedRun(from.Node) {
-			return nil, &store.Error{Op: "raft call", Kind: store.KindUnavailable, Reason: reasonHandshake, Err: errors.New("no handshake with this process yet")}
+		if err := g.checkStamp(from.Node, req.Head); err != nil {
+			return nil, err
 		}
 		return h(ctx, from, &fabric.Message{Head: req.Head[runSize:], Body: req.Body})
 	})
+}
+
+// checkStamp checks the beginning of a call.
+func (g raftGate) checkStamp(from placement.NodeID, head []byte) error {
+	run, history := g.node.witness.trustedRun(from), &g.node.fence.history
+	if run == 0 || len(head) < runSize || binary.BigEndian.Uint64(head)-run > math.MaxUint8 {
+		return &store.Error{Op: "raft call", Kind: store.KindUnavailable, Reason: reasonHandshake, Err: errors.New("no handshake with this process yet")}
+	}
+	if era := store.Era(binary.BigEndian.Uint64(head) - run); era != history.current() {
+		return history.rejection()
+	}
+	return nil
 }
 
 // excluded reports whether this process must stay out of Raft.

@@ -51,6 +51,8 @@ type Identity struct {
 	// Restoring is set until the restore is complete.
 	Era       store.Era `json:"era,omitempty"`
 	Restoring bool      `json:"restoring,omitempty"`
+	// History is the generation of the last recovery that the node's replicas follow.
+	History store.Era `json:"history,omitempty"`
 	// Seeds are other nodes to ask for the map, with their addresses.
 	Seeds map[placement.NodeID]string `json:"seeds,omitempty"`
 	// Removed are the nodes that this one never talks to again, in order. It may be among them.

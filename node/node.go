@@ -210,6 +210,7 @@ func (n *Node) openRaft() (err error) {
 	n.root = root.StartClient(root.ClientConfig{
 		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: session, Beat: n.heartbeat,
 	})
+	n.fence.history.view.Store(n.root.View())
 	n.onClose(func() error { n.rootServer.Close(); n.root.Close(); return nil })
 	n.meta = meta.NewServer(n.host, n.root.View(), n.fabric, n.log, n.opts.Machines...)
 	n.meta.Root = n.root

@@ -23,6 +23,7 @@ func (n *Node) serveRecovery(ctx context.Context) {
 	}.Serve()
 	n.opts.Fabric.Handle(methodGivenUp, n.serveGivenUp)
 	n.running.Go(func() { n.notifyGivenUp(ctx) })
+	n.running.Go(func() { n.followSightings(ctx) })
 	n.running.Go(func() { n.mustStart(ctx, n.followGenerations) })
 }
 
@@ -106,6 +107,9 @@ func (n *Node) reclaimNumber(ctx context.Context) error {
 	view := n.root.View()
 	if view.Node(n.id.Node) != nil || view.Cluster().Era == 0 || view.Version() < version.V4 {
 		return nil
+	}
+	if n.stopIfLeftOut(view.Recovered()) {
+		return n.expelledError(true)
 	}
 	row := nodeRow(n.cfg, n.id.Incarnation)
 	row.Id = uint32(n.id.Node)

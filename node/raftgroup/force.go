@@ -3,9 +3,11 @@ package raftgroup
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -53,4 +55,41 @@ func (g *Group) Force(ctx context.Context, expected Standing, term uint64, nodes
 	g.log.Warn("recovery replaced the voters of the group", "voters", len(conf.Servers), "index", entry.Index)
 	g.tasks.run(func() { g.campaign(0) })
 	return nil
+}
+
+// ApplyLog commits this replica's whole log without a majority, and returns when the rows have its
+// commands. It prepares [Group.Force], and is safe under the same conditions.
+func (g *Group) ApplyLog(ctx context.Context, expected Standing) error {
+	own, err := g.Standing()
+	if err != nil {
+		return err
+	}
+	if own.Compare(expected) != 0 {
+		return store.Errorf(store.KindConflict, "apply log", "the log of group %d changed meanwhile", g.id)
+	}
+	last, err := g.lastCommand(own.LastIndex)
+	if err != nil || last <= g.fsm.pos.Load().index {
+		return err
+	}
+	err = g.appendLocally(ctx, &raft.AppendEntriesRequest{
+		Term: own.Term, PrevLogEntry: own.LastIndex, PrevLogTerm: own.LastTerm, LeaderCommitIndex: own.LastIndex,
+	})
+	for err == nil && g.fsm.pos.Load().index < last {
+		if err = g.usable(); err == nil {
+			err = retry.Sleep(ctx, 5*time.Millisecond)
+		}
+	}
+	return err
+}
+
+// lastCommand returns the last unapplied entry up to an index that has commands, or 0. Raft does
+// not hand the empty entry of a new leader to the rows.
+func (g *Group) lastCommand(index uint64) (uint64, error) {
+	for ; index > g.fsm.pos.Load().index; index-- {
+		var l raft.Log
+		if err := g.logs.GetLog(index, &l); err != nil || l.Type == raft.LogCommand {
+			return index, err
+		}
+	}
+	return 0, nil
 }

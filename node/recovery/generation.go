@@ -19,8 +19,9 @@ import (
 type generation struct {
 	era      store.Era
 	salvaged []uint32 // the groups that may have lost entries
-	// everywhere also renumbers the metadata groups that lost nothing. The ranges of a filesystem
-	// share its sessions, so it is set if one may have lost entries and another not.
+	// everywhere also renumbers the metadata groups that lost nothing, and is set if any other may
+	// have. The ranges of a filesystem share its sessions, and the source of a move may get back a
+	// range that the target has served in its lost entries.
 	everywhere bool
 }
 
@@ -29,28 +30,25 @@ func (r *run) planGeneration(groups []Group) (gen generation, err error) {
 	for _, g := range groups {
 		if g.salvaged() {
 			gen.salvaged = append(gen.salvaged, g.id)
-			gen.everywhere = gen.everywhere || !g.isRoot() && hasSplitFilesystem(r.Root.View())
+			gen.everywhere = gen.everywhere || !g.isRoot()
 		}
-	}
-	if len(gen.salvaged) == 0 {
-		return gen, nil
-	}
-	if err := cmp.Or(r.checkVersions(), r.checkMembers()); err != nil {
-		return gen, err
 	}
 	var latest uint32
 	for _, report := range r.reports {
 		latest = max(latest, report.Era)
+	}
+	// Survivors that have recorded a generation take Raft calls of no other, so one must be committed.
+	if len(gen.salvaged) == 0 && latest <= r.Root.View().Cluster().Era {
+		return gen, nil
+	}
+	if err := cmp.Or(r.checkVersions(), r.checkMembers()); err != nil {
+		return gen, err
 	}
 	if latest >= math.MaxUint8 {
 		return gen, reject("bring back more nodes", "the cluster has used all its %d generations", latest)
 	}
 	gen.era = store.Era(latest + 1)
 	return gen, nil
-}
-
-func hasSplitFilesystem(view *root.View) bool {
-	return slices.ContainsFunc(view.Reshaped(), func(ns store.NS) bool { return ns.Kind() == store.KindFile })
 }
 
 // checkVersions rejects survivors that could not apply the commands of a generation.
@@ -93,6 +91,9 @@ func (r *run) command(ctx context.Context, g Group) ([]byte, error) {
 	case r.gen.era == 0:
 		return nil, nil
 	case g.isRoot() && g.salvaged():
+		if err := r.applyLog(ctx, g); err != nil {
+			return nil, err
+		}
 		newest, _ := r.newestMap()
 		newer := &pb.MapChanges{}
 		if err := r.call(ctx, newest, methodChanges, &pb.RootReplica{Node: g.source}, newer); err != nil {
@@ -101,8 +102,27 @@ func (r *run) command(ctx context.Context, g Group) ([]byte, error) {
 		return root.GenerationCommand(r.gen.era, newer), nil
 	case g.isRoot():
 		return root.GenerationCommand(r.gen.era, nil), nil
-	case r.gen.everywhere || slices.Contains(r.gen.salvaged, g.id):
+	case r.gen.everywhere:
 		return meta.GenerationCommand(r.gen.era)
 	}
 	return nil, nil
+}
+
+// applyLog has the chosen replica of the root group apply its whole log, so that its rows are those
+// that the generation's command will meet. It fails if they have a node that the plan left out.
+func (r *run) applyLog(ctx context.Context, g Group) error {
+	if err := r.call(ctx, g.source, methodApplyLog, g.force, &pb.LostNodes{}); err != nil {
+		return err
+	}
+	applied, err := r.Root.ViewAt(ctx, placement.NodeID(g.source))
+	if err != nil {
+		return err
+	}
+	for _, n := range applied.Nodes() {
+		planned := slices.Contains(r.lost, n.Id) || slices.Contains(r.survivors, n.Id)
+		if !planned && !r.Root.View().Node(placement.NodeID(n.Id)).GetRemoved() {
+			return store.Errorf(store.KindPrecondition, "apply the surviving log", "it has node %s, of which the plan did not know", n.Name)
+		}
+	}
+	return nil
 }

@@ -23,9 +23,10 @@ const (
 	methodForce   fabric.Method = 0x0232
 
 	// Release 0.2.0 serves none of these.
-	methodPropose fabric.Method = 0x0233
-	methodChanges fabric.Method = 0x0234
-	methodReload  fabric.Method = 0x0235
+	methodPropose  fabric.Method = 0x0233
+	methodChanges  fabric.Method = 0x0234
+	methodReload   fabric.Method = 0x0235
+	methodApplyLog fabric.Method = 0x0237
 )
 
 // pingTimeout is how long a node that is said to be lost has to respond.
@@ -53,6 +54,7 @@ func (s Survivor) Serve() {
 	handle(s.Fabric, methodPropose, s.propose)
 	handle(s.Fabric, methodChanges, s.changes)
 	handle(s.Fabric, methodReload, s.reload)
+	handle(s.Fabric, methodApplyLog, s.applyLog)
 }
 
 func handle[R any, P interface {
@@ -163,6 +165,14 @@ func (s Survivor) force(ctx context.Context, r *pb.ForceRequest) (proto.Message,
 		return nil, err
 	}
 	return &pb.LostNodes{}, g.Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters), r.Command)
+}
+
+func (s Survivor) applyLog(ctx context.Context, r *pb.ForceRequest) (proto.Message, error) {
+	g, err := s.group(r.Group)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.LostNodes{}, g.ApplyLog(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm})
 }
 
 func (s Survivor) propose(ctx context.Context, c *pb.GroupCommand) (proto.Message, error) {

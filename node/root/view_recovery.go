@@ -8,9 +8,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxChanges leaves room for the rest of a command.
@@ -26,18 +28,46 @@ func (c *Client) Reload(ctx context.Context, leader placement.NodeID) error {
 	if epoch, _ := c.view.Epoch(); epoch >= now.Epoch {
 		return nil
 	}
-	return c.fetch(ctx, leader, c.view, allRows())
+	return c.Load(ctx, leader)
+}
+
+// Load takes over all rows of a replica, unless the view is ahead of it.
+func (c *Client) Load(ctx context.Context, replica placement.NodeID) error {
+	return c.fetch(ctx, replica, c.view, allRows())
+}
+
+// ViewAt returns the rows that a replica has applied.
+func (c *Client) ViewAt(ctx context.Context, replica placement.NodeID) (*View, error) {
+	view := NewView()
+	return view, c.fetch(ctx, replica, view, allRows())
+}
+
+// Recovered returns the generation that the last recovery began, or 0.
+func (v *View) Recovered() store.Era {
+	epoch, _ := v.Epoch()
+	return store.Era(epoch >> epochBits)
+}
+
+// Registers reports whether a call of [MethodPropose] registers a node under its own number.
+func Registers(req *fabric.Message, node placement.NodeID) bool {
+	var r pb.ProposeRequest
+	var c pb.RootCommand
+	if decode(req, &r) != nil || decodeRow(r.Cmd, &c) != nil {
+		return false
+	}
+	return c.GetRegister().GetNode().GetId() == uint32(node)
 }
 
 // allRows asks for every row, without waiting for a change.
 func allRows() *pb.WatchRequest { return &pb.WatchRequest{After: []byte{0}} }
 
-// ChangesSince returns what the view has beyond the rows of a replica. A view has committed changes
-// only, so a recovery need not lose those that it has seen. Changes that do not fit into one command
-// are reduced: to the topology, then to the members, then to nothing.
+// ChangesSince returns what the view has beyond the rows of a replica, which must have applied its
+// whole log. A view has committed changes only, so a recovery need not lose those that it has seen.
+// Changes that do not fit into one command are reduced: to the topology, then to the members, then
+// to nothing.
 func (c *Client) ChangesSince(ctx context.Context, replica placement.NodeID) (*pb.MapChanges, error) {
-	older := NewView()
-	if err := c.fetch(ctx, replica, older, allRows()); err != nil {
+	older, err := c.ViewAt(ctx, replica)
+	if err != nil {
 		return nil, err
 	}
 	had, _ := older.rows()
