@@ -17,7 +17,8 @@
 // # Generations
 //
 // If any group may have lost entries, the recovery begins a generation ([store.Era]) above all that
-// a survivor knows, and each survivor records it in step 2. A command then moves a group's counters
+// a survivor knows, and each survivor records it in step 2. From then on it takes no Raft call of
+// another generation, whether or not it knows the caller. A command then moves a group's counters
 // past the numbers of the lost entries. It is appended together with the new configuration and before
 // it, so no leader can issue a number first. A group that has kept its majority gets it from its leader.
 // The root group's command also holds garbage collection, and step 4 brings that to every node
