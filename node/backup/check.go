@@ -3,11 +3,13 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/meta"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -75,7 +77,8 @@ func (c Cluster) probe(ctx context.Context, ns store.NS, what string, refs []sto
 	for _, ref := range refs {
 		b, err := c.Blobs.Get(ctx, ref, 0, 1)
 		if err != nil {
-			return Dangling{c.Root.View().Describe(ns), what, ref.Blob.String(), store.Is(err, store.KindNotFound), err.Error()}
+			gone := store.Is(err, store.KindNotFound) && !errors.Is(err, blob.ErrUnconfirmed)
+			return Dangling{c.Root.View().Describe(ns), what, ref.Blob.String(), gone, err.Error()}
 		}
 		b.Release()
 	}

@@ -2,6 +2,7 @@ package blob
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -12,8 +13,11 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// ErrTombstone means that a disk of the target has deleted the blob, and rejects its shard.
+var ErrTombstone = errors.New("a disk has a tombstone of the blob")
+
 // Reencode reads a blob as the row says and writes it to the row's target. When it returns
-// nil, every shard is fsynced or the blob was deleted; written is their bytes. It may be
+// nil, every shard is fsynced; written is their bytes. It may be
 // repeated. [store.KindNotFound] and [store.KindCorrupt] mean that all holders answered and
 // the blob cannot be decoded.
 func (c *Client) Reencode(ctx context.Context, pg *placement.PG, id store.BlobID) (written int, err error) {
@@ -66,7 +70,10 @@ func (c *Client) writeTarget(ctx context.Context, g *getJob, old disk.Shard, pay
 			node, _ := g.topo.NodeOf(d)
 			err := c.shards.Write(ctx, node.ID, d, sh, g.pg.Gen, shards[slot], disk.CRC(shards[slot]))
 			c.killpoint.At("reencode/shard-stored")
-			if err != nil && store.ReasonOf(err) != "deleted" {
+			if store.ReasonOf(err) == disk.ReasonDeleted {
+				err = ErrTombstone
+			}
+			if err != nil {
 				return fmt.Errorf("disk %d: %w", d, err)
 			}
 			return nil

@@ -110,6 +110,12 @@ func (c *Client) Delete(ctx context.Context, to placement.NodeID, d placement.Di
 	return c.call(ctx, to, MethodDelete, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: ids}, nil)
 }
 
+// DropTombstone lets a disk take shards of a blob again; see [disk.Disk.DropTombstone]. Nodes of
+// releases before cluster version 4 reject the call, and keep the tombstone until it expires.
+func (c *Client) DropTombstone(ctx context.Context, to placement.NodeID, d placement.DiskID, blob store.BlobID) error {
+	return c.call(ctx, to, MethodDropTombstone, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: blob[:]}, nil)
+}
+
 // Fence makes a disk refuse writes of a group under rows older than gen.
 func (c *Client) Fence(ctx context.Context, to placement.NodeID, d placement.DiskID, pg placement.PGID, gen uint32) error {
 	return c.call(ctx, to, MethodFence, &pb.FenceRequest{Disk: uint32(d), Pg: uint32(pg), Gen: gen}, nil)

@@ -152,6 +152,21 @@ func (s *Server) remove(ctx context.Context, _ fabric.Peer, req *fabric.Message)
 	return &fabric.Message{}, d.Delete(ctx, blobs)
 }
 
+func (s *Server) dropTombstone(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	var r pb.DeleteBlobsRequest
+	if err := decode(req, &r); err != nil {
+		return nil, err
+	}
+	d, err := s.disk(r.Disk)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Blobs) != len(store.BlobID{}) {
+		return nil, store.Errorf(store.KindInvalid, "drop tombstone", "blob id of %d bytes", len(r.Blobs))
+	}
+	return &fabric.Message{}, d.DropTombstone(ctx, store.BlobID(r.Blobs))
+}
+
 func (s *Server) fence(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
 	var r pb.FenceRequest
 	if err := decode(req, &r); err != nil {

@@ -27,6 +27,8 @@ const (
 	MethodFence    fabric.Method = 0x0405
 	MethodList     fabric.Method = 0x0406
 	MethodDigest   fabric.Method = 0x0407
+
+	MethodDropTombstone fabric.Method = 0x0408
 )
 
 // Health is what a node says of one of its disks. Numbers go over the wire.
@@ -90,6 +92,7 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 	f.Handle(MethodRead, s.read)
 	f.Handle(MethodDescribe, s.describe)
 	f.Handle(MethodDelete, s.remove)
+	f.Handle(MethodDropTombstone, s.dropTombstone)
 	f.Handle(MethodFence, s.fence)
 	f.Handle(MethodList, s.list)
 	f.Handle(MethodDigest, s.digest)

@@ -137,6 +137,10 @@ func TestErrorKindsArrive(t *testing.T) {
 	_, err = r.client.Read(bg, holder, dsk, shard(1).ShardID, 0, 1)
 	require.True(t, store.Is(err, store.KindNotFound))
 	require.Equal(t, "deleted", store.ReasonOf(r.client.Write(bg, holder, dsk, shard(1), 5, data, disk.CRC(data))))
+	for range 2 {
+		require.NoError(t, r.client.DropTombstone(bg, holder, dsk, shard(1).Blob))
+		require.NoError(t, r.client.Write(bg, holder, dsk, shard(1), 5, data, disk.CRC(data)))
+	}
 
 	require.True(t, store.Is(r.client.Fence(bg, holder, 99, 3, 5), store.KindUnavailable), "a disk that is not here")
 	require.True(t, store.Is(r.client.Fence(bg, 44, dsk, 3, 5), store.KindUnavailable), "a node that is not here")
@@ -223,6 +227,7 @@ func TestMalformedRequestsAreRefused(t *testing.T) {
 		"huge blob":         {MethodWrite, &pb.WriteShardRequest{Disk: 7, Blob: id[:], K: 1, BlobLen: 1 << 30, Crc: disk.CRC(five)}},
 		"shard number":      {MethodRead, &pb.ReadShardRequest{Disk: 7, Blob: id[:], Shard: 257, Len: 1}},
 		"range":             {MethodRead, &pb.ReadShardRequest{Disk: 7, Blob: id[:], Off: 1 << 31, Len: 1}},
+		"no id":             {MethodDropTombstone, &pb.DeleteBlobsRequest{Disk: 7}},
 		"half an id":        {MethodDelete, &pb.DeleteBlobsRequest{Disk: 7, Blobs: id[:8]}},
 		"list from nowhere": {MethodList, &pb.ListShardsRequest{Disk: 7, Pg: 3, After: id[:3], Limit: 5}},
 		"list of nothing":   {MethodList, &pb.ListShardsRequest{Disk: 7, Pg: 3}},

@@ -13,7 +13,7 @@
 //     their lists or refused. Holders that do not answer are skipped; what they
 //     accept in ignorance is found when the receipt's generation is compared at
 //     commit (package meta) and by the comparison of indexes.
-//  2. merges the lists of all that answer, by blob, minus tombstones, and brings
+//  2. merges the lists of all that answer, by blob, and brings
 //     each blob's shard i to b: copied from a, or computed from k others. A
 //     shard that is there already costs one look-up. A cursor in b's index follows,
 //     up to the first blob that stops the slot and only if no blob can be unlisted. It
@@ -59,7 +59,13 @@
 // that failed or was deleted, unless a header is left and its owner refers to it. Its marks
 // are dropped, never a shard that can be read: else they would call for repair, and without
 // a header stop every fill of the group, for ever. A blob without a header is also a remnant
-// if any disk has its tombstone.
+// if any disk has its tombstone, and every disk that counts has answered.
+//
+// # Tombstones
+//
+// A restore or a recovery can discard a deletion, and the disks that carried it out keep their
+// tombstones. So a tombstone alone ends no fill, debt or re-encoding of a blob. If the disk to be
+// filled has one, the blob's owner is asked, and the tombstone is dropped if it refers to the blob.
 //
 // # Pace
 //

@@ -2,8 +2,10 @@ package fill
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -128,11 +130,14 @@ func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.Bl
 	ctx, cancel := context.WithTimeout(ctx, mendTimeout)
 	defer cancel()
 	n, lost := f.cfg.Blobs.Reencode(ctx, pg, id)
+	if errors.Is(lost, blob.ErrTombstone) {
+		return f.reencodeOverTombstones(ctx, pg, id)
+	}
 	if lost == nil || !store.Is(lost, store.KindNotFound) && !store.Is(lost, store.KindCorrupt) && !f.tooFewLeft(ctx, pg, id) {
 		return n, lost
 	}
 	owner, err := f.cfg.Blobs.Owner(ctx, id)
-	if store.Is(err, store.KindNotFound) {
+	if store.Is(err, store.KindNotFound) && f.noHeaderLeft(ctx, pg, id) {
 		return 0, nil // deleted meanwhile
 	} else if err != nil {
 		return 0, err

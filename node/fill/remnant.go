@@ -25,7 +25,7 @@ func (f *Filler) unmarkRemnant(ctx context.Context, d *disk.Disk, s disk.ShardID
 func (f *Filler) remnant(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
 	owner, unknown := f.cfg.Blobs.Owner(ctx, blob)
 	if store.ReasonOf(unknown) == disk.ReasonDeleted {
-		return !f.cfg.Root.View().Cluster().CollectionHeld // this disk missed the deletion
+		return !f.cfg.Root.View().Cluster().CollectionHeld && f.noHeaderLeft(ctx, pg, blob) // this disk missed the deletion
 	}
 	if f.mayBeAcknowledged(ctx, pg, blob) {
 		return false
@@ -58,18 +58,10 @@ func (f *Filler) mayBeAcknowledged(ctx context.Context, pg *placement.PG, blob s
 // mayHave is false if a disk says that it has neither a shard nor a mark of it.
 func (f *Filler) mayHave(ctx context.Context, d placement.DiskID, s disk.ShardID) bool {
 	_, err := f.cfg.Remote.Describe(ctx, placement.NodeID(f.cfg.Root.View().Disk(d).GetNode()), d, s)
-	return !store.Is(err, store.KindNotFound) || store.ReasonOf(err) != "shard" && store.ReasonOf(err) != disk.ReasonDeleted
+	return !lacksShard(err)
 }
 
-// deleted reports whether a holder has a blob's tombstone. A debt outlives its blob if another
-// metadata group has taken over the reference.
-func (f *Filler) deleted(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
-	for i, d := range pg.Holders {
-		node := placement.NodeID(f.cfg.Root.View().Disk(d).GetNode())
-		_, err := f.cfg.Remote.Describe(ctx, node, d, disk.ShardID{Blob: blob, Index: pg.Encoding.Index(i)})
-		if store.ReasonOf(err) == disk.ReasonDeleted {
-			return true
-		}
-	}
-	return false
+// lacksShard reports whether an error is a disk's own answer that it does not have a shard.
+func lacksShard(err error) bool {
+	return store.Is(err, store.KindNotFound) && (store.ReasonOf(err) == "shard" || store.ReasonOf(err) == disk.ReasonDeleted)
 }

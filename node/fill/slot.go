@@ -113,11 +113,16 @@ func (f *Filler) finish(ctx context.Context, p *Progress) error {
 var errNotRebuilt = errors.New("the shard was not rebuilt")
 
 // bring makes sure that one shard is on a local disk; it returns the bytes that
-// had to be brought in. A shard whose blob was deleted needs no bringing.
+// had to be brought in. A deleted blob that nothing refers to needs no shard.
 func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id disk.ShardID, urgent bool) (int, error) {
 	states, err := local.Has(ctx, []disk.ShardID{id})
-	if err != nil || states[0] == disk.Present || states[0] == disk.Deleted {
+	if err != nil || states[0] == disk.Present {
 		return 0, err
+	}
+	if states[0] == disk.Deleted {
+		if dropped, err := f.dropTombstoneIfUsed(ctx, local, id.Blob); !dropped {
+			return 0, err
+		}
 	}
 	r, err := f.cfg.Blobs.Rebuild(ctx, id.Blob, id.Index)
 	if err != nil {
@@ -152,8 +157,7 @@ func (f *Filler) passOver(ctx context.Context, pg *placement.PG, id disk.ShardID
 	return err == nil && !used
 }
 
-// merge walks the union of several disks' lists of one group, tombstoned blobs
-// left out.
+// merge walks the union of several disks' lists of one group.
 type merge struct {
 	f       *Filler
 	pg      *placement.PG
@@ -232,7 +236,7 @@ func (f *Filler) fence(ctx context.Context, topo *placement.Topology, d placemen
 	return node.ID, f.cfg.Remote.Fence(ctx, node.ID, d, pg.ID, pg.Gen)
 }
 
-// next moves to the next blob that any disk has and none has deleted.
+// next moves to the next blob that any disk has.
 func (m *merge) next(ctx context.Context) bool {
 	for m.err == nil {
 		var low *store.BlobID
@@ -256,18 +260,16 @@ func (m *merge) next(ctx context.Context) bool {
 }
 
 // take drops the entries of the current blob and reports whether it has a shard in the
-// row's encoding and is not deleted.
+// row's encoding. A tombstone on another disk does not count against it.
 func (m *merge) take() (live bool) {
-	deleted := false
 	for _, s := range m.sources {
 		for len(s.page) > 0 && s.page[0].Blob == m.blob {
-			deleted = deleted || s.page[0].State == disk.Deleted
 			_, current := m.pg.Slot(s.page[0].Index)
-			live = live || current
+			live = live || current && s.page[0].State != disk.Deleted
 			s.page = s.page[1:]
 		}
 	}
-	return live && !deleted
+	return live
 }
 
 // refill fetches the next page of a list. A disk that stops answering ends the

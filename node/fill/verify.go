@@ -124,5 +124,5 @@ func (f *Filler) holds(ctx context.Context, c *slotCheck, blob store.BlobID) boo
 		return err == nil
 	}
 	states, err := c.local.Has(ctx, []disk.ShardID{id})
-	return err == nil && (states[0] == disk.Present || states[0] == disk.Deleted)
+	return err == nil && states[0] == disk.Present
 }

@@ -100,10 +100,10 @@ func (x *comparison) hour(ctx context.Context, node placement.NodeID, other plac
 	}
 }
 
-// check marks a shard if it is absent, its blob is referred to, and it is not owed.
+// check marks a shard if it is absent or deleted, its blob is referred to, and it is not owed.
 func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	states, err := x.disk.Has(ctx, []disk.ShardID{id})
-	if err != nil || states[0] != disk.Absent {
+	if err != nil || states[0] == disk.Present || states[0] == disk.Bad {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
@@ -120,6 +120,11 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	}
 	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {
 		return errors.New("the placement group changed during the comparison")
+	}
+	if states[0] == disk.Deleted {
+		if err := x.disk.DropTombstone(ctx, id.Blob); err != nil {
+			return err
+		}
 	}
 	defer x.cfg.Filler.Mend()
 	return x.disk.MarkMissing(id)

@@ -17,11 +17,13 @@
 //
 //  1. asks the other holders for their digests, 24 bytes for each hour in which blobs
 //     were made, and lists the hours that differ from its own;
-//  2. takes the blobs of which it has neither its shard nor a tombstone;
+//  2. takes the blobs whose shard it does not have;
 //  3. asks each one's owner, linearizably, whether it refers to it and the shard is not
 //     owed. That leaves out puts that are in flight or failed, shards that are on their
 //     way, and blobs that were deleted, however long ago;
 //  4. marks its shard as missing, if it is still absent and the group's row the same.
+//     A tombstone from before step 3 is dropped first: that deletion was discarded by a
+//     restore or a recovery.
 //
 // A deletion after step 3 reaches this disk as it does every holder: before the mark,
 // its tombstone refuses the mark; afterwards, it removes the mark and refuses the repair.

@@ -68,7 +68,7 @@ func (w *Worker) deleteRows(ctx context.Context, g *raftgroup.Group, s *GroupSta
 	}
 	// A holder that joined meanwhile may have copied a shard just before it was
 	// deleted: rows of placement groups that changed are done again. One that
-	// joins from now on finds the tombstones.
+	// joins from now on can copy only from a disk that was away, which makes an orphan.
 	if err := w.cfg.Root.Sync(ctx); err != nil {
 		return err
 	}

@@ -11,7 +11,8 @@
 // placement group and at the disks its slots are leaving. The row ends then, and
 // each present holder that did not confirm gets a row of its own, which waits for
 // that disk alone: however long it is away, it holds up nothing else. Deletion
-// leaves tombstones, so a disk that returns does not bring the blob back.
+// leaves tombstones, which reject late writes of the blob. A tombstone does not prove that
+// the blob is dead, because a restore or a recovery may have discarded the deletion.
 //
 // # When space is short
 //
@@ -48,7 +49,8 @@
 // quarter of an hour, also if it holds another slot of the group by then.
 // The slot was complete elsewhere before, or it was given up
 // for lost; as it may have been the last to have a blob, each shard that its
-// holder lacks is written there before it is dropped here. After a re-encoding the old
+// holder lacks is written there before it is dropped here. If the holder has a tombstone,
+// the blob's owner decides: the shard goes, or the tombstone does. After a re-encoding the old
 // shards are strays too; each goes when its successor is listed, or its blob is dead.
 //
 // # After a restore or a recovery with loss

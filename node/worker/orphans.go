@@ -106,25 +106,23 @@ func each(ctx context.Context, d *disk.Disk, pg placement.PGID, f func([]disk.En
 	}
 }
 
-// collectOrphans looks at all that is listed for a group. What one disk has and
-// another has deleted came back with a disk that was away, and goes. Of the old
-// rest the owners are asked: without an entry in the log first, as nearly all are
+// collectOrphans looks at all that is listed for a group. Of the old blobs
+// the owners are asked: without an entry in the log first, as nearly all are
 // referred to, and then, before anything is deleted, with one. What is proven dead goes
 // also if the scan is not complete, which is an error.
 func (w *Worker) collectOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG) error {
 	era := w.cfg.Root.View().Cluster().Era
-	old, deleted, unlisted := w.listGroup(ctx, topo, pg)
-	dead, err := w.deadOf(ctx, old, deleted)
+	old, unlisted := w.listGroup(ctx, topo, pg)
+	dead, err := w.deadOf(ctx, old)
 	return errors.Join(unlisted, err, w.deleteUnread(ctx, topo, pg, unreferenced{dead, time.Now(), w.cfg.Clock().Add(maxHorizon), era}))
 }
 
 // listGroup returns the blobs of which a shard is listed and that are old enough
-// to be orphans, or deleted elsewhere, and those of which there is a tombstone.
+// to be orphans. Tombstones do not count: a restore or a recovery may have discarded the deletion.
 // Disks that do not answer are left out; that is an error if they should.
-func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *placement.PG) (old, deleted map[store.BlobID]bool, failed error) {
+func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *placement.PG) (old map[store.BlobID]bool, failed error) {
 	limit := store.TimeOf(w.cfg.Clock().Add(-orphanAge)).CreatedSeconds()
-	old, deleted = map[store.BlobID]bool{}, map[store.BlobID]bool{}
-	var young []store.BlobID
+	old = map[store.BlobID]bool{}
 	for _, d := range pg.Holders {
 		node, ok := topo.NodeOf(d)
 		var after store.BlobID
@@ -137,24 +135,14 @@ func (w *Worker) listGroup(ctx context.Context, topo *placement.Topology, pg *pl
 				break
 			}
 			for _, e := range page {
-				switch {
-				case e.State == disk.Deleted:
-					deleted[e.Blob] = true
-				case int64(e.Blob.Created()) < limit:
+				if e.State != disk.Deleted && int64(e.Blob.Created()) < limit {
 					old[e.Blob] = true
-				default:
-					young = append(young, e.Blob)
 				}
 			}
 			after = page[len(page)-1].Blob
 		}
 	}
-	for _, blob := range young {
-		if deleted[blob] {
-			old[blob] = true
-		}
-	}
-	return old, deleted, cmp.Or(ctx.Err(), failed)
+	return old, cmp.Or(ctx.Err(), failed)
 }
 
 // unlessAway drops the error of a disk that is known to be away: its turn comes with a
@@ -169,20 +157,16 @@ func (w *Worker) unlessAway(d placement.DiskID, err error) error {
 // listPage is how many shards are asked of a disk at a time.
 const listPage = 2000
 
-// deadOf returns those of the old blobs that are deleted elsewhere, or of which
-// their owner says that they are dead. A blob that tells no owner is kept: repair
+// deadOf returns those of the old blobs of which their owner says that
+// they are dead. A blob that tells no owner is kept: repair
 // replaces its damaged shards first. Those that it returns with an error are dead too.
-func (w *Worker) deadOf(ctx context.Context, old, deleted map[store.BlobID]bool) (dead []store.BlobID, failed error) {
+func (w *Worker) deadOf(ctx context.Context, old map[store.BlobID]bool) (dead []store.BlobID, failed error) {
 	type owner struct {
 		ns  store.NS
 		key string
 	}
 	byOwner, sparse := map[owner][]store.BlobID{}, &packer{w: w}
 	for blob := range old {
-		if deleted[blob] {
-			dead = append(dead, blob)
-			continue
-		}
 		o, err := w.cfg.Blobs.Owner(ctx, blob)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -232,7 +216,7 @@ func (w *Worker) deadAmong(ctx context.Context, ns store.NS, key []byte, blobs [
 }
 
 // deleteOrphans deletes dead blobs at every disk of their group. A disk that is
-// away keeps its shards until a scan finds them beside the others' tombstones.
+// away keeps its shards until a later scan finds them.
 func (w *Worker) deleteOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG, dead []store.BlobID) (failed error) {
 	w.cfg.Logger.Info("orphans deleted", "pg", pg.ID, "blobs", len(dead))
 	for _, d := range slices.Concat(pg.Holders, pg.Prev) {

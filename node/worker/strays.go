@@ -75,10 +75,10 @@ func (w *Worker) drop(ctx context.Context, topo *placement.Topology, d *disk.Dis
 }
 
 // bringHome writes those shards of a page to their holders that these do not
-// have. The page follows the blob before. Deleted and damaged ones stay away, as do
-// those of an earlier encoding.
+// have. The page follows the blob before. Damaged ones stay away, as do those of
+// released blobs and of an earlier encoding.
 func (w *Worker) bringHome(ctx context.Context, topo *placement.Topology, d *disk.Disk, pg *placement.PG, before store.BlobID, page []disk.Entry) error {
-	has := map[int]map[store.BlobID]bool{} // by slot
+	has := map[int]map[store.BlobID]disk.State{} // by slot
 	for _, e := range page {
 		slot, current := pg.Slot(e.Index)
 		if e.State != disk.Present || !current {
@@ -91,7 +91,11 @@ func (w *Worker) bringHome(ctx context.Context, topo *placement.Topology, d *dis
 			}
 			has[slot] = list
 		}
-		if has[slot][e.Blob] {
+		wanted, err := w.readyHolder(ctx, topo, d, pg.Holders[slot], e.ShardID, has[slot][e.Blob])
+		if err != nil {
+			return err
+		}
+		if !wanted {
 			continue
 		}
 		w.cfg.Logger.Info("a stray shard goes home", "pg", pg.ID, "shard", e.ShardID, "disk", pg.Holders[slot])
@@ -102,15 +106,29 @@ func (w *Worker) bringHome(ctx context.Context, topo *placement.Topology, d *dis
 	return nil
 }
 
-// listHolder returns the blobs behind one and up to another whose shard is at
-// its holder or is not wanted there any more.
-func (w *Worker) listHolder(ctx context.Context, topo *placement.Topology, pg *placement.PG, slot int, after, last store.BlobID) (map[store.BlobID]bool, error) {
+// readyHolder reports whether a stray must be written to its holder, where it has the given state.
+// It drops the holder's tombstone of a blob that is still needed.
+func (w *Worker) readyHolder(ctx context.Context, topo *placement.Topology, d *disk.Disk, holder placement.DiskID, id disk.ShardID, state disk.State) (wanted bool, err error) {
+	if state != disk.Deleted {
+		return state != disk.Present, nil
+	}
+	released, err := w.released(ctx, d, id, state)
+	if err != nil || released {
+		return false, err
+	}
+	node, _ := topo.NodeOf(holder)
+	return true, w.cfg.Data.DropTombstone(ctx, node.ID, holder, id.Blob)
+}
+
+// listHolder returns the blobs behind one and up to another of which a slot's holder
+// has the shard or a tombstone.
+func (w *Worker) listHolder(ctx context.Context, topo *placement.Topology, pg *placement.PG, slot int, after, last store.BlobID) (map[store.BlobID]disk.State, error) {
 	holder := pg.Holders[slot]
 	node, ok := topo.NodeOf(holder)
 	if !ok {
 		return nil, store.Errorf(store.KindUnavailable, "evict shards", "disk %d is not in the map", holder)
 	}
-	out := map[store.BlobID]bool{}
+	out := map[store.BlobID]disk.State{}
 	for more := true; more && bytes.Compare(after[:], last[:]) < 0; {
 		var page []disk.Entry
 		var err error
@@ -120,7 +138,7 @@ func (w *Worker) listHolder(ctx context.Context, topo *placement.Topology, pg *p
 		}
 		for _, e := range page {
 			if e.State == disk.Deleted || e.State == disk.Present && e.Index == pg.Encoding.Index(slot) {
-				out[e.Blob] = true
+				out[e.Blob] = e.State
 			}
 			after = e.Blob
 		}
@@ -142,11 +160,7 @@ func (w *Worker) send(ctx context.Context, topo *placement.Topology, d *disk.Dis
 	slot, _ := pg.Slot(id.Index)
 	holder := pg.Holders[slot]
 	node, _ := topo.NodeOf(holder)
-	err = w.cfg.Data.Write(ctx, node.ID, holder, sh, pg.Gen, data, crc)
-	if store.Is(err, store.KindConflict) && store.ReasonOf(err) == "deleted" {
-		return nil
-	}
-	return err
+	return w.cfg.Data.Write(ctx, node.ID, holder, sh, pg.Gen, data, crc)
 }
 
 // unlessGone drops the error of a shard that is of no use to anyone.

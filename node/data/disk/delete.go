@@ -52,6 +52,27 @@ func (d *Disk) Delete(ctx context.Context, blobs []store.BlobID) error {
 	})
 }
 
+// DropTombstone lets the disk take shards of a blob again. It is for a blob that its owner still
+// needs, because a restore or a recovery has discarded the deletion. It is durable on return, so
+// that recovery does not skip a shard that is written next, and may be repeated.
+func (d *Disk) DropTombstone(ctx context.Context, blob store.BlobID) error {
+	if err := d.beginBatch(ctx, "drop tombstone", 1); err != nil {
+		return err
+	}
+	defer d.end()
+	return d.removeRows(func(b *pebble.Batch) ([]heldShard, error) {
+		key := blobKey(rowTombstone, blob)
+		_, err := d.index.get(key, func(v []byte) error {
+			deleted, err := decodeU32(v, "tombstone")
+			if err != nil {
+				return err
+			}
+			return errors.Join(b.Delete(key, nil), b.Delete(ageKey(deleted, blob), nil))
+		})
+		return nil, err
+	})
+}
+
 // Evict removes shards of a placement group that this disk is not to hold any
 // more, and forgets them: the blobs live elsewhere and may come back. A crash may
 // bring an evicted shard back as well. At most 4,096 shards.

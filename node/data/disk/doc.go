@@ -100,7 +100,8 @@
 //
 // Delete: rows removed and tombstone written in one synced batch → hole punched.
 // A crash in between leaks the space until the segment is compacted. Scanning
-// skips the records of tombstoned blobs.
+// skips the records of tombstoned blobs. A tombstone says what this disk has done, not that
+// the blob is dead: see [Disk.DropTombstone].
 //
 // Compaction: live records of the victim are verified and appended like writes
 // (append, fdatasync) → rows switched, each only if it still names the old place

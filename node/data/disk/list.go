@@ -32,8 +32,7 @@ const MaxList = 10_000
 // List returns about limit (at most [MaxList]) shards of a placement group in
 // the order of their blobs, after blob after; the zero id means from the start.
 // more is false on the last page. A blob's shards are never cut in two pages.
-// With tombstones, deleted blobs are listed as well, so that whoever merges
-// listings knows what not to bring back.
+// With tombstones, the blobs that this disk has deleted are listed as well.
 func (d *Disk) List(ctx context.Context, pg uint32, after store.BlobID, limit int, tombstones bool) (entries []Entry, more bool, err error) {
 	if err := d.begin(); err != nil {
 		return nil, false, err
