@@ -54,6 +54,9 @@ func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, req *fabric.M
 	if err != nil {
 		return nil, err
 	}
+	if err := n.realignDisk(ctx, d); err != nil {
+		return nil, err
+	}
 	began, err := d.Verify(ctx)
 	if err != nil {
 		return nil, err
@@ -69,6 +72,20 @@ func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, req *fabric.M
 	}
 	n.log.Info("a disk is reopened, and its shards are being verified", "disk", r.Path)
 	return encode(&pb.ReplaceDiskReply{Disk: uint32(id)})
+}
+
+// realignDisk fits a disk to the present map. It may come from the discarded half of a split, whose
+// fences would reject every backfill.
+func (n *Node) realignDisk(ctx context.Context, d *disk.Disk) error {
+	if err := n.root.Sync(ctx); err != nil {
+		return err
+	}
+	return d.Realign(ctx, func(id uint32) uint32 {
+		if pg := n.root.View().PG(placement.PGID(id)); pg != nil {
+			return pg.Gen
+		}
+		return 0
+	})
 }
 
 // reopenPath opens and registers the disk at a path, unless it is open and takes writes.

@@ -204,3 +204,38 @@ func TestReencodingOverrulesTombstones(t *testing.T) {
 	require.EqualValues(t, allSixSlots, c.slots(blob))
 	require.True(t, want == c.read("k"), "the object is lost")
 }
+
+// The disk has fences and a cursor of a map that was discarded, and one fence of the present map.
+func TestReopenedDiskForgetsDiscardedFences(t *testing.T) {
+	t.Parallel()
+	c, ctx := startWithBucket(t, testcluster.Options{Zones: 1, Nodes: 1, Machines: objects}), t.Context()
+	blob := c.object("k", 1<<20)
+	pg := c.group(blob)
+	const unknown, newer = 9998, 9999
+	_, d := diskOf(c.Cluster, "a1")
+	fence := func(pg, gen uint32) uint32 {
+		holds, err := d.Fence(ctx, pg, gen)
+		require.NoError(t, err)
+		return holds
+	}
+	for _, id := range []uint32{blob.PG(), unknown, newer} {
+		fence(id, pg.Gen+5)
+	}
+	require.NoError(t, d.SetFillCursor(pg.Gen, blob))
+	restart(c.Cluster, "a1", func() {})
+	_, d = diskOf(c.Cluster, "a1")
+	fence(newer, 2)
+
+	_, err := reopenDisk(t, c.Cluster, "a1", c.DiskPath("a1"))
+	require.NoError(t, err)
+	for range 2 {
+		require.Equal(t, pg.Gen, fence(blob.PG(), 0))
+		require.Zero(t, fence(unknown, 0))
+		require.EqualValues(t, 2, fence(newer, 0))
+		cursor, err := d.FillCursor(blob.PG(), pg.Gen)
+		require.NoError(t, err)
+		require.Zero(t, cursor)
+		restart(c.Cluster, "a1", func() {})
+		_, d = diskOf(c.Cluster, "a1")
+	}
+}

@@ -11,11 +11,11 @@ import (
 // fences holds the lowest generation that each placement group may be written
 // with. Groups without one take any.
 type fences struct {
-	raise sync.Mutex // held while a fence is made durable, so that they only grow
+	raise sync.Mutex // held while a fence is made durable, so that only Realign lowers one
 
 	mu     sync.RWMutex
 	m      map[uint32]uint32
-	newest map[uint32]uint32 // generation that a write or a fence named; not durable
+	newest map[uint32]uint32 // generation that a write or a fence named since the disk was opened
 }
 
 func (f *fences) load(x *index) error {
@@ -26,7 +26,7 @@ func (f *fences) load(x *index) error {
 		}
 		gen, err := decodeU32(v, "fence")
 		pg := binary.BigEndian.Uint32(k[1:])
-		f.m[pg], f.newest[pg] = gen, gen
+		f.m[pg] = gen
 		return true, err
 	})
 }
@@ -48,7 +48,7 @@ func (f *fences) note(pg, gen uint32) {
 func (f *fences) heard(pg uint32) uint32 {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return f.newest[pg]
+	return max(f.m[pg], f.newest[pg])
 }
 
 // set raises the fence in memory and reports whether it was lower.
@@ -63,7 +63,7 @@ func (f *fences) set(pg, gen uint32) bool {
 	return true
 }
 
-// Fence refuses, for good, writes of a placement group with a generation below
+// Fence refuses writes of a placement group with a generation below
 // gen, and returns the fence that holds now: gen or a higher one. When it
 // returns, the fence is durable, every write that was accepted under an older
 // generation is in the index, and no eviction under one is under way, so a List
