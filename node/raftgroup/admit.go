@@ -59,7 +59,7 @@ func (t *transport) deliverSnapshot(ctx context.Context, req *raft.InstallSnapsh
 	}
 	defer t.unlockLog()
 	probe := t.matchRows(&raft.AppendEntriesRequest{
-		RPCHeader: req.RPCHeader, Leader: req.Leader, Term: req.Term,
+		RPCHeader: req.RPCHeader, Term: req.Term,
 		PrevLogEntry: req.LastLogIndex, PrevLogTerm: req.LastLogTerm, LeaderCommitIndex: req.LastLogIndex,
 	})
 	answer, err := t.deliver(ctx, probe, nil)

@@ -49,7 +49,7 @@ func (t *transport) answerHeartbeat(leader raft.ServerID, term uint64) beatReply
 		reply.status, reply.term = beatStale, own
 		return reply
 	}
-	t.queueHeartbeat(&raft.AppendEntriesRequest{RPCHeader: header(leader), Term: term, Leader: []byte(leader)})
+	t.queueHeartbeat(&raft.AppendEntriesRequest{RPCHeader: header(leader), Term: term})
 	return reply
 }
 
