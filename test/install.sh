@@ -25,6 +25,7 @@ install() {
 	command -v mkfs.ext4 >/dev/null || want+=(e2fsprogs)
 	command -v ip >/dev/null || want+=(iproute2)
 	command -v mkfs.xfs >/dev/null || want+=(xfsprogs)
+	command -v mkfs.btrfs >/dev/null || want+=(btrfs-progs)
 	/usr/bin/python3 -c 'import boto3' 2>/dev/null || want+=(python3-boto3)
 	command -v chromium >/dev/null || want+=(chromium fonts-dejavu-core)
 	command -v npm >/dev/null || want+=(npm)
