@@ -99,6 +99,8 @@ func (w *world) start(node string) *process {
 		Logger: slog.New(slog.NewTextHandler(w.t.Output(), nil)).With("process", p.Self()),
 	})
 	require.NoError(w.t, err)
+	p.Host.mu.Lock() // the host's goroutines take it before they open a volume
+	defer p.Host.mu.Unlock()
 	p.Host.open = func(ctx context.Context, id catalog.VolumeID, force bool) (engine, error) {
 		v, err := p.openVolume(ctx, id, force)
 		return &paused{v, p}, err
