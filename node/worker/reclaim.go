@@ -35,7 +35,14 @@ type reclaiming struct {
 
 // readsOfPass asks for the cluster's reads once for all groups of a pass.
 func (w *Worker) readsOfPass(ctx context.Context) func() (space.Reads, error) {
-	return sync.OnceValues(func() (space.Reads, error) { return w.cfg.Space.Reads(ctx) })
+	ask := sync.OnceValues(func() (space.Reads, error) { return w.cfg.Space.Reads(ctx) })
+	// The other groups wait on a channel. Waiting for the Once's mutex would stop simulated time.
+	turn := make(chan struct{}, 1)
+	return func() (space.Reads, error) {
+		turn <- struct{}{}
+		defer func() { <-turn }()
+		return ask()
+	}
 }
 
 // reclaimEarly deletes queued blobs before they are due if space is short. A blob goes
