@@ -107,8 +107,8 @@ func TestFullDiskHoldsNothingUp(t *testing.T) {
 	require.Eventually(t, func() bool { return isHome(c) && fallbackShards(t, c) == 0 }, patience, 100*time.Millisecond)
 }
 
-// A whole zone is full, and all that is written goes to fallback groups. They stay what
-// they are until it has room: each that came home now would be followed by another.
+// A whole zone is full. Writes are refused until it has room, because a blob in a fallback group
+// would survive less and could not be moved back.
 func TestFullZoneAddsNoGroups(t *testing.T) {
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{Machines: objects})
@@ -120,12 +120,15 @@ func TestFullZoneAddsNoGroups(t *testing.T) {
 		}
 	}
 	room(1 << 30)
-	for range 20 {
-		putBlobs(t, c, "a1", 10)
-		time.Sleep(300 * time.Millisecond)
+	put := func() error {
+		_, err := c.Node("a1").Store().Put(t.Context(), store.Owner{NS: 1, Key: []byte("k")}, store.ClassStandard, []byte("some data"))
+		return err
 	}
+	require.Eventually(t, func() bool { return store.Is(put(), store.KindNoSpace) }, patience, 100*time.Millisecond)
+	require.Error(t, put())
 	require.Equal(t, groups, len(c.Node("a1").Root().View().PGs()))
-	require.NotZero(t, fallbackShards(t, c))
+	require.Zero(t, fallbackShards(t, c))
 	room(-1 << 30)
-	require.Eventually(t, func() bool { return isHome(c) && fallbackShards(t, c) == 0 }, patience, 100*time.Millisecond)
+	require.Eventually(t, func() bool { return put() == nil }, patience, 100*time.Millisecond)
+	require.True(t, isHome(c))
 }
