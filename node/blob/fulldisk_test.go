@@ -91,17 +91,20 @@ func (f lateRefusal) Write(ctx context.Context, node placement.NodeID, d placeme
 }
 
 func TestANearlyFullDiskIsWaitedFor(t *testing.T) {
+	const nearlyFull = 1<<40/20 + 20<<20
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, 2)
-		b.reportFirst(&pb.DiskBeat{Free: 1<<40/20 + 20<<20})
+		b.reportFirst(&pb.DiskBeat{Free: nearlyFull})
 		b.fake.hang[1] = true
 		placed, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(placement.SmallBlob))
 		require.NoError(t, err, "a disk that hangs blocks no write")
 		require.NotZero(t, placed.Missing)
-
-		time.Sleep(time.Minute)
+	})
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, 2)
+		b.reportFirst(&pb.DiskBeat{Free: nearlyFull})
 		b.shards = lateRefusal{b.fake}
-		_, err = b.Put(t.Context(), owner, store.ClassStandard, b.payload(placement.SmallBlob))
+		_, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(placement.SmallBlob))
 		require.Equal(t, store.KindNoSpace, store.KindOf(err), "%v", err)
 	})
 }
