@@ -45,11 +45,10 @@ func (g *group) check(r int, pg *PG) (Violation, bool) {
 	if len(pg.Holders) != g.n || pg.Prev != nil && len(pg.Prev) != g.n {
 		return hard("has %d shards, %s has %d", len(pg.Holders), g.policy.Code(), g.n)
 	}
-	named := slices.Concat(pg.Holders, pg.Prev)
+	named := slices.Concat(pg.Holders, pg.Sources())
 	for i, d := range named {
 		_, known := g.t.diskAt[d]
 		switch {
-		case d == 0 && i >= g.n: // not moving
 		case !known:
 			return hard("disk %d is unknown", d)
 		case slices.Contains(named[:i], d):

@@ -39,8 +39,10 @@
 // when the old disk is lost: it is the durable mark that slot i is not yet
 // complete, so the health of a group follows from its row and the states of its
 // disks alone. If the target dies, Begin with another target keeps prev[i].
-// A disk therefore leaves a row only when the slot is complete elsewhere or the
-// disk is out; at every step each shard that existed is still named by the row.
+// If it is full, [PG.Redirected] keeps it as an [Interim] disk, or [PG.Reversed]
+// sends the slot back. A disk therefore leaves a row only when the slot is
+// complete elsewhere or the disk is out; at every step each shard that existed is
+// still named by the row.
 //
 // # Another code
 //

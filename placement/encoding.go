@@ -1,5 +1,7 @@
 package placement
 
+import "slices"
+
 // Encoding tells apart the sets of shards that one blob has in its life: 0 is that of the
 // code which its group was built for, any other is the k of a code that the group was
 // re-encoded into. The bytes of a shard follow from payload, k and slot, so shards of one
@@ -40,7 +42,7 @@ func (p *PG) Needs(d DiskID, index uint8) bool {
 	case e != p.Encoding:
 		return e > max(p.Encoding, p.Highest)
 	}
-	return at(p.Holders) || at(p.Prev)
+	return at(p.Holders) || at(p.Prev) || slices.Contains(p.Interim, Interim{Slot: slot, Disk: d})
 }
 
 // Targeted returns the row with the next generation that takes no new blobs and is to be

@@ -168,7 +168,7 @@ func (g *group) shared(row []int32, slot int, node int32) int {
 
 // leaving reports whether a shard of row r is still leaving disk d.
 func (g *group) leaving(r int, d int32) bool {
-	for _, prev := range g.rows[r].Prev {
+	for _, prev := range g.rows[r].Sources() {
 		if prev == g.t.disks[d].ID {
 			return true
 		}

@@ -16,6 +16,8 @@ type PG struct {
 	Holders []DiskID // shard i is written to Holders[i]
 	Prev    []DiskID // nil, or Prev[i] is the disk shard i is leaving, 0 for none
 
+	Interim []Interim // earlier targets of moving slots; nil for none
+
 	Encoding Encoding // of the shards at Holders and Prev
 	Target   *Target  // nil unless the group is being re-encoded
 	Highest  Encoding // that the group has written, if that is above Encoding; else 0
@@ -65,7 +67,7 @@ func (p *PG) Moving() int {
 
 // Has reports whether the disk holds or still holds shards of the group.
 func (p *PG) Has(d DiskID) bool {
-	return d != 0 && (slices.Contains(p.Holders, d) || slices.Contains(p.Prev, d))
+	return d != 0 && (slices.Contains(p.Holders, d) || slices.Contains(p.Sources(), d))
 }
 
 // Begin returns the row with the next generation in which m.To takes over the
@@ -105,6 +107,10 @@ func (p *PG) Done(slot int, to DiskID) (PG, error) {
 	if !anyDisk(next.Prev) {
 		next.Prev = nil
 	}
+	next.Interim = slices.DeleteFunc(next.Interim, func(in Interim) bool { return in.Slot == slot })
+	if len(next.Interim) == 0 {
+		next.Interim = nil
+	}
 	next.Gen++
 	return next, nil
 }
@@ -113,6 +119,7 @@ func (p *PG) clone() PG {
 	next := *p
 	next.Holders = slices.Clone(p.Holders)
 	next.Prev = slices.Clone(p.Prev)
+	next.Interim = slices.Clone(p.Interim)
 	return next
 }
 

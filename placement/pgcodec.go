@@ -2,6 +2,7 @@ package placement
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -11,6 +12,7 @@ const (
 	pgFormat          = 1
 	pgFormatReencoded = 2
 	pgFormatNarrowed  = 3 // needs cluster version 4
+	pgFormatInterim   = 4 // needs cluster version 4
 )
 
 // pgFixed is the length of a row without holders and prev.
@@ -26,7 +28,16 @@ const pgFixed = 10
 //
 // Format 3, only of groups whose encoding falls or has fallen, is format 2 with u8 highest
 // encoding before the encoding.
+//
+// Format 4, only of groups with interim disks: u8 format | u8 count | count × (u8 slot | u32 disk) |
+// the row in one of the other formats.
 func AppendPG(dst []byte, p *PG) []byte {
+	if len(p.Interim) > 0 {
+		dst = append(dst, pgFormatInterim, byte(len(p.Interim)))
+		for _, in := range p.Interim {
+			dst = binary.BigEndian.AppendUint32(append(dst, byte(in.Slot)), uint32(in.Disk))
+		}
+	}
 	start := len(dst)
 	dst = append(dst, pgFormat)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(p.Policy))
@@ -63,6 +74,9 @@ func DecodePG(id PGID, b []byte) (PG, error) {
 	// The length follows from n, and everything is checked before anything is made
 	// of it: rows come from other nodes.
 	const op = "decode placement group"
+	if len(b) > 0 && b[0] == pgFormatInterim {
+		return decodeInterim(id, b)
+	}
 	if len(b) > 0 && (b[0] < pgFormat || b[0] > pgFormatNarrowed) {
 		return PG{}, store.Errorf(store.KindUnknownFormat, op, "group %d has format %d", id, b[0])
 	}
@@ -84,6 +98,31 @@ func DecodePG(id PGID, b []byte) (PG, error) {
 	}
 	if rest := b[pgFixed+8*n:]; b[0] == pgFormat && len(rest) > 0 || b[0] != pgFormat && !p.decodeReencoded(b[0], rest) {
 		return PG{}, store.Errorf(store.KindCorrupt, op, "group %d ends in %d bytes that make no sense", id, len(rest))
+	}
+	return p, nil
+}
+
+// decodeInterim reads a row of format 4.
+func decodeInterim(id PGID, b []byte) (PG, error) {
+	const entry = 5 // bytes
+	corrupt := store.Errorf(store.KindCorrupt, "decode placement group", "group %d has interim disks that make no sense", id)
+	if len(b) < 2 || b[1] == 0 || b[1] > MaxInterim {
+		return PG{}, corrupt
+	}
+	end := 2 + entry*int(b[1])
+	if len(b) <= end || b[end] == pgFormatInterim {
+		return PG{}, corrupt
+	}
+	p, err := DecodePG(id, b[end:])
+	if err != nil {
+		return PG{}, err
+	}
+	for e := range slices.Chunk(b[2:end], entry) {
+		in := Interim{Slot: int(e[0]), Disk: DiskID(binary.BigEndian.Uint32(e[1:]))}
+		if in.Slot >= len(p.Holders) || p.PrevOf(in.Slot) == 0 || in.Disk == 0 {
+			return PG{}, corrupt
+		}
+		p.Interim = append(p.Interim, in)
 	}
 	return p, nil
 }

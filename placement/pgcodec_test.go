@@ -45,7 +45,7 @@ func TestGoldenRows(t *testing.T) {
 func TestDecodeRefuses(t *testing.T) {
 	row := AppendPG(nil, &PG{Holders: []DiskID{1, 2, 3}})
 	require.Len(t, row, 10+8*3)
-	newer := append([]byte{4}, row[1:]...)
+	newer := append([]byte{5}, row[1:]...)
 	_, err := DecodePG(1, newer)
 	require.True(t, store.Is(err, store.KindUnknownFormat), "%v", err)
 	for n := range row {

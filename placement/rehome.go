@@ -11,6 +11,7 @@ func (p *PG) Released(id PGID) (home, next PG) {
 	home.Class, home.State = PGNormal, StateSealed
 	home.Gen++
 	next.ID, next.Gen, next.Prev = id, 1, nil
+	next.Interim = nil
 	return home, next
 }
 

@@ -58,7 +58,7 @@ func (g *group) lostSlots(pg *PG) (lost []int, incomplete int) {
 			} else {
 				lost = append(lost, i)
 			}
-		case prev != 0 && !g.t.Counted(prev):
+		case slices.ContainsFunc(pg.SourcesOf(i), func(d DiskID) bool { return !g.t.Counted(d) }):
 			incomplete++
 		}
 	}

@@ -3,6 +3,7 @@ package placement
 import (
 	"math"
 	"math/bits"
+	"slices"
 )
 
 // The margin is found by enumeration, not by a formula: rows of unlike zones,
@@ -19,8 +20,11 @@ func rowMargin(t *Topology, k int, pg *PG, live func(DiskID) bool) Margin {
 
 // BlobMargin computes what a blob of the row survives if it needs k shards and lacks those
 // in the mask missing. A shard of a moving slot is at the old disk, the new one or both, so
-// every combination of old and new counts.
+// every combination of old and new counts. An interim disk counts as another old one.
 func BlobMargin(t *Topology, k int, pg *PG, missing uint16, live func(DiskID) bool) Margin {
+	if len(pg.Interim) > 0 && pg.Prev != nil {
+		return interimMargin(t, k, *pg, missing, live)
+	}
 	// Of more than maxMixed moving slots the further ones are counted where they go
 	// to, which is not exact. It takes the loss of most of a row's disks at once.
 	var moving uint16
@@ -46,6 +50,16 @@ func BlobMargin(t *Topology, k int, pg *PG, missing uint16, live func(DiskID) bo
 			return m
 		}
 	}
+}
+
+// interimMargin is the worse of two cases: the shard is on the row's last interim disk, or it is not.
+func interimMargin(t *Topology, k int, pg PG, missing uint16, live func(DiskID) bool) Margin {
+	last := pg.Interim[len(pg.Interim)-1]
+	pg.Interim = pg.Interim[:len(pg.Interim)-1]
+	elsewhere := BlobMargin(t, k, &pg, missing, live)
+	pg.Prev = slices.Clone(pg.Prev)
+	pg.Prev[last.Slot] = last.Disk
+	return elsewhere.And(BlobMargin(t, k, &pg, missing, live))
 }
 
 // shards are the live shards of a row by node and zone.

@@ -30,8 +30,8 @@ func (c *Client) Rebuild(ctx context.Context, id store.BlobID, index uint8) (*Re
 	}
 	r := &Rebuilt{K: uint8(g.k), M: uint8(g.n - g.k), BlobLen: int(sh.BlobLen), Owner: sh.Owner}
 	whole := piece{shard, 0, g.size}
-	if prev := g.pg.PrevOf(shard); prev != 0 {
-		if r.Data, err = g.readDisk(ctx, prev, whole); err == nil {
+	for _, source := range g.pg.SourcesOf(shard) {
+		if r.Data, err = g.readDisk(ctx, source, whole); err == nil {
 			return r, nil
 		}
 	}
@@ -82,11 +82,11 @@ func (c *Client) describe(ctx context.Context, id store.BlobID) (*getJob, disk.S
 // there is of a put that failed: what no holder has in its own slot is looked for
 // in the others'.
 func (g *getJob) describe(ctx context.Context) (disk.Shard, error) {
-	errs, silent := failures{}, map[placement.DiskID]bool{0: true}
+	errs, silent := failures{}, map[placement.DiskID]bool{}
 	slots := g.order(g.allShards())
 	for away := range g.n {
 		for _, s := range slots {
-			for _, d := range []placement.DiskID{g.pg.Holders[s], g.pg.PrevOf(s)} {
+			for _, d := range g.pg.DisksOf(s) {
 				if silent[d] {
 					continue
 				}

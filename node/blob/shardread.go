@@ -17,15 +17,17 @@ import (
 // while it moves, where it was.
 func (g *getJob) readShard(ctx context.Context, p piece) (*store.Bytes, error) {
 	b, err := g.readDisk(ctx, g.pg.Holders[p.shard], p)
-	prev := g.pg.PrevOf(p.shard)
-	if err == nil || prev == 0 || ctx.Err() != nil {
-		return b, err
+	for _, source := range g.pg.SourcesOf(p.shard) {
+		if err == nil || ctx.Err() != nil {
+			break
+		}
+		earlier := err
+		b, err = g.readDisk(ctx, source, p)
+		if err != nil && !store.Is(earlier, store.KindNotFound) {
+			err = earlier // it may be at that disk, which did not say
+		}
 	}
-	b, perr := g.readDisk(ctx, prev, p)
-	if perr != nil && !store.Is(err, store.KindNotFound) {
-		return nil, err // it may be at the holder, which did not say
-	}
-	return b, perr
+	return b, err
 }
 
 func (g *getJob) readDisk(ctx context.Context, d placement.DiskID, p piece) (*store.Bytes, error) {

@@ -41,7 +41,7 @@ func stray(pg *placement.PG, id placement.DiskID, index uint8) bool {
 		return false
 	}
 	slot, current := pg.Slot(index)
-	return !current || pg.Holders[slot] != id && !slices.Contains(pg.Prev, id)
+	return !current || pg.Holders[slot] != id && !slices.Contains(pg.Sources(), id)
 }
 
 // Mend has the marked shards replaced now. It does not wait for that.

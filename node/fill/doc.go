@@ -39,6 +39,9 @@
 // the state is the row. Nothing is ever removed before it is complete elsewhere
 // (invariant 17).
 //
+// If b is full, the planner gives the slot to c and keeps b in the row as an interim disk, which is
+// fenced, listed and read like a. Without a c it exchanges a and b, and a fills itself from b.
+//
 // # Re-encoding
 //
 // A row with a target is a job for the node of one target disk: it fences all holders,

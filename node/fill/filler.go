@@ -2,6 +2,7 @@ package fill
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -185,9 +186,10 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 		run, done, failed = f.reencode, "group re-encoded", "re-encoding of a placement group failed; retrying"
 	}
 	err := run(ctx, p, pg)
+	superseded := errors.Is(err, errSuperseded)
 	f.mu.Lock()
 	p.running = false
-	if err != nil {
+	if err != nil && !superseded {
 		p.Waits, p.retryAt = err.Error(), time.Now().Add(retryAfter)
 	}
 	f.mu.Unlock()
@@ -199,7 +201,7 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	case err == nil:
 		f.meter.add(work{slots: 1})
 		f.cfg.Logger.Info(done, "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "copied", p.Copied, "bytes", p.Bytes)
-	case ctx.Err() == nil:
+	case ctx.Err() == nil && !superseded:
 		f.cfg.Logger.Warn(failed, "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "err", err)
 	}
 }

@@ -2,6 +2,7 @@ package fill
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
@@ -46,9 +47,9 @@ func (f *Filler) mayBeAcknowledged(ctx context.Context, pg *placement.PG, blob s
 		return true
 	}
 	slots := 0
-	for i, d := range pg.Holders {
+	for i := range pg.Holders {
 		s := disk.ShardID{Blob: blob, Index: pg.Encoding.Index(i)}
-		if f.mayHave(ctx, d, s) || pg.PrevOf(i) != 0 && f.mayHave(ctx, pg.PrevOf(i), s) {
+		if slices.ContainsFunc(pg.DisksOf(i), func(d placement.DiskID) bool { return f.mayHave(ctx, d, s) }) {
 			slots++
 		}
 	}

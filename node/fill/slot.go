@@ -37,7 +37,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 	stuck := 0
 	for m.next(ctx) {
 		if pg = f.mine(p); pg == nil {
-			return nil // the slot was given to another disk meanwhile
+			return errSuperseded
 		}
 		id := disk.ShardID{Blob: m.blob, Index: m.pg.Encoding.Index(p.Slot)}
 		n, err := f.bring(ctx, local, pg.Gen, id, f.urgent(p))
@@ -86,10 +86,11 @@ func (f *Filler) note(p *Progress, n int) {
 }
 
 // mine returns the newest row of the group, or nil if the slot is not this disk's
-// to fill any more.
+// to fill any more. After two changes of the row, the slot may have been at another disk in
+// between, and have shards that the job has not listed.
 func (f *Filler) mine(p *Progress) *placement.PG {
 	row := f.cfg.Root.View().PG(p.PG)
-	if row == nil || row.Encoding != p.encoding || row.Holders[p.Slot] != p.Disk || row.PrevOf(p.Slot) == 0 {
+	if row == nil || row.Encoding != p.encoding || row.Holders[p.Slot] != p.Disk || row.PrevOf(p.Slot) == 0 || row.Gen > p.Gen+1 {
 		return nil
 	}
 	return row
@@ -99,7 +100,7 @@ func (f *Filler) mine(p *Progress) *placement.PG {
 func (f *Filler) finish(ctx context.Context, p *Progress) error {
 	row := f.mine(p)
 	if row == nil {
-		return nil
+		return errSuperseded
 	}
 	next, err := row.Done(p.Slot, p.Disk)
 	if err != nil {
@@ -108,6 +109,9 @@ func (f *Filler) finish(ctx context.Context, p *Progress) error {
 	f.cfg.Killpoint.At("fill/complete")
 	return f.cfg.Root.SetPG(ctx, &next)
 }
+
+// errSuperseded ends a job whose row has changed. If the slot is still this disk's, a new job begins at once.
+var errSuperseded = errors.New("the placement group has changed")
 
 // errNotRebuilt marks the error of a shard that could not be had from the others.
 var errNotRebuilt = errors.New("the shard was not rebuilt")
@@ -197,8 +201,8 @@ func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *pl
 	m := &merge{f: f, pg: pg}
 	silent := map[placement.DiskID]bool{}
 	var last error
-	for _, d := range slices.Concat(pg.Holders, pg.Prev) {
-		if _, seen := silent[d]; seen || d == 0 {
+	for _, d := range slices.Concat(pg.Holders, pg.Sources()) {
+		if _, seen := silent[d]; seen {
 			continue
 		}
 		node, err := f.fence(ctx, topo, d, pg)
@@ -209,12 +213,12 @@ func (f *Filler) openMerge(ctx context.Context, topo *placement.Topology, pg *pl
 		m.sources = append(m.sources, &source{node: node, disk: d, more: true, last: cursor})
 	}
 	blind, lost := 0, 0
-	for i, d := range pg.Holders {
-		prev := pg.PrevOf(i)
+	for i := range pg.Holders {
+		unheard := slices.DeleteFunc(pg.DisksOf(i), func(d placement.DiskID) bool { return !silent[d] })
 		switch {
-		case silent[d] && topo.Counted(d), silent[prev] && topo.Counted(prev):
+		case slices.ContainsFunc(unheard, topo.Counted):
 			blind++
-		case silent[d], silent[prev]:
+		case len(unheard) > 0:
 			lost++
 		}
 	}

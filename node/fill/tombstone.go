@@ -27,8 +27,8 @@ func (f *Filler) inUse(ctx context.Context, blob store.BlobID) (bool, error) {
 // noHeaderLeft reports whether each disk of a group that counts says that it has no readable
 // shard of a blob.
 func (f *Filler) noHeaderLeft(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
-	for slot, holder := range pg.Holders {
-		for _, d := range []placement.DiskID{holder, pg.PrevOf(slot)} {
+	for slot := range pg.Holders {
+		for _, d := range pg.DisksOf(slot) {
 			row := f.cfg.Root.View().Disk(d)
 			if row == nil || !placement.AdminState(row.Admin).Counted() {
 				continue

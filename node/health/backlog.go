@@ -2,6 +2,7 @@ package health
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/node/root"
@@ -112,7 +113,7 @@ func missingIn(pg *placement.PG, m *pb.MissingShards) uint16 {
 // slotsOn returns a bit for each slot that is on, or is leaving, a chosen disk.
 func slotsOn(pg *placement.PG, chosen func(placement.DiskID) bool) (slots uint16) {
 	for i, d := range pg.Holders {
-		if prev := pg.PrevOf(i); chosen(d) || prev != 0 && chosen(prev) {
+		if chosen(d) || slices.ContainsFunc(pg.SourcesOf(i), chosen) {
 			slots |= 1 << i
 		}
 	}

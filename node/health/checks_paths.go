@@ -131,7 +131,7 @@ func (f *Facts) LastCopies(nodeID uint32, path string) (groups int, err error) {
 // Only such a disk can tell that the group is empty.
 func vouched(pg *placement.PG, heard map[placement.DiskID]bool) bool {
 	for i, d := range pg.Holders {
-		if prev := pg.PrevOf(i); heard[d] && (prev == 0 || heard[prev]) {
+		if heard[d] && !slices.ContainsFunc(pg.SourcesOf(i), func(source placement.DiskID) bool { return !heard[source] }) {
 			return true
 		}
 	}

@@ -48,9 +48,9 @@ func (o *Outlook) worstBlob(p placement.Policy, pg *placement.PG) placement.Marg
 func (o *Outlook) byAckRule(p placement.Policy, pg *placement.PG, damaged uint16) placement.Margin {
 	byNode := p.AckLevel(pg) >= placement.LevelNode
 	lost := map[uint32]bool{}
-	for i, holder := range pg.Holders {
-		for _, d := range []placement.DiskID{holder, pg.PrevOf(i)} {
-			if d == 0 || o.serves(d) && damaged&(1<<i) == 0 {
+	for i := range pg.Holders {
+		for _, d := range pg.DisksOf(i) {
+			if o.serves(d) && damaged&(1<<i) == 0 {
 				continue
 			}
 			domain := uint32(d)

@@ -2,6 +2,7 @@ package root
 
 import (
 	"math/bits"
+	"slices"
 	"sync"
 	"time"
 
@@ -106,7 +107,7 @@ func (c *Client) Left(pg *placement.PG, missing uint16) int {
 // the one it is leaving, is given up or on a node that is down.
 func (c *Client) lacking(pg *placement.PG) (slots uint16) {
 	for i, d := range pg.Holders {
-		if c.away(d) || c.away(pg.PrevOf(i)) {
+		if c.away(d) || slices.ContainsFunc(pg.SourcesOf(i), c.away) {
 			slots |= 1 << i
 		}
 	}

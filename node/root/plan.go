@@ -52,6 +52,7 @@ func Remaining(plan *pb.PlanRow, t *placement.Topology, policies []placement.Pol
 	rows = slices.DeleteFunc(slices.Clone(rows), func(pg placement.PG) bool { return unfit[pg.Policy] != nil })
 	for i := range rows {
 		rows[i].Prev = nil
+		rows[i].Interim = nil
 	}
 	rest, err := placement.NewPlan(wanted, wanted, policies, rows, opt)
 	if err == nil && len(rest.Stuck) > 0 {
@@ -126,8 +127,12 @@ func (p *Planner) carryOut(ctx context.Context, topo *placement.Topology) (busy 
 		p.log.Debug("plan waits", "why", refused) // its status tells the operator
 		return false, nil
 	}
+	rest.Moves, err = p.aroundFullDisks(topo, rows, rest.Moves)
+	if err != nil {
+		return false, err
+	}
 	step := &pb.StepPlan{Number: plan.Number, Done: len(rest.Moves) == 0 && len(resting) == len(rows)}
-	moves, room := due(rest.Moves, p.noTarget), p.room(topo)-repairReserve
+	moves, room := due(rest.Moves, p.takesNoMove), p.room(topo)-repairReserve
 	if slices.ContainsFunc(rows, func(pg placement.PG) bool { return Successor(plan, pg.Policy) != 0 }) {
 		// Balance comes last, when it is known where the re-encoded groups went.
 		step.Done, moves = false, slices.DeleteFunc(moves, func(m placement.Move) bool { return m.Why == placement.WhyBalance })

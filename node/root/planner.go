@@ -40,6 +40,7 @@ type Planner struct {
 	silentSince map[uint32]time.Time           // by node
 	calm        calm
 	outliers    outliers
+	intakes     map[placement.DiskID]intake
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -72,6 +73,7 @@ func (p *Planner) run(ctx context.Context) {
 			clear(p.lostSince)
 			clear(p.silentSince)
 			p.outliers = outliers{}
+			clear(p.intakes)
 			continue
 		}
 		if err := p.step(ctx); err != nil && ctx.Err() == nil {
@@ -129,11 +131,10 @@ func (p *Planner) repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var rows []placement.PG
-	for _, pg := range view.PGs() {
-		rows = append(rows, *pg)
+	if err := p.leaveFullDisks(ctx, topo, copyRows(view)); err != nil {
+		return err
 	}
-	moves, err := placement.Replace(topo.Avoiding(p.noTarget), view.Policies(), rows)
+	moves, err := placement.Replace(topo.Avoiding(p.takesNoRepair), view.Policies(), copyRows(view))
 	if err == nil {
 		err = p.reverseMoves(ctx, topo, moves)
 	}
@@ -149,6 +150,13 @@ func (p *Planner) repair(ctx context.Context) error {
 	return p.begin(ctx, view, moves[:min(len(moves), room)])
 }
 
+func copyRows(view *View) (rows []placement.PG) {
+	for _, pg := range view.PGs() {
+		rows = append(rows, *pg)
+	}
+	return rows
+}
+
 // room returns how many more groups may be filled at the same time; it may be negative.
 func (p *Planner) room(topo *placement.Topology) int {
 	moving := 0
@@ -162,10 +170,10 @@ func (p *Planner) room(topo *placement.Topology) int {
 
 // fills reports whether a slot of the group is on its way to a disk that still
 // counts. One whose target was lost does not run: it must not use up the room
-// that its own new start needs.
+// that its own new start needs. Nor does one whose target is full.
 func (p *Planner) fills(topo *placement.Topology, pg *placement.PG) bool {
 	for i, d := range pg.Holders {
-		if pg.PrevOf(i) != 0 && topo.Counted(d) {
+		if pg.PrevOf(i) != 0 && topo.Counted(d) && !p.full(d) {
 			return true
 		}
 	}

@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -118,8 +119,8 @@ type given struct {
 func (p *Planner) named() map[placement.DiskID]bool {
 	named := map[placement.DiskID]bool{}
 	for _, pg := range p.client.view.PGs() {
-		for i, d := range pg.Holders {
-			named[d], named[pg.PrevOf(i)] = true, true
+		for _, d := range slices.Concat(pg.Holders, pg.Sources()) {
+			named[d] = true
 		}
 	}
 	return named

@@ -40,13 +40,14 @@ func (p *Planner) reverseMoves(ctx context.Context, topo *placement.Topology, mo
 			continue
 		}
 		for slot, target := range pg.Holders {
-			source := pg.PrevOf(slot)
-			if source == 0 || topo.Counted(target) || !topo.Counted(source) || p.noTarget(source) {
+			source := usableSource(topo, pg, slot, p.noTarget)
+			if source == 0 || topo.Counted(target) {
 				continue
 			}
-			next := *pg
-			next.Holders, next.Prev, next.Gen = slices.Clone(pg.Holders), slices.Clone(pg.Prev), pg.Gen+1
-			next.Holders[slot], next.Prev[slot] = source, target
+			next, err := pg.Reversed(slot, source)
+			if err != nil {
+				return err
+			}
 			p.log.Info("placement group moves back", "pg", pg.ID, "slot", slot, "from", target, "to", source)
 			if err := p.client.SetPG(ctx, &next); err != nil && !store.Is(err, store.KindConflict) {
 				return err

@@ -19,8 +19,9 @@ type planned struct {
 	*single
 	p       *Planner
 	minutes uint64
-	down    []uint32 // nodes
-	slow    uint32   // a disk
+	down    []uint32           // nodes
+	slow    uint32             // a disk
+	report  func(*pb.DiskBeat) // if set, changes each disk's heartbeat
 }
 
 func startPlanned(t *testing.T, nodes byte) *planned {
@@ -67,6 +68,9 @@ func (c *planned) heartbeats() *pb.HeartbeatReply {
 		}
 		if d.Id == c.slow {
 			beat.BusyUs *= slowFactor
+		}
+		if c.report != nil {
+			c.report(beat)
 		}
 		r.Nodes, r.Disks = append(r.Nodes, &pb.NodeLiveness{Node: d.Node, State: uint32(state)}), append(r.Disks, beat)
 	}

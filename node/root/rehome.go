@@ -46,7 +46,7 @@ func (p *Planner) rehome(ctx context.Context, topo *placement.Topology) error {
 	if err != nil {
 		return err
 	}
-	plan, err := placement.Rehome(topo.Avoiding(p.noTarget), view.Policies(), rows)
+	plan, err := placement.Rehome(topo.Avoiding(p.takesNoMove), view.Policies(), rows)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ type calm struct {
 func (p *Planner) present() (now calm) {
 	now.epoch, _ = p.client.view.Epoch()
 	for _, d := range p.client.view.Disks() {
-		if id := placement.DiskID(d.Id); p.noTarget(id) {
+		if id := placement.DiskID(d.Id); p.takesNoMove(id) {
 			now.shut = append(now.shut, id)
 		}
 	}
@@ -87,7 +87,7 @@ func (p *Planner) respread(ctx context.Context, topo *placement.Topology) error 
 			rows = append(rows, *pg)
 		}
 	}
-	plan, err := placement.Spread(topo.Avoiding(p.noTarget), view.Policies(), rows)
+	plan, err := placement.Spread(topo.Avoiding(p.takesNoMove), view.Policies(), rows)
 	if err != nil {
 		return err
 	}

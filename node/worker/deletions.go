@@ -142,9 +142,9 @@ func (w *Worker) places(blob store.BlobID) (holders, others []placement.DiskID) 
 		return nil, nil
 	}
 	if pg.Target != nil {
-		return pg.Holders, slices.Concat(pg.Prev, pg.Target.Holders)
+		return pg.Holders, slices.Concat(pg.Sources(), pg.Target.Holders)
 	}
-	return pg.Holders, pg.Prev
+	return pg.Holders, pg.Sources()
 }
 
 // deleteAt deletes blobs at all their disks and returns the disks that failed.

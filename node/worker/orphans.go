@@ -219,10 +219,7 @@ func (w *Worker) deadAmong(ctx context.Context, ns store.NS, key []byte, blobs [
 // away keeps its shards until a later scan finds them.
 func (w *Worker) deleteOrphans(ctx context.Context, topo *placement.Topology, pg *placement.PG, dead []store.BlobID) (failed error) {
 	w.cfg.Logger.Info("orphans deleted", "pg", pg.ID, "blobs", len(dead))
-	for _, d := range slices.Concat(pg.Holders, pg.Prev) {
-		if d == 0 {
-			continue
-		}
+	for _, d := range slices.Concat(pg.Holders, pg.Sources()) {
 		w.cfg.Killpoint.At("orphan/dead")
 		if err := w.deleteAtDisk(ctx, topo, d, dead); err != nil {
 			w.cfg.Logger.Warn("orphans kept", "disk", d, "err", err)

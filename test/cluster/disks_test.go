@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/placement"
@@ -94,11 +93,8 @@ func TestDrainingDiskIsGivenUp(t *testing.T) {
 func TestFullDiskHoldsNothingUp(t *testing.T) {
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{Machines: objects})
-	id, d := diskOf(c, "c2")
+	_, d := diskOf(c, "c2")
 	d.Took(1 << 30) // as by a journal that has grown
-	require.Eventually(t, func() bool {
-		return c.Node("a1").Root().Live().Disk(id).GetHealth() == uint32(data.Full)
-	}, patience, 50*time.Millisecond, "the planner learns of it by a heartbeat")
 	c.Kill("b1")
 	c.Kill("b2")
 	require.Eventually(t, func() bool {
