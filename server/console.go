@@ -6,19 +6,14 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam/oidc"
-	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/server/console"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
 
 func (s *Server) newConsole() (*console.Console, error) {
 	set := &s.cfg.Settings
-	proxies, err := forwarded.Parse(set.TrustedProxies)
-	if err != nil {
-		return nil, err
-	}
 	cfg := console.Config{
-		IAM: s.iam, ClusterKey: s.node.ClusterKey(), Region: set.Region, Proxies: proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
+		IAM: s.iam, ClusterKey: s.node.ClusterKey(), Region: set.Region, Proxies: s.proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
 	}
 	if o := set.Console; o.Issuer != "" {
 		cfg.OIDC = &console.OIDC{

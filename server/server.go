@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/internal/egress"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
@@ -38,6 +39,7 @@ type Server struct {
 
 	// Shared by the services; nothing to stop.
 	guard      *egress.Guard
+	proxies    forwarded.Proxies
 	iam        *iam.Service
 	kms        *kms.Service
 	bucketKeys *sse.Keys
@@ -71,7 +73,11 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, node: nodes[0], guard: guard, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
+	proxies, err := forwarded.Parse(cfg.Settings.TrustedProxies)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{cfg: cfg, node: nodes[0], guard: guard, proxies: proxies, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
 	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)

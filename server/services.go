@@ -13,7 +13,6 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/monitor"
 	"github.com/cairn-storage/cairn/fileapi/efs"
-	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/health"
@@ -38,7 +37,7 @@ func (s *Server) startAdmin() (err error) {
 		return err
 	}
 	s.admin, err = admin.Start(admin.Config{
-		TLS: tlsConfig, AllowHTTP: s.allowsAdminHTTP(), Region: set.Region,
+		TLS: tlsConfig, AllowHTTP: s.allowsAdminHTTP(), Proxies: s.proxies, Region: set.Region,
 		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Targets: s.targets, Probe: gateway.Probe,
 		Gatherer: s.metrics, Logger: s.cfg.Logger, Inspector: s.inspector, Console: s.console,
@@ -113,7 +112,7 @@ func (s *Server) startFiles() error {
 	set, engine := &s.cfg.Settings, s.cfg.Engine
 	cfg := gateway.FilesConfig{
 		Host: s.advertisedHost(), Zone: set.Zone, Region: set.Region, Day: set.LifecycleDay, Hosts: s.hostsByZone,
-		Store: engine.Store(), Peers: engine.Peers(), Credentials: creds,
+		Store: engine.Store(), Peers: engine.Peers(), Credentials: creds, Proxies: s.proxies,
 		IAM: s.iam, Keys: s.kms, Key: s.node.ClusterKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}
@@ -161,15 +160,11 @@ func (s *Server) startS3() error {
 	if err != nil {
 		return err
 	}
-	proxies, err := forwarded.Parse(set.TrustedProxies)
-	if err != nil {
-		return err
-	}
 	budgets := set.Budgets()
 	cfg := gateway.Config{
 		Limits: s3api.Limits{Requests: budgets.S3Requests, UploadMemory: budgets.Transfers, DownloadMemory: budgets.Transfers, SelectMemory: budgets.Selects},
 		Addr:   set.S3, Cert: cert, Region: set.Region, AnyRegion: set.AnyRegion(), Domains: set.Domains,
-		RejectV2: set.RejectSignatureV2, Proxies: proxies, Health: &s.checks, TempDir: set.Dir,
+		RejectV2: set.RejectSignatureV2, Proxies: s.proxies, Health: &s.checks, TempDir: set.Dir,
 		Plain: set.Encryption.Plain(), Classic: set.NewBuckets == "classic", Day: set.LifecycleDay, RestoreTime: set.RestoreTime,
 		Store: s.cfg.Engine.Store(), IAM: s.iam, Keys: s.bucketKeys, Targets: s.targets, Monitor: s.monitor,
 		Audit: s.audit, Ready: s.audit.DeliverBy, Services: maps.Clone(s.volumes.APIs),

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -69,7 +70,7 @@ const TrailService = "cloudtrail.amazonaws.com"
 
 // Over notes the connection that a request came on, and the access key that it claims.
 func (c *Call) Over(r *http.Request) {
-	c.Remote, c.Agent, c.Host, c.TLS = r.RemoteAddr, r.UserAgent(), r.Host, r.TLS
+	c.Remote, c.Agent, c.Host, c.TLS = r.RemoteAddr, r.UserAgent(), r.Host, forwarded.TLS(r)
 	_, credential, _ := strings.Cut(r.Header.Get("Authorization"), "Credential=")
 	// Only what looks like an id is kept: people mix up a key's id and its secret.
 	if key, _, _ := strings.Cut(credential, "/"); len(key) == 20 && (key[:4] == "AKIA" || key[:4] == "ASIA") {

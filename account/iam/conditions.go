@@ -15,7 +15,7 @@ import (
 // Origin is when and from where a request came.
 type Origin struct {
 	Time      time.Time
-	Address   string // of the peer, without its port; headers of proxies are not believed
+	Address   string // of the client, without its port; see package forwarded
 	Secure    bool   // over TLS, or without leaving the cluster
 	Region    string
 	UserAgent string

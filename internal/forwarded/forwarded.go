@@ -1,9 +1,16 @@
-// Package forwarded makes a request that came through a trusted reverse proxy look as its client
-// sent it. The X-Forwarded-* headers of any other peer are left alone, and have no effect.
+// Package forwarded decides who the client of an HTTP request is: its address, whether it used TLS,
+// and whether it is on this host.
+//
+// Every listener passes its requests through [Proxies.Resolve] before anything else reads them.
+// After that, RemoteAddr and Host are the client's. Code that decides or records something asks
+// [Secure], [TLS], [FromThisHost] or [Private], and reads neither Request.TLS nor a proxy's headers.
+//
+// The headers of a peer that is not a trusted proxy have one effect: its request is not local.
 package forwarded
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
@@ -12,7 +19,7 @@ import (
 	"strings"
 )
 
-// Proxies are the networks whose X-Forwarded-For, -Proto and -Host headers are believed.
+// Proxies are the networks whose forwarding headers are believed.
 type Proxies []netip.Prefix
 
 // Parse reads IP addresses and CIDR prefixes.
@@ -36,7 +43,18 @@ func (p Proxies) trust(addr netip.Addr) bool {
 	return slices.ContainsFunc(p, func(prefix netip.Prefix) bool { return prefix.Contains(addr.Unmap().WithZone("")) })
 }
 
-type secureKey struct{}
+type (
+	secureKey struct{}
+	localKey  struct{}
+)
+
+// Handler resolves each request before next serves it.
+func (p Proxies) Handler(next http.Handler) http.Handler {
+	if len(p) == 0 {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { next.ServeHTTP(w, p.Resolve(r)) })
+}
 
 // Resolve returns r with the client's address, host and scheme if r came from a trusted proxy.
 func (p Proxies) Resolve(r *http.Request) *http.Request {
@@ -48,7 +66,8 @@ func (p Proxies) Resolve(r *http.Request) *http.Request {
 		return r
 	}
 	ctx := r.Context()
-	if schemes := items(r.Header, "X-Forwarded-Proto"); len(schemes) > 0 {
+	hops, schemes := route(r.Header)
+	if len(schemes) > 0 {
 		insecure := slices.ContainsFunc(schemes, func(s string) bool { return !strings.EqualFold(s, "https") })
 		ctx = context.WithValue(ctx, secureKey{}, !insecure)
 	}
@@ -56,7 +75,7 @@ func (p Proxies) Resolve(r *http.Request) *http.Request {
 	if hosts := items(r.Header, "X-Forwarded-Host"); len(hosts) > 0 {
 		r.Host = hosts[0]
 	}
-	if hops := items(r.Header, "X-Forwarded-For"); len(hops) > 0 {
+	if len(hops) > 0 {
 		r.RemoteAddr = netip.AddrPortFrom(p.client(hops), 0).String()
 	}
 	return r
@@ -67,7 +86,7 @@ func (p Proxies) Resolve(r *http.Request) *http.Request {
 func (p Proxies) client(hops []string) (addr netip.Addr) {
 	for _, hop := range slices.Backward(hops) {
 		var err error
-		if addr, err = netip.ParseAddr(hop); err != nil {
+		if addr, err = netip.ParseAddr(strings.Trim(hop, "[]")); err != nil {
 			withPort, err := netip.ParseAddrPort(hop)
 			if err != nil {
 				return netip.IPv4Unspecified()
@@ -78,19 +97,7 @@ func (p Proxies) client(hops []string) (addr netip.Addr) {
 			break
 		}
 	}
-	return addr.Unmap()
-}
-
-// items returns the comma-separated values of all headers with a name.
-func items(h http.Header, name string) (all []string) {
-	for _, line := range h[name] {
-		for item := range strings.SplitSeq(line, ",") {
-			if item = strings.TrimSpace(item); item != "" {
-				all = append(all, item)
-			}
-		}
-	}
-	return all
+	return addr.Unmap().WithZone("")
 }
 
 // Secure reports whether the client used TLS, to this server or to a trusted proxy.
@@ -101,14 +108,41 @@ func Secure(r *http.Request) bool {
 	return r.TLS != nil
 }
 
-// Inherit returns a context whose requests are as secure as r, for calls made on its behalf.
-func Inherit(ctx context.Context, r *http.Request) context.Context {
-	return context.WithValue(ctx, secureKey{}, Secure(r))
+// TLS returns the state of a request's connection, or nil if the client did not use TLS.
+func TLS(r *http.Request) *tls.ConnectionState {
+	if !Secure(r) {
+		return nil
+	}
+	return r.TLS
 }
 
-// FromThisHost reports whether a request has crossed no network.
-func FromThisHost(r *http.Request) bool {
-	remote, err := netip.ParseAddrPort(r.RemoteAddr)
-	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	return err == nil && ok && (remote.Addr().IsLoopback() || remote.Addr().Unmap() == local.AddrPort().Addr().Unmap())
+// Inherit returns a context whose requests are as secure and as local as r, for calls made on its behalf.
+func Inherit(ctx context.Context, r *http.Request) context.Context {
+	ctx = context.WithValue(ctx, secureKey{}, Secure(r))
+	return context.WithValue(ctx, localKey{}, FromThisHost(r))
 }
+
+// FromThisHost reports whether a request has crossed no network. One that a proxy has marked as
+// forwarded never counts, whichever client it names and whether or not the proxy is trusted.
+func FromThisHost(r *http.Request) bool {
+	if local, ok := r.Context().Value(localKey{}).(bool); ok {
+		return local
+	}
+	return hasLocalAddress(r) && !marked(r.Header)
+}
+
+// ThroughLocalProxy reports whether a request has an address of this host, but is marked as forwarded.
+func ThroughLocalProxy(r *http.Request) bool { return hasLocalAddress(r) && marked(r.Header) }
+
+func hasLocalAddress(r *http.Request) bool {
+	remote, err := netip.ParseAddrPort(r.RemoteAddr)
+	if err != nil {
+		return false
+	}
+	addr := remote.Addr().Unmap()
+	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	return addr.IsLoopback() || ok && addr == local.AddrPort().Addr().Unmap()
+}
+
+// Private reports whether a request has crossed no network in clear text.
+func Private(r *http.Request) bool { return Secure(r) || FromThisHost(r) }

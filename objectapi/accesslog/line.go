@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 )
@@ -42,7 +43,7 @@ func (l *Line) append(b []byte, source *bucket.Bucket) []byte {
 	}
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	var cipher, protocol, aclRequired string
-	if r.TLS != nil {
+	if forwarded.TLS(r) != nil {
 		cipher, protocol = tls.CipherSuiteName(r.TLS.CipherSuite), strings.Replace(tls.VersionName(r.TLS.Version), " ", "v", 1)
 	}
 	if l.ACLRequired {

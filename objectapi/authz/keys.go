@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
@@ -121,7 +122,7 @@ func (q *Question) tlsVersion() string {
 	switch {
 	case q.InProcess:
 		return "1.3"
-	case q.HTTP.TLS == nil:
+	case forwarded.TLS(q.HTTP) == nil:
 		return ""
 	}
 	return strings.TrimPrefix(tls.VersionName(q.HTTP.TLS.Version), "TLS ")

@@ -3,7 +3,6 @@ package s3api
 import (
 	"encoding/base64"
 	"net/http"
-	"net/netip"
 
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
@@ -53,13 +52,7 @@ func (q *request) mayUseKey(envelope []byte) error {
 }
 
 // private reports whether nobody else can have read the request.
-func (q *request) private() bool {
-	if forwarded.Secure(q.r) {
-		return true
-	}
-	peer, err := netip.ParseAddrPort(q.r.RemoteAddr)
-	return err == nil && peer.Addr().Unmap().IsLoopback()
-}
+func (q *request) private() bool { return forwarded.Private(q.r) }
 
 // readCustomerKey reads the key that the client has sent for the request's object, if any.
 func (q *request) readCustomerKey() (err error) {

@@ -62,9 +62,9 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 	header := r.Header.Get("Authorization")
 	token, bearer := strings.CutPrefix(header, "Bearer ")
 	ownToken := bearer && equal(token, s.token)
-	if r.TLS == nil && !forwarded.FromThisHost(r) && !fromConsole(r) {
+	if !forwarded.Private(r) {
 		if !s.cfg.AllowHTTP || !ownToken {
-			return denied(errors.New("other hosts must use TLS"), "use https://, as in `cairn login https://HOST:PORT`; with the setting admin_http: allow, the node's token also works without TLS")
+			return denied(errors.New("other hosts must use TLS"), "use https://, as in `cairn login https://HOST:PORT`; a proxy that ends TLS must be in trusted_proxies and send X-Forwarded-Proto; with the setting admin_http: allow, the node's token also works without TLS")
 		}
 		s.notePlain(r)
 	}

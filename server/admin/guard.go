@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -37,7 +38,7 @@ func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request, pa
 	if err := origin.Check(r); err != nil {
 		return denied(err, "call the API from a program, not from a web page")
 	}
-	if s.open && !fromConsole(r) {
+	if s.open && !fromConsole(r) && forwarded.FromThisHost(r) {
 		// Without a token the name that was asked for must be this machine's: a
 		// web page may have had its own name resolved to it.
 		if !localName(r.Host) {

@@ -139,3 +139,19 @@ func TestErrorsKeepTheirKind(t *testing.T) {
 		}
 	}
 }
+
+func TestForwardedRequestsAreNotLocal(t *testing.T) {
+	for _, dev := range []bool{false, true} {
+		s, token := start(t, dev)
+		for _, header := range []string{"X-Forwarded-For", "X-Forwarded-Proto", "Forwarded", "X-Real-IP", "Via"} {
+			for _, path := range []string{"/v1/iam/accounts", "/metrics", "/debug/pprof/"} {
+				code, body := call(t, s, "GET", path, "", func(r *http.Request) {
+					r.Header.Set("Authorization", "Bearer "+token)
+					r.Header.Set(header, "127.0.0.1")
+				})
+				require.Equal(t, http.StatusForbidden, code, "%s with %s", path, header)
+				require.Contains(t, body, "trusted_proxies")
+			}
+		}
+	}
+}

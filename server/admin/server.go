@@ -29,6 +29,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/ec2"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/recent"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
@@ -53,6 +54,7 @@ type Config struct {
 	// other hosts send the node's token without one.
 	TLS       *tls.Config
 	AllowHTTP bool
+	Proxies   forwarded.Proxies
 	Region    string
 	// Nodes returns the nodes of the process that are ready, the one to ask
 	// first.
@@ -77,7 +79,7 @@ type Config struct {
 type Server struct {
 	cfg      Config
 	token    string
-	open     bool // no token is needed
+	open     bool // clients on this host need no token
 	listener net.Listener
 	server   *http.Server
 	served   chan error
@@ -133,7 +135,7 @@ func Start(cfg Config) (*Server, error) {
 	}
 	s.server = &http.Server{
 		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
-		Handler:     s.withConsole(s.audited(s.routes())), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		Handler:     s.withConsole(cfg.Proxies.Handler(s.audited(s.routes()))), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
 	if cfg.AllowHTTP && !isLoopback(l.Addr()) {

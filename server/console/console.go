@@ -92,7 +92,9 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Referrer-Policy", "same-origin")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")
-	switch plain := !forwarded.Secure(r) && !forwarded.FromThisHost(r); {
+	switch plain := !forwarded.Private(r); {
+	case plain && forwarded.ThroughLocalProxy(r): // it may have ended TLS, and then a redirect would never end
+		http.Error(w, "Requests through a proxy must use TLS. If this one did, list the proxy in trusted_proxies and have it send X-Forwarded-Proto.", http.StatusForbidden)
 	case plain && r.Method == http.MethodGet:
 		http.Redirect(w, r, "https://"+r.Host+r.URL.RequestURI(), http.StatusTemporaryRedirect)
 	case plain:

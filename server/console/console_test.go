@@ -24,6 +24,7 @@ func TestOtherHostsMustUseTLS(t *testing.T) {
 		{"POST", "http://node:9001/login", "10.0.0.1:1", http.StatusForbidden},
 		{"GET", "https://node:9001/login", "10.0.0.1:1", http.StatusOK},
 		{"GET", "http://node:9001/login", "10.0.0.9:1", http.StatusOK},
+		{"GET", "http://node:9001/login", "127.0.0.1:1", http.StatusForbidden},
 	} {
 		r, w := httptest.NewRequest(x.method, x.url, nil), httptest.NewRecorder()
 		r.RemoteAddr = x.from

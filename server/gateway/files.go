@@ -24,6 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/replica"
 	"github.com/cairn-storage/cairn/fileapi/share"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/server/remote"
 	"github.com/cairn-storage/cairn/store"
@@ -35,6 +36,7 @@ type FilesConfig struct {
 	Host        string // that clients dial if Addr stands for all of the machine's
 	Zone        string // of this process; empty: it has the nodes of all
 	Credentials *pki.Credentials
+	Proxies     forwarded.Proxies
 	Key         [32]byte // the cluster's
 	Store       store.Relay
 	Peers       store.Peers
@@ -81,7 +83,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	}
 	if cfg.Addr != "" {
 		f.server, err = remote.Start(remote.Config{
-			Addr: cfg.Addr, TLS: cfg.Credentials.TLS(), Store: cfg.Store, Users: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region,
+			Addr: cfg.Addr, TLS: cfg.Credentials.TLS(), Proxies: cfg.Proxies, Store: cfg.Store, Users: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region,
 			Key: cfg.Key, Audit: cfg.Audit, Standbys: f.targets.standbys, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
 		})
 		if err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/qos"
 	"github.com/cairn-storage/cairn/fileapi/traffic"
+	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -36,6 +37,8 @@ type Config struct {
 	Key    [32]byte // the cluster's: sessions and receipts hold at every node
 	Clock  func() time.Time
 	Logger *slog.Logger
+	// Proxies are believed about the address of a client.
+	Proxies forwarded.Proxies
 	// Standbys returns the addresses of some other nodes, the nearest first; nil: there are none.
 	Standbys func(context.Context) []string
 	// Registerer gets the server's metrics; nil: none.
@@ -113,7 +116,7 @@ func newServer(cfg Config) *Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	s.http = &http.Server{
-		Handler: s.routes(), Protocols: protocols, MaxHeaderBytes: maxHTTPHeader,
+		Handler: cfg.Proxies.Handler(s.routes()), Protocols: protocols, MaxHeaderBytes: maxHTTPHeader,
 		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, ConnContext: withConn,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug), // strangers can write into it
 	}
