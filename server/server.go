@@ -49,16 +49,17 @@ type Server struct {
 	checks     checks
 
 	// In start order; nil if disabled or not started.
-	rootKeys  *keyguard.Guard
-	inspector *inspect.Inspector
-	console   *console.Console
-	admin     *admin.Server
-	audit     *cloudtrail.Service
-	volumes   *gateway.Volumes
-	files     *gateway.Files
-	monitor   *gateway.Monitor
-	identity  *gateway.Identity
-	s3        *gateway.Server
+	stopSavingIAM func()
+	rootKeys      *keyguard.Guard
+	inspector     *inspect.Inspector
+	console       *console.Console
+	admin         *admin.Server
+	audit         *cloudtrail.Service
+	volumes       *gateway.Volumes
+	files         *gateway.Files
+	monitor       *gateway.Monitor
+	identity      *gateway.Identity
+	s3            *gateway.Server
 }
 
 // Start starts all services and returns when they accept requests. ctx bounds only the
@@ -81,6 +82,8 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)
+	s.iam.Require = s.node.Root().Require
+	s.stopSavingIAM = s.keepSavingIAM()
 	s.rootKeys = s.guardRootKeys()
 	s.kms = kms.New(cfg.Names, key, s.rootKeys.Ring()...)
 	s.bucketKeys = sse.New(cfg.Names, key, s.rootKeys.Ring()...)
@@ -233,5 +236,6 @@ func (s *Server) Close() error {
 		errs = append(errs, s.admin.Close())
 	}
 	s.rootKeys.Close()
+	s.stopSavingIAM()
 	return errors.Join(errs...)
 }

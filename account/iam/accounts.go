@@ -151,7 +151,7 @@ func (s *Service) RemoveAccount(ctx context.Context, name string) error {
 		return err
 	}
 	if err := s.sweep(ctx, n.Owner, store.NameUser, store.NameRole, store.NameGroup, store.NamePolicy, store.NameInstanceProfile,
-		store.NameDevice, store.NameProvider, store.NameAccountAlias, store.NameLedger); err != nil {
+		store.NameDevice, store.NameProvider, store.NameAccountAlias, store.NameLedger, store.NameSignOuts); err != nil {
 		return err
 	}
 	if err := s.RemoveDevice(ctx, name); err != nil && !store.Is(err, store.KindNotFound) { // one of format 1 has no owner

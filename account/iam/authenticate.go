@@ -16,6 +16,8 @@ type KeyRow struct {
 	Inactive bool      `json:",omitempty"`
 	Created  time.Time `json:",omitzero"` // zero: the row's
 	Sealed   []byte    // the secret, bound to the key's id, the account and UserID
+	// Switches counts the changes of Inactive since cluster version 4; see [Service.SwitchKey].
+	Switches uint64 `json:",omitempty"`
 
 	// Only imported keys have these. Policy must allow a request in addition to the user's policies.
 	Expires time.Time `json:",omitzero"`
@@ -57,6 +59,7 @@ type openKey struct {
 	number  uint64 // of the account's row
 	secret  string
 	limits  []Source
+	epoch   KeyEpoch
 }
 
 func (s *Service) prepareKey(n store.Name) (*openKey, error) {
@@ -64,7 +67,7 @@ func (s *Service) prepareKey(n store.Name) (*openKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &openKey{KeyRow: row, account: n.Owner}
+	k := &openKey{KeyRow: row, account: n.Owner, epoch: KeyEpoch{n.ID, row.Switches}}
 	if k.limits, err = row.limit(n.Name); err != nil {
 		return nil, err
 	}

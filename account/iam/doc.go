@@ -20,6 +20,9 @@
 // resolves it again every second. A node that cannot reach the root group goes on with what it
 // knew last: the root's being down does not stop data.
 //
+// A session ends for good with its access key ([KeyEpoch]). A session of the console also ends when
+// its user signs out ([Service.SignOut]). Both are stored only from cluster version 4 on.
+//
 // # Secrets
 //
 // The secret of an access key is kept because Signature Version 4 needs it. It is sealed with

@@ -13,6 +13,11 @@ type Key struct {
 	Account string
 	Secret  string
 	Created store.Time
+
+	// Only [Service.Keys] fills these in.
+	User     string // empty: the key is of the account's root
+	Inactive bool
+	LastUse  KeyUse // zero: none is known
 }
 
 // CreateKey gives an account a new access key. The result is the only time that
@@ -46,9 +51,18 @@ func (s *Service) AddKey(ctx context.Context, account, id, secret string) (Key, 
 
 // Keys lists the access keys of an account, or of all accounts if account is "".
 func (s *Service) Keys(ctx context.Context, account string) ([]Key, error) {
+	uses, err := s.storedUses(ctx, account)
+	if err != nil {
+		return nil, err
+	}
 	var keys []Key
-	err := s.each(ctx, store.NameAccessKey, account, func(n store.Name) error {
-		keys = append(keys, Key{ID: n.Name, Account: n.Owner, Created: n.Created})
+	err = s.each(ctx, store.NameAccessKey, account, func(n store.Name) error {
+		row, err := DecodeKey(n)
+		if err != nil {
+			return err
+		}
+		use := s.orNoted(n.Name, uses[ownedKey{n.Owner, n.Name}])
+		keys = append(keys, Key{ID: n.Name, Account: n.Owner, Created: n.Created, User: row.User, Inactive: row.Inactive, LastUse: use})
 		return nil
 	})
 	return keys, err
@@ -63,6 +77,7 @@ func (s *Service) RemoveKey(ctx context.Context, id string) error {
 	if err := s.names.DeleteName(ctx, store.NameAccessKey, id, n.Gen); err != nil {
 		return err
 	}
+	s.uses.byKey.Delete(id)
 	use, err := s.names.ReadName(ctx, store.NameKeyUse, id)
 	if err == nil {
 		err = s.names.DeleteName(ctx, store.NameKeyUse, id, use.Gen)

@@ -53,10 +53,29 @@ func (s *Service) NoteUse(who *Identity, service, region string, now time.Time) 
 // zero if there is none.
 func (s *Service) LastUse(ctx context.Context, key store.Name) (KeyUse, error) {
 	_, last, err := s.storedUse(ctx, key)
-	if noted, ok := s.uses.byKey.Load(key.Name); ok && noted.(*notedUse).Time.After(last.Time) {
-		last = noted.(*notedUse).KeyUse
+	return s.orNoted(key.Name, last), err
+}
+
+// orNoted returns a key's stored use, or a later one that this process has seen.
+func (s *Service) orNoted(id string, stored KeyUse) KeyUse {
+	if noted, ok := s.uses.byKey.Load(id); ok && noted.(*notedUse).Time.After(stored.Time) {
+		return noted.(*notedUse).KeyUse
 	}
-	return last, err
+	return stored
+}
+
+type ownedKey struct{ account, id string }
+
+// storedUses returns those of an account's keys, or of all keys if account is "".
+func (s *Service) storedUses(ctx context.Context, account string) (map[ownedKey]KeyUse, error) {
+	uses := map[ownedKey]KeyUse{}
+	err := s.each(ctx, store.NameKeyUse, account, func(n store.Name) error {
+		var use KeyUse
+		err := Decode(n, &use)
+		uses[ownedKey{n.Owner, n.Name}] = use
+		return err
+	})
+	return uses, err
 }
 
 // storedUse returns the row of a key's last use, which has no ID if there is none.
@@ -72,7 +91,7 @@ func (s *Service) storedUse(ctx context.Context, key store.Name) (n store.Name, 
 }
 
 // SaveKeyUses stores some of the uses that were noted and not stored yet, and forgets the old.
-// Whoever serves requests calls it about once a minute.
+// Whoever serves requests calls it every few seconds.
 func (s *Service) SaveKeyUses(ctx context.Context, now time.Time) error {
 	s.uses.saving.Lock()
 	defer s.uses.saving.Unlock()

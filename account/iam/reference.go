@@ -43,7 +43,8 @@ func (i *Identity) Reference() Reference {
 const ReasonExpired = "expired"
 
 // Resolve returns who a reference is at a time, by this node's copy of the registry.
-// Errors: [store.KindNotFound] if its account, user, role or key is gone or inactive;
+// Errors: [store.KindNotFound] if its account, user, role or key is gone or inactive, or if the key
+// has been so since its session began;
 // [store.KindDenied] with [ReasonExpired].
 func (s *Service) Resolve(ctx context.Context, r Reference, now time.Time) (*Identity, error) {
 	if r.Session != nil && !now.Before(r.Session.Expires) {
@@ -54,7 +55,7 @@ func (s *Service) Resolve(ctx context.Context, r Reference, now time.Time) (*Ide
 		if err != nil {
 			return nil, err
 		}
-		if k.UserID != r.ID {
+		if k.UserID != r.ID || r.Session != nil && !k.epoch.Continues(r.Session.KeyEpoch) {
 			return nil, noSuchKey(r.Key)
 		}
 		r.User = k.User // it may have been renamed

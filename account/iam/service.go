@@ -1,6 +1,7 @@
 package iam
 
 import (
+	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
@@ -10,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -21,6 +23,10 @@ const pageSize = 500
 
 // Service manages and authenticates. Make one with [New].
 type Service struct {
+	// Require returns the error of [version.NotFinalized] if the cluster is below a version. Set it before
+	// the first call. Nil means that the cluster has the newest version.
+	Require func(ctx context.Context, op string, need version.Cluster) error
+
 	names  store.Names
 	sealed cipher.AEAD
 	tokens tokenKey
@@ -40,7 +46,8 @@ type Service struct {
 	sessions             memo[string, *claims]    // by their tokens
 	sessionPolicies      memo[string, *Source]    // by their documents
 
-	uses keyUses
+	uses     keyUses
+	signOuts unsavedSignOuts
 }
 
 // New returns a service over a cluster's names. clusterKey seals secrets; every

@@ -12,7 +12,8 @@ import (
 // Session is what temporary credentials are besides the user, role or root that they come from.
 // Nothing of it is stored: it is in their token.
 type Session struct {
-	AccessKey string // given by [Service.Issue]
+	AccessKey string   // given by [Service.Issue]
+	KeyEpoch  KeyEpoch `json:",omitzero"` // of the parent's access key; given by [Service.Issue]
 	// Name is that of a role's session or of a federated user. A session without one is its
 	// parent again, for a time.
 	Name            string `json:",omitempty"`
@@ -58,6 +59,11 @@ func (s *Service) Issue(ctx context.Context, parent *Identity, session Session) 
 	if parent.Session != nil || parent.Service != nil || c.Role != "" && session.Name == "" {
 		return Credentials{}, &store.Error{Op: "issue credentials", Kind: store.KindInvalid, Resource: parent.ARN(), Hint: "use a long-term access key, or assume a role"}
 	}
+	epoch, err := s.EpochOf(ctx, parent)
+	if err != nil {
+		return Credentials{}, err
+	}
+	session.KeyEpoch = epoch
 	session.AccessKey, c.Session = NewID("ASIA"), &session
 	plain, err := json.Marshal(c)
 	if err != nil {

@@ -139,7 +139,7 @@ func grows(cmd []byte) bool {
 	}
 	// Tables are few, and are created on first use, which may be a sign-in.
 	// Credentials can be revoked on a full disk too.
-	small := []store.NameKind{store.NameTable, store.NameJoinToken, store.NameMetricsToken}
+	small := []store.NameKind{store.NameTable, store.NameJoinToken, store.NameMetricsToken, store.NameSignOuts}
 	return c.GetCreateName() != nil && !slices.Contains(small, store.NameKind(c.GetCreateName().GetName().GetKind())) || slices.ContainsFunc(c.GetCommitNames().GetChanges(), func(c *pb.NameChange) bool {
 		return c.GetOp() == uint32(store.NamePut) && c.GetName().GetId() == 0
 	})

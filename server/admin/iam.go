@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
@@ -14,7 +15,14 @@ func accountOf(u iam.Account) client.Account {
 }
 
 func keyOf(k iam.Key) client.AccessKey {
-	return client.AccessKey{ID: k.ID, Account: k.Account, Secret: k.Secret, Created: k.Created.Std()}
+	owner := "root"
+	if k.User != "" {
+		owner = "user/" + k.User
+	}
+	return client.AccessKey{
+		ID: k.ID, Account: k.Account, Secret: k.Secret, Created: k.Created.Std(),
+		Owner: owner, Inactive: k.Inactive, LastUsed: k.LastUse.Time.Truncate(time.Second), LastUsedService: k.LastUse.Service,
+	}
 }
 
 func (s *Server) accounts(r *http.Request) (any, error) {

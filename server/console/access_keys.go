@@ -37,7 +37,7 @@ func switchAccessKey(p principal) (*action, error) {
 	id, active := p.query("id"), p.query("active") != ""
 	verb := cmp.Or(when(active, "Activate"), "Deactivate")
 	return &action{
-		title: verb + " the access key", intro: ui.P("While ", ui.Code(id), " is inactive, its requests, mounts and console sessions are rejected."),
+		title: verb + " the access key", intro: ui.P("While ", ui.Code(id), " is inactive, its requests and mounts are rejected. Deactivating it also ends its sessions."),
 		plan: fixed(p.iamStep("UpdateAccessKey", p.params("AccessKeyId", id, "Status", cmp.Or(when(active, "Active"), "Inactive")), verb+"d the key.")),
 	}, nil
 }

@@ -70,10 +70,14 @@ func showAccount(v *visit) (*ui.Page, error) {
 		}},
 		card{title: "Access keys", actions: []ui.Link{link("Create a root key", at+"/keys/new")}, load: func() (any, error) {
 			keys, err := v.Admin.ListAccessKeys(v.ctx, name)
-			table := ui.NewTable("None. The account needs a key before anybody can use it.", "Access key ID", "Created", "")
+			table := ui.NewTable("None. The account needs a key before anybody can use it.", "Access key ID", "Owner", "State", "Created", "Last used", "")
 			shown, next := paginate(v, keys)
 			for _, k := range shown {
-				table.Add(ui.Code(k.ID), k.Created, buttons(k.ID, danger("Delete", href(at+"/keys/delete", "id", k.ID))))
+				used := any("Never")
+				if !k.LastUsed.IsZero() {
+					used = k.LastUsed
+				}
+				table.Add(ui.Code(k.ID), k.Owner, badge(cmp.Or(when(k.Inactive, "Inactive"), "Active")), k.Created, used, buttons(k.ID, danger("Delete", href(at+"/keys/delete", "id", k.ID))))
 			}
 			return []any{table, next}, err
 		}},

@@ -2,7 +2,7 @@
 //
 // It decides nothing itself. Each screen and action is a call of the admin API or of an AWS API,
 // signed with the user's own credentials (package backend), so IAM, quotas and the audit apply as
-// they do to any client. It stores nothing either: a session is a cookie (package session).
+// they do to any client. A session is a cookie (package session), and only its end is stored (signout.go).
 //
 // # Screens and actions
 //
@@ -19,6 +19,6 @@
 //
 // # Failures
 //
-// Sign-in and the screens of the cluster need no quorum. Each card of a page loads by itself and
+// Sign-in without an MFA code and the screens of the cluster need no quorum. Each card of a page loads by itself and
 // has a deadline, so one that fails shows its error while the others show their data.
 package console

@@ -115,7 +115,7 @@ func (p principal) showPolicies() (any, error) {
 func (p principal) showKeys() (any, error) {
 	found, err := p.iamAll("ListAccessKeys", p.params())
 	at := p.link().URL
-	table := ui.NewTable("None. The user needs a key to sign in here, and for any client.", "Access key ID", "State", "Created", "Last used", "")
+	table := ui.NewTable("None. The user needs a key to sign in here, and for any client.", "Access key ID", "Owner", "State", "Created", "Last used", "")
 	for _, k := range found.Keys {
 		used := any("Never")
 		if use, err := p.iam("GetAccessKeyLastUsed", backend.Params{"AccessKeyId": k.AccessKeyId}); err != nil {
@@ -127,7 +127,7 @@ func (p principal) showKeys() (any, error) {
 		if k.Status != "Active" {
 			change = link("Activate", href(at+"/keys/state", "id", k.AccessKeyId, "active", "on"))
 		}
-		table.Add(ui.Code(k.AccessKeyId), badge(k.Status), k.CreateDate, used, buttons(k.AccessKeyId, change, danger("Delete", href(at+"/keys/delete", "id", k.AccessKeyId))))
+		table.Add(ui.Code(k.AccessKeyId), "user/"+p.name, badge(k.Status), k.CreateDate, used, buttons(k.AccessKeyId, change, danger("Delete", href(at+"/keys/delete", "id", k.AccessKeyId))))
 	}
 	return table, err
 }

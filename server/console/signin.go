@@ -38,6 +38,8 @@ type credentials struct {
 	Key, Token string
 	// Digest is that of the secret, so that a new key with the same ID does not continue the session.
 	Digest []byte
+	// Epoch keeps the session from returning when its key is reactivated.
+	Epoch iam.KeyEpoch `json:",omitzero"`
 }
 
 func digest(secret string) []byte {
@@ -59,20 +61,42 @@ func (c *Console) identify(ctx context.Context, key, token string) (who *iam.Ide
 	return who, err
 }
 
-// resume returns the user of a request's session, with the policies that are in force now.
-func (c *Console) resume(r *http.Request) (*iam.Identity, aws.Credentials, error) {
+// resumed is a valid session.
+type resumed struct {
+	who   *iam.Identity
+	keys  aws.Credentials
+	login iam.Login
+}
+
+// resume returns a request's session, with the policies that are in force now.
+func (c *Console) resume(r *http.Request) (*resumed, error) {
 	var s credentials
-	if !c.cookies.Get(r, sessionCookie, &s, clustertime.Now()) {
-		return nil, aws.Credentials{}, errNoSession
+	id, expires, ok := c.cookies.Open(r, sessionCookie, &s, clustertime.Now())
+	if !ok {
+		return nil, errNoSession
 	}
 	who, err := c.identify(r.Context(), s.Key, s.Token)
-	if errors.Is(err, errWrongKey) || err == nil && subtle.ConstantTimeCompare(digest(who.Secret), s.Digest) != 1 {
-		err = errNoSession
+	var epoch iam.KeyEpoch
+	if err == nil {
+		epoch, err = c.cfg.IAM.EpochOf(r.Context(), who)
 	}
+	if errors.Is(err, errWrongKey) || store.Is(err, store.KindNotFound) {
+		return nil, errNoSession
+	} else if err != nil {
+		return nil, err
+	}
+	if subtle.ConstantTimeCompare(digest(who.Secret), s.Digest) != 1 || !epoch.Continues(s.Epoch) {
+		return nil, errNoSession
+	}
+	login := iam.Login{ID: id, Expires: expires}
+	ended, err := c.cfg.IAM.SignedOut(r.Context(), who, login)
 	if err != nil {
-		return nil, aws.Credentials{}, err
+		return nil, err
 	}
-	return who, aws.Credentials{AccessKeyID: s.Key, SecretAccessKey: who.Secret, SessionToken: s.Token}, nil
+	if ended {
+		return nil, errNoSession
+	}
+	return &resumed{who, aws.Credentials{AccessKeyID: s.Key, SecretAccessKey: who.Secret, SessionToken: s.Token}, login}, nil
 }
 
 func (c *Console) askToSignIn(w http.ResponseWriter, r *http.Request, err error) {
@@ -121,11 +145,16 @@ func (c *Console) signIn(w http.ResponseWriter, r *http.Request, next string, at
 	ctx, cancel := context.WithTimeout(r.Context(), actionTime)
 	defer cancel()
 	who, token, err := attempt(ctx)
+	var epoch iam.KeyEpoch
 	if err == nil {
-		err = c.cookies.Set(w, r, sessionCookie, credentials{who.AccessKey, token, digest(who.Secret)}, now.Add(sessionLife))
+		epoch, err = c.cfg.IAM.EpochOf(ctx, who)
+	}
+	if err == nil {
+		err = c.cookies.Set(w, r, sessionCookie, credentials{who.AccessKey, token, digest(who.Secret), epoch}, now.Add(sessionLife))
 	}
 	if recorder := c.audit.Load(); recorder != nil {
 		call := &audit.Call{Service: "signin", Name: "ConsoleLogin", Who: who}
+		call.Additional = map[string]string{"MFAUsed": cmp.Or(when(who != nil && who.Session != nil && !who.Session.MFA.IsZero(), "Yes"), "No")}
 		if call.Over(r); err != nil {
 			_, call.ErrorMessage = describe(err)
 			call.ErrorCode = "AccessDenied"
@@ -162,7 +191,14 @@ func (c *Console) signInWithKey(w http.ResponseWriter, r *http.Request) {
 		if store.Is(err, store.KindUnavailable) {
 			err = errTooMany
 		}
-		return who, token, err
+		if err != nil {
+			return who, "", err
+		}
+		c.cfg.IAM.NoteUse(who, "signin", c.cfg.Region, clustertime.Now())
+		if code := strings.Join(strings.Fields(r.PostForm.Get("mfa")), ""); code != "" {
+			return c.withMFA(ctx, who, code)
+		}
+		return who, token, nil
 	})
 }
 
@@ -178,7 +214,7 @@ func (c *Console) Link(accessKey string) string {
 }
 
 func (c *Console) signInWithLink(w http.ResponseWriter, r *http.Request) {
-	if _, _, err := c.resume(r); err == nil && c.link.Load() == nil { // it was used in this browser
+	if _, err := c.resume(r); err == nil && c.link.Load() == nil { // it was used in this browser
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
@@ -190,9 +226,4 @@ func (c *Console) signInWithLink(w http.ResponseWriter, r *http.Request) {
 		who, err := c.identify(ctx, l.key, "")
 		return who, "", err
 	})
-}
-
-func (c *Console) signOut(w http.ResponseWriter, r *http.Request) {
-	c.cookies.Clear(w, r, sessionCookie)
-	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }

@@ -40,12 +40,12 @@ type visit struct {
 
 func (c *Console) signedIn(route Route) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who, keys, err := c.resume(r)
+		s, err := c.resume(r)
 		if err != nil {
 			c.askToSignIn(w, r, err)
 			return
 		}
-		v := &visit{Caller: backend.NewCaller(&c.adminAPI, &c.awsAPIs, r, c.cfg.Region, keys), console: c, w: w, r: r, ctx: r.Context(), who: who}
+		v := &visit{Caller: backend.NewCaller(&c.adminAPI, &c.awsAPIs, r, c.cfg.Region, s.keys), console: c, w: w, r: r, ctx: r.Context(), who: s.who}
 		v.operator, v.administrator = v.mayAdminister("cairn:Read"), v.mayAdminister("cairn:Administer")
 		if route.Operator && !v.operator {
 			err = &refusal{http.StatusForbidden, "This page is for operators of the cluster: users of the root account with the policy CairnReadOnlyAccess or CairnAdministratorAccess."}

@@ -123,6 +123,8 @@ func TestSessions(t *testing.T) {
 		c.root.act(t, at("/access/users/ann/keys/state", "id", k.id))
 		require.False(t, signedIn())
 		c.root.act(t, at("/access/users/ann/keys/state", "id", k.id, "active", "on"))
+		require.False(t, signedIn(), "it does not return with the key")
+		ann = signIn(t, c.Admin, k)
 		require.True(t, signedIn())
 		c.root.act(t, "/access/users/ann/delete")
 		require.False(t, signedIn())

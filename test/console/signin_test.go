@@ -98,6 +98,13 @@ func TestAnyNodeAndNoQuorum(t *testing.T) {
 	require.Contains(t, u.submit(t, "/operations/join").text(), "cairn join")
 	require.NotContains(t, u.see(t, "/what-if?without=a").text(), "Kill for real")
 
+	leaving := signIn(t, info("a1").URL, root)
+	stolen := leaving.copied(t)
+	stolen.base = info("b1").URL
+	require.True(t, stolen.signedIn(t))
+	leaving.post(t, "/logout", nil)
+	require.False(t, stolen.signedIn(t), "on another node")
+
 	u.base = info("a1").URL
 	require.Eventually(t, func() bool {
 		signIn(t, info("b1").URL, root).put(t, "bucket", "traced", "", "")
@@ -108,6 +115,8 @@ func TestAnyNodeAndNoQuorum(t *testing.T) {
 	for _, name := range []string{"b1", "c1"} {
 		nodes.Node(name).Kill()
 	}
+	stolen.base = u.base
+	require.False(t, stolen.signedIn(t), "without a quorum")
 	u = signIn(t, u.base, root)
 	require.EventuallyWithT(t, func(c *assert.CollectT) { // after a slow survey, the page shows the previous one
 		assert.Regexp(c, `Unavailable.*Problems.*Next step.*history cannot be read`, u.see(t, "/").text())

@@ -1,11 +1,8 @@
 package iamapi
 
 import (
-	"context"
-	"log/slog"
 	"maps"
 	"sync"
-	"time"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/api/access/query"
@@ -18,18 +15,12 @@ const Service = "iam"
 
 const namespace = "https://iam.amazonaws.com/doc/2010-05-08/"
 
-// saveInterval is how often the last uses of access keys that this process has seen are stored.
-const saveInterval = time.Minute
-
-// API is an http.Handler. It owns one goroutine, which Close ends.
+// API is an http.Handler.
 type API struct {
 	*query.Handler
 	names store.Names
 	iam   *iam.Service
 	turns sync.Map // by canonical id, a chan struct{} that is full while a change of the account runs
-
-	stop context.CancelFunc
-	done sync.WaitGroup
 }
 
 // New returns the API over the registry that cfg.IAM reads. It also serves more, operations
@@ -42,32 +33,7 @@ func New(cfg access.Config, names store.Names, more map[string]query.Operation) 
 	if a.Handler, err = query.New(cfg, &query.API{Namespace: namespace, Operations: operations, Errors: wordError}); err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	a.stop = stop
-	a.done.Go(func() { a.saveUses(ctx, cfg.Logger) })
 	return a, nil
-}
-
-// Close ends the goroutine and takes the metrics back.
-func (a *API) Close() {
-	a.stop()
-	a.done.Wait()
-	a.Handler.Close()
-}
-
-func (a *API) saveUses(ctx context.Context, log *slog.Logger) {
-	tick := time.NewTicker(saveInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-tick.C:
-			if err := a.iam.SaveKeyUses(ctx, now); err != nil && ctx.Err() == nil {
-				log.Warn("cannot save the last-used times of access keys yet", "err", err)
-			}
-		}
-	}
 }
 
 // operations is the table of all that is served.

@@ -177,10 +177,17 @@ func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) (err error
 	var ids []string
 	for _, k := range u.Keys {
 		row := c.row(store.NameAccessKey, k.ID)
-		if own := c.decodeKey(row); row.ID != 0 && (own == nil || own.UserID != e.ID) || slices.Contains(ids, k.ID) {
+		own := c.decodeKey(row)
+		if row.ID != 0 && (own == nil || own.UserID != e.ID) || slices.Contains(ids, k.ID) {
 			return notImported("the access key " + k.ID + " already belongs to somebody else")
 		}
 		limits := iam.KeyRow{Inactive: k.Inactive, Expires: k.Expires, Policy: k.Policy}
+		if own != nil {
+			if err := c.api.iam.SwitchKey(c.Context(), &own.KeyRow, k.Inactive); err != nil {
+				return err
+			}
+			limits.Switches = own.Switches
+		}
 		if row.Attrs, err = c.api.iam.UserKeyAttrs(c.account, e.Entity, k.ID, k.Secret, limits); err != nil {
 			return notImported(err.Error())
 		}

@@ -154,7 +154,9 @@ func updateAccessKey(c *call, in *updateKeyInput) (*none, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.Inactive = in.Status == "Inactive"
+	if err := c.api.iam.SwitchKey(c.Context(), &k.KeyRow, in.Status == "Inactive"); err != nil {
+		return nil, err
+	}
 	c.saveKey(k)
 	return nil, nil
 }

@@ -65,11 +65,24 @@ func newKeyListCommand(g *global) *cobra.Command {
 			fetch := func(api *cluster) ([]client.AccessKey, error) {
 				return api.ListAccessKeys(c.Context(), strings.Join(args, ""))
 			}
-			return list(g, fetch, "ACCESS KEY\tACCOUNT\tCREATED", func(k *client.AccessKey) string {
-				return fmt.Sprintf("%s\t%s\t%s", k.ID, k.Account, k.Created.Format(time.RFC3339))
-			})
+			return list(g, fetch, "ACCESS KEY\tACCOUNT\tCREATED\tOWNER\tSTATE\tLAST USED", accessKeyRow)
 		},
 	}
+}
+
+func accessKeyRow(k *client.AccessKey) string {
+	row := fmt.Sprintf("%s\t%s\t%s", k.ID, k.Account, k.Created.Format(time.RFC3339))
+	if k.Owner == "" { // the node is of an earlier release
+		return row + "\tunknown\tunknown\tunknown"
+	}
+	state, used := "active", "never"
+	if k.Inactive {
+		state = "inactive"
+	}
+	if !k.LastUsed.IsZero() {
+		used = k.LastUsed.In(k.Created.Location()).Format(time.RFC3339)
+	}
+	return fmt.Sprintf("%s\t%s\t%s\t%s", row, k.Owner, state, used)
 }
 
 func newKeyRemoveCommand(g *global) *cobra.Command {

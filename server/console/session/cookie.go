@@ -1,8 +1,8 @@
 // Package session has the console's cookies and its limit on sign-in attempts.
 //
 // A cookie holds its whole state, encrypted and authenticated under a key that is derived from the
-// cluster key. Nothing is stored, so a cookie works on every node and without a quorum. For the
-// same reason a copy of a cookie works until it expires, or until its access key is removed.
+// cluster key. Nothing is stored, so a cookie works on every node and without a quorum. To end a
+// session before it expires, the console stores the ID of its cookie in IAM.
 package session
 
 import (
@@ -74,17 +74,27 @@ func (j *Jar) Set(w http.ResponseWriter, r *http.Request, purpose string, value 
 // Get reads a value that was set for the purpose and has not expired. It accepts none if the name
 // occurs twice: a page on another port of the host may have added one with a narrower path.
 func (j *Jar) Get(r *http.Request, purpose string, into any, now time.Time) bool {
+	_, _, ok := j.Open(r, purpose, into, now)
+	return ok
+}
+
+// Open is [Jar.Get] that also returns when the cookie expires, and an ID that it shares only with its copies.
+func (j *Jar) Open(r *http.Request, purpose string, into any, now time.Time) (id string, expires time.Time, ok bool) {
 	found := r.CookiesNamed(j.cookie(r, purpose).Name)
 	if len(found) != 1 {
-		return false
+		return "", time.Time{}, false
 	}
 	sealed, err := base64.RawURLEncoding.DecodeString(found[0].Value)
 	if err != nil {
-		return false
+		return "", time.Time{}, false
 	}
 	plain, err := j.aead.Open(nil, nil, sealed, []byte(purpose))
 	e := envelope{Value: into}
-	return err == nil && json.Unmarshal(plain, &e) == nil && now.Before(e.Expires)
+	if err != nil || json.Unmarshal(plain, &e) != nil || !now.Before(e.Expires) {
+		return "", time.Time{}, false
+	}
+	sum := sha256.Sum256(sealed) // not of the text, which has several spellings
+	return hex.EncodeToString(sum[:12]), e.Expires, true
 }
 
 // Clear makes the browser delete a cookie.

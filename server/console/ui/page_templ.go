@@ -519,7 +519,7 @@ func SignIn(action, provider, key string, problem any) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 39, "\" required autocomplete=\"username\" autocapitalize=\"none\" spellcheck=\"false\"></div><div class=\"field\"><label for=\"secret\">Secret access key</label> <input id=\"secret\" name=\"secret\" type=\"password\" required autocomplete=\"current-password\"></div><details><summary>Temporary credentials</summary><div class=\"field\"><label for=\"token\">Session token</label> <input id=\"token\" name=\"token\" type=\"password\" autocomplete=\"off\"></div></details> ")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 39, "\" required autocomplete=\"username\" autocapitalize=\"none\" spellcheck=\"false\"></div><div class=\"field\"><label for=\"secret\">Secret access key</label> <input id=\"secret\" name=\"secret\" type=\"password\" required autocomplete=\"current-password\"></div><div class=\"field\"><label for=\"mfa\">MFA code (optional)</label> <input id=\"mfa\" name=\"mfa\" inputmode=\"numeric\" autocomplete=\"one-time-code\"></div><details><summary>Temporary credentials</summary><div class=\"field\"><label for=\"token\">Session token</label> <input id=\"token\" name=\"token\" type=\"password\" autocomplete=\"off\"></div></details> ")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -1,0 +1,53 @@
+package server
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	iamSaveInterval = 5 * time.Second
+	// lastIAMSaveTime is how long a node without a quorum delays its stop.
+	lastIAMSaveTime = time.Second
+)
+
+// keepSavingIAM stores what IAM holds only in memory, whichever listeners the node has: sign-outs that
+// could not be stored at once, and the last uses of keys. stop does so a last time.
+func (s *Server) keepSavingIAM() (stop func()) {
+	life, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		tick := time.NewTicker(iamSaveInterval)
+		defer tick.Stop()
+		for {
+			select {
+			case <-life.Done():
+				return
+			case <-tick.C:
+				s.saveIAM(life, iamSaveInterval)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+		s.saveIAM(context.Background(), lastIAMSaveTime)
+	}
+}
+
+func (s *Server) saveIAM(life context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(life, limit)
+	defer cancel()
+	err := s.iam.SaveSignOuts(ctx, clustertime.Now())
+	if err != nil && life.Err() == nil && store.ReasonOf(err) != version.Reason {
+		s.cfg.Logger.Warn("cannot tell the other nodes of a console sign-out yet", "err", err)
+	}
+	if err := s.iam.SaveKeyUses(ctx, clustertime.Now()); err != nil {
+		s.cfg.Logger.Debug("cannot save the last-used times of access keys yet", "err", err)
+	}
+}
