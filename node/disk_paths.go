@@ -56,8 +56,6 @@ type diskPath struct {
 
 	openErr error // of the last attempt to open found
 	retryAt time.Time
-
-	journalSuspect bool // a sync of the journal may have failed since it was last opened
 }
 
 func newDiskPaths(configured []config.Disk) *diskPaths {

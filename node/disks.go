@@ -1,11 +1,14 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"path/filepath"
 	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/node/config"
@@ -27,7 +30,7 @@ func (n *Node) openDisks() error {
 	n.data = data.NewServer(n.fabric, n.log)
 	n.data.Simulated = n.opts.Credentials == nil
 	n.onClose(func() error { return n.data.Close(!n.killed.Load()) })
-	n.holders = journal.NewServer(n.fabric, n.log)
+	n.holders = journal.NewServer(n.fabric, cmp.Or(n.opts.MetaFS, vfs.Default), filepath.Join(n.cfg.Dir, "journals"), n.log)
 	n.onClose(func() error { return n.holders.Close(!n.killed.Load()) })
 	for _, p := range n.paths.all {
 		err := n.identify(p)
@@ -100,16 +103,13 @@ func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
 	case err != nil:
 		n.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
 	}
-	p.problem, p.openErr, p.journalSuspect = "", nil, false
+	p.problem, p.openErr = "", nil
 	return nil
 }
 
 func (n *Node) openJournal(p *diskPath) error {
-	switch {
-	case diskClass(p.Class) == placement.DiskArchive:
+	if diskClass(p.Class) == placement.DiskArchive {
 		return nil // it takes no journal
-	case p.journalSuspect || p.open.JournalSuspect():
-		return n.holders.AddAfterFailure(p.open)
 	}
 	return n.holders.Add(p.open)
 }
@@ -129,7 +129,6 @@ func (n *Node) detach(p *diskPath) {
 	if err := errors.Join(n.holders.Remove(p.open), n.data.Remove(p.open)); err != nil {
 		n.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
 	}
-	p.journalSuspect = p.journalSuspect || p.open.JournalSuspect()
 	p.open = nil
 }
 
@@ -188,6 +187,9 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 	}
 	beats := n.data.Beats()
 	n.holders.Tell(beats)
+	if probes := n.probes.Load(); probes != nil {
+		probes.markHung(beats)
+	}
 	r := &pb.HeartbeatRequest{Node: uint32(n.id.Node), Incarnation: n.id.Incarnation[:], Disks: beats}
 	for _, g := range n.Groups() {
 		if !g.IsLeader() {

@@ -36,7 +36,16 @@ func (n *Node) startWriteProbes(ctx context.Context) *writeProbes {
 			p.follow(ctx, n.data.ByID(), &n.running)
 		}
 	})
+	n.probes.Store(p)
 	return p
+}
+
+// markHung marks the beats of the disks that complete no writes.
+func (p *writeProbes) markHung(beats []*pb.DiskBeat) {
+	stalls := p.stalls()
+	for _, b := range beats {
+		b.Hung = b.Disk != 0 && slices.ContainsFunc(stalls, func(s *pb.StallReport) bool { return s.Disk == b.Disk })
+	}
 }
 
 // follow starts probes of the disks that were opened, and stops those of disks that were closed

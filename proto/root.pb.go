@@ -3697,6 +3697,7 @@ type DiskBeat struct {
 	FsFree        uint64                 `protobuf:"varint,13,opt,name=fs_free,json=fsFree,proto3" json:"fs_free,omitempty"`
 	Drive         uint64                 `protobuf:"fixed64,14,opt,name=drive,proto3" json:"drive,omitempty"`    // equal for disks on one physical device, 0: not known
 	Starved       bool                   `protobuf:"varint,15,opt,name=starved,proto3" json:"starved,omitempty"` // its health is "full" for lack of descriptors or memory, not of space
+	Hung          bool                   `protobuf:"varint,16,opt,name=hung,proto3" json:"hung,omitempty"`       // it completes no writes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3832,6 +3833,13 @@ func (x *DiskBeat) GetDrive() uint64 {
 func (x *DiskBeat) GetStarved() bool {
 	if x != nil {
 		return x.Starved
+	}
+	return false
+}
+
+func (x *DiskBeat) GetHung() bool {
+	if x != nil {
+		return x.Hung
 	}
 	return false
 }
@@ -4639,7 +4647,7 @@ const file_root_proto_rawDesc = "" +
 	"\bLedGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06voters\x18\x03 \x03(\rR\x06voters\"\xf7\x02\n" +
+	"\x06voters\x18\x03 \x03(\rR\x06voters\"\x8b\x03\n" +
 	"\bDiskBeat\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x12\n" +
@@ -4656,7 +4664,8 @@ const file_root_proto_rawDesc = "" +
 	"\bfs_bytes\x18\f \x01(\x04R\afsBytes\x12\x17\n" +
 	"\afs_free\x18\r \x01(\x04R\x06fsFree\x12\x14\n" +
 	"\x05drive\x18\x0e \x01(\x06R\x05drive\x12\x18\n" +
-	"\astarved\x18\x0f \x01(\bR\astarved\"I\n" +
+	"\astarved\x18\x0f \x01(\bR\astarved\x12\x12\n" +
+	"\x04hung\x18\x10 \x01(\bR\x04hung\"I\n" +
 	"\vJournalBeat\x12\x12\n" +
 	"\x04full\x18\x01 \x01(\bR\x04full\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x12\n" +

@@ -56,7 +56,8 @@ type HeldSegment struct {
 type Journals interface {
 	// Place proposes the holders of n new segments: for each one to three that
 	// answer and have room, each in another zone if there are zones enough, else
-	// on another node, else on another disk. The nearest comes first. There is at
+	// on another node, else on another disk. The nearest comes first, but the
+	// caller's node is left out if three others can be had. There is at
 	// least one, else the error is [KindUnavailable] or [KindNoSpace].
 	Place(n int) ([][]uint32, error)
 
@@ -108,6 +109,10 @@ type Journals interface {
 	// Leaving returns the holders that are being drained. They serve on, Place proposes
 	// none of them, and the drain ends when no segment names them.
 	Leaving() []uint32
+
+	// Unsuitable returns further holders that the caller should move its own logs from. Place
+	// proposes none of them to this caller.
+	Unsuitable() []uint32
 }
 
 // ReasonFenced marks the refusal of an epoch that a newer one has replaced.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
@@ -70,7 +71,7 @@ func serveDisk(t testing.TB, f fabric.Fabric, id placement.DiskID) {
 	require.NoError(t, disk.Format(dir, disk.Identity{UUID: [16]byte{byte(id)}}))
 	d, err := disk.Open(dir, disk.Options{})
 	require.NoError(t, err)
-	s := NewServer(f, slog.New(slog.DiscardHandler))
+	s := NewServer(f, vfs.NewMem(), "journals", slog.New(slog.DiscardHandler))
 	require.NoError(t, s.Add(d))
 	require.NoError(t, d.Adopt([16]byte{1}, id))
 	t.Cleanup(func() {

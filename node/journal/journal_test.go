@@ -68,17 +68,24 @@ func TestPlace(t *testing.T) {
 		return seen[1]
 	}
 
-	require.Equal(t, keys(11, 12), place(t, client)[0], "the node's own come first")
+	require.Equal(t, keys(21), place(t, client)[0], "the owner is no replica if its zone has another node")
+	require.Equal(t, []uint32{11, 12}, client.Unsuitable())
 	require.Equal(t, keys(31, 41, 51), far(), "then one in each other zone")
 	for _, holders := range must(client.Place(50)) {
 		require.Len(t, holders, 3)
 		require.NotEqual(t, slices.Contains(holders, 31), slices.Contains(holders, 41))
 	}
 
+	c.node[2].State = uint32(root.Down)
+	c.publish(t)
+	require.Equal(t, keys(11, 12), place(t, client)[0], "three zones matter more")
+	require.Empty(t, client.Unsuitable())
+
+	c.node[2].State = uint32(root.Up)
 	c.disk[11].Journal.Full, c.disk[12].Journal = true, nil
 	c.disk[31].Health = 2
 	c.publish(t)
-	require.Equal(t, keys(21), place(t, client)[0], "then those of its zone")
+	require.Equal(t, keys(21), place(t, client)[0])
 	require.Equal(t, keys(41, 51), far())
 
 	c.node[5].State = uint32(root.Suspect)
@@ -104,6 +111,23 @@ func TestPlace(t *testing.T) {
 	_, err = client.Place(1)
 	require.Equal(t, store.KindUnavailable, store.KindOf(err))
 	require.Equal(t, []uint32{11, 12, 21, 31, 41, 51}, client.Holders(), "also those that do not answer")
+}
+
+func TestPlaceAvoidsHungDisks(t *testing.T) {
+	c := newCell()
+	c.add("a", 1, 11)
+	c.add("b", 2, 21, 22)
+	c.add("c", 3, 31)
+	client := NewClient(fabrics(t, 1, false)[0], c.view, c.live)
+	c.disk[21].Hung, c.disk[31].Hung = true, true
+	c.publish(t)
+	require.Equal(t, [3]map[uint32]bool{keys(11), keys(22), {}}, place(t, client))
+	require.Equal(t, []uint32{21, 31}, client.Unsuitable())
+
+	c.disk[22].Hung = true
+	c.publish(t)
+	require.Len(t, must(client.Place(1))[0], 3, "one node must not acknowledge writes alone")
+	require.Empty(t, client.Unsuitable())
 }
 
 func must(all [][]uint32, err error) [][]uint32 {

@@ -32,10 +32,13 @@ type candidate struct {
 	id   placement.DiskID
 	node placement.NodeID
 	zone string
+	hung bool    // it completes no writes
 	far  int     // 0: this node, 1: its zone, 2: elsewhere
 	load float64 // what is in its journal, in segments, and one more
 	rank float64 // drawn anew for each segment
 }
+
+func (x candidate) local() bool { return x.far == 0 }
 
 // Holders implements [store.Journals].
 func (c *Client) Holders() []uint32 {
@@ -69,9 +72,26 @@ func (c *Client) Leaving() (out []uint32) {
 	return out
 }
 
+// Unsuitable implements [store.Journals]: the disks that hang and those of this node, as far as
+// Place does without them.
+func (c *Client) Unsuitable() (out []uint32) {
+	if c.view.Cluster().GetCollectionHeld() { // see Leaving
+		return nil
+	}
+	all, _ := c.candidates()
+	preferred := c.preferred(all)
+	for _, x := range all {
+		if (x.hung || x.local()) && !slices.ContainsFunc(preferred, func(y candidate) bool { return y.id == x.id }) {
+			out = append(out, uint32(x.id))
+		}
+	}
+	return out
+}
+
 // Place implements [store.Journals].
 func (c *Client) Place(n int) ([][]uint32, error) {
 	all, full := c.candidates()
+	all = c.preferred(all)
 	// One node alone must not hold acknowledged writes just because the others are full.
 	if len(full) > 0 && (len(all) == 0 || !several(all) && several(slices.Concat(all, full))) {
 		return nil, &store.Error{Op: "place journal", Kind: store.KindNoSpace, Hint: "add disks or delete data"}
@@ -91,9 +111,7 @@ func (c *Client) Place(n int) ([][]uint32, error) {
 }
 
 // candidates returns the disks that answer and have room; full are those that
-// answer and have none. Those that did not answer this process lately are left
-// out if there are others, unless these are all on one node: while it is this process
-// that is cut off, what it wrote there would be nowhere else.
+// answer and have none.
 func (c *Client) candidates() (all, full []candidate) {
 	self := c.fabric.Self()
 	home := c.view.Node(self).GetZone()
@@ -114,13 +132,33 @@ func (c *Client) candidates() (all, full []candidate) {
 			x.far = 1
 		}
 		x.load = 1 + float64(beat.Journal.Live)/segmentBytes
+		x.hung = beat.Hung
 		all = append(all, x)
 	}
-	good := slices.DeleteFunc(slices.Clone(all), func(x candidate) bool { return c.avoids(x.id) })
-	if len(good) > 0 && (several(good) || !several(all)) {
-		all = good
-	}
 	return all, full
+}
+
+// preferred leaves out the candidates that hang or did not answer this process lately. It also leaves
+// out this node, if the others can hold all replicas: a takeover needs two of three, so an owner
+// that is also a replica would leave no margin for another failure.
+func (c *Client) preferred(all []candidate) []candidate {
+	all = avoiding(all, func(x candidate) bool { return x.hung })
+	all = avoiding(all, func(x candidate) bool { return c.avoids(x.id) })
+	others := slices.DeleteFunc(slices.Clone(all), candidate.local)
+	if len(pick(others, differ(all))) == maxHolders {
+		return others
+	}
+	return all
+}
+
+// avoiding returns the candidates that are not bad. It returns all if that would leave none, or
+// one node of several: acknowledged writes would be nowhere else.
+func avoiding(all []candidate, bad func(candidate) bool) []candidate {
+	good := slices.DeleteFunc(slices.Clone(all), bad)
+	if len(good) > 0 && (several(good) || !several(all)) {
+		return good
+	}
+	return all
 }
 
 // several reports whether the candidates are on several nodes.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -40,7 +42,8 @@ const (
 
 // Server has the holders of a node.
 type Server struct {
-	log *slog.Logger
+	log      *slog.Logger
+	suspects *suspects
 
 	mu      sync.RWMutex
 	members []*member
@@ -57,9 +60,10 @@ type member struct {
 	stop func() // ends its maintenance, and waits for that
 }
 
-// NewServer registers the calls. Holders are added one by one.
-func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
-	s := &Server{log: log}
+// NewServer registers the calls. Holders are added one by one. The server records in
+// dir which journals have failed a write or a sync.
+func NewServer(f fabric.Fabric, fs vfs.FS, dir string, log *slog.Logger) *Server {
+	s := &Server{log: log, suspects: &suspects{fs: fs, dir: dir, log: log}}
 	s.life, s.cancel = context.WithCancel(context.Background())
 	f.Handle(MethodAppend, s.append)
 	f.Handle(MethodSync, s.sync)
@@ -72,19 +76,23 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 
 // Add opens the journal of an open disk, which must be closed after the server,
 // and begins to maintain it.
-func (s *Server) Add(d *disk.Disk) error { return s.add(d, false) }
-
-// AddAfterFailure is Add with [holder.Options.AfterFailure].
-func (s *Server) AddAfterFailure(d *disk.Disk) error { return s.add(d, true) }
-
-func (s *Server) add(d *disk.Disk, afterFailure bool) error {
+func (s *Server) Add(d *disk.Disk) error {
 	st, err := d.Stats()
 	if err != nil {
 		return err
 	}
-	h, err := holder.Open(d, holder.Options{MaxBytes: min(max(st.Capacity/diskShare, minBytes), maxBytes), AfterFailure: afterFailure})
+	uuid := d.Identity().UUID
+	if d.WasMarked() {
+		s.suspects.add(uuid)
+	}
+	h, err := holder.Open(watchedDisk{d, s.suspects}, holder.Options{
+		MaxBytes: min(max(st.Capacity/diskShare, minBytes), maxBytes), AfterFailure: s.suspects.has(uuid),
+	})
 	if err != nil {
 		return err
+	}
+	if !h.Suspect() {
+		s.suspects.remove(uuid)
 	}
 	if err := h.Damage(); err != nil {
 		s.log.Warn("a journal is damaged; volumes continue on their other journal replicas", "disk", d.Identity().Disk, "err", err)

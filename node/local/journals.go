@@ -67,6 +67,13 @@ func (j journals) Leaving() []uint32 {
 	return nil
 }
 
+func (j journals) Unsuitable() []uint32 {
+	if r := j.cell.serving(); r != nil {
+		return r.node.Journals().Unsuitable()
+	}
+	return nil
+}
+
 func (j journals) do(ctx context.Context, f func(context.Context, store.Journals) error) error {
 	_, err := onNode(ctx, j.cell, true, func(ctx context.Context, n *node.Node) (none, error) { return none{}, f(ctx, n.Journals()) })
 	return err

@@ -48,6 +48,7 @@ type holder struct {
 	logs map[store.Log]*heldLog
 	dead chan struct{} // closed when its process ends
 	up   bool
+	shun bool   // see SetUnsuitable
 	life uint64 // of its machine
 }
 
@@ -163,6 +164,25 @@ func (j *Journals) Leaving() []uint32 {
 	return slices.Clone(j.leaving)
 }
 
+// SetUnsuitable makes a holder one that logs should move from, although it stays in the cluster.
+func (j *Journals) SetUnsuitable(holder uint32) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.holders[holder].shun = true
+}
+
+// Unsuitable implements [store.Journals].
+func (j *Journals) Unsuitable() (out []uint32) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for id, h := range j.holders {
+		if h.shun {
+			out = append(out, id)
+		}
+	}
+	return out
+}
+
 // Holders implements [store.Journals].
 func (j *Journals) Holders() []uint32 {
 	j.mu.Lock()
@@ -179,7 +199,7 @@ func (j *Journals) Place(n int) ([][]uint32, error) {
 	load := make(map[uint32]int)
 	zones := make(map[int]bool)
 	for id, h := range j.holders {
-		if !h.up || slices.Contains(j.leaving, id) {
+		if !h.up || h.shun || slices.Contains(j.leaving, id) {
 			continue
 		}
 		load[id], zones[h.zone] = 0, true

@@ -111,6 +111,7 @@ func (s *journals) testPlace(t *testing.T) {
 		require.Len(t, slices.Compact(slices.Sorted(slices.Values(p))), len(p), "a holder twice in %v", p)
 		for _, h := range p {
 			require.Contains(t, all, h)
+			require.NotContains(t, s.Unsuitable(), h)
 			s.sync(t, h)
 		}
 	}

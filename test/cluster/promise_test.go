@@ -71,6 +71,11 @@ func TestIdleClusterReportsHungDisks(t *testing.T) {
 	require.NotEqual(t, health.Healthy, s.Verdict)
 	require.Contains(t, s.Summary, "survives no loss")
 	require.False(t, mayStop())
+	journals := c.Node("a1").Journals()
+	require.Eventually(t, func() bool {
+		places, err := journals.Place(1)
+		return err == nil && len(places[0]) == 2 && len(journals.Unsuitable()) == 1
+	}, patience, 100*time.Millisecond, "journals avoid the hung disk")
 
 	thaw()
 	require.Eventually(t, mayStop, patience, 100*time.Millisecond)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -126,8 +128,8 @@ func (w *volumeWriters) check(t *testing.T, d host.Device) {
 	}
 }
 
-// Clients on two nodes write to a volume that a third one serves. That node dies, which
-// keeps a part of the journal too; it returns, and another holder's node dies, then the
+// Clients on two nodes write to a volume that a third one serves. That node dies;
+// it returns, and another holder's node dies, then the
 // new owner. No request fails, and what was acknowledged is there.
 func TestVolumeOutlivesItsOwners(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: func() []store.Machine { return []store.Machine{blocks.New()} }})
@@ -181,4 +183,47 @@ func TestVolumeOutlivesItsOwners(t *testing.T) {
 	long.check(t, d)
 	d.Close()
 	require.NoError(t, h.Close())
+}
+
+// Two nodes are a part of a zone and one more node, and they leave a quorum: the volume needs a
+// takeover, although one of them is a journal replica.
+func TestVolumeOutlivesItsOwnerAndAReplica(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{Machines: func() []store.Machine { return []store.Machine{blocks.New()} }})
+	id := newVolume(t, c.Node("c1").Store())
+	owner := volumeHost(t, c, "a1")
+	d, err := owner.Open(t.Context(), id)
+	require.NoError(t, err)
+	require.NoError(t, d.Write(t.Context(), numbered(0, 1, 4096), 0, true))
+	d.Close()
+
+	view := c.Node("a1").Root().View()
+	var replicas []string
+	require.Eventually(t, func() bool { // the first segments may predate the heartbeats of some nodes
+		for _, disks := range owner.Journals().Open {
+			replicas = nil
+			for _, disk := range disks {
+				replicas = append(replicas, view.Node(placement.NodeID(view.Disk(placement.DiskID(disk)).Node)).Name)
+			}
+			if len(replicas) < 3 || slices.Contains(replicas, "a1") {
+				return false
+			}
+		}
+		return len(replicas) > 0
+	}, patience, 50*time.Millisecond)
+	c.Kill("a1")
+	c.Kill(replicas[slices.IndexFunc(replicas, func(name string) bool { return name[0] == 'b' })])
+	var closing sync.WaitGroup
+	closing.Go(func() { _ = owner.Close() }) // it has no node to flush through
+	defer closing.Wait()
+
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	next := volumeHost(t, c, "c1")
+	d, err = next.Open(ctx, id)
+	require.NoError(t, err)
+	require.NoError(t, d.Write(ctx, numbered(1, 2, 4096), 4096, true))
+	(&volumeWriters{size: 4096, acked: map[int64]uint64{0: 1, 1: 2}}).check(t, d)
+	d.Close()
+	require.NoError(t, next.Close())
 }

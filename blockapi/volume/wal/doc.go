@@ -30,7 +30,8 @@
 //
 // A holder that is drained or lost is left in the same way, also by a log that nobody writes
 // to: it passes over all segments that name the holder, which go with the next flush. So are
-// segments that were registered during an outage, once more holders are available.
+// segments that were registered during an outage, once more or better holders are available. A
+// segment also ends if a holder no longer vouches for it (audit.go).
 //
 // If records are to be durable and too few holders are left that could say so, the volume
 // is asked to flush ([Config.Urge]).

@@ -31,6 +31,7 @@ func (l *Log) keep() {
 			return
 		case <-l.chores:
 		case <-tick.C:
+			l.audit()
 			if !l.mustVacate() {
 				continue
 			}
@@ -95,7 +96,7 @@ func (l *Log) register(ctx context.Context) error {
 // goodSpares counts the spares that are worth as much as one with these holders, and
 // that vacate will not pass over.
 func (l *Log) goodSpares(holders []uint32) (n int) {
-	leaving := l.cfg.Journals.Leaving()
+	leaving := l.toLeave()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, _ := l.pastLeavingLocked(leaving, len(holders))

@@ -44,3 +44,18 @@ func TestIdleLogWidensAfterAnOutage(t *testing.T) {
 		}
 	}, 1, 1, 1)
 }
+
+func TestIdleLogLeavesAnUnsuitableHolder(t *testing.T) {
+	run(t, func(e *env) {
+		l, _ := e.open()
+		e.write(l, 1, 10)
+		unsuitable := l.Holders()[0]
+		e.journals.SetUnsuitable(unsuitable)
+		time.Sleep(3 * vacateEvery)
+		require.NotEmpty(t, l.OpenReplicas())
+		for _, disks := range l.OpenReplicas() {
+			require.Len(t, disks, 3)
+			require.NotContains(t, disks, unsuitable)
+		}
+	}, 2, 1, 1)
+}

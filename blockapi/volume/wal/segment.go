@@ -47,6 +47,7 @@ type replica struct {
 	asked   machine.LSN // what the running Sync will have synced
 	there   machine.LSN // last, when the holder was asked what it has
 	dropped bool        // nothing is sent any more; what it has does not count
+	audit   audit
 }
 
 // spare is a segment that was registered and not begun.

@@ -8,9 +8,14 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
-// vacateEvery is how often a log looks whether one of its holders is drained or lost, or more
-// holders are available than its segments have.
+// vacateEvery is how often a log looks whether one of its holders is drained, lost or unsuitable,
+// or more holders are available than its segments have.
 const vacateEvery = 2 * time.Second
+
+// toLeave returns the holders that the log should not have segments on.
+func (l *Log) toLeave() []uint32 {
+	return slices.Concat(l.cfg.Journals.Leaving(), l.cfg.Journals.Unsuitable())
+}
 
 // pastLeavingLocked returns the first spare from which on no segment has one of the leaving
 // holders or fewer than width holders, and whether the present one or a spare before that has.
@@ -27,8 +32,7 @@ func (l *Log) pastLeavingLocked(leaving []uint32, width int) (first int, found b
 }
 
 func (l *Log) mustVacate() bool {
-	leaving := l.cfg.Journals.Leaving()
-	if l.hasUnfit(leaving, 0) {
+	if l.hasUnfit(l.toLeave(), 0) {
 		return true
 	}
 	if !l.hasUnfit(nil, machine.MaxHolders) {
@@ -58,9 +62,10 @@ func (l *Log) vacate(context.Context) error {
 	}
 	leaving := l.cfg.Journals.Leaving()
 	staying := slices.DeleteFunc(slices.Clone(l.cfg.Journals.Holders()), func(id uint32) bool { return slices.Contains(leaving, id) })
+	toLeave := l.toLeave()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	first, found := l.pastLeavingLocked(leaving, len(now[0]))
+	first, found := l.pastLeavingLocked(toLeave, len(now[0]))
 	s := l.presentLocked()
 	if !found || s == nil || l.mu.err != nil {
 		return nil

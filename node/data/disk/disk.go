@@ -98,8 +98,6 @@ type Disk struct {
 	rebuilt   bool // its index was damaged and made anew
 	marked    bool // it was marked as failed
 
-	journalFailed atomic.Bool
-
 	// failed is why the disk takes no writes any more. It is set once.
 	failed atomic.Pointer[error]
 }

@@ -51,11 +51,7 @@ func (d *Disk) Took(n int64) { d.count.journal.Add(n) }
 
 // Fail stops all writing to the disk until it is opened again, because a write or a sync
 // of the journal failed, and returns the error that callers get.
-func (d *Disk) Fail(cause error) error {
-	d.journalFailed.Store(true)
-	return d.fail(cause)
-}
+func (d *Disk) Fail(cause error) error { return d.fail(cause) }
 
-// JournalSuspect reports whether a sync of the journal may have failed: [Disk.Fail] was called, or
-// the disk was marked as failed when it was opened.
-func (d *Disk) JournalSuspect() bool { return d.marked || d.journalFailed.Load() }
+// WasMarked reports whether the disk was marked as failed when it was opened.
+func (d *Disk) WasMarked() bool { return d.marked }

@@ -147,7 +147,9 @@ func (o *one) Place(n int) ([][]uint32, error) {
 }
 
 func (*one) Leaving() []uint32 { return nil }
-func (*one) Holders() []uint32 { return []uint32{1} }
+
+func (*one) Unsuitable() []uint32 { return nil }
+func (*one) Holders() []uint32    { return []uint32{1} }
 
 func (o *one) of(id uint32) error {
 	if id != 1 {

@@ -106,6 +106,16 @@ func Open(d Disk, o Options) (*Holder, error) {
 // Damage tells what was damaged when the journal was opened, nil if nothing was.
 func (h *Holder) Damage() error { return h.damage }
 
+// Suspect reports whether the next Open in this boot needs [Options.AfterFailure] too, because there
+// was no room to record which segments are not whole.
+func (h *Holder) Suspect() bool {
+	h.tail.Lock()
+	defer h.tail.Unlock()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.o.AfterFailure && h.tail.old && len(h.logs) > 0
+}
+
 // Life tells this boot of the machine from others. After damage it is new too.
 func (h *Holder) Life() uint64 { return h.life }
 
