@@ -73,9 +73,10 @@ func (f *Fault) writeCanaries(ctx context.Context, impaired nodes) error {
 // was promised, and starts the nodes again. The impaired nodes are neither asked nor killed.
 func (f *Fault) checkPromise(ctx context.Context, impaired nodes) error {
 	oracle, working := f.Clients.Oracle, f.working(impaired)
+	owner := oracle.Canaries.VolumeOwner(ctx, oneOf(f, working...))
 	var members []promise.Node
 	for _, n := range f.Cluster.Nodes() {
-		members = append(members, promise.Node{Name: n.Name, Zone: n.Zone, Impaired: !slices.Contains(working, n)})
+		members = append(members, promise.Node{Name: n.Name, Zone: n.Zone, Impaired: !slices.Contains(working, n), Owner: n.Name == owner})
 	}
 	for range promise.Sources {
 		source := promise.Sources[oracle.turn%len(promise.Sources)]

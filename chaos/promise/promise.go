@@ -80,7 +80,7 @@ func askStatusLine(ctx context.Context, c Cluster, nodes []Node, rng *rand.Rand)
 		return nil, err
 	}
 	t, err := parseLine(line)
-	loss := t.draw(nodes, rng)
+	loss := t.drawWithin(nodes, rng)
 	if err != nil || len(loss) == 0 {
 		return nil, err
 	}
@@ -93,11 +93,11 @@ func askStatusJSON(ctx context.Context, c Cluster, nodes []Node, rng *rand.Rand)
 		return nil, err
 	}
 	t, err := parseJSON(status)
-	loss := t.draw(nodes, rng)
+	loss := t.drawWithin(nodes, rng)
 	if err != nil || len(loss) == 0 {
 		return nil, err
 	}
-	said := fmt.Sprintf("every policy and Raft group survives %d zone(s) and %d node(s)", t.zones, t.nodes)
+	said := fmt.Sprintf("all data and every Raft group survive %d zone(s) and %d node(s)", t.zones, t.nodes)
 	return &Promise{Source: StatusJSON, Said: said, Loss: loss}, nil
 }
 

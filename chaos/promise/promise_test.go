@@ -12,7 +12,9 @@ import (
 )
 
 // six are three zones of two nodes, of which a1 is impaired.
-var six = []Node{{"a1", "a", true}, {"a2", "a", false}, {"b1", "b", false}, {"b2", "b", false}, {"c1", "c", false}, {"c2", "c", false}}
+var six = []Node{
+	{Name: "a1", Zone: "a", Impaired: true}, {Name: "a2", Zone: "a"}, {Name: "b1", Zone: "b"}, {Name: "b2", Zone: "b"}, {Name: "c1", Zone: "c"}, {Name: "c2", Zone: "c"},
+}
 
 // canned gives fixed responses.
 type canned struct {
@@ -76,13 +78,31 @@ func TestLossIsAWholeZoneAndANodeThatAreNotImpaired(t *testing.T) {
 
 func TestJSONPromisesOnlyWhatAllPartsSurvive(t *testing.T) {
 	got, err := parseJSON([]byte(`{
-		"data": {"policies": [
+		"data": {"margin": "survives the loss of 1 zone, no more", "policies": [
 			{"class": "standard", "groups": 8, "survives_zones": 1, "survives_nodes": 0},
 			{"class": "standard", "groups": 0},
 			{"class": "one-zone", "groups": 8}]},
 		"metadata": {"groups": [{"margin": "survives the loss of 2 nodes, not of a zone"}]}}`))
 	require.NoError(t, err)
 	require.Equal(t, tolerance{nodes: 1}, got, "two nodes may be in two zones")
+
+	got, err = parseJSON([]byte(`{
+		"data": {"margin": "survives the loss of 1 zone, no more", "policies": [
+			{"class": "standard", "groups": 8, "survives_zones": 1, "survives_nodes": 1}]},
+		"metadata": {"groups": [{"margin": "survives the loss of 1 zone and 1 more node"}]}}`))
+	require.NoError(t, err)
+	require.Equal(t, tolerance{zones: 1}, got, "volume journals limit the data's margin")
+}
+
+func TestSmallerLossesIncludeTheOwnerOfAVolume(t *testing.T) {
+	nodes := []Node{{Name: "a1", Zone: "a"}, {Name: "a2", Zone: "a", Owner: true}, {Name: "b1", Zone: "b"}, {Name: "b2", Zone: "b"}}
+	pairs := map[string]bool{}
+	for seed := range uint64(100) {
+		if loss := (tolerance{1, 1}).drawWithin(nodes, rand.New(rand.NewPCG(seed, 0))); len(loss) == 2 {
+			pairs[loss[0]+loss[1]] = true
+		}
+	}
+	require.Equal(t, map[string]bool{"a2a1": true, "a2b1": true, "a2b2": true}, pairs)
 }
 
 func TestPlanAndOKToStopPromiseWhatWasAsked(t *testing.T) {

@@ -17,6 +17,8 @@ type Node struct {
 	// Impaired is set if a fault affects the node, or just did. Such a node is never part of a
 	// loss: its death would hide that the promise relied on it.
 	Impaired bool
+	// Owner is set if the node owns a volume that the oracle reads.
+	Owner bool
 }
 
 // tolerance is the loss of any so many zones, and of any so many nodes besides.
@@ -29,9 +31,31 @@ func (t tolerance) and(other tolerance) tolerance {
 }
 
 // draw returns the names of the nodes of one such loss, in random order.
-func (t tolerance) draw(nodes []Node, rng *rand.Rand) (loss []string) {
+func (t tolerance) draw(nodes []Node, rng *rand.Rand) []string {
+	return t.first(shuffled(nodes, rng))
+}
+
+// drawWithin is draw, but every second loss begins with a volume's owner, if there is one, and has
+// one node in place of each zone. That smaller loss is promised too, and it is harder for the
+// volume: with a quorum left, it needs a takeover.
+func (t tolerance) drawWithin(nodes []Node, rng *rand.Rand) []string {
+	nodes = shuffled(nodes, rng)
+	owner := slices.IndexFunc(nodes, func(n Node) bool { return n.Owner && !n.Impaired })
+	if owner < 0 || rng.IntN(2) == 0 {
+		return t.first(nodes)
+	}
+	nodes[0], nodes[owner] = nodes[owner], nodes[0]
+	return tolerance{nodes: t.zones + t.nodes}.first(nodes)
+}
+
+func shuffled(nodes []Node, rng *rand.Rand) []Node {
 	nodes = slices.Clone(nodes)
 	rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	return nodes
+}
+
+// first returns the loss that takes zones and nodes in the given order.
+func (t tolerance) first(nodes []Node) (loss []string) {
 	impaired, lost := map[string]bool{}, map[string]bool{}
 	for _, n := range nodes {
 		impaired[n.Zone] = impaired[n.Zone] || n.Impaired
@@ -90,10 +114,11 @@ func parseLine(line string) (tolerance, error) {
 	return tolerance{}, fmt.Errorf("%w: %q", ErrWording, line)
 }
 
-// parseJSON returns the least that a policy of the standard class or a Raft group survives.
+// parseJSON returns the least that the data, a policy of the standard class or a Raft group survives.
 func parseJSON(status []byte) (tolerance, error) {
 	var s struct {
 		Data struct {
+			Margin   string // allows for volume journals
 			Policies []struct {
 				Class  string
 				Groups int
@@ -115,8 +140,12 @@ func parseJSON(status []byte) (tolerance, error) {
 	if len(parts) == 0 || len(s.Metadata.Groups) == 0 { // the node has no cluster map yet
 		return tolerance{}, nil
 	}
+	margins := []string{s.Data.Margin}
 	for _, g := range s.Metadata.Groups {
-		t, err := parseWords(g.Margin)
+		margins = append(margins, g.Margin)
+	}
+	for _, margin := range margins {
+		t, err := parseWords(margin)
 		if err != nil {
 			return tolerance{}, err
 		}

@@ -3,6 +3,7 @@ package workload
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -89,6 +90,20 @@ func (c *Canaries) Write(ctx context.Context, g Gateway) error {
 		}
 	}
 	return err
+}
+
+// VolumeOwner returns the name of the node that serves the volume, or "" if the node asked cannot say.
+func (c *Canaries) VolumeOwner(ctx context.Context, asked *testproc.Node) string {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	var volume struct {
+		Owner string `json:"serving_node"`
+	}
+	out, err := asked.Cairn(ctx, "volume", "show", canaryResource, "--json")
+	if err != nil || json.Unmarshal(out, &volume) != nil {
+		return ""
+	}
+	return volume.Owner
 }
 
 // Acknowledged returns all canaries so far, and the newest objects that the S3 workload wrote once.

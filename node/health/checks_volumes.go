@@ -12,6 +12,7 @@ type VolumeLosses struct {
 	Impaired   []string // they were recovered without it
 
 	Unreported [][]uint32 // the disks of the journal segments that no node reports
+	Standalone [][]uint32 // the same in a dev cluster, whose volumes' owner outlives every node
 	Unowned    []string   // the volumes with such segments whose owner is gone or silent
 	Unknown    bool       // the metadata has not been read since nodes or disks came or went
 }

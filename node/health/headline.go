@@ -8,6 +8,16 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// Survives returns the promise of the first line in numbers: the zones that may be lost, and the
+// nodes in addition to those.
+func (s *Status) Survives() (zones, nodes int) {
+	if s.Verdict != Healthy && s.Verdict != Degraded || !s.Data.holds || len(s.Metadata.Groups) == 0 {
+		return 0, 0
+	}
+	m := s.Data.margin.And(s.Metadata.reads)
+	return m.Zones(), max(m.After[m.Zones()], 0)
+}
+
 // promise states the losses that both data and metadata survive.
 func promise(s *Status) string {
 	if len(s.Metadata.Groups) == 0 {

@@ -33,16 +33,21 @@ func (o *Outlook) journalServes(d placement.DiskID) bool {
 // openSegment is a journal segment that the next owner of its volume has to fence.
 type openSegment struct {
 	disks []uint32
-	owner placement.NodeID // 0: no node reports the volume, so it counts as having no owner
+	owner placement.NodeID // 0: no node reports the volume
+	// ownerless is set if the volume counts as having no owner now.
+	ownerless bool
 }
 
 func (f *Facts) openSegments() (segments []openSegment) {
 	for _, n := range f.Nodes {
 		for _, j := range f.ReportOf(n.Id).GetOpenJournals() {
-			segments = append(segments, openSegment{j.Disks, placement.NodeID(n.Id)})
+			segments = append(segments, openSegment{disks: j.Disks, owner: placement.NodeID(n.Id)})
 		}
 	}
 	for _, disks := range f.Volumes.Unreported {
+		segments = append(segments, openSegment{disks: disks, ownerless: true})
+	}
+	for _, disks := range f.Volumes.Standalone {
 		segments = append(segments, openSegment{disks: disks})
 	}
 	return segments
@@ -95,7 +100,7 @@ func (o *Outlook) Journals() (m placement.Margin, ok bool) {
 // addLostVolumes finds the open volumes that cannot be written or read after a loss.
 func (o *Outlook) addLostVolumes(loss Loss) {
 	for _, s := range o.f.openSegments() {
-		ownerLost := s.owner == 0 || slices.Contains(loss.Nodes, uint32(s.owner))
+		ownerLost := s.ownerless || slices.Contains(loss.Nodes, uint32(s.owner))
 		unreadable := o.strands(s.disks, ownerLost, noNode)
 		o.volumesUnreadable = o.volumesUnreadable || unreadable
 		o.VolumesWait = o.VolumesWait || unreadable || ownerLost && o.replicasLeft(s.disks, noNode) < toFence(s.disks)
@@ -179,16 +184,19 @@ func (o *Outlook) addTakeovers() {
 }
 
 // nodesBeforeStranding returns how many nodes, up to most, may be lost on top of a zone before a
-// volume cannot be read. It tries each subset of the segment's replicas and the volume's owner.
+// volume cannot be read. It tries each subset of the segment's replicas and the volume's owner,
+// with and without the rest of the zone: a smaller loss can be worse, because it leaves a quorum.
 func (o *Outlook) nodesBeforeStranding(s openSegment, zone string, most int) int {
 	owner, owned := o.topo.Node(s.owner)
 	replicas := s.disks[:min(len(s.disks), maxJournalReplicas)]
 	for subset := range 1 << (len(replicas) + 1) {
-		var extra []placement.NodeID
+		var chosen []placement.NodeID
+		extra := 0
 		add := func(n placement.Node) {
-			if n.Zone != zone && !slices.Contains(extra, n.ID) {
-				extra = append(extra, n.ID)
+			if n.Zone != zone && !slices.Contains(chosen, n.ID) {
+				extra++
 			}
+			chosen = append(chosen, n.ID)
 		}
 		if owned && subset&(1<<len(replicas)) != 0 {
 			add(owner)
@@ -198,9 +206,13 @@ func (o *Outlook) nodesBeforeStranding(s openSegment, zone string, most int) int
 				add(n)
 			}
 		}
-		lost := func(n placement.Node) bool { return n.Zone == zone || slices.Contains(extra, n.ID) }
-		if len(extra) <= most && o.strands(replicas, !owned || lost(owner), lost) {
-			most = len(extra) - 1
+		strands := func(lost func(placement.Node) bool) bool {
+			return o.strands(replicas, s.ownerless || owned && lost(owner), lost)
+		}
+		alone := func(n placement.Node) bool { return slices.Contains(chosen, n.ID) }
+		withZone := func(n placement.Node) bool { return n.Zone == zone || alone(n) }
+		if extra <= most && (strands(alone) || strands(withZone)) {
+			most = extra - 1
 		}
 	}
 	return most

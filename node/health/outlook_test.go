@@ -269,7 +269,7 @@ func TestTakeoverNeedsTwoJournalReplicas(t *testing.T) {
 	require.False(t, without(t, f, 1, 3).Writable())
 	require.False(t, without(t, f, 1, 3).Readable())
 	require.True(t, without(t, f, 1, 2, 3).Readable(), "without a quorum it is read without an owner")
-	require.Equal(t, fullPromise, Compute(f).Summary)
+	require.Equal(t, limitedByJournals, Compute(f).Summary, "a1 and b1 are a part of a zone and one more node")
 
 	// Without zone a, four voters would remain, and one journal replica.
 	f.Reports[5].Stalls = []*pb.StallReport{{Disk: 5, ForMs: 10_000}}

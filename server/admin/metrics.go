@@ -32,6 +32,8 @@ var (
 	descQuorum    = prometheus.NewDesc("cairn_group_quorum", "1 while the Raft group has a quorum.", []string{"group"}, nil)
 	descZones     = prometheus.NewDesc("cairn_policy_survives_zones", "Number of zones that the policy's data can currently lose.", []string{"policy"}, nil)
 	descNodes     = prometheus.NewDesc("cairn_policy_survives_nodes", "Number of nodes that the policy's data can lose in addition to those zones.", []string{"policy"}, nil)
+	descAllZones  = prometheus.NewDesc("cairn_survives_zones", "Number of zones that the cluster can currently lose, as in the first line of the status.", nil, nil)
+	descAllNodes  = prometheus.NewDesc("cairn_survives_nodes", "Number of nodes that the cluster can lose in addition to those zones.", nil, nil)
 	descSpace     = prometheus.NewDesc("cairn_disk_bytes", "Space of the disks that are in service, in bytes.", []string{"state"}, nil)
 	descJournal   = prometheus.NewDesc("cairn_journal_bytes", "Bytes of the volumes' journals.", []string{"state"}, nil)
 	descSlots     = prometheus.NewDesc("cairn_repair_slots", "Placement group slots that are not on their assigned disks.", []string{"state"}, nil)
@@ -45,6 +47,7 @@ func (m *statusMetrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descUp, descCondition, descHealthy, descQuorum, descZones, descNodes, descSpace, descJournal, descSlots, descDebts, descDeletes, descUsage,
 		descScrubBytes, descScrubbed, descFindings, descBadShards, descBadJournal, descCompared, descBadReplicas, descCertificate,
+		descAllZones, descAllNodes,
 	} {
 		ch <- d
 	}
@@ -103,6 +106,9 @@ func emitConditions(all []health.Condition, gauge emit) {
 }
 
 func emitData(st *health.Status, gauge emit) {
+	zones, nodes := st.Survives()
+	gauge(descAllZones, float64(zones))
+	gauge(descAllNodes, float64(nodes))
 	for _, p := range st.Data.Policies {
 		if p.Groups > 0 {
 			name := fmt.Sprintf("%d %s", p.ID, p.Code)

@@ -82,16 +82,25 @@ func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts)
 		return l, false, err
 	}
 	for _, j := range journals {
+		if _, onNode := peers.NodeOf(j.Volume.Owner); !onNode && j.Volume.Owner != "" && len(reports) == 0 {
+			l.Standalone = append(l.Standalone, j.Segments...)
+			continue
+		}
 		l.Unreported = append(l.Unreported, j.Segments...)
 		if reports[j.Volume.Owner] != nil || !mayBeRunning(f, j.Volume.Owner) {
 			l.Unowned = append(l.Unowned, j.Volume.ID.String())
 		}
 	}
-	l.Unreported = slices.CompactFunc(slices.SortedFunc(slices.Values(l.Unreported), slices.Compare), slices.Equal)
+	l.Unreported = distinctSets(l.Unreported)
+	l.Standalone = distinctSets(l.Standalone)
 	if lost := f.LostDisks(); len(lost) > 0 {
 		l.Unreadable, l.Impaired, err = volumes.LostJournals(ctx, lost)
 	}
 	return l, len(reports) == len(f.Nodes) && len(journals)+len(l.Unreadable)+len(l.Impaired) == 0, err
+}
+
+func distinctSets(sets [][]uint32) [][]uint32 {
+	return slices.CompactFunc(slices.SortedFunc(slices.Values(sets), slices.Compare), slices.Equal)
 }
 
 // mayBeRunning reports whether an owner that sent no report on its volumes may serve them all the
