@@ -1,13 +1,15 @@
 package placement
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/cairn-storage/cairn/store"
 )
 
 // Unfit returns, by policy, why its rows cannot move off the disks that are not in: there are too
-// few others, or the rows would survive less on them. The errors are those of [NewPlan].
+// few others, or the rows would survive less on them, or could acknowledge no write. The errors are
+// those of [NewPlan].
 func Unfit(t *Topology, policies []Policy, rows []PG) map[PolicyID]error {
 	unfit := map[PolicyID]error{}
 	for _, p := range policies {
@@ -16,11 +18,28 @@ func Unfit(t *Topology, policies []Policy, rows []PG) map[PolicyID]error {
 			continue
 		}
 		before := t.withIn(func(d Disk) bool { return d.Admin.Counted() && held[d.ID] })
-		if err := checkPolicy(before, t, p, false); err != nil {
+		err := checkPolicy(before, t, p, false)
+		if err == nil {
+			err = checkLevel(t, p)
+		}
+		if err != nil {
 			unfit[p.ID] = err
 		}
 	}
 	return unfit
+}
+
+// checkLevel fails if the rows of a policy cannot survive the failure domain that its writes must,
+// as when one machine with three disks is all that is left of three.
+func checkLevel(t *Topology, p Policy) error {
+	m, err := Promise(t, p)
+	if err != nil || p.M == 0 || p.Level == LevelDisk || p.Level == LevelNode && m.After[0] > 0 || m.Zones() > 0 {
+		return err
+	}
+	return &store.Error{
+		Op: "plan", Kind: store.KindPrecondition, Reason: "below-safety", Resource: p.Code(),
+		Err: fmt.Errorf("too few %ss are left for it to accept writes", p.Level), Hint: "add nodes first",
+	}
 }
 
 // FormerPromise is [Promise] with every disk in that the policy's rows name.

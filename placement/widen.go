@@ -14,9 +14,10 @@ type Widening struct {
 }
 
 // Widen compares the open policies with those that [ChoosePolicies] gives now. A policy
-// that is chosen again stays, as does one of a class for which none is. It fails with
-// [store.KindPrecondition] if a successor survives less, or is narrower. Only the codes of
-// one machine may become narrower, to spread over several.
+// that is chosen again stays, as does one of a class for which none is, unless that is a wide
+// class which the standard has outgrown. It fails with [store.KindPrecondition] if a successor
+// survives less, or is narrower. Only the codes of one machine and outgrown wide ones may become
+// narrower, to spread further.
 func Widen(t *Topology, policies []Policy) (*Widening, error) {
 	chosen, err := ChoosePolicies(t)
 	if err != nil {
@@ -50,8 +51,30 @@ func Widen(t *Topology, policies []Policy) (*Widening, error) {
 	if err := w.mergeCopies(t, policies); err != nil {
 		return nil, err
 	}
+	if err := w.mergeWide(t, policies); err != nil {
+		return nil, err
+	}
 	return w, nil
 }
+
+// mergeWide moves the wide class into the standard one, if no wide code suits the cluster and its
+// own is for a smaller failure domain. The class is meant to be as safe as the standard.
+func (w *Widening) mergeWide(t *Topology, policies []Policy) error {
+	all := slices.DeleteFunc(slices.Concat(policies, w.Added), func(p Policy) bool {
+		_, replaced := w.Successors[p.ID]
+		return replaced
+	})
+	wide, _ := Select(all, store.ClassWide, store.MaxBlob)
+	standard, _ := Select(all, store.ClassStandard, store.MaxBlob)
+	if wide.Class != store.ClassWide || wide.Level >= standard.Level {
+		return nil
+	}
+	w.Successors[wide.ID] = standard
+	return checkSuccessor(t, wide, standard)
+}
+
+// Changes reports whether any policy is added or replaced.
+func (w *Widening) Changes() bool { return len(w.Added)+len(w.Successors) > 0 }
 
 // mergeCopies gives the copies of small blobs the successor of the standard code, if that is
 // copies too.
@@ -78,8 +101,8 @@ func checkSuccessor(t *Topology, old, next Policy) error {
 			Err: fmt.Errorf("%s suits these nodes and %s", next.Code(), why), Hint: "add nodes first",
 		}
 	}
-	leavesMachine := old.Level == LevelDisk && next.Level > LevelDisk
-	if next.NarrowerThan(old) && !leavesMachine {
+	spreads := next.Level > old.Level && (old.Level == LevelDisk || old.Class == store.ClassWide)
+	if next.NarrowerThan(old) && !spreads {
 		return refuse("is narrower; codes can only be widened")
 	}
 	before, err := Promise(t, old)

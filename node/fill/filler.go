@@ -83,6 +83,8 @@ type Progress struct {
 	urgent   bool
 
 	unverified bool // it waits for a scan of the metadata
+
+	partial *partialCursor // owned by the running job, and handed on to the next
 }
 
 // Start begins to follow the map.
@@ -172,6 +174,10 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 	}
 	last := p
 	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), encoding: pg.Encoding, running: true, urgent: urgent}
+	p.partial = &partialCursor{}
+	if last != nil {
+		p.partial = last.partial
+	}
 	if last != nil && last.unverified {
 		p.Waits, p.unverified = last.Waits, true // it holds until a scan says otherwise
 	}

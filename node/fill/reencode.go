@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/cairn-storage/cairn/node/blob"
-	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -45,13 +44,19 @@ func (f *Filler) reencode(ctx context.Context, p *Progress, pg *placement.PG) er
 		return store.Errorf(store.KindUnavailable, "re-encode", "disk %d is not open", p.Disk)
 	}
 	cursor, err := local.FillCursor(uint32(pg.ID), pg.Gen)
+	advance := func(blob store.BlobID) error { return local.SetFillCursor(pg.Gen, blob) }
+	disks, listable := f.sourcesOf(pg)
+	if !listable {
+		cursor = p.partial.resume(pg.Gen, disks)
+		advance = p.partial.advance
+	}
 	if err == nil && cursor == (store.BlobID{}) {
 		err = f.checkHeadroom(pg)
 	}
 	if err != nil {
 		return err
 	}
-	sources, err := f.fenceAll(ctx, pg, f.sourcesOf(pg))
+	sources, err := f.fenceAll(ctx, pg, disks)
 	if err != nil {
 		return err
 	}
@@ -59,8 +64,16 @@ func (f *Filler) reencode(ctx context.Context, p *Progress, pg *placement.PG) er
 		s.last = cursor
 	}
 	f.cfg.Killpoint.At("reencode/fenced")
-	if err := f.reencodeListed(ctx, p, local, &merge{f: f, pg: pg, sources: sources}); err != nil {
+	if err := f.reencodeListed(ctx, p, &merge{f: f, pg: pg, sources: sources}, advance); err != nil {
 		return err
+	}
+	if !listable {
+		if err := f.checkNoCommitPending(pg); err != nil {
+			return err
+		}
+		if err := f.verified(p); err != nil {
+			return err
+		}
 	}
 	// A target that has died since its last write would be missing from the start.
 	if _, err := f.fenceAll(ctx, pg, pg.Target.Holders); err != nil {
@@ -99,7 +112,7 @@ func (f *Filler) fenceAll(ctx context.Context, pg *placement.PG, disks []placeme
 	return sources, nil
 }
 
-func (f *Filler) reencodeListed(ctx context.Context, p *Progress, local *disk.Disk, m *merge) error {
+func (f *Filler) reencodeListed(ctx context.Context, p *Progress, m *merge, advance func(store.BlobID) error) error {
 	view := f.cfg.Root.View()
 	for m.next(ctx) {
 		if row := view.PG(p.PG); row == nil || row.Gen != p.Gen {
@@ -110,7 +123,7 @@ func (f *Filler) reencodeListed(ctx context.Context, p *Progress, local *disk.Di
 			return err
 		}
 		f.note(p, n)
-		if err := local.SetFillCursor(p.Gen, m.blob); err != nil {
+		if err := advance(m.blob); err != nil {
 			return err
 		}
 		// Shard by shard, as the pacer charges no more than a blob at once.
@@ -125,7 +138,8 @@ func (f *Filler) reencodeListed(ctx context.Context, p *Progress, local *disk.Di
 
 // reencodeBlob takes every blob that can be decoded, since one that nothing refers to may
 // yet be committed. Of the others it passes over those that nothing refers to: behind the
-// fence they cannot get the shards that an acknowledgement needs.
+// fence they cannot get the shards that an acknowledgement needs. That does not hold for one
+// that may have those shards on disks that are marked out.
 func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.BlobID) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, mendTimeout)
 	defer cancel()
@@ -133,7 +147,8 @@ func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.Bl
 	if errors.Is(lost, blob.ErrTombstone) {
 		return f.reencodeOverTombstones(ctx, pg, id)
 	}
-	if lost == nil || !store.Is(lost, store.KindNotFound) && !store.Is(lost, store.KindCorrupt) && !f.tooFewLeft(ctx, pg, id) {
+	allAnswered := store.Is(lost, store.KindNotFound) || store.Is(lost, store.KindCorrupt)
+	if lost == nil || !allAnswered && !f.tooFewLeft(ctx, pg, id) {
 		return n, lost
 	}
 	owner, err := f.cfg.Blobs.Owner(ctx, id)
@@ -141,6 +156,10 @@ func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.Bl
 		return 0, nil // deleted meanwhile
 	} else if err != nil {
 		return 0, err
+	}
+	// Before the owner is asked: a commit that comes later must be impossible by then.
+	if pending := f.checkNoCommitPending(pg); pending != nil && !allAnswered && f.mayBeAcknowledged(ctx, pg, id) {
+		return 0, fmt.Errorf("key %q of %s has too few shards on the disks that are in: %w", owner.Key, f.cfg.Root.View().Describe(owner.NS), pending)
 	}
 	if used, err := f.cfg.Used(ctx, owner, id); err != nil || !used {
 		return 0, err

@@ -3,31 +3,88 @@ package fill
 import (
 	"context"
 	"slices"
+	"time"
 
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // A cluster that shrinks because it has lost disks has no others to rebuild their slots on. Its
-// groups are re-encoded from the disks that are left.
+// groups are re-encoded from the disks that are left. If those may not list every acknowledged blob,
+// a group is switched only when its target has all that the metadata refers to. Until then its row
+// names the lost disks, so that their shards can be read if they return.
 
-// sourcesOf returns the holders whose lists a re-encoding needs: all, or only those that count if
-// they list every acknowledged blob.
-func (f *Filler) sourcesOf(pg *placement.PG) []placement.DiskID {
+// sourcesOf returns the holders that count, and whether they list every acknowledged blob.
+func (f *Filler) sourcesOf(pg *placement.PG) (_ []placement.DiskID, listable bool) {
 	view := f.cfg.Root.View()
 	policy := view.Policy(pg.Policy)
 	topo, err := view.Topology()
-	if err != nil || policy == nil || !placement.Listable(topo, *policy, pg) {
-		return pg.Holders
+	if err != nil || policy == nil {
+		return pg.Holders, true
 	}
-	return slices.DeleteFunc(slices.Clone(pg.Holders), func(d placement.DiskID) bool { return !topo.Counted(d) })
+	counted := slices.DeleteFunc(slices.Clone(pg.Holders), func(d placement.DiskID) bool { return !topo.Counted(d) })
+	return counted, placement.Listable(topo, *policy, pg)
+}
+
+// pendingFor is how long after its write a blob may still get its first reference: the 12 hours that
+// the metadata allows, and as much again for writers with an old map.
+const pendingFor = 24 * time.Hour
+
+// checkNoCommitPending fails if a blob that needs a group's absent disks may yet be committed, and
+// they may return. Only the old encoding could read it then.
+func (f *Filler) checkNoCommitPending(pg *placement.PG) error {
+	view := f.cfg.Root.View()
+	for _, id := range pg.Holders {
+		d := view.Disk(id)
+		isOut := placement.AdminState(d.GetAdmin()) == placement.DiskOut
+		if isOut && d.Reason != root.RemovedReason && clustertime.Since(time.UnixMilli(d.ChangedMs)) < pendingFor {
+			return store.Errorf(store.KindUnavailable, "re-encode",
+				"a write that is not committed yet may need disk %d; bring it back, remove its node, or wait until it has been marked out for a day", id)
+		}
+	}
+	return nil
+}
+
+// partialCursor is how far a re-encoding from lists that may lack blobs has come. It is not stored:
+// a disk that returns may list blobs before it, and the row's generation does not change then.
+type partialCursor struct {
+	gen   uint32
+	disks []placement.DiskID
+	last  store.BlobID
+}
+
+// resume returns the last blob that was re-encoded from the same lists, or else the zero id.
+func (c *partialCursor) resume(gen uint32, disks []placement.DiskID) store.BlobID {
+	if c.gen != gen || !slices.Equal(c.disks, disks) {
+		*c = partialCursor{gen: gen, disks: disks}
+	}
+	return c.last
+}
+
+func (c *partialCursor) advance(blob store.BlobID) error {
+	c.last = blob
+	return nil
+}
+
+// targetHas reports whether every disk of a target says that it has its shard of a blob.
+func (f *Filler) targetHas(ctx context.Context, t *placement.Target, blob store.BlobID) bool {
+	for slot, d := range t.Holders {
+		node := placement.NodeID(f.cfg.Root.View().Disk(d).GetNode())
+		if _, err := f.cfg.Remote.Describe(ctx, node, d, disk.ShardID{Blob: blob, Index: t.Encoding.Index(slot)}); err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // tooFewLeft reports whether a group has lost disks, and the others say that they have too few
 // shards of a blob to decode it.
 func (f *Filler) tooFewLeft(ctx context.Context, pg *placement.PG, blob store.BlobID) bool {
-	sources, policy := f.sourcesOf(pg), f.cfg.Root.View().Policy(pg.Policy)
+	sources, _ := f.sourcesOf(pg)
+	policy := f.cfg.Root.View().Policy(pg.Policy)
 	if policy == nil || len(sources) == len(pg.Holders) {
 		return false
 	}

@@ -23,7 +23,7 @@ const (
 	verifyRest = 4
 )
 
-// verification is the check of one slot against the metadata, for one generation of its row.
+// verification is the check of one slot, or of the target of a re-encoding, against the metadata, for one generation of its row.
 // Its fields are guarded by Filler.mu.
 type verification struct {
 	gen    uint32
@@ -69,8 +69,9 @@ type slotCheck struct {
 	slot    int
 	index   uint8
 	local   *disk.Disk
-	lacking int    // references to blobs that have no shard here
-	first   string // the first of them
+	target  *placement.Target // set if slot is wholeGroup
+	lacking int               // references to blobs that have no shard here
+	first   string            // the first of them
 }
 
 func (f *Filler) takeChecks() map[placement.PGID][]*slotCheck {
@@ -81,7 +82,11 @@ func (f *Filler) takeChecks() map[placement.PGID][]*slotCheck {
 	for key, v := range f.verifications {
 		pg := f.cfg.Root.View().PG(key.pg)
 		if v.wanted && pg != nil && pg.Gen == v.gen && disks[v.disk] != nil {
-			checks[key.pg] = append(checks[key.pg], &slotCheck{of: v, slot: key.slot, index: pg.Encoding.Index(key.slot), local: disks[v.disk]})
+			c := &slotCheck{of: v, slot: key.slot, index: pg.Encoding.Index(key.slot), local: disks[v.disk]}
+			if key.slot == wholeGroup {
+				c.target = pg.Target
+			}
+			checks[key.pg] = append(checks[key.pg], c)
 		}
 		v.wanted = false
 	}
@@ -118,6 +123,9 @@ func (f *Filler) scan(ctx context.Context, checks map[placement.PGID][]*slotChec
 // holds reports whether a slot has its shard of a blob. Until the slot is known to be
 // incomplete, a missing shard is rebuilt: it may be owed by a write that is newer than the lists.
 func (f *Filler) holds(ctx context.Context, c *slotCheck, blob store.BlobID) bool {
+	if c.slot == wholeGroup {
+		return f.targetHas(ctx, c.target, blob)
+	}
 	id := disk.ShardID{Blob: blob, Index: c.index}
 	if c.lacking == 0 {
 		_, err := f.bring(ctx, c.local, c.of.gen, id, true)

@@ -56,8 +56,12 @@ func findRejectedWrites(v *view) []Condition {
 		What: "new data cannot be written: too few disks accept writes",
 		Next: "bring back the nodes and disks that are down or hung, or add new ones",
 	}
-	if v.outlook.TakesDataGivenRoom() {
+	switch {
+	case v.outlook.TakesDataGivenRoom():
 		c.Next = "delete data, or add disks beside the full ones"
+	case v.outlook.OutlivedItsCodes():
+		c.What = "new data cannot be written: too few nodes and disks are left for the erasure code"
+		c.Next = "bring back the disks that are marked out, or add new nodes; to go on with those that are left, run `cairn plan`, then `cairn apply`"
 	}
 	return []Condition{c}
 }

@@ -38,6 +38,12 @@ func (o *Outlook) TakesData() bool { return o.takesData(writeTarget{o.works, o.f
 // TakesDataGivenRoom is [Outlook.TakesData] as if no disk were full.
 func (o *Outlook) TakesDataGivenRoom() bool { return o.takesData(writeTarget{o.works, neverFull}, 0) }
 
+// OutlivedItsCodes reports whether the disks that are not marked out are too few for the codes of the
+// standard class, so that it takes no data even if they all work.
+func (o *Outlook) OutlivedItsCodes() bool {
+	return o.topo != nil && !o.takesData(writeTarget{o.topo.Counted, neverFull}, 0)
+}
+
 // PolicyTakesData reports whether a policy is known to accept new blobs.
 func (o *Outlook) PolicyTakesData(p placement.Policy) bool {
 	return o.policyTakesData(p, writeTarget{o.works, o.full}, 0)
@@ -116,6 +122,9 @@ func (o *Outlook) policyTakesData(p placement.Policy, to writeTarget, nodes int)
 		}
 		pg.Prev = nil // new shards go to the holders
 		whole := slotsOn(&pg, to.works) == p.All()
+		if whole && !p.Acked(&pg, o.topo, p.All()) {
+			return false // repairs have left it in too few zones or nodes
+		}
 		if p.PartialLevel() == placement.LevelDisk {
 			// A write with shards missing must survive the loss of one more disk.
 			return whole && nodes == 0 || placement.BlobMargin(o.topo, int(p.K)+1, &pg, 0, to.works).After[0] >= nodes

@@ -40,7 +40,7 @@ func okProtection(*view) string {
 }
 
 func findProtection(v *view) []Condition {
-	return slices.Concat(findFewVoters(v), findNarrowCodes(v), findBrokenMirror(v))
+	return slices.Concat(findFewVoters(v), findNarrowCodes(v), findOutgrownWide(v), findBrokenMirror(v))
 }
 
 func findBrokenMirror(v *view) (out []Condition) {
@@ -118,6 +118,20 @@ func findNarrowCodes(v *view) []Condition {
 		}}
 	}
 	return nil
+}
+
+// findOutgrownWide is about a wide class that has kept the code of a smaller cluster.
+func findOutgrownWide(v *view) []Condition {
+	wide, _ := placement.Select(v.Facts.Policies, store.ClassWide, store.MaxBlob)
+	standard, _ := placement.Select(v.Facts.Policies, store.ClassStandard, store.MaxBlob)
+	if wide.Class != store.ClassWide || wide.Level >= standard.Level {
+		return nil
+	}
+	return []Condition{{
+		Name: "protection-below-hardware", Severity: Warning, Later: true, Affected: []string{wide.Code()},
+		What: fmt.Sprintf("the wide class uses %s, which is made for the loss of a %s; the standard class is made for the loss of a %s", wide.Code(), wide.Level, standard.Level),
+		Next: "run `cairn plan --reencode`, then `cairn apply --reencode`",
+	}}
 }
 
 // A backup is recent for backupValid, or for two of its intervals if that is longer. A new

@@ -38,6 +38,9 @@ func (f *Facts) Reencoding() *Reencoding {
 			r.Waits = slices.Insert(r.Waits, 0, fmt.Sprintf("no placement group starts until disk %d of %s returns or is marked out", d.Id, f.nodeName(d.Node)))
 		}
 	}
+	if f.Cluster.GetCollectionHeld() {
+		r.Waits = append(r.Waits, "no placement group starts until `cairn restore accept`; new data already uses the new codes")
+	}
 	if running == 0 && len(r.Waits) == 0 {
 		r.Waits = append(r.Waits, "until repairs and moves have finished and enough disks are in service for the new code")
 	}

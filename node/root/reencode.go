@@ -24,6 +24,9 @@ func awaitsReencoding(plan *pb.PlanRow, topo *placement.Topology, pg *placement.
 // setTargets gives targets to groups that the plan re-encodes, a bounded number at a time,
 // and new ones to those whose disks are leaving. A group with a move to make gets none.
 func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan *pb.PlanRow, rows []placement.PG, moves []placement.Move) error {
+	if p.client.view.Cluster().CollectionHeld {
+		return nil // old shards could not be dropped, and both encodings would fill the disks
+	}
 	room, moving := maxMoving-repairReserve, map[placement.PGID]bool{}
 	draining := map[placement.PolicyID]bool{}
 	for _, m := range moves {
@@ -36,6 +39,8 @@ func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan
 	space := newTargetSpace(topo, p.client.live, plan.Reencoding)
 	for i := range rows {
 		switch pg := &rows[i]; {
+		case pg.Target != nil && topo.AllIn(pg.Target.Holders) && p.mayLackData(topo, pg):
+			// It may wait for its lost disks for ever, and must not use up the room of the others.
 		case pg.Target != nil && topo.AllIn(pg.Target.Holders):
 			room--
 			space.promise(pg.Target.Holders)
@@ -63,6 +68,12 @@ func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan
 		return err
 	}
 	return nil
+}
+
+// mayLackData reports whether some blobs of a group may be only on disks that are marked out.
+func (p *Planner) mayLackData(topo *placement.Topology, pg *placement.PG) bool {
+	policy := p.client.view.Policy(pg.Policy)
+	return policy != nil && !placement.Listable(topo, *policy, pg) || p.withoutSources(topo, pg)
 }
 
 // addPolicies opens the policies of a plan, with their groups, and seals those they replace.

@@ -92,6 +92,9 @@ func (e *estimate) group(ctx context.Context, pg *placement.PG, old, next placem
 		node, _ := e.topo.NodeOf(d)
 		return e.topo.Counted(d) && e.f.Beats[d] != nil && e.f.ReportOf(uint32(node.ID)) != nil
 	}), 0)
+	if !slices.ContainsFunc(pg.Holders, e.topo.Counted) {
+		return 0, 0, nil // there is nothing to read
+	}
 	node, _ := e.topo.NodeOf(pg.Holders[slot])
 	for last := (store.BlobID{}); ; {
 		page, more, err := e.disks.List(ctx, node.ID, pg.Holders[slot], pg.ID, last, disk.MaxList)

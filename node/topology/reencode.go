@@ -39,7 +39,7 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 	if err != nil {
 		return nil, refusal(err)
 	}
-	if len(w.Added) == 0 {
+	if !w.Changes() {
 		return Propose(f, Change{})
 	}
 	if err := checkVersion(f, w); err != nil {
@@ -51,7 +51,7 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 		return nil, refusal(err)
 	}
 	e := estimate{f: f, topo: topo, disks: disks, growth: map[placement.DiskID]int64{}}
-	goal, recodings, err := e.all(ctx, w, built, "rebalance with `cairn apply` first, or add disks")
+	goal, recodings, err := e.all(ctx, w, slices.Concat(f.PGs, built), "rebalance with `cairn apply` first, or add disks")
 	if err != nil {
 		return nil, err
 	}
@@ -151,5 +151,5 @@ func canWiden(f *health.Facts) bool {
 		return false
 	}
 	w, err := placement.Widen(topo, f.Policies)
-	return err == nil && len(w.Added) > 0
+	return err == nil && w.Changes()
 }

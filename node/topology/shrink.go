@@ -121,14 +121,15 @@ func withUnderWay(f *health.Facts, w *placement.Widening) *placement.Widening {
 	return all
 }
 
-// checkNarrowing refuses to choose codes while it is unclear which disks stay, or if the
-// re-encoding could not finish. The disks that leave may be dead.
+// checkNarrowing refuses to choose codes while it is unclear which disks stay. The disks that leave
+// may be dead: a group with data that only they have waits for them, and holds up no other.
 func checkNarrowing(f *health.Facts, row *pb.PlanRow, staying *placement.Topology) error {
 	if active := version.Active(f.Cluster.FeatureLevel); active < version.V4 {
 		return refuse("add nodes or disks first, or upgrade all nodes and run `cairn upgrade finalize`",
 			"the drain needs a narrower erasure code, which needs cluster version %d; the cluster is at %d", version.V4, active)
 	}
-	if f.Cluster.CollectionHeld {
+	// A cluster that takes no data needs the new codes at once. Its groups are re-encoded later.
+	if now, err := f.Outlook(health.Loss{}); f.Cluster.CollectionHeld && (err != nil || !now.OutlivedItsCodes()) {
 		return refuse("run `cairn restore accept` first", "the drain needs a narrower erasure code, and old shards cannot be dropped after a restore")
 	}
 	for _, d := range staying.Disks() {
@@ -139,14 +140,6 @@ func checkNarrowing(f *health.Facts, row *pb.PlanRow, staying *placement.Topolog
 		if !d.Admin.Counted() || beat == nil || f.Liveness[d.Node].State != root.Up || data.Health(beat.Health) >= data.Failed {
 			return refuse("bring it back or replace it; to go on without it, name it in --drain",
 				"the erasure codes do not fit the disks that would remain, and disk %d of %s is not working", d.ID, node.Name)
-		}
-	}
-	for _, p := range f.Policies {
-		for i := range f.PGs {
-			if pg := &f.PGs[i]; pg.Policy == p.ID && !placement.Listable(staying, p, pg) {
-				return refuse("bring disks back, or add disks so that the repair can finish",
-					"too many disks of placement group %d are marked out to re-encode it", pg.ID)
-			}
 		}
 	}
 	return nil
