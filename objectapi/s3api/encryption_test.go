@@ -225,11 +225,14 @@ func TestAClientsKeyIsRefusedInTheClear(t *testing.T) {
 	e := newEnv(t)
 	e.bucket("b-1")
 	for _, c := range []struct {
-		url, peer string
-		want      int
-	}{{"http://h", "192.0.2.1:5", 400}, {"https://h", "192.0.2.1:5", 200}, {"http://h", "[::1]:5", 200}} {
+		url, peer, via string
+		want           int
+	}{{"http://h", "192.0.2.1:5", "", 400}, {"https://h", "192.0.2.1:5", "", 200}, {"http://h", "[::1]:5", "", 200}, {"http://h", "[::1]:5", "1.1 proxy", 400}} {
 		req := httptest.NewRequest(put, c.url+"/b-1/k", strings.NewReader("x"))
 		req.RequestURI, req.RemoteAddr = "/b-1/k", c.peer
+		if c.via != "" {
+			req.Header.Set("Via", c.via)
+		}
 		for pair := range slices.Chunk(customerKey(sseHeader, 1), 2) {
 			req.Header.Set(pair[0], pair[1])
 		}
