@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"gopkg.in/yaml.v3"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/kube"
@@ -42,14 +43,17 @@ func TestChartValues(t *testing.T) {
 		"cluster.enabled=false":                    "csi.external",
 		"csi.external.admin=http://cairn:9001":     "/csi/external/admin",
 		"cluster.storage.storageClass=cairn-block": "its own volumes",
-		ownDefault: "its own volumes",
+		ownDefault:                           "its own volumes",
+		"networkPolicy.enabled=true":         "networkPolicy.nodeCIDRs",
+		"networkPolicy.nodeCIDRs={10.0.0.1}": "/networkPolicy/nodeCIDRs/0",
 	} {
 		_, err := render(values)
 		require.ErrorContains(t, err, want, values)
 	}
 	for values, absent := range map[string]string{
 		"cluster.replicas=2": "OnDelete|PodDisruptionBudget|--statefulset",
-		"csi.enabled=false":  "CSIDriver|StorageClass|privileged|-csi-",
+		"csi.enabled=false":  "CSIDriver|StorageClass|privileged|-csi-|NetworkPolicy",
+		"networkPolicy=null": "NetworkPolicy",
 		"keys.rootAccountSecret=a,keys.encryptionSecret=b":                                                                      "immutable",
 		"cluster.enabled=false,csi.external.admin=https://cairn:9001,csi.external.controllerSecret=a,csi.external.nodeSecret=b": `StatefulSet|kind: (Secret|Service)\n|secrets`,
 	} {
@@ -57,6 +61,31 @@ func TestChartValues(t *testing.T) {
 		require.NoError(t, err)
 		require.NotRegexp(t, absent, manifest, values)
 	}
+}
+
+func TestChartNetworkPolicy(t *testing.T) {
+	manifest := run(t, tool(t, "helm"), "template", "cairn", chartDir, "--kube-version=1.34.0", "--show-only=templates/cluster/networkpolicy.yaml",
+		"--set=networkPolicy.enabled=true,networkPolicy.nodeCIDRs={10.0.0.0/16},networkPolicy.from.nbd[0].ipBlock.cidr=10.9.0.0/24")
+	var policy struct {
+		Spec struct {
+			Ingress []struct {
+				From  []map[string]any
+				Ports []struct{ Port int }
+			}
+		}
+	}
+	require.NoError(t, yaml.Unmarshal([]byte(manifest), &policy))
+	var rules []string
+	for _, rule := range policy.Spec.Ingress {
+		rules = append(rules, fmt.Sprint(rule.From, rule.Ports))
+	}
+	const release = "app.kubernetes.io/instance:cairn app.kubernetes.io/name:cairn"
+	require.Equal(t, []string{
+		"[map[podSelector:map[matchLabels:map[app.kubernetes.io/component:server " + release + "]]]] []",
+		"[map[podSelector:map[matchLabels:map[" + release + "]]]] [{9000} {9001}]",
+		"[map[ipBlock:map[cidr:10.0.0.0/16]]] [{9000} {9001} {9002} {10809}]",
+		"[map[ipBlock:map[cidr:10.9.0.0/24]]] [{10809}]",
+	}, rules)
 }
 
 const (
@@ -68,6 +97,7 @@ cluster:
   resources: {requests: {memory: 512Mi}}
   env: [{name: CAIRN_LOG_LEVEL, value: warn}, {name: CAIRN_DOWN_OUT, value: 45s}]
 ingress: {s3: {host: s3.example.com, tlsSecret: s3}, console: {host: console.example.com}}
+networkPolicy: {enabled: true, nodeCIDRs: [10.0.0.0/8], from: {s3: [{namespaceSelector: {}}]}}
 monitoring: {serviceMonitor: {enabled: true, labels: {a: b}}, rules: {enabled: true}, dashboards: {enabled: true}}
 `
 	chartOneHostValues = `

@@ -88,6 +88,18 @@ ingress:
     tlsSecret: ""
     annotations: {}
 
+# A NetworkPolicy that closes the ports of Cairn's pods to all but the chart's own pods and these peers.
+networkPolicy:
+  enabled: false
+  # The addresses from which Kubernetes nodes reach pods, such as [10.0.0.0/16]. The driver needs them.
+  nodeCIDRs: []
+  # The peers of each protocol, as in a NetworkPolicy. [{namespaceSelector: {}}] admits every pod.
+  from:
+    s3: []
+    console: [] # and the admin API, which Prometheus scrapes
+    nbd: []
+    files: []
+
 operator:
   resources:
     requests: { cpu: 10m, memory: 64Mi }
