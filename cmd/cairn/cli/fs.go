@@ -83,23 +83,36 @@ func newFSListCommand(g *global) *cobra.Command {
 }
 
 func newFSDeleteCommand(g *global) *cobra.Command {
-	force := false
+	force, yes := false, false
 	c := &cobra.Command{
 		Use: "delete NAME[@SNAPSHOT]", Short: "Delete a filesystem with its contents, or one snapshot",
 		Long: `Delete a filesystem with all its files and snapshots, or delete one snapshot. The
 filesystem becomes unusable immediately; its name and space are released a little
 later. Deleting a filesystem that is mounted or exposed as a bucket requires
---force.`,
+--force.
+
+On a terminal, the command shows the size and asks, unless there is no data to lose.`,
 		Example: "  cairn fs delete home@before-upgrade", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if name, snapshot, ok := strings.Cut(args[0], "@"); ok {
-				return g.remove(args[0], func(api *cluster) error { return api.DeleteFilesystemSnapshot(c.Context(), name, snapshot) })
+			name, snapshot, isSnapshot := strings.Cut(args[0], "@")
+			inspect := inspectFilesystem
+			if isSnapshot {
+				inspect = inspectFilesystemSnapshot
 			}
 			return g.remove(args[0], func(api *cluster) error {
-				return api.DeleteFilesystem(c.Context(), args[0], client.DeleteFilesystemOptions{Force: force})
+				d, err := g.confirmDeletion(c.Context(), api, args[0], yes, inspect)
+				if err != nil {
+					return err
+				}
+				if isSnapshot {
+					return api.DeleteFilesystemSnapshot(c.Context(), name, snapshot)
+				}
+				// Usage is counted with a delay, so the cluster checks what nobody was asked about.
+				return api.DeleteFilesystem(c.Context(), d.target, client.DeleteFilesystemOptions{Force: force, IfEmpty: d.empty})
 			})
 		},
 	}
 	c.Flags().BoolVar(&force, "force", false, "delete it even if it is in use; its mounts and buckets then fail")
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask, even if it holds data")
 	return c
 }

@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -32,7 +29,7 @@ If the cluster has no quorum, use "cairn recover".`,
 }
 
 func runNodeRemove(ctx context.Context, g *global, name string, yes bool) error {
-	if in, ok := g.in.(*os.File); ok && isTerminal(in) && !yes {
+	if !yes && g.canAsk() {
 		if err := confirmRemoval(ctx, g, name); err != nil {
 			return err
 		}
@@ -52,14 +49,8 @@ func confirmRemoval(ctx context.Context, g *global, name string) error {
 	}
 	fmt.Fprintf(g.err, "Node %s is not drained. If you remove it, its data has less redundancy until it is rebuilt\n", name)
 	fmt.Fprintf(g.err, "on other disks, and the node cannot rejoin. `cairn plan --without %s` shows the effect.\n", name)
-	answer := make(chan string, 1)
-	go func() { answer <- g.ask(bufio.NewReader(g.in), fmt.Sprintf("Remove %s? [y/N] ", name), false) }()
-	select {
-	case a := <-answer:
-		if strings.EqualFold(a, "y") || strings.EqualFold(a, "yes") {
-			return nil
-		}
-	case <-ctx.Done():
+	if g.confirm(ctx, fmt.Sprintf("Remove %s?", name)) {
+		return nil
 	}
 	return &store.Error{
 		Op: "remove node", Kind: store.KindCanceled, Resource: name,

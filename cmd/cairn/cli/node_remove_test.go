@@ -1,38 +1,17 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/client"
 )
-
-// typedAtTerminal returns a terminal on which the text has been typed.
-func typedAtTerminal(t *testing.T, text string) *os.File {
-	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	require.NoError(t, err)
-	t.Cleanup(func() { master.Close() })
-	require.NoError(t, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0))
-	number, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
-	require.NoError(t, err)
-	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	require.NoError(t, err)
-	t.Cleanup(func() { terminal.Close() })
-	_, err = master.WriteString(text)
-	require.NoError(t, err)
-	return terminal
-}
 
 func TestNodeRemoveAsksOnATerminal(t *testing.T) {
 	var removed atomic.Bool
@@ -63,14 +42,9 @@ func TestNodeRemoveAsksOnATerminal(t *testing.T) {
 		{"lost", "", false, true},
 	} {
 		removed.Store(false)
-		var in io.Reader = strings.NewReader("")
-		if c.typed != "" {
-			in = typedAtTerminal(t, c.typed)
-		}
-		var stderr bytes.Buffer
-		code := Main(append([]string{"--admin", api.URL, "node", "remove"}, strings.Fields(c.args)...), in, io.Discard, &stderr)
-		require.Equal(t, c.asks, strings.Contains(stderr.String(), "[y/N]"), "%+v: %s", c, &stderr)
-		require.Equal(t, c.removes, removed.Load(), "%+v: %s", c, &stderr)
-		require.Equal(t, c.removes, code == 0, "%+v: %s", c, &stderr)
+		code, shown := runAtTerminal(t, c.typed, strings.Fields("--admin "+api.URL+" node remove "+c.args)...)
+		require.Equal(t, c.asks, strings.Contains(shown, "[y/N]"), "%+v: %s", c, shown)
+		require.Equal(t, c.removes, removed.Load(), "%+v: %s", c, shown)
+		require.Equal(t, c.removes, code == 0, "%+v: %s", c, shown)
 	}
 }

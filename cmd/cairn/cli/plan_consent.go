@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/cairn-storage/cairn/client"
 )
@@ -16,8 +13,7 @@ import (
 func applyChange(ctx context.Context, g *global, api *cluster, change client.TopologyChange) (*client.Plan, error) {
 	applied, rejection := api.Apply(ctx, change)
 	e, _ := errors.AsType[*client.Error](rejection)
-	in, _ := g.in.(*os.File)
-	if e == nil || e.Kind != client.KindConflict || in == nil || !isTerminal(in) || !isTerminal(g.err) {
+	if e == nil || e.Kind != client.KindConflict || !g.canAsk() {
 		return applied, rejection
 	}
 	plan, err := api.Plan(ctx, change)
@@ -25,8 +21,7 @@ func applyChange(ctx context.Context, g *global, api *cluster, change client.Top
 		return nil, rejection
 	}
 	fmt.Fprint(g.err, renderPlan(*plan))
-	answer := g.ask(bufio.NewReader(in), "Apply this plan and give up that protection? [y/N] ", false)
-	if !strings.HasPrefix(strings.ToLower(answer), "y") {
+	if !g.confirm(ctx, "Apply this plan and give up that protection?") {
 		return nil, &client.Error{Kind: client.KindConflict, Message: "the plan was not applied; nothing was changed"}
 	}
 	change.AcceptLessProtection = true

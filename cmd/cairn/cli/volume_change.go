@@ -131,24 +131,35 @@ func isSnapshot(nameOrID string) bool {
 }
 
 func newVolumeDeleteCommand(g *global) *cobra.Command {
-	keep, force := uint32(0), false
+	keep, force, yes := uint32(0), false, false
 	c := &cobra.Command{
 		Use: "delete VOLUME|SNAPSHOT", Short: "Delete a volume or a snapshot",
 		Long: `Delete a volume or a snapshot. A volume's snapshots and clones are kept. With
 --keep, it moves to the recycle bin for that many days, and a volume keeps its name
-meanwhile. Deleting a volume with connected clients requires --force.`,
+meanwhile. Deleting a volume with connected clients requires --force.
+
+On a terminal, the command shows the size and asks, unless there is no data to lose.`,
 		Example: "  cairn volume delete db --keep 7", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.remove(args[0], func(api *cluster) error {
+				inspect := inspectVolume
 				if isSnapshot(args[0]) {
-					return api.DeleteSnapshot(c.Context(), args[0], client.DeleteSnapshotOptions{KeepDays: keep})
+					inspect = inspectSnapshot
 				}
-				return api.DeleteVolume(c.Context(), args[0], client.DeleteVolumeOptions{KeepDays: keep, Force: force})
+				d, err := g.confirmDeletion(c.Context(), api, args[0], yes, inspect)
+				if err != nil {
+					return err
+				}
+				if isSnapshot(args[0]) {
+					return api.DeleteSnapshot(c.Context(), d.target, client.DeleteSnapshotOptions{KeepDays: keep})
+				}
+				return api.DeleteVolume(c.Context(), d.target, client.DeleteVolumeOptions{KeepDays: keep, Force: force})
 			})
 		},
 	}
 	c.Flags().Uint32Var(&keep, "keep", 0, "days to keep it in the recycle bin (default 0, or as the retention rules specify)")
 	c.Flags().BoolVar(&force, "force", false, "delete a volume even if clients are connected; their requests fail")
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask, even if it holds data")
 	return c
 }
 

@@ -1,0 +1,33 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// canAsk reports whether a person can see a question and answer it. A background job cannot: reading
+// its terminal would stop it.
+func (g *global) canAsk() bool {
+	in, ok := g.in.(*os.File)
+	if !ok || !isTerminal(in) || !isTerminal(g.err) {
+		return false
+	}
+	foreground, err := unix.IoctlGetInt(int(in.Fd()), unix.TIOCGPGRP)
+	return err != nil || foreground == unix.Getpgrp() // only the controlling terminal has job control
+}
+
+// confirm asks a question, and reports whether the answer is yes. An interrupt is a no.
+func (g *global) confirm(ctx context.Context, question string) bool {
+	answer := make(chan string, 1)
+	go func() { answer <- g.ask(bufio.NewReader(g.in), question+" [y/N] ", false) }()
+	select {
+	case a := <-answer:
+		return strings.EqualFold(a, "y") || strings.EqualFold(a, "yes")
+	case <-ctx.Done():
+		return false
+	}
+}
