@@ -108,6 +108,19 @@ type CheckResult struct {
 	OK         bool        `json:"ok"`
 	Message    string      `json:"what"` // what the check found, even if it passed
 	Conditions []Condition `json:"conditions"`
+	// Listeners is set for the check "listeners", which passes even if it has a warning.
+	Listeners []Listener `json:"listeners,omitempty"`
+}
+
+// Listener is an address that some nodes serve in the same way.
+type Listener struct {
+	Name           string   `json:"name"` // its setting: listen, s3, nbd, files or admin
+	Address        string   `json:"address"`
+	Reach          string   `json:"reach"`          // "local users", "one network" or "all networks"
+	TLS            string   `json:"tls"`            // "required", "from other hosts", "optional" or "none"
+	Authentication string   `json:"authentication"` // in words, or "none"
+	Acknowledged   bool     `json:"acknowledged"`   // the setting acknowledge_no_tls accepts that it has no TLS
+	Nodes          []string `json:"nodes"`
 }
 
 // Zone is a failure domain.

@@ -90,6 +90,7 @@ type ReportReply struct {
 	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // like certificate_expiry; absent in release 0.2.0
 	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                         // removed nodes that it has found running as a cluster of their own
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent in release 0.2.0, and until the services start
+	Listeners         []*ListenerReport      `protobuf:"bytes,90,rep,name=listeners,proto3" json:"listeners,omitempty"`                                                                                                                  // absent in release 0.2.0, and until the services start
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -313,6 +314,90 @@ func (x *ReportReply) GetRootKeys() *RootKeyReport {
 	return nil
 }
 
+func (x *ReportReply) GetListeners() []*ListenerReport {
+	if x != nil {
+		return x.Listeners
+	}
+	return nil
+}
+
+// ListenerReport describes an open listener.
+type ListenerReport struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Name           string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                     // its setting: listen, s3, nbd, files or admin
+	Address        string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`               // that it is bound to
+	Tls            string                 `protobuf:"bytes,3,opt,name=tls,proto3" json:"tls,omitempty"`                       // see health.Listener
+	Authentication string                 `protobuf:"bytes,4,opt,name=authentication,proto3" json:"authentication,omitempty"` // in words
+	Acknowledged   bool                   `protobuf:"varint,5,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`    // it has no TLS, and acknowledge_no_tls names it
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ListenerReport) Reset() {
+	*x = ListenerReport{}
+	mi := &file_health_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListenerReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListenerReport) ProtoMessage() {}
+
+func (x *ListenerReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListenerReport.ProtoReflect.Descriptor instead.
+func (*ListenerReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ListenerReport) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListenerReport) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *ListenerReport) GetTls() string {
+	if x != nil {
+		return x.Tls
+	}
+	return ""
+}
+
+func (x *ListenerReport) GetAuthentication() string {
+	if x != nil {
+		return x.Authentication
+	}
+	return ""
+}
+
+func (x *ListenerReport) GetAcknowledged() bool {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return false
+}
+
 // RootKeyReport describes the root keys of a node. It has their names, and no secret.
 type RootKeyReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -324,7 +409,7 @@ type RootKeyReport struct {
 
 func (x *RootKeyReport) Reset() {
 	*x = RootKeyReport{}
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +421,7 @@ func (x *RootKeyReport) String() string {
 func (*RootKeyReport) ProtoMessage() {}
 
 func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +434,7 @@ func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyReport.ProtoReflect.Descriptor instead.
 func (*RootKeyReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{2}
+	return file_health_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RootKeyReport) GetKeys() []*RootKeyState {
@@ -379,7 +464,7 @@ type RootKeyState struct {
 
 func (x *RootKeyState) Reset() {
 	*x = RootKeyState{}
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +476,7 @@ func (x *RootKeyState) String() string {
 func (*RootKeyState) ProtoMessage() {}
 
 func (x *RootKeyState) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +489,7 @@ func (x *RootKeyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyState.ProtoReflect.Descriptor instead.
 func (*RootKeyState) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{3}
+	return file_health_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RootKeyState) GetName() string {
@@ -465,7 +550,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +562,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +575,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{4}
+	return file_health_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReplicaReport) GetGroup() uint32 {
@@ -603,7 +688,7 @@ type StallReport struct {
 
 func (x *StallReport) Reset() {
 	*x = StallReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +700,7 @@ func (x *StallReport) String() string {
 func (*StallReport) ProtoMessage() {}
 
 func (x *StallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +713,7 @@ func (x *StallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StallReport.ProtoReflect.Descriptor instead.
 func (*StallReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StallReport) GetDisk() uint32 {
@@ -662,7 +747,7 @@ type JournalReplicas struct {
 
 func (x *JournalReplicas) Reset() {
 	*x = JournalReplicas{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +759,7 @@ func (x *JournalReplicas) String() string {
 func (*JournalReplicas) ProtoMessage() {}
 
 func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +772,7 @@ func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalReplicas.ProtoReflect.Descriptor instead.
 func (*JournalReplicas) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JournalReplicas) GetDisks() []uint32 {
@@ -709,7 +794,7 @@ type VolumesReport struct {
 
 func (x *VolumesReport) Reset() {
 	*x = VolumesReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +806,7 @@ func (x *VolumesReport) String() string {
 func (*VolumesReport) ProtoMessage() {}
 
 func (x *VolumesReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +819,7 @@ func (x *VolumesReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VolumesReport.ProtoReflect.Descriptor instead.
 func (*VolumesReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *VolumesReport) GetProcess() string {
@@ -769,7 +854,7 @@ type BacklogReport struct {
 
 func (x *BacklogReport) Reset() {
 	*x = BacklogReport{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -781,7 +866,7 @@ func (x *BacklogReport) String() string {
 func (*BacklogReport) ProtoMessage() {}
 
 func (x *BacklogReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -794,7 +879,7 @@ func (x *BacklogReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
 func (*BacklogReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BacklogReport) GetMissing() []*MissingShards {
@@ -824,7 +909,7 @@ type MissingShards struct {
 
 func (x *MissingShards) Reset() {
 	*x = MissingShards{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +921,7 @@ func (x *MissingShards) String() string {
 func (*MissingShards) ProtoMessage() {}
 
 func (x *MissingShards) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +934,7 @@ func (x *MissingShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
 func (*MissingShards) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MissingShards) GetPg() uint32 {
@@ -901,7 +986,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +998,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +1011,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -1031,7 +1116,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1043,7 +1128,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1056,7 +1141,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{11}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -1128,7 +1213,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1140,7 +1225,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1153,7 +1238,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{12}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -1207,7 +1292,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1304,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1317,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{13}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -1356,7 +1441,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1453,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1466,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{14}
+	return file_health_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1449,7 +1534,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1546,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1559,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{15}
+	return file_health_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1524,7 +1609,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\x9a\n" +
+	"\rReportRequest\"\xcf\n" +
 	"\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
@@ -1558,13 +1643,20 @@ const file_health_proto_rawDesc = "" +
 	"\x11certificate_start\x182 \x03(\v2(.cairn.ReportReply.CertificateStartEntryR\x10certificateStart\x12\x1d\n" +
 	"\n" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
-	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x1aD\n" +
+	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x123\n" +
+	"\tlisteners\x18Z \x03(\v2\x15.cairn.ListenerReportR\tlisteners\x1aD\n" +
 	"\x16CertificateExpiryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
 	"\x15CertificateStartEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"T\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x9c\x01\n" +
+	"\x0eListenerReport\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
+	"\x03tls\x18\x03 \x01(\tR\x03tls\x12&\n" +
+	"\x0eauthentication\x18\x04 \x01(\tR\x0eauthentication\x12\"\n" +
+	"\facknowledged\x18\x05 \x01(\bR\facknowledged\"T\n" +
 	"\rRootKeyReport\x12'\n" +
 	"\x04keys\x18\x01 \x03(\v2\x13.cairn.RootKeyStateR\x04keys\x12\x1a\n" +
 	"\bwrapping\x18\x02 \x01(\tR\bwrapping\"\x88\x01\n" +
@@ -1716,70 +1808,72 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_health_proto_goTypes = []any{
 	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
 	(*ReportReply)(nil),     // 1: cairn.ReportReply
-	(*RootKeyReport)(nil),   // 2: cairn.RootKeyReport
-	(*RootKeyState)(nil),    // 3: cairn.RootKeyState
-	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
-	(*StallReport)(nil),     // 5: cairn.StallReport
-	(*JournalReplicas)(nil), // 6: cairn.JournalReplicas
-	(*VolumesReport)(nil),   // 7: cairn.VolumesReport
-	(*BacklogReport)(nil),   // 8: cairn.BacklogReport
-	(*MissingShards)(nil),   // 9: cairn.MissingShards
-	(*OwedReport)(nil),      // 10: cairn.OwedReport
-	(*FillReport)(nil),      // 11: cairn.FillReport
-	(*PaceReport)(nil),      // 12: cairn.PaceReport
-	(*DiskReport)(nil),      // 13: cairn.DiskReport
-	(*HostReport)(nil),      // 14: cairn.HostReport
-	(*ProcessReport)(nil),   // 15: cairn.ProcessReport
-	nil,                     // 16: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 17: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 18: cairn.VolumesReport.AbandonedEntry
-	nil,                     // 19: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 20: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 21: cairn.OwedReport.DebtsByDiskEntry
-	nil,                     // 22: cairn.DiskReport.DamagedSlotsEntry
-	(*MetaScrubReport)(nil), // 23: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 24: cairn.JobReport
-	(*ScrubReport)(nil),     // 25: cairn.ScrubReport
+	(*ListenerReport)(nil),  // 2: cairn.ListenerReport
+	(*RootKeyReport)(nil),   // 3: cairn.RootKeyReport
+	(*RootKeyState)(nil),    // 4: cairn.RootKeyState
+	(*ReplicaReport)(nil),   // 5: cairn.ReplicaReport
+	(*StallReport)(nil),     // 6: cairn.StallReport
+	(*JournalReplicas)(nil), // 7: cairn.JournalReplicas
+	(*VolumesReport)(nil),   // 8: cairn.VolumesReport
+	(*BacklogReport)(nil),   // 9: cairn.BacklogReport
+	(*MissingShards)(nil),   // 10: cairn.MissingShards
+	(*OwedReport)(nil),      // 11: cairn.OwedReport
+	(*FillReport)(nil),      // 12: cairn.FillReport
+	(*PaceReport)(nil),      // 13: cairn.PaceReport
+	(*DiskReport)(nil),      // 14: cairn.DiskReport
+	(*HostReport)(nil),      // 15: cairn.HostReport
+	(*ProcessReport)(nil),   // 16: cairn.ProcessReport
+	nil,                     // 17: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 18: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 19: cairn.VolumesReport.AbandonedEntry
+	nil,                     // 20: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 21: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 22: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 23: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 24: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 25: cairn.JobReport
+	(*ScrubReport)(nil),     // 26: cairn.ScrubReport
 }
 var file_health_proto_depIdxs = []int32{
-	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	13, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	14, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	15, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	11, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	12, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	23, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	24, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	16, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
-	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
-	6,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
-	7,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
-	17, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	2,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	3,  // 15: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	10, // 16: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	8,  // 17: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	18, // 18: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
-	9,  // 19: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
-	9,  // 20: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	19, // 21: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	20, // 22: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	24, // 23: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	24, // 24: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	21, // 25: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	25, // 26: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	24, // 27: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	22, // 28: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	5,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	14, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	15, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	16, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	12, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	13, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	24, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	25, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	17, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	6,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
+	7,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
+	7,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
+	8,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
+	18, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	3,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	2,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
+	4,  // 16: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	11, // 17: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	9,  // 18: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	19, // 19: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
+	10, // 20: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
+	10, // 21: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	20, // 22: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	21, // 23: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	25, // 24: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	25, // 25: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	22, // 26: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	26, // 27: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	25, // 28: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	23, // 29: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1795,7 +1889,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -94,4 +94,5 @@ func (s *Server) report(r *pb.ReportReply) {
 		r.PlainAdminFrom = s.admin.PlainClient()
 	}
 	s.reportJournals(r)
+	s.reportListeners(r)
 }

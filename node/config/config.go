@@ -55,6 +55,10 @@ type Config struct {
 	// use every volume; so an address without a host then means this machine only.
 	NBDTLS ClientTLS `koanf:"nbd_tls"`
 
+	// AcknowledgeNoTLS lists the listeners, of "nbd" and "s3", that other hosts are meant to reach
+	// without TLS. It only silences the health check.
+	AcknowledgeNoTLS []string `koanf:"acknowledge_no_tls"`
+
 	// Region is the region S3 clients sign for; Domains the base domains of
 	// virtual-hosted buckets.
 	Region  string   `koanf:"region"`

@@ -89,6 +89,10 @@ var descriptions = map[string]description{
 		summary: "PEM file of further CAs whose NBD client certificates are accepted",
 		details: "Certificates from `cairn volume certificate` are always accepted.",
 	},
+	"acknowledge_no_tls": {
+		summary: "listeners that other hosts are meant to reach without TLS: `nbd`, `s3` or both",
+		details: "Status and `cairn doctor` then report no condition for them. It does not change who has access.",
+	},
 	"region": {
 		summary: "region name that AWS clients must sign requests for",
 		unset:   "any; the cluster's own is `us-east-1`",

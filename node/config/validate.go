@@ -120,6 +120,11 @@ func (c *Config) checkKeys(ps *Problems) {
 	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Auto == (t.Cert != "") || t.Auto == (t.Key != "")) {
 		ps.addf("nbd_tls", "nbd_tls needs either auto, or both cert and key")
 	}
+	for i, name := range c.AcknowledgeNoTLS {
+		if name != "nbd" && name != "s3" {
+			ps.addf(fmt.Sprintf("acknowledge_no_tls[%d]", i), "acknowledge_no_tls: %q must be nbd or s3", name)
+		}
+	}
 	e := &c.Encryption
 	if e.Default != "sse-s3" && !e.Plain() {
 		ps.addf("encryption.default", "encryption.default %q is not sse-s3 or none", e.Default)

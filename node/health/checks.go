@@ -35,6 +35,7 @@ var checks = []check{
 	{"certificates", okCertificates, findCertificates},
 	{"root-keys", okRootKeys, findRootKeys},
 	{"admin-tls", okAdminTLS, findAdminTLS},
+	{listenersCheck, okListeners, findListeners},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},
 }

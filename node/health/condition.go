@@ -38,6 +38,7 @@ type CheckResult struct {
 	OK         bool        `json:"ok"`
 	What       string      `json:"what"` // what was found, also when all is well
 	Conditions []Condition `json:"conditions"`
+	Listeners  []Listener  `json:"listeners,omitempty"` // of the check "listeners"
 }
 
 // check looks for conditions of one kind. ok says what is well if it finds none.
@@ -61,6 +62,10 @@ func Doctor(f *Facts) []CheckResult {
 	for _, c := range checks {
 		r := CheckResult{Name: c.name, Conditions: c.find(v)}
 		r.OK = !slices.ContainsFunc(r.Conditions, func(c Condition) bool { return c.Severity != Info })
+		if c.name == listenersCheck {
+			r.OK = true
+			r.Listeners = f.listeners()
+		}
 		if len(r.Conditions) == 0 {
 			r.Conditions = []Condition{}
 			r.What = c.ok(v)

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +17,11 @@ func newDoctorCommand(g *global) *cobra.Command {
 		Short: "Run all health checks and suggest fixes",
 		Long: `Check nodes, zones, quorum, replicas, disks, space, redundancy, repairs, missing
 shards, backups, clocks, versions and host settings. Checks that pass are listed too.
-The exit code is 1 if any check fails.`,
+The exit code is 1 if any check fails.
+
+It also lists each listener, with who can reach it and how it authenticates. NBD that
+other hosts reach without TLS is a warning, and S3 is advice. Neither fails a check,
+and the setting acknowledge_no_tls silences them.`,
 		Example: "  cairn doctor\n  cairn doctor --json | jq '.[] | select(.ok | not)'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runDoctor(c.Context(), g) },
@@ -46,7 +52,7 @@ func runDoctor(ctx context.Context, g *global) error {
 
 func renderDoctor(checks []client.CheckResult, p paint) string {
 	var b textBuffer
-	wrong := 0
+	wrong, warned := 0, false
 	for _, c := range checks {
 		if c.OK && len(c.Conditions) == 0 {
 			fmt.Fprintf(&b, "%s %-14s %s\n", p.green("ok      "), c.Name, c.Message)
@@ -54,14 +60,38 @@ func renderDoctor(checks []client.CheckResult, p paint) string {
 		}
 		for _, cond := range c.Conditions {
 			fmt.Fprintf(&b, "%s %-14s %s\n%25s→ %s\n", severityWord(p, cond.Severity), c.Name, cond.Message, "", cond.Remedy)
+			warned = warned || cond.Severity != client.SeverityInfo
 		}
 		if !c.OK {
 			wrong++
 		}
+	}
+	for _, c := range checks {
+		renderListeners(&b, c.Listeners)
+	}
+	if wrong == 0 && warned {
+		return b.String() + "\nNo check failed, but read the warning above.\n"
 	}
 	if wrong == 0 {
 		return b.String() + "\nNothing is wrong.\n"
 	}
 	fmt.Fprintf(&b, "\n%d of %d checks failed.\n", wrong, len(checks))
 	return b.String()
+}
+
+func renderListeners(b *textBuffer, listeners []client.Listener) {
+	if len(listeners) == 0 {
+		return
+	}
+	b.WriteString("\n")
+	printTable(b, func(w *tabwriter.Writer) {
+		fmt.Fprintln(w, "LISTENER\tADDRESS\tOPEN TO\tTLS\tAUTHENTICATION\tNODES")
+		for _, l := range listeners {
+			tls := l.TLS
+			if l.Acknowledged {
+				tls += ", acknowledged"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", l.Name, l.Address, l.Reach, tls, l.Authentication, strings.Join(l.Nodes, " "))
+		}
+	})
 }

@@ -33,6 +33,7 @@ import (
 //	out NODE…       their disks were given up
 //	journal-full NODE…, no-journal NODE…
 //	                their disks' journals are full, or not open
+//	open-nbd NODE…  they serve NBD to the network without TLS
 //	skew NODE MS    its clock is off
 //	root-silent     the root's leader has not been heard for 20 s
 //	debt LEFT N     N blobs can lose LEFT more shards
@@ -119,6 +120,10 @@ func (f *story) addNode(id uint32, name string) {
 		Process: &pb.ProcessReport{}, Disks: []*pb.DiskReport{{
 			Disk: id, Shards: 1000, Compaction: &pb.JobReport{},
 		}},
+		Listeners: []*pb.ListenerReport{
+			{Name: "s3", Address: "[::]:9000", Tls: health.TLSNone, Authentication: "access key", Acknowledged: true},
+			{Name: "nbd", Address: "[::]:10809", Tls: health.TLSRequired, Authentication: "client certificate"},
+		},
 	}}
 }
 
@@ -186,6 +191,8 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 			beat.Journal.Full = true
 		case "filling":
 			f.fill(id)
+		case "open-nbd":
+			f.Reports[id].Listeners[1] = &pb.ListenerReport{Name: "nbd", Address: "[::]:10809", Tls: health.TLSNone, Authentication: "none"}
 		case "slow":
 			beat.Slow = true
 		case "no-journal":
