@@ -58,7 +58,7 @@ func (c *Client) GetVolumeContent(ctx context.Context, volume, host string) (*Vo
 }
 
 // CreateVolumeCertificate issues an NBD client certificate that stands for the credentials that
-// signed the request.
+// signed the request. With the node's token, it stands for the root account's root user.
 func (c *Client) CreateVolumeCertificate(ctx context.Context, req VolumeCertificateRequest) (*VolumeCertificate, error) {
 	return fetch[VolumeCertificate](ctx, c, newRequest("POST /v1/volume-certificates").json(req))
 }

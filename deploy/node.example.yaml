@@ -30,7 +30,7 @@ dir: /var/lib/cairn
 # listen: :7400          # other nodes; always TLS
 # s3: :9000              # S3 and the other AWS APIs
 # files: :9002           # filesystem mounts; always TLS
-# nbd: :10809            # volumes; loopback only until nbd_tls is set
+# nbd: :10809            # volumes; loopback only without nbd_tls
 # admin: 127.0.0.1:9001  # operators and Prometheus; TLS on any other address
 
 # HTTPS for S3. SIGHUP reloads the PEM files.
@@ -38,10 +38,12 @@ dir: /var/lib/cairn
 #   cert: /etc/cairn/s3.pem
 #   key: /etc/cairn/s3.key
 
-# TLS and client certificates for NBD, which volumes on other hosts need.
-# Replace auto with cert and key to use your own certificate.
-# nbd_tls:
-#   auto: true
+# TLS and client certificates for NBD. Without this line, every local user can read and
+# write every volume. Replace auto with cert and key to use your own certificate.
+nbd_tls: { auto: true }
+
+# Listeners that other hosts are meant to reach without TLS, so that `cairn doctor` accepts them.
+# acknowledge_no_tls: [s3]
 
 # The root key protects the keys of buckets and of KMS. By default it is derived from
 # the cluster key in DIR/node.json. See docs/operate/security.md.

@@ -13,7 +13,11 @@ getent passwd cairn >/dev/null ||
 # The unit can write below /srv/cairn only if that exists when the node starts.
 [ -e /srv/cairn ] || install -d -m 0755 /srv/cairn || true
 [ -e /etc/cairn ] || install -d -m 0755 /etc/cairn
-[ -e /etc/cairn/node.yaml ] || install -m 0640 -g cairn "$prefix/share/cairn/node.example.yaml" /etc/cairn/node.yaml
+if [ ! -e /etc/cairn/node.yaml ]; then
+	install -m 0640 -g cairn "$prefix/share/cairn/node.example.yaml" /etc/cairn/node.yaml
+	# A node that has run without this file may have NBD clients without certificates.
+	[ ! -e /var/lib/cairn/node.json ] || sed -i 's/^nbd_tls:/# &/' /etc/cairn/node.yaml
+fi
 
 if [ $prefix != /usr/local ] && [ -e /usr/local/bin/cairn ]; then
 	echo "cairn: /usr/local/bin/cairn hides $prefix/bin/cairn; remove it to use this version" >&2

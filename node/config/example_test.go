@@ -18,6 +18,7 @@ func TestExampleLoads(t *testing.T) {
 	cfg, err := config.Load(config.Source{File: example})
 	require.NoError(t, err)
 	require.Equal(t, "/var/lib/cairn", cfg.Dir)
+	require.True(t, cfg.NBDTLS.Auto, "a new installation must not serve volumes to every local user")
 
 	// So is every setting that it has commented out.
 	text, err := os.ReadFile(example)
@@ -29,5 +30,6 @@ func TestExampleLoads(t *testing.T) {
 	require.Equal(t, "a1", cfg.Name)
 	require.Equal(t, 3, cfg.Expect)
 	require.Len(t, cfg.Disks, 2)
+	require.Equal(t, []string{"s3"}, cfg.AcknowledgeNoTLS)
 	require.Equal(t, 10*time.Minute, cfg.DownOut)
 }

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -29,14 +31,12 @@ func (s *Server) issueVolumeCertificate(r *http.Request) (any, error) {
 	if _, err := s.volumes(); err != nil {
 		return nil, err
 	}
-	who, secured := r.Context().Value(recordingKey{}).(*recording).call.Who, s.block.Load().secured
-	switch {
-	case secured == nil:
+	secured := s.block.Load().secured
+	if secured == nil {
 		return nil, &store.Error{Op: "issue certificate", Kind: store.KindPrecondition, Hint: "this node does not serve NBD with TLS; set nbd_tls"}
-	case who == nil:
-		return nil, denied(errors.New("a certificate stands for an access key, and the request has none"), "sign it with an access key instead of a token")
 	}
-	if err := s.authorize(who, r, actionCertificate); err != nil {
+	who, err := s.certificateSubject(r)
+	if err != nil {
 		return nil, err
 	}
 	c, err := secured.Authority.Issue(who, q.PublicKey, nbdauth.MaxLife)
@@ -51,4 +51,21 @@ func (s *Server) issueVolumeCertificate(r *http.Request) (any, error) {
 		out.Authorities += encode(root)
 	}
 	return out, nil
+}
+
+// certificateSubject returns the principal that a certificate for the caller stands for. The node's
+// token controls the whole cluster, so it stands for the root user of the root account.
+func (s *Server) certificateSubject(r *http.Request) (*iam.Identity, error) {
+	call := &r.Context().Value(recordingKey{}).(*recording).call
+	if call.Who != nil {
+		return call.Who, s.authorize(call.Who, r, actionCertificate)
+	}
+	if call.Caller != administrator {
+		return nil, denied(errors.New("these credentials cannot get a certificate"), "use an access key or the node's token")
+	}
+	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
+	if err != nil {
+		return nil, err
+	}
+	return s.cfg.IAM.Resolve(r.Context(), iam.Reference{Account: root.Name, CanonicalID: root.CanonicalID}, clustertime.Now())
 }

@@ -110,6 +110,10 @@ cairn fs show home`, service, files))
 		require.Equal(t, "65532\n", run(`stat -c %u /proc/$(docker inspect -f '{{.State.Pid}}' $(compose ps -q))`))
 		run("compose down; up")
 		published(t, run, "cairn", 9000, 9002, 10809)
+		require.Contains(t, run("compose exec -T cairn cairn status"), "nbd-without-tls")
+
+		run("export CAIRN_NBD_TLS_AUTO=true; up")
+		require.Contains(t, run("nbdinfo --size nbd://127.0.0.1/db 2>&1 || true"), "TLS")
 	})
 
 	t.Run("six nodes", func(t *testing.T) {

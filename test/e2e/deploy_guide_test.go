@@ -142,6 +142,21 @@ func (sites guideSites) follow(t *testing.T, section string) (output string) {
 const guideCurl = `curl -fsS --retry 20 --retry-delay 1 --retry-connrefused --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
 	--user "$(sed -n 's/^aws.* = //p' credentials | paste -sd:)" `
 
+// requireClosedVolumes checks that on a host, root maps a volume with no further step, and that
+// another user cannot open it.
+func requireClosedVolumes(t *testing.T, host *sandbox) {
+	name := fmt.Sprint("guide-", os.Getpid()) // its link is in the /dev of the real host
+	host.run("cairn volume create " + name + " --size 1GiB")
+	out, err := host.try("setpriv --reuid 65534 --regid 65534 --clear-groups nbdinfo --size nbd://127.0.0.1/" + name)
+	require.Error(t, err)
+	require.Contains(t, out, "TLS")
+	require.Regexp(t, `(?m)^nbd .* required +client certificate +host1 `, host.run("cairn doctor || true"))
+
+	defer host.run("cairn volume unmap --force " + name + " || true")
+	host.run("cairn volume map " + name)
+	host.run("dd if=/dev/urandom of=/dev/disk/by-id/cairn-" + name + " bs=4k count=1 oflag=direct conv=nocreat")
+}
+
 func TestGuideForThreeMachines(t *testing.T) {
 	sites := newGuideSites(t, 3)
 	output := sites.follow(t, "Three machines")
@@ -162,6 +177,9 @@ echo "$status"`)
 		require.Regexp(t, fmt.Sprintf(`host%d +%s `, i+1, zone), nodes)
 	}
 
+	// Only the first node has an access key.
+	requireClosedVolumes(t, sites["host2"])
+
 	again, err := sites["host1"].try("sudo -u cairn cairn server --config /etc/cairn/node.yaml --bootstrap --once")
 	require.Error(t, err)
 	require.Contains(t, again, "already holds node host1")
@@ -178,11 +196,15 @@ func TestGuideForOneMachine(t *testing.T) {
 	sites.follow(t, "One machine")
 	sites[workstation].run(guideCurl + "-X PUT http://host1:9000/demo")
 
-	// A second installation leaves the node and its configuration alone.
+	// A second installation leaves the node and its configuration alone, and does not turn on TLS
+	// for a node that has no file.
 	sites["host1"].run(`
-echo '# mine' >>/etc/cairn/node.yaml
+echo 'dir: /var/lib/cairn # mine' | tee mine >/etc/cairn/node.yaml
 sh "$CHECKOUT/deploy/install.sh"
-grep -q '# mine' /etc/cairn/node.yaml
+cmp mine /etc/cairn/node.yaml
+rm /etc/cairn/node.yaml
+PREFIX=/usr/local sh "$CHECKOUT/deploy/setup.sh" make
+grep -q '^# nbd_tls' /etc/cairn/node.yaml
 cairn ready
 test -s /usr/local/share/man/man1/cairn-server.1.gz
 test /sbin/mount.fuse.cairn -ef /usr/local/bin/cairn`)

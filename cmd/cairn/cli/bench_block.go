@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -76,10 +77,17 @@ func runBenchBlock(ctx context.Context, g *global, o blockOptions) (err error) {
 		b.usage = func(context.Context) (client.ResourceUsage, error) { return processUsage(o.pid) }
 	}
 	u, err := url.Parse(o.uri)
-	if err != nil || u.Scheme != "nbd" || u.Host == "" {
+	if err != nil || u.Host == "" || u.Scheme != "nbd" && (u.Scheme != "nbds" || o.pid != 0) {
 		return usagef("--uri %q is not nbd://HOST:PORT/EXPORT", o.uri)
 	}
-	conn, err := nbd.Connect(ctx, "tcp", u.Host, u.Path[min(1, len(u.Path)):])
+	var secure *tls.Config
+	if u.Scheme == "nbds" {
+		secure, err = g.clientTLS(ctx, u.Hostname())
+		if err != nil {
+			return err
+		}
+	}
+	conn, err := nbd.ConnectTLS(ctx, "tcp", u.Host, u.Path[min(1, len(u.Path)):], secure)
 	if err != nil {
 		return err
 	}
@@ -93,6 +101,26 @@ func runBenchBlock(ctx context.Context, g *global, o blockOptions) (err error) {
 		}
 	}
 	return b.report()
+}
+
+// clientTLS gets a certificate for the NBD server at host, as `cairn volume map` does.
+func (g *global) clientTLS(ctx context.Context, host string) (*tls.Config, error) {
+	api, err := g.client()
+	if err != nil {
+		return nil, err
+	}
+	endpoints, err := certificateEndpoints(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	cert := &mapCertificate{admin: g, endpoints: endpoints}
+	cert.allowToken(ctx, api.dir)
+	if err := cert.renew(ctx); err != nil {
+		return nil, err
+	}
+	secure := cert.config.Load()
+	secure.ServerName = host
+	return secure, nil
 }
 
 // makeVolume makes a volume that its type does not hold back.

@@ -39,6 +39,8 @@ The device uses the kernel's NBD driver, or else a loop device over FUSE. @SNAPS
 selects a snapshot, which is read-only. :HOST sets this host's name for "cairn volume
 reserve" and for EC2 attachments. Mapping a volume again changes nothing.
 
+On a node, the command needs no credentials besides the node's admin token.
+
 The nodes are found through the admin API, on another host after "cairn login". Without
 access to it, give an AWS access key and the S3 endpoint as for "cairn volume
 certificate". Other hosts need the setting nbd_tls on the nodes, and a key with a policy

@@ -40,6 +40,10 @@ type mapCertificate struct {
 	address string     // of NBD at the node that issued the certificate
 	tried   time.Time
 	failed  error
+	// tokenDir, if set, is the directory of a node whose admin token may get the certificate.
+	// With keyFirst, an access key is tried before it.
+	tokenDir string
+	keyFirst bool
 }
 
 // renew gets a new certificate, but not more often than every few seconds.
@@ -100,18 +104,16 @@ func (c *mapCertificate) read(context.Context) (cert, key, authorities []byte, e
 	return files[0], files[1], files[2], nil
 }
 
-// issue asks one endpoint after the other. A rejection says more than a node that is down.
-func (c *mapCertificate) issue(ctx context.Context) (cert, key, authorities []byte, err error) {
-	public, private, err := clientKey("")
-	if err != nil {
-		return nil, nil, nil, err
+// issueWithKey asks one endpoint after the other. A rejection says more than a node that is down.
+func (c *mapCertificate) issueWithKey(ctx context.Context, x *issuedCertificate, public []byte) (err error) {
+	if len(c.endpoints) == 0 {
+		return usagef("no node serves S3 to this host, and client certificates come from there; use --server or --certificates")
 	}
 	for i, endpoint := range c.endpoints {
-		var x issuedCertificate
-		failure := c.issueAt(ctx, endpoint, &x, public)
+		failure := c.issueAt(ctx, endpoint, x, public)
 		if failure == nil {
 			c.address, c.endpoints = x.NBD, slices.Concat(c.endpoints[i:], c.endpoints[:i])
-			return []byte(x.Certificate), []byte(private), []byte(x.Authorities), nil
+			return nil
 		}
 		if err == nil || exitCode(err) == exitUnavailable {
 			err = failure
@@ -123,7 +125,7 @@ func (c *mapCertificate) issue(ctx context.Context) (cert, key, authorities []by
 	case strings.Contains(err.Error(), "ec2:CreateClientCertificate"):
 		err = fmt.Errorf("%w (the policy CairnVolumeClientReadWriteAccess allows it)", err)
 	}
-	return nil, nil, nil, err
+	return err
 }
 
 func (c *mapCertificate) issueAt(ctx context.Context, endpoint string, x *issuedCertificate, public []byte) (err error) {
@@ -180,10 +182,7 @@ func (c *mapCertificate) accessKey(ctx context.Context) (sigv4.AccessKey, error)
 		case err != nil:
 			return sigv4.AccessKey{}, err
 		case saved == nil:
-			at, _ := c.admin.locate(&contexts{})
-			if st, err := os.Stat(at); err == nil && st.IsDir() {
-				dir = at
-			}
+			dir = c.admin.nodeDir()
 		case saved.Profile == "":
 			return sigv4.AccessKey{ID: saved.AccessKey, Secret: saved.Secret, Token: saved.SessionToken}, nil
 		default:

@@ -64,6 +64,9 @@ func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState,
 		default:
 			return nil, fmt.Errorf("%w; without the admin API, use --server or set AWS_ENDPOINT_URL", err)
 		}
+		if len(cfg.Servers)+len(state.Nodes) > 0 { // the token's certificate comes without an address
+			cert.allowToken(ctx, g.nodeDir())
+		}
 	}
 	known := state.Nodes
 	for {
@@ -155,9 +158,6 @@ func certificateEndpoints(ctx context.Context, api *cluster) ([]string, error) {
 		if e != "" && !slices.Contains(all, e) {
 			all = append(all, e)
 		}
-	}
-	if len(all) == 0 {
-		return nil, usagef("no node serves S3 to this host, and client certificates come from there; use --server or --certificates")
 	}
 	return all, nil
 }
