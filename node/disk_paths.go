@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -39,6 +40,8 @@ type diskPaths struct {
 	all          []*diskPath
 	unregistered bool // the last registration failed
 
+	blocked atomic.Pointer[[]uint32] // disks that the host keeps closed, for heartbeats
+
 	tables *pebble.FileCache // shared by the disks' indexes
 }
 
@@ -53,6 +56,7 @@ type diskPath struct {
 	found   disk.Identity // of the superblock
 	open    *disk.Disk
 	problem string // why no disk is open
+	blocked bool   // that is a shortage or a permission
 
 	openErr error // of the last attempt to open found
 	retryAt time.Time
@@ -148,6 +152,7 @@ func (n *Node) copiedElsewhere(p *diskPath) bool {
 
 // leaveOut records why a path has no open disk, and reports whether that is news.
 func (n *Node) leaveOut(p *diskPath, why error) bool {
+	p.blocked = diskfs.Transient(why)
 	if p.problem == why.Error() {
 		return false
 	}
@@ -308,6 +313,20 @@ func (n *Node) watchPaths(ctx context.Context) {
 	}
 }
 
+// noteBlocked publishes the disks that the host keeps closed. The caller holds the turn.
+func (n *Node) noteBlocked() {
+	var disks []uint32
+	for _, p := range n.paths.all {
+		if p.open != nil || !p.blocked {
+			continue
+		}
+		if row := n.diskByUUID(p.uuid); row != nil {
+			disks = append(disks, row.Id)
+		}
+	}
+	n.paths.blocked.Store(&disks)
+}
+
 func (n *Node) checkPaths(ctx context.Context) error {
 	changed := n.resumeSuspended() || n.paths.unregistered
 	for _, p := range n.paths.all {
@@ -320,6 +339,7 @@ func (n *Node) checkPaths(ctx context.Context) error {
 	before := n.paths.rows()
 	changed = n.attachFound(ctx) || changed
 	n.paths.remember()
+	n.noteBlocked()
 	if !changed && slices.EqualFunc(before, n.paths.rows(), func(a, b *pb.DiskPath) bool { return proto.Equal(a, b) }) {
 		return nil
 	}

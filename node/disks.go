@@ -187,9 +187,6 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 	}
 	beats := n.data.Beats()
 	n.holders.Tell(beats)
-	if probes := n.probes.Load(); probes != nil {
-		probes.markHung(beats)
-	}
 	r := &pb.HeartbeatRequest{Node: uint32(n.id.Node), Incarnation: n.id.Incarnation[:], Disks: beats}
 	for _, g := range n.Groups() {
 		if !g.IsLeader() {
@@ -202,6 +199,9 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 			}
 		}
 		r.Led = append(r.Led, led)
+	}
+	if blocked := n.paths.blocked.Load(); blocked != nil {
+		r.BlockedDisks = *blocked
 	}
 	if used := n.fallbacks.Load(); used != nil {
 		r.UsedFallbacks = *used

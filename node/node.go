@@ -81,7 +81,6 @@ type Node struct {
 	withAdded      atomic.Pointer[[]config.Disk] // see Disks
 	amending       sync.Mutex                    // held while the identity on disk changes
 	fallbacks      atomic.Pointer[[]uint32]      // fallback groups that the disks have shards of
-	probes         atomic.Pointer[writeProbes]
 	started        time.Time
 	registered     chan struct{} // closed when the root knows this incarnation
 	// quorumLost is closed by noteQuorumLost, when the node is sure of its identity and the root

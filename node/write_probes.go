@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/writeprobe"
 	"github.com/cairn-storage/cairn/placement"
@@ -33,42 +34,40 @@ func (n *Node) startWriteProbes(ctx context.Context) *writeProbes {
 	n.running.Go(func() { p.meta.Run(ctx) })
 	n.running.Go(func() {
 		for retry.Sleep(ctx, writeprobe.Interval) == nil {
-			p.follow(ctx, n.data.ByID(), &n.running)
+			p.follow(ctx, n.data, &n.running)
 		}
 	})
-	n.probes.Store(p)
 	return p
-}
-
-// markHung marks the beats of the disks that complete no writes.
-func (p *writeProbes) markHung(beats []*pb.DiskBeat) {
-	stalls := p.stalls()
-	for _, b := range beats {
-		b.Hung = b.Disk != 0 && slices.ContainsFunc(stalls, func(s *pb.StallReport) bool { return s.Disk == b.Disk })
-	}
 }
 
 // follow starts probes of the disks that were opened, and stops those of disks that were closed
 // or have failed.
-func (p *writeProbes) follow(ctx context.Context, open map[placement.DiskID]*disk.Disk, running *sync.WaitGroup) {
+func (p *writeProbes) follow(ctx context.Context, server *data.Server, running *sync.WaitGroup) {
+	open := server.ByID()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for d, probe := range p.disks {
-		if open[probe.id] != d || d.Failed() != nil {
+		if open[probe.id] != d || !worthProbing(d) {
 			probe.stop()
+			server.Watch(d, func() bool { return false })
 			delete(p.disks, d)
 		}
 	}
 	for id, d := range open {
-		if _, probed := p.disks[d]; probed || d.Failed() != nil {
+		if _, probed := p.disks[d]; probed || !worthProbing(d) {
 			continue
 		}
 		ctx, stop := context.WithCancel(ctx)
-		probe := diskProbe{Probe: writeprobe.ForData(d.FS()), id: id, stop: stop}
+		probe := diskProbe{Probe: writeprobe.ForData(d.FS(), d.Denied), id: id, stop: stop}
 		p.disks[d] = probe
+		server.Watch(d, probe.Stalled)
 		running.Go(func() { probe.Run(ctx) })
 	}
 }
+
+// worthProbing is false for a disk that has failed or is suspended by a shortage: its heartbeat
+// says so. One whose writes are denied counts as hung, because that does not pass by itself.
+func worthProbing(d *disk.Disk) bool { return d.Failed() == nil || d.Denied() != nil }
 
 // stalls returns the disks that complete no writes. It waits for no I/O.
 func (p *writeProbes) stalls() (reports []*pb.StallReport) {

@@ -3530,6 +3530,7 @@ type HeartbeatRequest struct {
 	UsedFallbacks []uint32               `protobuf:"varint,6,rep,packed,name=used_fallbacks,json=usedFallbacks,proto3" json:"used_fallbacks,omitempty"` // fallback groups that the node's disks have shards of
 	Slowdown      uint32                 `protobuf:"varint,7,opt,name=slowdown,proto3" json:"slowdown,omitempty"`                                       // its clients' p99 in percent of the usual one, 0: not known
 	Led           []*LedGroup            `protobuf:"bytes,8,rep,name=led,proto3" json:"led,omitempty"`                                                  // the Raft groups that the node leads
+	BlockedDisks  []uint32               `protobuf:"varint,9,rep,packed,name=blocked_disks,json=blockedDisks,proto3" json:"blocked_disks,omitempty"`    // at their paths, but not open for a shortage or a permission
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3616,6 +3617,13 @@ func (x *HeartbeatRequest) GetSlowdown() uint32 {
 func (x *HeartbeatRequest) GetLed() []*LedGroup {
 	if x != nil {
 		return x.Led
+	}
+	return nil
+}
+
+func (x *HeartbeatRequest) GetBlockedDisks() []uint32 {
+	if x != nil {
+		return x.BlockedDisks
 	}
 	return nil
 }
@@ -4634,7 +4642,7 @@ const file_root_proto_rawDesc = "" +
 	"\x0eReadNamesReply\x12$\n" +
 	"\x05names\x18\x01 \x03(\v2\x0e.cairn.NameRowR\x05names\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"\x9d\x02\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\xc2\x02\n" +
 	"\x10HeartbeatRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\fR\vincarnation\x12%\n" +
@@ -4643,7 +4651,8 @@ const file_root_proto_rawDesc = "" +
 	"\vunreachable\x18\x05 \x03(\rR\vunreachable\x12%\n" +
 	"\x0eused_fallbacks\x18\x06 \x03(\rR\rusedFallbacks\x12\x1a\n" +
 	"\bslowdown\x18\a \x01(\rR\bslowdown\x12!\n" +
-	"\x03led\x18\b \x03(\v2\x0f.cairn.LedGroupR\x03led\"L\n" +
+	"\x03led\x18\b \x03(\v2\x0f.cairn.LedGroupR\x03led\x12#\n" +
+	"\rblocked_disks\x18\t \x03(\rR\fblockedDisks\"L\n" +
 	"\bLedGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +

@@ -147,7 +147,7 @@ func (f *osFile) acquire() (*os.File, error) {
 // not cached.
 func (f *osFile) acquireToRead() (file *os.File, cached bool, err error) {
 	file, err = f.acquire()
-	if !isAny(err, unix.EROFS, unix.EACCES, unix.EPERM) {
+	if !Denied(err) {
 		return file, true, err
 	}
 	file, err = f.reopen(os.O_RDONLY)

@@ -19,10 +19,15 @@ func Exhausted(err error) bool {
 	return OutOfDescriptors(err) || isAny(err, unix.ENOMEM, unix.ENOBUFS, unix.ENOLCK)
 }
 
+// Denied reports whether the host forbids a change: by a permission, an immutable file or a
+// read-only filesystem. Unlike a shortage, that lasts until an operator acts.
+func Denied(err error) bool { return isAny(err, unix.EACCES, unix.EPERM, unix.EROFS) }
+
 // Transient reports whether err is caused by the host and proves nothing about a device or its
-// data: an exhausted resource, a limit, a permission, or a filesystem that is not mounted.
+// data: an exhausted resource, a limit, a permission, or a filesystem that is read-only or not
+// mounted.
 func Transient(err error) bool {
-	return Exhausted(err) || isAny(err, unix.EACCES, unix.EPERM, unix.EFBIG, unix.EINTR, ErrDisplaced)
+	return Exhausted(err) || Denied(err) || isAny(err, unix.EFBIG, unix.EINTR, ErrDisplaced)
 }
 
 func isAny(err error, targets ...error) bool {

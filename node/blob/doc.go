@@ -9,7 +9,7 @@
 //  2. A placement group is picked whose holders are all usable: of the normal
 //     ones, else of the fallback ones, else any that can still meet the rule at
 //     node level. A node is usable if the cluster thinks it is up and this
-//     process has not just failed to reach it.
+//     process has not just failed to reach it. A disk that hangs counts as down.
 //  3. All n shards are sent at once. When all are fsynced, the blob is placed.
 //  4. A shard that failed, or that is missing 250 ms after the acknowledgement
 //     rule was first met (|acked| − max per domain ≥ k), is given up: the

@@ -123,16 +123,23 @@ type bench struct {
 
 func newBench(t *testing.T, perZone int) *bench {
 	t.Helper()
-	view, live := root.NewView(), &root.Live{}
-	b := &bench{fake: newFake(), live: live, n: 3 * perZone}
 	var rows []*pb.Row
-	key := func(col byte, n int) []byte { return binary.BigEndian.AppendUint32([]byte{col}, uint32(n)) }
-	for i := 1; i <= b.n; i++ {
+	for i := 1; i <= 3*perZone; i++ {
 		zone := string(rune('a' + (i-1)/perZone))
 		rows = append(rows,
-			&pb.Row{Key: key('N', i), Value: root.EncodeRow(&pb.NodeRow{Id: uint32(i), Name: fmt.Sprint("n", i), Zone: zone})},
-			&pb.Row{Key: key('D', i), Value: root.EncodeRow(&pb.DiskRow{Id: uint32(i), Node: uint32(i), Bytes: 1 << 40})})
+			&pb.Row{Key: rowKey('N', i), Value: root.EncodeRow(&pb.NodeRow{Id: uint32(i), Name: fmt.Sprint("n", i), Zone: zone})},
+			&pb.Row{Key: rowKey('D', i), Value: root.EncodeRow(&pb.DiskRow{Id: uint32(i), Node: uint32(i), Bytes: 1 << 40})})
 	}
+	return newBenchOf(t, 3*perZone, rows)
+}
+
+func rowKey(col byte, n int) []byte { return binary.BigEndian.AppendUint32([]byte{col}, uint32(n)) }
+
+// newBenchOf returns a bench with the given rows of nodes and of n disks.
+func newBenchOf(t *testing.T, n int, rows []*pb.Row) *bench {
+	t.Helper()
+	view, live := root.NewView(), &root.Live{}
+	b := &bench{fake: newFake(), live: live, n: n}
 	require.NoError(t, view.Update(rows, 1, false))
 	topo, err := view.Topology()
 	require.NoError(t, err)
@@ -146,7 +153,7 @@ func newBench(t *testing.T, perZone int) *bench {
 		rows = append(rows, &pb.Row{Key: k, Value: placement.AppendPolicy(nil, p)})
 	}
 	for i := range pgs {
-		rows = append(rows, &pb.Row{Key: key('P', int(pgs[i].ID)), Value: placement.AppendPG(nil, &pgs[i])})
+		rows = append(rows, &pb.Row{Key: rowKey('P', int(pgs[i].ID)), Value: placement.AppendPG(nil, &pgs[i])})
 	}
 	require.NoError(t, view.Update(rows, 2, false))
 	b.setLive()

@@ -17,7 +17,8 @@ const avoidFor = 2 * time.Second
 type peers struct {
 	mu     sync.Mutex
 	nodes  map[placement.NodeID]*peerStat
-	change uint64 // counts the nodes that came to be avoided, or slow
+	hung   map[placement.DiskID]time.Time // until when a disk counts as hung
+	change uint64                         // counts the nodes and disks that came to be avoided, or slow
 }
 
 type peerStat struct {
@@ -50,9 +51,32 @@ func (p *peers) failed(n placement.NodeID, now time.Time) {
 	s.avoidUntil = now.Add(avoidFor)
 }
 
+// noteHung notes that a disk hangs. Its node says so before the next heartbeat does.
+func (p *peers) noteHung(d placement.DiskID, now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.hung == nil {
+		p.hung = map[placement.DiskID]time.Time{}
+	}
+	if !now.Before(p.hung[d]) {
+		p.change++
+	}
+	p.hung[d] = now.Add(avoidFor)
+}
+
+// hangs reports whether a disk was found to hang just now.
+func (p *peers) hangs(d placement.DiskID, now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return now.Before(p.hung[d])
+}
+
 // notReached reports whether err says that the node, not just its disk, is away.
 func notReached(err error) bool {
-	return (store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout)) && store.ReasonOf(err) != data.ReasonNoDisk
+	if reason := store.ReasonOf(err); reason == data.ReasonNoDisk || reason == data.ReasonHung {
+		return false
+	}
+	return store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout)
 }
 
 // changes tells whether a table is older than the newest failure.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/stack"
+	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -103,7 +104,7 @@ func (j *putJob) finish(results <-chan result, size int64, cancel context.Cancel
 }
 
 // write sends one shard.
-func (j *putJob) write(ctx context.Context, shard int, owner store.Owner, data []byte, crc uint32, blobLen int) error {
+func (j *putJob) write(ctx context.Context, shard int, owner store.Owner, body []byte, crc uint32, blobLen int) error {
 	node, ok := j.topo.NodeOf(j.pg.Holders[shard])
 	if !ok {
 		return store.Errorf(store.KindUnavailable, "put shard", "disk %d is not in the map", j.pg.Holders[shard])
@@ -115,8 +116,11 @@ func (j *putJob) write(ctx context.Context, shard int, owner store.Owner, data [
 		ShardID: disk.ShardID{Blob: j.ref.Blob, Index: j.pg.Encoding.Index(shard)},
 		K:       j.policy.K, M: j.policy.M, BlobLen: uint32(blobLen), Owner: owner,
 	}
-	err := j.c.shards.Write(ctx, node.ID, j.pg.Holders[shard], sh, j.pg.Gen, data, crc)
-	if notReached(err) {
+	err := j.c.shards.Write(ctx, node.ID, j.pg.Holders[shard], sh, j.pg.Gen, body, crc)
+	switch {
+	case store.ReasonOf(err) == data.ReasonHung:
+		j.c.peers.noteHung(j.pg.Holders[shard], j.c.clock())
+	case notReached(err) && j.hung()&(1<<shard) == 0: // a hung disk says nothing about its node
 		j.c.peers.failed(node.ID, j.c.clock())
 	}
 	return err
@@ -152,7 +156,7 @@ func (j *putJob) wait(ctx context.Context, results <-chan result) (store.Placed,
 			return j.placed(), nil
 		case <-stuck.C:
 			j.nearlyFull = 0 // a disk that is silent for so long counts as down
-			if !j.enough() && j.goAround() {
+			if !j.enough() && (j.goAround() || j.needsHungDisk()) {
 				j.avoidLaggards()
 				return store.Placed{}, j.tooFew(firstErr)
 			}
@@ -185,10 +189,28 @@ func (j *putJob) goAround() bool {
 	return j.policy.AckedAt(placement.LevelNode, j.pg, j.topo, j.acked)
 }
 
+// hung has a bit for each shard whose disk is known to hang.
+func (j *putJob) hung() (shards uint16) {
+	for i, d := range j.pg.Holders {
+		if j.c.live.Disk(d).GetHung() {
+			shards |= 1 << i
+		}
+	}
+	return shards
+}
+
+// needsHungDisk reports whether the rule cannot be met until a hung disk responds.
+func (j *putJob) needsHungDisk() bool {
+	return !j.meets(j.acked | j.policy.All()&^(j.failed|j.hung()))
+}
+
 // avoidLaggards steers the next puts around nodes that made this one wait.
 func (j *putJob) avoidLaggards() {
+	hung := j.hung()
 	for i, d := range j.pg.Holders {
-		if node, ok := j.topo.NodeOf(d); ok && (j.acked|j.failed)&(1<<i) == 0 {
+		if hung&(1<<i) != 0 {
+			j.c.peers.noteHung(d, j.c.clock()) // the table may be older than the heartbeat
+		} else if node, ok := j.topo.NodeOf(d); ok && (j.acked|j.failed)&(1<<i) == 0 {
 			j.c.peers.lagged(node.ID, j.c.clock())
 		}
 	}

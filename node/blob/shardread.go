@@ -49,7 +49,8 @@ func (g *getJob) readDisk(ctx context.Context, d placement.DiskID, p piece) (*st
 // skip reports whether a shard's holder is not worth asking first.
 func (g *getJob) skip(shard int) bool {
 	node, ok := g.topo.NodeOf(g.pg.Holders[shard])
-	if !ok || g.c.peers.avoided(node.ID, g.c.clock()) || g.c.live.Disk(g.pg.Holders[shard]).GetSlow() {
+	beat := g.c.live.Disk(g.pg.Holders[shard])
+	if !ok || g.c.peers.avoided(node.ID, g.c.clock()) || beat.GetSlow() || beat.GetHung() {
 		return true
 	}
 	state, _ := g.c.live.Node(node.ID)

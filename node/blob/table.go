@@ -135,14 +135,14 @@ func (t *table) selectPolicy(class store.Class, size int) (placement.Policy, boo
 // writable reports whether new shards may go to a disk. One that drains takes those
 // of the groups it still has, or their blobs would be written a shard short.
 func (c *Client) writable(d placement.Disk, now time.Time, worst data.Health) bool {
-	if !d.Admin.Counted() || c.peers.avoided(d.Node, now) {
+	if !d.Admin.Counted() || c.peers.avoided(d.Node, now) || c.peers.hangs(d.ID, now) {
 		return false
 	}
 	if state, _ := c.live.Node(d.Node); state != root.Up {
 		return false
 	}
 	beat := c.live.Disk(d.ID)
-	return beat != nil && !beat.Starved && data.Health(beat.Health) <= worst
+	return beat != nil && !beat.Starved && !beat.Hung && data.Health(beat.Health) <= worst
 }
 
 // choose sorts the open groups of a policy by what the usable disks make of them.

@@ -70,6 +70,9 @@ func (s *Server) write(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 		ShardID: id, K: uint8(r.K), M: uint8(r.M), BlobLen: r.BlobLen,
 		Owner: store.Owner{NS: store.NS(r.OwnerNs), Key: r.OwnerKey},
 	}
+	if d.hung() {
+		return nil, d.hungError()
+	}
 	if err := d.Write(ctx, sh, r.Gen, req.Body, r.Crc); err != nil {
 		return nil, err
 	}
@@ -101,13 +104,15 @@ func (s *Server) read(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 	if r.Len > disk.MaxShard || r.Off > disk.MaxShard {
 		return nil, store.Errorf(store.KindInvalid, "read shard", "bytes %d+%d", r.Off, r.Len)
 	}
-	body, crc, err := d.Read(ctx, id, int(r.Off), int(r.Len))
-	if err != nil {
-		return nil, err
-	}
-	reply, err := encode(&pb.ReadShardReply{Crc: crc})
-	reply.Body, reply.OnFree = [][]byte{body}, func() { arena.Put(body) }
-	return reply, err
+	return d.query(func() (*fabric.Message, error) {
+		body, crc, err := d.Read(ctx, id, int(r.Off), int(r.Len))
+		if err != nil {
+			return nil, err
+		}
+		reply, err := encode(&pb.ReadShardReply{Crc: crc})
+		reply.Body, reply.OnFree = [][]byte{body}, func() { arena.Put(body) }
+		return reply, err
+	})
 }
 
 func (s *Server) describe(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
@@ -123,12 +128,14 @@ func (s *Server) describe(_ context.Context, _ fabric.Peer, req *fabric.Message)
 	if err != nil {
 		return nil, err
 	}
-	sh, _, err := d.Describe(id)
-	if err != nil {
-		return nil, err
-	}
-	return encode(&pb.DescribeShardReply{
-		K: uint32(sh.K), M: uint32(sh.M), BlobLen: sh.BlobLen, OwnerNs: uint64(sh.Owner.NS), OwnerKey: sh.Owner.Key,
+	return d.query(func() (*fabric.Message, error) {
+		sh, _, err := d.Describe(id)
+		if err != nil {
+			return nil, err
+		}
+		return encode(&pb.DescribeShardReply{
+			K: uint32(sh.K), M: uint32(sh.M), BlobLen: sh.BlobLen, OwnerNs: uint64(sh.Owner.NS), OwnerKey: sh.Owner.Key,
+		})
 	})
 }
 
@@ -149,7 +156,7 @@ func (s *Server) remove(ctx context.Context, _ fabric.Peer, req *fabric.Message)
 	for b := r.Blobs; len(b) > 0; b = b[n:] {
 		blobs = append(blobs, store.BlobID(b))
 	}
-	return &fabric.Message{}, d.Delete(ctx, blobs)
+	return d.change(func() error { return d.Delete(ctx, blobs) })
 }
 
 func (s *Server) dropTombstone(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
@@ -164,7 +171,7 @@ func (s *Server) dropTombstone(ctx context.Context, _ fabric.Peer, req *fabric.M
 	if len(r.Blobs) != len(store.BlobID{}) {
 		return nil, store.Errorf(store.KindInvalid, "drop tombstone", "blob id of %d bytes", len(r.Blobs))
 	}
-	return &fabric.Message{}, d.DropTombstone(ctx, store.BlobID(r.Blobs))
+	return d.change(func() error { return d.DropTombstone(ctx, store.BlobID(r.Blobs)) })
 }
 
 func (s *Server) fence(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
@@ -176,10 +183,10 @@ func (s *Server) fence(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 	if err != nil {
 		return nil, err
 	}
-	if _, err := d.Fence(ctx, r.Pg, r.Gen); err != nil {
-		return nil, err
-	}
-	return &fabric.Message{}, nil
+	return d.change(func() error {
+		_, err := d.Fence(ctx, r.Pg, r.Gen)
+		return err
+	})
 }
 
 func (s *Server) list(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
@@ -197,6 +204,10 @@ func (s *Server) list(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 			return nil, err
 		}
 	}
+	return d.query(func() (*fabric.Message, error) { return listShards(ctx, d.Disk, &r, after) })
+}
+
+func listShards(ctx context.Context, d *disk.Disk, r *pb.ListShardsRequest, after store.BlobID) (*fabric.Message, error) {
 	entries, more, err := d.List(ctx, r.Pg, after, int(min(r.Limit, disk.MaxList)), true)
 	if err != nil {
 		return nil, err
@@ -218,7 +229,11 @@ func (s *Server) digest(ctx context.Context, _ fabric.Peer, req *fabric.Message)
 	if err != nil {
 		return nil, err
 	}
-	hours, err := d.Digest(ctx, r.Pg)
+	return d.query(func() (*fabric.Message, error) { return digestGroup(ctx, d.Disk, r.Pg) })
+}
+
+func digestGroup(ctx context.Context, d *disk.Disk, pg uint32) (*fabric.Message, error) {
+	hours, err := d.Digest(ctx, pg)
 	if err != nil {
 		return nil, err
 	}

@@ -79,6 +79,7 @@ type member struct {
 	device   uint64
 	drive    uint64
 	stop     func() // ends its maintenance, and waits for that
+	hang     *hangState
 	class    placement.DiskClass
 	id       placement.DiskID // 0 until the root has given it a number
 }
@@ -104,7 +105,7 @@ func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 	ctx, cancel := context.WithCancel(s.life)
 	stopped := make(chan struct{})
-	m := &member{Disk: d, path: path, class: class, id: d.Identity().Disk, stop: func() { cancel(); <-stopped }}
+	m := &member{Disk: d, path: path, hang: &hangState{}, class: class, id: d.Identity().Disk, stop: func() { cancel(); <-stopped }}
 	scope := ""
 	if s.Simulated {
 		scope = fmt.Sprint(s.self)
@@ -238,7 +239,7 @@ func (s *Server) Beats() []*pb.DiskBeat {
 }
 
 func beat(d member) *pb.DiskBeat {
-	b := &pb.DiskBeat{Disk: uint32(d.id), Device: d.device, Drive: d.drive}
+	b := &pb.DiskBeat{Disk: uint32(d.id), Device: d.device, Drive: d.drive, Hung: d.hung()}
 	if total, free, err := d.FS().Space(); err == nil {
 		b.FsBytes, b.FsFree = uint64(total), uint64(max(free, 0))
 	}
@@ -252,7 +253,7 @@ func beat(d member) *pb.DiskBeat {
 	}
 	if ferr := errors.Join(d.Failed(), err); ferr != nil {
 		b.Health, b.Why = uint32(Failed), ferr.Error()
-		if d.Suspended() || d.Failed() == nil && diskfs.Transient(err) { // it must not be marked out
+		if d.Suspended() || d.Failed() == nil && diskfs.Transient(err) { // no fault of the device
 			b.Health, b.Starved = uint32(Full), !diskfs.Full(ferr) && !st.Full()
 		}
 	}
@@ -276,12 +277,12 @@ func (s *Server) Close(flush bool) error {
 }
 
 // disk finds a disk by its number.
-func (s *Server) disk(id uint32) (*disk.Disk, error) {
+func (s *Server) disk(id uint32) (*member, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, m := range s.disks {
 		if id != 0 && m.id == placement.DiskID(id) {
-			return m.Disk, nil
+			return m, nil
 		}
 	}
 	return nil, &store.Error{

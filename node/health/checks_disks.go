@@ -57,6 +57,9 @@ func findDisks(v *view) (out []Condition) {
 			c.Name, c.Since = "disk-out", d.Since
 			c.What = fmt.Sprintf("%s is marked out: %s; its shards are being rebuilt elsewhere", diskName(n, d), d.Why)
 			c.Next = "bring the node back, or let the repair finish; see `cairn status`"
+			if d.Health == hungWord {
+				c.Next = "it is taken in again when it completes writes; keep it until the repair has finished"
+			}
 			if d.Why == root.RemovedReason {
 				c.Next = "keep the disk until the repair has finished; to use it again, mount it on any node and run `cairn disk reopen NODE PATH`"
 			}

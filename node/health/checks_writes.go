@@ -35,7 +35,7 @@ func findHungDisks(v *view) (out []Condition) {
 			Name: name, Severity: Critical, Affected: []string{affected},
 			Since: timeOf(v.Now.Add(-time.Duration(s.ForMs) * time.Millisecond)),
 			What:  subject + " " + stallWords(s),
-			Next:  "check the kernel log of that host, and whether the filesystem is frozen or read-only; if the device does not recover, power the host off and replace the device",
+			Next:  "check the kernel log of that host, and whether the filesystem is frozen, read-only or denies writes; if the device does not recover, power the host off and replace the device",
 		})
 	}
 	for _, n := range v.Nodes {

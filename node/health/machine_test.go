@@ -42,11 +42,14 @@ func TestOneMachineTakesDataWhileTwoDisksRemain(t *testing.T) {
 	require.False(t, o.TakesData())
 }
 
-// Writers do not know that a disk hangs, so they do not turn to copies.
-func TestAHungDiskOfThreeStopsWrites(t *testing.T) {
+// Writers turn to copies once a heartbeat has told them that the disk hangs.
+func TestAHungDiskOfThreeStopsWritesUntilWritersKnow(t *testing.T) {
 	f := oneMachine(t, 3)
 	f.Reports[1].Stalls = []*pb.StallReport{{Disk: 2, ForMs: 10_000}}
 	require.True(t, without(t, f).rejectsData())
+	f.Beats[2].Hung = true
+	require.False(t, without(t, f).rejectsData())
+	require.True(t, without(t, f).TakesData())
 }
 
 func TestThreeDisksWithoutCopiesNameTheStep(t *testing.T) {

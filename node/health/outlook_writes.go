@@ -22,12 +22,15 @@ func (o *Outlook) full(d placement.DiskID) bool {
 // it as down.
 func (o *Outlook) starved(d placement.DiskID) bool { return o.f.Beats[d].GetStarved() }
 
+// avoided reports whether a disk's heartbeat tells writers to treat it as down.
+func (o *Outlook) avoided(d placement.DiskID) bool { return o.starved(d) || o.f.Beats[d].GetHung() }
+
 // works reports whether a disk takes writes if it has room.
-func (o *Outlook) works(d placement.DiskID) bool { return o.serves(d) && !o.starved(d) }
+func (o *Outlook) works(d placement.DiskID) bool { return o.serves(d) && !o.avoided(d) }
 
 // stillTried reports whether writers may send shards to a disk that does not serve.
 func (o *Outlook) stillTried(d placement.DiskID) bool {
-	return (o.disks[d] == diskHung || o.disks[d] == diskDoubtful) && o.topo.Counted(d)
+	return (o.disks[d] == diskHung || o.disks[d] == diskDoubtful) && o.topo.Counted(d) && !o.avoided(d)
 }
 
 func neverFull(placement.DiskID) bool { return false }
@@ -51,7 +54,7 @@ func (o *Outlook) PolicyTakesData(p placement.Policy) bool {
 
 // rejectsData reports whether the standard class is known to reject new blobs.
 func (o *Outlook) rejectsData() bool {
-	mayWork := func(d placement.DiskID) bool { return o.disks[d] >= diskDoubtful && o.topo.Counted(d) && !o.starved(d) }
+	mayWork := func(d placement.DiskID) bool { return o.disks[d] >= diskDoubtful && o.topo.Counted(d) && !o.avoided(d) }
 	return !o.takesData(writeTarget{mayWork, o.full}, 0)
 }
 

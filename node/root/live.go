@@ -104,7 +104,7 @@ func (c *Client) Left(pg *placement.PG, missing uint16) int {
 }
 
 // lacking has a bit for each slot of a group that cannot be relied on now: its disk, or
-// the one it is leaving, is given up or on a node that is down.
+// the one it is leaving, is given up, hung or on a node that is down.
 func (c *Client) lacking(pg *placement.PG) (slots uint16) {
 	for i, d := range pg.Holders {
 		if c.away(d) || slices.ContainsFunc(pg.SourcesOf(i), c.away) {
@@ -118,6 +118,9 @@ func (c *Client) away(d placement.DiskID) bool {
 	row := c.view.Disk(d)
 	if row == nil {
 		return false
+	}
+	if c.live.Disk(d).GetHung() {
+		return true
 	}
 	state, since := c.live.Node(placement.NodeID(row.Node))
 	return !placement.AdminState(row.Admin).Counted() || state == Down || state == Unknown && clustertime.Since(since) > downAfter

@@ -58,6 +58,7 @@ type nodeBeat struct {
 	zone        string   // known while unreachable is not empty
 	unreachable []uint32 // peers that the node cannot reach
 	disks       []*pb.DiskBeat
+	blocked     []uint32 // disks that its host keeps closed
 	fallbacks   []uint32 // fallback groups that its disks have shards of
 	led         []*pb.LedGroup
 }
@@ -124,6 +125,7 @@ func (b *beats) take(r *pb.HeartbeatRequest, zone string, term uint64, now time.
 	}
 	n.heard, n.oldestRead, n.disks = now, r.OldestReadMs, r.Disks
 	n.led = r.Led
+	n.blocked = r.BlockedDisks
 	n.unreachable = r.Unreachable[:min(len(r.Unreachable), maxAccused)]
 	n.zone, n.fallbacks, n.slowdown = zone, r.UsedFallbacks, r.Slowdown
 	return b.pictureLocked(now)
@@ -195,6 +197,14 @@ func (b *beats) up(id placement.NodeID, now time.Time) bool {
 	defer b.mu.Unlock()
 	n := b.nodes[id]
 	return n != nil && b.stateLocked(id, n, now) == Up
+}
+
+// blocked reports whether the node of a disk has it, but cannot open it for a cause in the host.
+func (b *beats) blocked(d *pb.DiskRow) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	n := b.nodes[placement.NodeID(d.Node)]
+	return n != nil && slices.Contains(n.blocked, d.Id)
 }
 
 // Deaf reports whether this replica leads and hears nobody but its own node:

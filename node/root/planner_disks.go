@@ -160,10 +160,12 @@ func (g *given) mayAdd(v *View, d *pb.DiskRow) bool {
 	return true
 }
 
-// silent reports whether a disk's node does not answer, or answers without it.
+// silent reports whether a disk's node does not answer, answers without it, or says that
+// it hangs.
 func (p *Planner) silent(d placement.DiskID) bool {
 	state, _ := p.client.live.Node(placement.NodeID(p.client.view.Disk(d).GetNode()))
-	return state == Down || state == Unknown || p.client.live.Disk(d) == nil
+	beat := p.client.live.Disk(d)
+	return state == Down || state == Unknown || beat == nil || beat.Hung
 }
 
 // failed reports whether a disk's node says that it cannot be vouched for. It may still
@@ -174,8 +176,9 @@ func (p *Planner) failed(d placement.DiskID) bool {
 
 // unplugged reports whether the node of a disk answers and does not have it. The
 // limits are there for partitions, and this is none: two disks that were replaced
-// must both be given up before the groups they share can be whole again.
+// must both be given up before the groups they share can be whole again. A disk that the host
+// keeps closed is not unplugged: one shortage may hit all disks of many nodes.
 func (p *Planner) unplugged(d *pb.DiskRow) bool {
 	state, _ := p.client.live.Node(placement.NodeID(d.Node))
-	return state == Up && p.client.live.Disk(placement.DiskID(d.Id)) == nil
+	return state == Up && p.client.live.Disk(placement.DiskID(d.Id)) == nil && !p.server.beats.blocked(d)
 }

@@ -20,6 +20,7 @@ type planned struct {
 	p       *Planner
 	minutes uint64
 	down    []uint32           // nodes
+	closed  []uint32           // disks
 	slow    uint32             // a disk
 	report  func(*pb.DiskBeat) // if set, changes each disk's heartbeat
 }
@@ -72,7 +73,10 @@ func (c *planned) heartbeats() *pb.HeartbeatReply {
 		if c.report != nil {
 			c.report(beat)
 		}
-		r.Nodes, r.Disks = append(r.Nodes, &pb.NodeLiveness{Node: d.Node, State: uint32(state)}), append(r.Disks, beat)
+		r.Nodes = append(r.Nodes, &pb.NodeLiveness{Node: d.Node, State: uint32(state)})
+		if !slices.Contains(c.closed, d.Id) {
+			r.Disks = append(r.Disks, beat)
+		}
 	}
 	return r
 }

@@ -88,6 +88,8 @@ func obstacles(f *health.Facts) (waits []string) {
 		case state != placement.DiskIn:
 		case beat == nil || f.Liveness[placement.NodeID(d.Node)].State != root.Up:
 			waits = append(waits, name+" is unreachable: no move starts until it returns or is marked out")
+		case beat.Hung:
+			waits = append(waits, name+" is hung: no move starts until it responds or is marked out")
 		case data.Health(beat.Health) != data.Healthy:
 			waits = append(waits, fmt.Sprintf("%s is %s: no move to it starts until it is healthy or drained", name, data.Health(beat.Health)))
 		}

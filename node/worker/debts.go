@@ -131,10 +131,10 @@ func (w *Worker) payable(d meta.Debt) bool {
 	return false
 }
 
-// answers reports whether the node of a disk is up.
+// answers reports whether the node of a disk is up, and the disk does not hang.
 func (w *Worker) answers(d placement.DiskID) bool {
 	state, _ := w.cfg.Root.Live().Node(placement.NodeID(w.cfg.Root.View().Disk(d).GetNode()))
-	return state == root.Up
+	return state == root.Up && !w.cfg.Root.Live().Disk(d).GetHung()
 }
 
 // owed is a shard that a node should get.

@@ -13,9 +13,10 @@ const (
 	blockSize = 4096
 )
 
-// ForData returns a probe of a data disk. Its journal is in the same directory.
-func ForData(fs diskfs.FS) *Probe {
-	return &Probe{create: func() (file, error) {
+// ForData returns a probe of a data disk. Its journal is in the same directory. While denied
+// returns an error, so does the probe's write: permissions do not affect a file that is already open.
+func ForData(fs diskfs.FS, denied func() error) *Probe {
+	return &Probe{denied: denied, create: func() (file, error) {
 		_ = fs.Remove(fileName) // Create fails if a crash left one and it is still there
 		f, err := fs.Create(fileName)
 		if err != nil {
@@ -40,7 +41,7 @@ func (f dataFile) overwrite() error {
 // ForMetadata returns a probe of the metadata directory.
 func ForMetadata(fs vfs.FS, dir string) *Probe {
 	path := fs.PathJoin(dir, fileName)
-	return &Probe{create: func() (file, error) {
+	return &Probe{denied: func() error { return nil }, create: func() (file, error) {
 		f, err := fs.Create(path, vfs.WriteCategoryUnspecified)
 		if err != nil {
 			return nil, err

@@ -10,9 +10,7 @@ package writeprobe
 
 import (
 	"context"
-	"errors"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
@@ -37,6 +35,7 @@ type file interface {
 // Probe watches one disk.
 type Probe struct {
 	create func() (file, error)
+	denied func() error
 	file   file // owned by Run; nil until it is created
 
 	mu    sync.Mutex
@@ -67,6 +66,12 @@ func (p *Probe) Stall() (stalled time.Duration, cause error) {
 	return time.Since(p.since), p.err
 }
 
+// Stalled reports whether [Probe.Stall] finds a stall.
+func (p *Probe) Stalled() bool {
+	stalled, _ := p.Stall()
+	return stalled > 0
+}
+
 func (p *Probe) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,6 +90,9 @@ func (p *Probe) end(err error) {
 }
 
 func (p *Probe) write() error {
+	if err := p.denied(); err != nil {
+		return err
+	}
 	if p.file == nil {
 		f, err := p.create()
 		if err != nil {
@@ -109,5 +117,5 @@ func (p *Probe) closeFile() {
 // shortage reports whether an error is a lack of space, descriptors or memory. The disk has
 // responded then, and a full disk is reported as such.
 func shortage(err error) bool {
-	return diskfs.Full(err) || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
+	return diskfs.Full(err) || diskfs.Exhausted(err)
 }

@@ -16,6 +16,8 @@ import (
 	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
 )
 
+func neverDenied() error { return nil }
+
 // probing runs a probe of a disk that works until it is given a fault.
 func probing(t *testing.T) (p *Probe, setFault func(func() error)) {
 	var fault atomic.Value
@@ -23,7 +25,7 @@ func probing(t *testing.T) (p *Probe, setFault func(func() error)) {
 	setFault(func() error { return nil })
 	fs := memfs.New()
 	fs.Before = func(string) error { return fault.Load().(func() error)() }
-	p = ForData(fs)
+	p = ForData(fs, neverDenied)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -40,8 +42,7 @@ func probing(t *testing.T) (p *Probe, setFault func(func() error)) {
 
 func stalled(p *Probe) bool {
 	synctest.Wait()
-	d, _ := p.Stall()
-	return d > 0
+	return p.Stalled()
 }
 
 func TestHangIsReportedInTime(t *testing.T) {
@@ -69,7 +70,7 @@ func TestSlowDiskIsNotReported(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
-	for errno, want := range map[syscall.Errno]bool{syscall.EIO: true, syscall.EROFS: true, syscall.ENOSPC: false, syscall.EMFILE: false} {
+	for errno, want := range map[syscall.Errno]bool{syscall.EIO: true, syscall.EROFS: true, syscall.ENOSPC: false, syscall.EMFILE: false, syscall.ENOBUFS: false} {
 		synctest.Test(t, func(t *testing.T) {
 			p, setFault := probing(t)
 			setFault(func() error { return errno })
@@ -84,7 +85,7 @@ func TestErrors(t *testing.T) {
 
 func TestProbeLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
-	for _, p := range []*Probe{ForData(diskfs.OS(dir)), ForMetadata(vfs.Default, dir)} {
+	for _, p := range []*Probe{ForData(diskfs.OS(dir), neverDenied), ForMetadata(vfs.Default, dir)} {
 		require.NoError(t, os.WriteFile(dir+"/"+fileName, nil, 0o600), "as after a crash")
 		require.NoError(t, p.write())
 		require.NoError(t, p.write())

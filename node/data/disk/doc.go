@@ -18,7 +18,8 @@
 //   - A lack of descriptors, memory, space or quota marks neither the disk nor a shard.
 //     It fails the call. If it hits a sync or the index's log, the disk is
 //     [Disk.Suspended] until its owner opens it again, which reads the unsynced
-//     records back from the device.
+//     records back from the device. So is a disk on which the host denies a write, by
+//     a permission or a read-only filesystem.
 //   - Bytes that the device does not give are damage like bytes with a wrong sum: one
 //     bad sector costs the shards that lie in it, and neither the disk nor the space of
 //     its segment.

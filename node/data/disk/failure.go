@@ -14,7 +14,8 @@ import (
 const (
 	// ReasonFailed: the device is at fault, or the index is damaged.
 	ReasonFailed = "disk-failed"
-	// ReasonSuspended: the host lacked a resource during a change that cannot be repeated.
+	// ReasonSuspended: the host denied a write, or lacked a resource during a change that cannot be
+	// repeated.
 	ReasonSuspended = "disk-suspended"
 )
 
@@ -37,6 +38,14 @@ func (d *Disk) NeedsReopening() bool { return d.Failed() != nil || d.index.err()
 
 // Suspended reports whether the disk takes no writes through no fault of its own.
 func (d *Disk) Suspended() bool { return store.ReasonOf(d.Failed()) == ReasonSuspended }
+
+// Denied returns why the disk is suspended if the cause is [diskfs.Denied], and nil otherwise.
+func (d *Disk) Denied() error {
+	if !d.Suspended() || !diskfs.Denied(d.Failed()) {
+		return nil
+	}
+	return errors.Unwrap(d.Failed())
+}
 
 // fail stops all writing and returns the error that callers get. Only a fault of the device
 // leaves the mark that keeps the disk from being opened again, and that is an attempt: the device

@@ -43,9 +43,31 @@ func TestShortageNeverMarksTheDisk(t *testing.T) {
 			}
 			acked := b.workload()
 			b.fs.Before = nil
+			require.NoError(t, b.d.Denied())
 			if diskfs.OutOfDescriptors(cause) {
 				require.NoError(t, b.d.Failed(), "change %d", i)
 			}
+			b.requireUnharmed(acked)
+		}
+	}
+}
+
+func TestDeniedWriteSuspendsTheDisk(t *testing.T) {
+	for _, cause := range []error{unix.EPERM, unix.EACCES, unix.EROFS} {
+		for _, denied := range []string{"write", "sync"} {
+			b := newBench(t)
+			acked := b.workload()
+			b.fs.Before = func(op string) error {
+				if op == denied {
+					return cause
+				}
+				return nil
+			}
+			require.ErrorIs(t, b.write(ShardID{blob(2, 2), 0}, []byte("denied")), cause)
+			require.ErrorIs(t, b.d.Denied(), cause)
+			require.False(t, b.d.CanResume())
+			b.fs.Before = nil
+			require.True(t, b.d.CanResume())
 			b.requireUnharmed(acked)
 		}
 	}

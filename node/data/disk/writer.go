@@ -235,11 +235,12 @@ func (w *writer) roll() error {
 
 // writeError turns a failed write into the caller's error. A full disk is no
 // broken disk, nor is one on a host that lacks a resource; everything else is.
+// A write that is denied suspends the disk, which would otherwise pass for healthy.
 func (w *writer) writeError(err error) error {
 	if diskfs.Full(err) {
 		return noSpace(err)
 	}
-	if diskfs.Transient(err) {
+	if diskfs.Transient(err) && !diskfs.Denied(err) {
 		return unavailable("write shard", err)
 	}
 	return w.d.fail(err)
