@@ -6,6 +6,8 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -21,6 +23,9 @@ const (
 	spaceRetry = 200 * time.Millisecond
 	// heartbeatLag is how long this node may still take a disk for full that has room again.
 	heartbeatLag = 5 * time.Second
+	// briefWait is how long a put waits when no figure says that room is coming. The figures of the
+	// delete queues are that old.
+	briefWait = time.Second
 	// maxSpaceWait bounds the wait of a put whose disks get none of the reclaimed space.
 	maxSpaceWait = 5 * time.Minute
 )
@@ -35,7 +40,7 @@ func (c *Client) Space(ctx context.Context, ns store.NS, f capacity.Freshness) c
 	return c.meter.Space(ctx, ns, f)
 }
 
-// Put implements [store.Blobs]. While the disks are full and space is being reclaimed,
+// Put implements [store.Blobs]. While the disks are full and enough space is being reclaimed,
 // it waits, which throttles writers to the rate of reclaiming.
 func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (store.Placed, error) {
 	if c.packs(ctx, owner, class, len(payload)) {
@@ -52,7 +57,7 @@ func (c *Client) stored(n int) {
 
 // putAlone is [Client.Put] in a blob of its own.
 func (c *Client) putAlone(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (store.Placed, error) {
-	var began, reclaimed time.Time // of the wait; when space was last being reclaimed
+	var began, hoped time.Time // of the wait; when room was last on its way
 	for {
 		placed, full, err := c.put(ctx, owner, class, payload)
 		if c.meter == nil {
@@ -67,20 +72,57 @@ func (c *Client) putAlone(ctx context.Context, owner store.Owner, class store.Cl
 		s := c.meter.Space(ctx, 0, capacity.Current)
 		now := time.Now()
 		if began.IsZero() {
-			began, reclaimed = now, now
+			began = now
 		}
-		if s.Short && s.Reclaimable > 0 {
-			reclaimed = now
-		} else if store.Is(err, store.KindNoSpace) && s.Writable < uint64(len(payload)) {
+		reclaims := s.Short && s.Reclaimable > 0
+		certain, fits := store.Is(err, store.KindNoSpace), s.Writable >= uint64(len(payload))
+		limit := briefWait
+		switch {
+		case reclaims && (capacity.UsesReserve(ctx) || c.mayMakeRoom(class, len(payload), s.Reclaimable)):
+			hoped = now
+		case certain && !fits && !reclaims:
 			return placed, err
+		case !certain, fits && c.isStandard(class, len(payload)):
+			limit = heartbeatLag
 		}
-		if now.Sub(reclaimed) > heartbeatLag || now.Sub(began) > maxSpaceWait {
+		if now.Sub(began) > limit && now.Sub(hoped) > heartbeatLag || now.Sub(began) > maxSpaceWait {
 			return placed, err
 		}
 		if retry.Sleep(ctx, spaceRetry) != nil {
 			return placed, &store.Error{Op: "put blob", Kind: store.KindOf(ctx.Err()), Err: err}
 		}
 	}
+}
+
+// isStandard reports whether a blob goes to the standard class, which the meter's figure is about.
+func (c *Client) isStandard(class store.Class, size int) bool {
+	p, _ := placement.Select(c.view.Policies(), class, size)
+	return p.Class == store.ClassStandard
+}
+
+// mayMakeRoom is false if no group would take a blob even if each full disk got all the space
+// that is being reclaimed. A trickle of small deletions must not keep puts waiting in vain.
+func (c *Client) mayMakeRoom(class store.Class, size int, reclaimable uint64) bool {
+	t, err := c.current()
+	if err != nil {
+		return true
+	}
+	p, ok := t.selectPolicy(class, size)
+	if !ok {
+		return true
+	}
+	standard, _ := placement.Select(t.policies, store.ClassStandard, store.MaxBlob)
+	gain := int64(float64(reclaimable) * standard.Overhead())
+	staysFull := diskSet{}
+	for id := range t.nearlyFull {
+		d, _ := t.topo.Disk(id)
+		room := int64(disk.EstimateSpace(d.Capacity, int64(c.live.Disk(id).GetFree())+gain).Room)
+		// A disk with any room takes a shard of up to a hundredth of its size.
+		if room == 0 || room+d.Capacity/100 < int64(size/int(p.K)) {
+			staysFull[id] = true
+		}
+	}
+	return hasRoom(t.byPolicy[p.ID].rows, staysFull)
 }
 
 // discard deletes a blob that some disks had no room for from the others. No receipt

@@ -105,6 +105,8 @@ func (c Cluster) disks() map[placement.DiskID]disk.Space {
 		case !d.Admin.Counted():
 		case ok:
 			out[d.ID] = s
+		case data.Health(beat.GetHealth()) == data.Full && !beat.Starved && c.Reports[d.Node] != nil:
+			out[d.ID] = disk.Space{} // it is suspended for lack of space, and writers do not go on without it
 		case c.Reports[d.Node] != nil: // its node answers without it: it has failed, or is missing
 		case beat == nil:
 			out[d.ID] = disk.EstimateSpace(int64(d.Capacity), int64(d.Capacity))

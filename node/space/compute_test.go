@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -104,4 +105,7 @@ func TestOneFullDiskEndsItsGroups(t *testing.T) {
 
 	c.Reports[1] = &Report{} // the disk has failed: writers go on without it
 	requireWritable(t, 1800, c)
+
+	c.Beat = func(placement.DiskID) *pb.DiskBeat { return &pb.DiskBeat{Health: uint32(data.Full)} } // it is suspended
+	requireWritable(t, 0, c)
 }
