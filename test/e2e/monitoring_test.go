@@ -176,8 +176,8 @@ func testPrometheus(t *testing.T, c *testproc.Cluster) {
 				assert.Empty(t, values(t, expr, "other"), "%s: %s", title, expr)
 			}
 		}
-		// Three nodes store three copies.
-		for title, want := range map[string]string{"Nodes up": "3", "Nodes down": "0", "Groups without quorum": "0", "Zones that data survives": "2", "Mounts": "1"} {
+		// Three copies would survive two zones, but three voters only one.
+		for title, want := range map[string]string{"Nodes up": "3", "Nodes down": "0", "Groups without quorum": "0", "Zones that data survives": "1", "Mounts": "1"} {
 			assert.Equal(t, []string{want}, values(t, queries[title][0], "main"), title)
 		}
 		var clusters []string
