@@ -57,13 +57,10 @@ func (q *request) onInstance(host string) need {
 // onNewVolume needs the source, and the volume as it will be.
 func (q *request) onNewVolume(x *control.CreateVolume) need {
 	return func() (err error) {
-		keys := iam.Keys{}
 		switch {
 		case x.Snapshot != catalog.SnapshotID{}:
-			keys["ec2:parentsnapshot"] = []string{permit.SnapshotARN(q.region, x.Snapshot.String())}
 			_, err = q.may.Snapshot(x.Snapshot)
 		case x.Volume != catalog.VolumeID{}:
-			keys["ec2:parentvolume"] = []string{permit.VolumeARN(q.region, q.who, x.Volume.String())}
 			_, err = q.may.Volume(x.Volume)
 		}
 		if err != nil {
@@ -73,20 +70,18 @@ func (q *request) onNewVolume(x *control.CreateVolume) need {
 		if err != nil {
 			return err
 		}
-		return q.may.Create(permit.NewVolume(q.region, p).With(keys), x.Tags)
+		return q.may.Demands().NewVolume(x, p)
 	}
 }
 
-// onModification needs the volume as it is and as it will be: else who may only make small
-// volumes could make a large one in two steps.
+// onModification needs the volume as it is and as it will be.
 func (q *request) onModification(id catalog.VolumeID, x *machine.Modify) need {
 	return func() error {
 		v, err := q.may.Volume(id)
 		if err != nil {
 			return err
 		}
-		v.Spec = x.Of(v.Spec)
-		return q.may.On(permit.Volume(q.region, v))
+		return q.may.Demands().Modification(v, x)
 	}
 }
 
@@ -122,8 +117,7 @@ func (q *request) onNewSnapshot(id catalog.VolumeID, tags []machine.Tag) need {
 		if err != nil {
 			return err
 		}
-		keys := iam.Keys{"ec2:parentvolume": {permit.VolumeARN(q.region, q.who, id.String())}, "ec2:encrypted": {yesNo(v.Encryption.On())}}
-		return q.may.Create(permit.NewSnapshot(q.region, q.who, v.Size).With(keys), tags)
+		return q.may.Demands().NewSnapshot(v, tags)
 	}
 }
 

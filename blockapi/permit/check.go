@@ -27,17 +27,14 @@ func (c *Check) On(r Resource) error {
 	return c.Request.Authorize(r.Request(c.Action, c.Request.Who))
 }
 
-// Create is On for what is to be made. To give it tags, the caller needs ec2:CreateTags too.
-// Source: https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/supported-iam-actions-tagging.html
-func (c *Check) Create(r Resource, tags []machine.Tag) error {
-	r = r.With(RequestTags(tags))
-	if err := c.On(r); err != nil || len(tags) == 0 {
-		return err
-	}
-	_, operation, _ := strings.Cut(c.Action, ":")
-	r.Keys.Set("ec2:createaction", operation)
-	return c.Request.Authorize(r.Request("ec2:CreateTags", c.Request.Who))
+// Demands returns the checks of the action that concern more than one resource.
+func (c *Check) Demands() Demands {
+	ask := func(action string, r Resource) error { return c.Request.Authorize(r.Request(action, c.Request.Who)) }
+	return Demands{Region: c.Region, Action: c.Action, Ask: ask}
 }
+
+// Create is [Demands.Create].
+func (c *Check) Create(r Resource, tags []machine.Tag) error { return c.Demands().Create(r, tags) }
 
 // Volume returns a volume on which the caller has the action. The keys are the request's.
 func (c *Check) Volume(id catalog.VolumeID, keys ...iam.Keys) (*control.Volume, error) {

@@ -95,6 +95,7 @@ func (a analysis) Explain(ctx context.Context, asked *analyzer.Question) (*analy
 		return nil, err
 	}
 	x := analyzer.NewExplanation(e, notes...)
+	x.Owner = q.b.Owner
 	if err := q.checkCaller(); x.Allowed && err != nil {
 		x.Allowed, x.Reason = false, toS3(err).Message
 	}

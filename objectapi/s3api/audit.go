@@ -45,7 +45,7 @@ func (q *request) watched(b *bucket.Bucket) bool {
 // tellAudit tells the audit of a request to a bucket, which is nil if there is none. A short answer is
 // still in the server's buffer, so the client does not have it before the record is durable.
 func (q *request) tellAudit(b *bucket.Bucket, err error) {
-	if q.g.audit == nil || q.op == nil {
+	if q.g.audit == nil || q.op == nil || q.ownCaller() != nil && audit.IsQuiet(q.ctx()) {
 		return
 	}
 	switch data := q.key != "" || slices.Contains(dataOnBucket, q.op.name); {

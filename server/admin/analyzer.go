@@ -30,5 +30,9 @@ func explain(r *http.Request, a *analyzer.Analyzer) (any, error) {
 	if err := readBody(r, &q); err != nil {
 		return nil, err
 	}
-	return a.Explain(r.Context(), q, clustertime.Now())
+	c := recordingOf(r).check
+	if c.who == nil {
+		return a.Explain(r.Context(), q, clustertime.Now())
+	}
+	return a.ExplainTo(r.Context(), analyzer.Asker{Who: c.who, Origin: c.origin, Access: c.AdminAccess}, q)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,7 +23,7 @@ type recording struct {
 	http.ResponseWriter
 	call     audit.Call
 	admitted bool
-	scope    string // see scopeOf
+	check    *check // nil until the request is authenticated
 	body     any    // as readBody has decoded it
 }
 
@@ -33,12 +32,14 @@ func (w *recording) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 type recordingKey struct{}
 
+func recordingOf(r *http.Request) *recording { return r.Context().Value(recordingKey{}).(*recording) }
+
 // administrator is who has the token of a node's directory, or is on the machine of a dev cluster.
 var administrator = &audit.Caller{Type: "Administrator", UserName: "admin"}
 
-// audited guards the routes, and records each call that is refused or may change something, under its
-// method and route. Answers are not recorded: some are secrets. A client has not got the end of its
-// answer before the record is durable.
+// audited guards the routes, and records each call that is refused or may change something: under
+// the name of each AWS action that it performs, or else under its method and route. Answers are not
+// recorded: some are secrets. A client has not got the end of its answer before the record is durable.
 func (s *Server) audited(routes *http.ServeMux) http.Handler {
 	guarded := s.guard(routes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,18 +47,54 @@ func (s *Server) audited(routes *http.ServeMux) http.Handler {
 		r = r.WithContext(context.WithValue(r.Context(), recordingKey{}, rec))
 		guarded.ServeHTTP(rec, r)
 		a, c := s.audit.Load(), &rec.call
-		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead
-		if a == nil || rec.admitted && (c.ReadOnly || strings.HasSuffix(r.Pattern, "/{chunk}") || r.Pattern == "POST /v1/s3") { // S3 records its own
+		if a == nil || rec.admitted && !recorded(r) {
 			return
 		}
 		_, route := routes.Handler(r)
-		c.ReadOnly = c.ReadOnly || slices.Contains(questions, route)
-		c.Service, c.Name = audit.Admin, strings.Replace(route, "{action}", cmp.Or(r.PathValue("action"), "{action}"), 1)
+		p := permissionOf(route)
+		actions := []string{p.action}
+		if rec.check != nil {
+			actions = append([]string{rec.check.action}, rec.check.further...)
+		}
+		route = strings.Replace(route, "{action}", cmp.Or(r.PathValue("action"), "{action}"), 1)
+		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead || p.opener == iam.ActionRead && route != "/"
 		if c.Over(r); rec.admitted {
 			c.Input = map[string]any{"path": r.URL.Path, "query": r.URL.Query(), "body": rec.body}
 		}
-		a.Record(r.Context(), c)
+		s.keepInRootAccount(r.Context(), c)
+		for _, action := range actions {
+			c.Service, c.Name = audit.Admin, route
+			if service, name, ok := strings.Cut(action, ":"); ok {
+				c.Service, c.Name = service, name
+				c.Additional = audit.AdminCall{Via: audit.Admin, Route: route}
+			}
+			a.Record(r.Context(), c)
+		}
 	})
+}
+
+// recorded reports whether a request gets an audit record although it was not refused.
+func recorded(r *http.Request) bool {
+	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
+	return !reads && !strings.HasSuffix(r.Pattern, "/{chunk}") && r.Pattern != "POST /v1/s3" // S3 records its own
+}
+
+// keepInRootAccount puts a token's caller into the root account if the call has resources.
+// Otherwise only their owners would get a record.
+func (s *Server) keepInRootAccount(ctx context.Context, c *audit.Call) {
+	if c.Caller == nil || len(c.Resources) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	root, err := s.cfg.IAM.Find(ctx, iam.RootAccount)
+	if err != nil {
+		c.Resources = nil
+		return
+	}
+	caller := *c.Caller
+	caller.Account = iam.AccountID(root.CanonicalID)
+	c.Caller = &caller
 }
 
 // maxRecords bounds a page of the history.
@@ -77,7 +114,7 @@ func (s *Server) searchAudit(r *http.Request) (any, error) {
 	}
 	f := history.Filter{
 		Name: q.Get("name"), Source: q.Get("source"), User: q.Get("user"), AccessKey: q.Get("access_key"),
-		Resource: q.Get("resource"), Failed: q.Get("errors") == "true",
+		Resource: q.Get("resource"), Failed: q.Get("errors") == "true", Confined: scopeOf(r) != "",
 	}
 	if q.Get("changes") == "true" {
 		f.ReadOnly = new(false)

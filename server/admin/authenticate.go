@@ -9,13 +9,11 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
@@ -23,41 +21,11 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// The IAM actions of the API.
-const (
-	actionMetrics    = "cairn:ReadMetrics"
-	actionRead       = "cairn:Read"
-	actionAdminister = "cairn:Administer"
-
-	actionCertificate = "ec2:CreateClientCertificate"
-)
-
-var (
-	// questions are the routes besides GET that change nothing.
-	questions = []string{
-		"POST /v1/plan", "POST /v1/plan/reencode", "POST /v1/plan/outage", "POST /v1/iam/explain", "POST /v1/buckets/{bucket}/lifecycle/preview",
-	}
-	// revealing are the GET routes that can return users' data, logs or settings, and the prefixes of such routes.
-	revealing = []string{"GET /v1/snapshots/{id}/chunks/", "GET /v1/nodes/{name}/diagnostics", "GET /v1/trace", "GET /debug/"}
-)
-
-// actionOf returns the action that a route needs. An unknown route has the pattern "/".
-func actionOf(pattern string) string {
-	switch {
-	case pattern == "GET /metrics":
-		return actionMetrics
-	case slices.ContainsFunc(revealing, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) }):
-		return actionAdminister
-	case strings.HasPrefix(pattern, "GET "), pattern == "/", slices.Contains(questions, pattern):
-		return actionRead
-	}
-	return actionAdminister
-}
-
 // scraper is whoever has the metrics token.
 var scraper = &audit.Caller{Type: "Metrics", UserName: "metrics"}
 
-// authenticate checks a request's credentials against its route, and names the caller in call.
+// authenticate checks a request's credentials, and names the caller in call. [authorizingMux] then
+// applies the policies of a caller who signed.
 func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call) error {
 	header := r.Header.Get("Authorization")
 	token, bearer := strings.CutPrefix(header, "Bearer ")
@@ -73,7 +41,7 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 		call.Caller = administrator
 		return nil
 	case bearer && s.isMetricsToken(token):
-		if call.Caller = scraper; actionOf(pattern) != actionMetrics {
+		if call.Caller = scraper; permissionOf(pattern).opener != iam.ActionReadMetrics {
 			return denied(errors.New("the metrics token opens only /metrics"), "use `cairn login`")
 		}
 		return nil
@@ -83,11 +51,7 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 			return err
 		}
 		call.Who = who
-		if err = s.authorize(who, r, actionOf(pattern)); err != nil && s.narrowlyAllowed(who, r, pattern) {
-			r.Context().Value(recordingKey{}).(*recording).scope = who.CanonicalID
-			return nil
-		}
-		return err
+		return nil
 	}
 	return denied(errors.New("no valid token"), "use `cairn login`, or send `Authorization: Bearer TOKEN` with the token from the file admin-token in the node's directory")
 }
@@ -121,26 +85,6 @@ func (s *Server) verifySignature(r *http.Request) (*iam.Identity, error) {
 		return nil, denied(errors.New("the signature does not cover this request"), "")
 	}
 	return caller.Identity, nil
-}
-
-// authorize admits only the root account: the others are tenants, and write their own policies.
-func (s *Server) authorize(who *iam.Identity, r *http.Request, action string) error {
-	if who.DisplayName != iam.RootAccount {
-		return denied(errors.New(who.ARN()+" is not in the root account"), "only users and roles of the root account can use the admin API")
-	}
-	q := &iam.Request{Action: action, Resource: "*", Origin: iam.OriginOf(r, s.cfg.Region, clustertime.Now())}
-	v := who.Decide(q)
-	if v.Allowed() && action == actionAdminister {
-		// An administrator can make root keys, so whatever forbids making keys forbids this too.
-		keys := &iam.Request{Action: "iam:CreateAccessKey", Resource: "*", Origin: q.Origin}
-		if barred := who.Decide(keys); barred.Decision == policy.Deny || barred.By == iam.LayerCredentials {
-			q, v = keys, barred
-		}
-	}
-	if !v.Allowed() {
-		return denied(errors.New(who.Sentence(q, v)), "see the policies CairnReadOnlyAccess and CairnAdministratorAccess")
-	}
-	return nil
 }
 
 // plainUse is a request from another host without TLS.

@@ -35,26 +35,3 @@ func TestOtherHostsNeedTLS(t *testing.T) {
 		require.Equal(t, allow, s.PlainClient() == "192.0.2.2")
 	}
 }
-
-// A new route that is not GET is for administrators, unless someone decides otherwise here.
-func TestReadOnlyRoutes(t *testing.T) {
-	var posts, closed []string
-	for _, pattern := range routePatterns(t) {
-		if get, read := pattern[:4] == "GET ", actionOf(pattern) != actionAdminister; !get && read {
-			posts = append(posts, pattern)
-		} else if get && !read {
-			closed = append(closed, pattern)
-		}
-	}
-	require.ElementsMatch(t, questions, posts)
-	require.ElementsMatch(t, []string{
-		"GET /v1/snapshots/{id}/chunks/{chunk}", "GET /debug/pprof/", "GET /debug/pprof/profile", "GET /debug/pprof/trace", "GET /debug/pprof/symbol",
-		"GET /v1/nodes/{name}/diagnostics", "GET /v1/trace",
-	}, closed)
-}
-
-func TestNarrowActionsNameRoutes(t *testing.T) {
-	for _, routes := range narrowActions {
-		require.Subset(t, routePatterns(t), routes)
-	}
-}

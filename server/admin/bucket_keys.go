@@ -32,7 +32,7 @@ func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.
 func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]client.BucketKey, error) {
 	all, errs := []client.BucketKey{}, []error(nil)
-	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), "", func(b *bucket.Bucket) error {
+	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
 		if b.Has(bucket.FieldDirectory) {
 			return nil
 		}

@@ -35,7 +35,7 @@ func (s *Server) measurableBuckets(r *http.Request) (any, error) {
 		return nil, err
 	}
 	names := []string{}
-	err = bucket.NewRegistry(n.Store()).Each(r.Context(), "", func(b *bucket.Bucket) error {
+	err = bucket.NewRegistry(n.Store()).Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
 		if !b.Has(bucket.FieldDirectory) {
 			names = append(names, b.Name)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 
+	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/server/gateway"
@@ -38,7 +39,7 @@ func (s *Server) describeBuckets(r *http.Request) (any, error) {
 		return nil, err
 	}
 	all := []client.Bucket{}
-	err = registry.Each(r.Context(), "", func(b *bucket.Bucket) error {
+	err = registry.Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
 		all = append(all, client.Bucket{Name: b.Name, Account: cmp.Or(names[b.Owner], b.Owner), Created: b.Created.Std().UTC()})
 		return nil
 	})
@@ -54,7 +55,7 @@ func (s *Server) createBucket(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, g.CreateBucket(r.Context(), req.Account, req.Name)
+	return nil, g.CreateBucket(audit.Quiet(r.Context()), req.Account, req.Name)
 }
 
 func (s *Server) deleteBucket(r *http.Request) (any, error) {
@@ -70,5 +71,5 @@ func (s *Server) deleteBucket(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, g.DeleteBucket(r.Context(), b.Owner, b.Name)
+	return nil, g.DeleteBucket(audit.Quiet(r.Context()), b.Owner, b.Name)
 }

@@ -105,7 +105,7 @@ func (s *Server) rotateCA(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if r.URL.Query().Get("force") != "true" {
-		mounts, err := s.mountVersions(r.Context())
+		mounts, err := s.mountVersions(r.Context(), "")
 		if err != nil {
 			return nil, err
 		}

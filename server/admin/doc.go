@@ -5,8 +5,9 @@
 // handler that responds with an engine type, such as health.Status, has a
 // counterpart of that type in client; wire_test.go keeps the two identical in JSON.
 //
-// To add a route, register it in routes.go, add a method to client, and regenerate
-// the reference with UPDATE_DOCS=1 go test ./server/admin -run TestAdminAPIReference.
+// To add a route, register it in routes.go, give it an entry in permissions.go, add a method
+// to client, and regenerate the reference with
+// UPDATE_DOCS=1 go test ./server/admin -run TestAdminAPIReference.
 //
 // # Authentication
 //
@@ -16,9 +17,16 @@
 // cluster on a loopback address requires no credentials, but rejects requests whose Host
 // header is not local. Cross-origin requests from browsers are always rejected.
 //
+// # Authorization
+//
+// permissions.go has the one table of what each route requires of a caller who signs: an action of
+// Cairn's that opens it, and the AWS actions that it performs. The functions in needs_*.go find
+// the request's resources and ask IAM as the AWS API would, before the handler runs. They replace
+// names by the ids that they checked. Handlers limit lists to scopeOf.
+//
 // # Contract
 //
-// The package makes no decisions of its own: handlers return what node/health
+// Apart from that, the package makes no decisions of its own: handlers return what node/health
 // computes and pass commands on to the services. It owns one listener;
 // [Server.Close] closes it and waits for running requests. While the server runs,
 // DIR/admin.json holds its address and token.

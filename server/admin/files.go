@@ -172,9 +172,6 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 		return nil, err
 	}
 	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.Account, iam.RootAccount))
-	if err == nil {
-		err = checkScope(r, u.CanonicalID, q.Name)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,9 @@ func (s *Server) accounts(r *http.Request) (any, error) {
 	list, err := s.cfg.IAM.Accounts(r.Context())
 	out := []client.Account{}
 	for _, u := range list {
-		out = append(out, accountOf(u))
+		if inScope(r, u.CanonicalID) {
+			out = append(out, accountOf(u))
+		}
 	}
 	return out, err
 }

@@ -118,15 +118,27 @@ func (s *Server) masterKeyAction(r *http.Request) (any, error) {
 	case "reset-policy":
 		k, err = keys.PutPolicy(ctx, id, nil)
 	default:
-		err = store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use enable, disable, rotate or reset-policy", action)
+		err = unknownKeyAction(action)
 	}
 	return s.describeKey(ctx, k, err)
 }
 
-func (s *Server) deleteMasterKey(r *http.Request) (any, error) {
+func unknownKeyAction(action string) error {
+	return store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use enable, disable, rotate or reset-policy", action)
+}
+
+func deletionDays(r *http.Request) (uint64, error) {
 	days, err := strconv.ParseUint(r.URL.Query().Get("days"), 10, 16)
 	if err != nil {
-		return nil, store.Errorf(store.KindInvalid, "read request", "days: %w", err)
+		return 0, store.Errorf(store.KindInvalid, "read request", "days: %w", err)
+	}
+	return days, nil
+}
+
+func (s *Server) deleteMasterKey(r *http.Request) (any, error) {
+	days, err := deletionDays(r)
+	if err != nil {
+		return nil, err
 	}
 	id, err := s.masterKey(r)
 	if err != nil {

@@ -76,5 +76,5 @@ func (s *Server) forward(r *http.Request) (*http.Response, error) {
 	for _, name := range []string{"Authorization", "X-Amz-Date", "X-Amz-Security-Token"} {
 		out.Header.Del(name)
 	}
-	return g.Transport(root).RoundTrip(out)
+	return g.Transport(actingIn(r, root)).RoundTrip(out)
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// routes is the API.
+// routes is the API. Each route needs an entry in [permissions].
 func (s *Server) routes() *http.ServeMux {
-	m := http.NewServeMux()
+	m := authorizingMux{http.NewServeMux(), s}
 	m.HandleFunc("GET /v1/status", answer(s.status))
 	m.HandleFunc("GET /v1/status/recent", answer(s.recentStatus))
 	m.HandleFunc("GET /v1/nodes", answer(s.nodes))
@@ -164,7 +164,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("/", answer(func(r *http.Request) (any, error) {
 		return nil, &store.Error{Op: "admin call", Kind: store.KindNotFound, Resource: r.Method + " " + r.URL.Path}
 	}))
-	return m
+	return m.ServeMux
 }
 
 // OK is the answer of what has nothing else to say.

@@ -58,9 +58,13 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 		return nil, err
 	}
 	out := []client.Snapshot{}
+	withBin := mayList(r, "ec2:ListSnapshotsInRecycleBin")
 	for x, err := range c.Snapshots(r.Context(), scopeOf(r), false, catalog.SnapshotID{}) {
 		if err != nil {
 			return nil, err
+		}
+		if x.State == machine.SnapshotRecoverable && !withBin {
+			continue
 		}
 		if only == nil || x.Volume() == only.ID {
 			out = append(out, snapshotOf(x, names, accounts))

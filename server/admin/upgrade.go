@@ -35,13 +35,14 @@ func (s *Server) upgradeStatus(r *http.Request) (any, error) {
 			Name: n.Name, Zone: n.Zone, Up: f.ReportOf(n.Id) != nil, Build: n.Build, MinVersion: max(n.MinVersion, 1), MaxVersion: max(n.MaxVersion, 1),
 		})
 	}
-	if status.Mounts, err = s.mountVersions(r.Context()); err != nil {
+	if status.Mounts, err = s.mountVersions(r.Context(), scopeOf(r)); err != nil {
 		status.MountsError = err.Error()
 	}
 	return status, nil
 }
 
-func (s *Server) mountVersions(ctx context.Context) ([]client.MountVersion, error) {
+// mountVersions lists the mounts of an owner's filesystems; for "", of all.
+func (s *Server) mountVersions(ctx context.Context, owner string) ([]client.MountVersion, error) {
 	ctx, cancel := context.WithTimeout(ctx, mountsTimeout)
 	defer cancel()
 	mounts := []client.MountVersion{}
@@ -49,7 +50,7 @@ func (s *Server) mountVersions(ctx context.Context) ([]client.MountVersion, erro
 	if err != nil {
 		return mounts, err
 	}
-	all, err := c.List(ctx, "")
+	all, err := c.List(ctx, owner)
 	for _, f := range all {
 		for after, more := machine.SessionID(0), !f.Deleting; more; {
 			page, failed := c.Rows(f).Sessions(ctx, after, machine.MaxPage)

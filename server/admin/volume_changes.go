@@ -21,34 +21,7 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	if len(body.Token) > maxVolumeToken {
-		return nil, store.Errorf(store.KindInvalid, "create volume", "the token has %d bytes; use at most %d", len(body.Token), maxVolumeToken)
-	}
-	c, err := s.volumes()
-	if err != nil {
-		return nil, err
-	}
-	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
-	if err != nil {
-		return nil, err
-	}
-	x := &control.CreateVolume{Name: body.Name, Token: body.Token, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
-	x.User, x.Tags = root.CanonicalID, tagList(body.Tags)
-	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB}
-	if body.Type != "" {
-		if x.Type, err = machine.ParseType(body.Type); err != nil {
-			return nil, err
-		}
-	}
-	switch {
-	case isSnapshot(body.From):
-		x.Snapshot, err = c.ResolveSnapshot(r.Context(), scopeOf(r), body.From)
-	case body.From != "":
-		var src *control.Volume
-		if src, err = c.Resolve(r.Context(), scopeOf(r), body.From); err == nil {
-			x.Volume, x.Alike = src.ID, body.Type == ""
-		}
-	}
+	c, x, err := s.volumeToCreate(r, &body)
 	if err != nil {
 		return nil, err
 	}
@@ -63,6 +36,39 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 	return view(v), nil
 }
 
+// volumeToCreate reads a request for a volume, and finds its source.
+func (s *Server) volumeToCreate(r *http.Request, body *client.CreateVolumeRequest) (*control.Service, *control.CreateVolume, error) {
+	if len(body.Token) > maxVolumeToken {
+		return nil, nil, store.Errorf(store.KindInvalid, "create volume", "the token has %d bytes; use at most %d", len(body.Token), maxVolumeToken)
+	}
+	c, err := s.volumes()
+	if err != nil {
+		return nil, nil, err
+	}
+	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
+	if err != nil {
+		return nil, nil, err
+	}
+	x := &control.CreateVolume{Name: body.Name, Token: body.Token, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
+	x.User, x.Tags = root.CanonicalID, tagList(body.Tags)
+	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB}
+	if body.Type != "" {
+		if x.Type, err = machine.ParseType(body.Type); err != nil {
+			return nil, nil, err
+		}
+	}
+	switch {
+	case isSnapshot(body.From):
+		x.Snapshot, err = c.ResolveSnapshot(r.Context(), scopeOf(r), body.From)
+	case body.From != "":
+		var src *control.Volume
+		if src, err = c.Resolve(r.Context(), scopeOf(r), body.From); err == nil {
+			x.Volume, x.Alike = src.ID, body.Type == ""
+		}
+	}
+	return c, x, err
+}
+
 func isSnapshot(id string) bool { return strings.HasPrefix(id, "snap-") || strings.Contains(id, "@") }
 
 func (s *Server) modifyVolume(r *http.Request) (any, error) {
@@ -70,23 +76,29 @@ func (s *Server) modifyVolume(r *http.Request) (any, error) {
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	if body.Name != "" || body.From != "" || body.Tags != nil || body.Encrypted || body.Key != "" || body.NewDataKey || body.Token != "" {
-		return nil, store.Errorf(store.KindInvalid, "modify volume", "only size, type and performance can be changed")
+	x, err := modificationOf(&body)
+	if err != nil {
+		return nil, err
 	}
 	c, v, err := s.findVolume(r)
 	if err != nil {
 		return nil, err
 	}
-	x := &machine.Modify{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB, ChangeType: body.Type != ""}
-	if x.ChangeType {
-		if x.Type, err = machine.ParseType(body.Type); err != nil {
-			return nil, err
-		}
-	}
 	if _, err := c.Modify(r.Context(), control.Operator, v.ID, x); err != nil {
 		return nil, err
 	}
 	return s.showVolume(r)
+}
+
+func modificationOf(body *client.CreateVolumeRequest) (x *machine.Modify, err error) {
+	if body.Name != "" || body.From != "" || body.Tags != nil || body.Encrypted || body.Key != "" || body.NewDataKey || body.Token != "" {
+		return nil, store.Errorf(store.KindInvalid, "modify volume", "only size, type and performance can be changed")
+	}
+	x = &machine.Modify{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB, ChangeType: body.Type != ""}
+	if x.ChangeType {
+		x.Type, err = machine.ParseType(body.Type)
+	}
+	return x, err
 }
 
 // keepDays reads how long what is deleted stays in the recycle bin.

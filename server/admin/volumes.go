@@ -48,7 +48,11 @@ func (s *Server) listVolumes(r *http.Request) (any, error) {
 		return nil, err
 	}
 	out := []client.Volume{}
-	for _, state := range []machine.VolumeState{machine.VolumeActive, machine.VolumeRecoverable} {
+	states := []machine.VolumeState{machine.VolumeActive}
+	if mayList(r, "ec2:ListVolumesInRecycleBin") {
+		states = append(states, machine.VolumeRecoverable)
+	}
+	for _, state := range states {
 		for v, err := range c.Volumes(r.Context(), scopeOf(r), state, catalog.VolumeID{}) {
 			if err != nil {
 				return nil, err

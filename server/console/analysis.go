@@ -9,7 +9,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -30,11 +29,7 @@ func explainAccess(v *visit) (*ui.Page, error) {
 	if !strings.Contains(q.Principal, ":") && !strings.Contains(q.Principal, ".amazonaws.com") && q.Principal != "anonymous" {
 		q.Principal = "arn:aws:iam::" + v.who.AccountID() + ":user/" + q.Principal
 	}
-	evaluate := v.simulate
-	if v.operator {
-		evaluate = v.evaluate
-	}
-	page.Body = []any{question, v.cards(card{title: "Decision", load: func() (any, error) { return evaluate(q) }})}
+	page.Body = []any{question, v.cards(card{title: "Decision", load: func() (any, error) { return v.evaluate(q) }})}
 	return page, nil
 }
 
@@ -45,7 +40,8 @@ func decision(allowed bool, reason any) any {
 	return ui.Verdict(ui.Bad, "Denied", reason)
 }
 
-// evaluate asks the analyzer, which reads the resource's own policy too.
+// evaluate asks the analyzer, which decides with the code of the real request. The admin API
+// answers this for every user of the console, within that user's permissions.
 func (v *visit) evaluate(q client.AccessQuery) (any, error) {
 	x, err := v.Admin.ExplainAccess(v.ctx, q)
 	if err != nil {
@@ -61,34 +57,8 @@ func (v *visit) evaluate(q client.AccessQuery) (any, error) {
 			table.Add([]any{p.Name, ui.Muted(p.Kind)}, strings.TrimSpace(fmt.Sprint(s.Number, " ", s.Sid)), effect, ui.Prose(s.Reason))
 		}
 	}
-	return []any{decision(x.Allowed, ui.Prose(x.Reason)), ui.List(x.Notes), table, ui.Command(sh("cairn iam explain", flag("--as", q.Principal), q.Action, q.Resource))}, nil
-}
-
-// simulate asks IAM's simulator, which an account may use on its own users and roles.
-func (v *visit) simulate(q client.AccessQuery) (any, error) {
-	if role, ok := strings.CutPrefix(q.Principal, "arn:aws:sts::"+v.who.AccountID()+":assumed-role/"); ok {
-		role, _, _ = strings.Cut(role, "/")
-		q.Principal = "arn:aws:iam::" + v.who.AccountID() + ":role/" + role
-	}
-	if strings.HasSuffix(q.Principal, ":root") {
-		return ui.P("Name a user or a role. An account’s root user may do everything in the account that the resource’s own policy does not deny."), nil
-	}
-	var result struct {
-		Decision string   `xml:"EvaluationResults>member>EvalDecision"`
-		Policies []string `xml:"EvaluationResults>member>MatchedStatements>member>SourcePolicyId"`
-		Missing  []string `xml:"EvaluationResults>member>MissingContextValues>member"`
-	}
-	err := v.Query(v.ctx, backend.IAM, "SimulatePrincipalPolicy", backend.Params{"PolicySourceArn": q.Principal, "ActionNames.member.1": q.Action, "ResourceArns.member.1": q.Resource}, &result)
-	if hasCode(err, "AccessDenied") {
-		return ui.P("You may not test policies, which needs iam:SimulatePrincipalPolicy. Send the address of this page to an administrator of your account."), nil
-	}
-	by := strings.Join(result.Policies, ", ")
-	reason := map[string]string{"allowed": "Allowed by " + by + ".", "explicitDeny": "Explicitly denied by " + by + ".", "implicitDeny": "No policy of this principal allows it."}[result.Decision]
-	return []any{
-		decision(result.Decision == "allowed", reason),
-		ui.List(append(when(len(result.Missing) > 0, []string{"conditions also test " + strings.Join(result.Missing, ", ")}), "the resource’s own policy and ACL are not part of this test")),
-		ui.Command(sh("aws iam simulate-principal-policy", flag("--policy-source-arn", q.Principal), flag("--action-names", q.Action), flag("--resource-arns", q.Resource))),
-	}, err
+	command := ui.Command(sh("cairn iam explain", flag("--as", q.Principal), q.Action, q.Resource))
+	return []any{decision(x.Allowed, ui.Prose(x.Reason)), ui.List(x.Notes), when[any](len(x.Policies) > 0, table), when[any](v.operator, command)}, nil
 }
 
 func showPublic(v *visit) (*ui.Page, error) {

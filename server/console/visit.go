@@ -46,7 +46,7 @@ func (c *Console) signedIn(route Route) http.Handler {
 			return
 		}
 		v := &visit{Caller: backend.NewCaller(&c.adminAPI, &c.awsAPIs, r, c.cfg.Region, s.keys), console: c, w: w, r: r, ctx: r.Context(), who: s.who}
-		v.operator, v.administrator = v.mayAdminister("cairn:Read"), v.mayAdminister("cairn:Administer")
+		v.operator, v.administrator = v.mayAdminister(iam.ActionRead), v.mayAdminister(iam.ActionAdminister)
 		if route.Operator && !v.operator {
 			err = &refusal{http.StatusForbidden, "This page is for operators of the cluster: users of the root account with the policy CairnReadOnlyAccess or CairnAdministratorAccess."}
 		} else {
@@ -61,8 +61,8 @@ func (c *Console) signedIn(route Route) http.Handler {
 }
 
 func (v *visit) mayAdminister(action string) bool {
-	request := &iam.Request{Action: action, Resource: "*", Origin: iam.OriginOf(v.r, v.console.cfg.Region, clustertime.Now())}
-	return v.who.DisplayName == iam.RootAccount && v.who.Decide(request).Allowed()
+	_, err := v.who.AdminAccess(iam.OriginOf(v.r, v.console.cfg.Region, clustertime.Now()), action)
+	return err == nil
 }
 
 // redirect is returned in place of an error to send the browser to another page.

@@ -181,6 +181,7 @@ func populate(t *testing.T, c *cluster) *world {
 	u.act(t, "/new/kms-key", "alias", "backups")
 	w.kmsKey = strings.TrimSuffix(u.see(t, "/kms").link(t, "Rotate backups"), "/rotate")
 	w.auditor = signIn(t, c.Admin, u.newKey(t, "/new/user", "name", "auditor", "access", "ReadOnlyAccess"))
+	u.act(t, "/access/users/auditor/attach", "arn", "arn:aws:iam::aws:policy/CairnReadOnlyAccess")
 
 	u.act(t, "/new/account", "name", "acme")
 	u.act(t, "/accounts/acme/quota", "bytes", "10 GiB", "volumes", "5")

@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/audit/history"
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -72,6 +73,10 @@ func (s *Service) lookupEvents(q *access.Request, in *lookupInput) (*lookupOutpu
 	f, err := in.filter()
 	if err != nil {
 		return nil, err
+	}
+	if q.Who.DisplayName == iam.RootAccount { // its history has the admin API's calls about all accounts
+		access, _ := q.Who.AdminAccess(q.Origin, iam.ActionRead) // a refusal reaches none
+		f.Confined = !access.EveryAccount
 	}
 	limit := maxEvents
 	if set(&limit, in.MaxResults); limit < 1 || limit > maxEvents {

@@ -42,6 +42,8 @@ type Filter struct {
 	Resource         string // an ARN, or the name or id at its end
 	ReadOnly         *bool
 	Failed           bool
+
+	Confined bool // the reader may not learn of other accounts; see [audit.Record.Confine]
 }
 
 // User returns the name by which a record's caller is searched for: that of a user or of a
@@ -65,7 +67,11 @@ func (f *Filter) matches(r *audit.Record) bool {
 	resource := func(res audit.Resource) bool {
 		return is(f.ResourceType, res.Type) && (is(f.Resource, res.ARN) || f.Resource == ShortName(res.ARN))
 	}
-	return is(f.ID, r.ID) && is(f.Name, r.Name) && is(f.Source, r.Source) && is(f.User, User(r)) && is(f.AccessKey, r.Caller.AccessKey) &&
+	// A call of the admin API that has an AWS action's name is also found by its route and source.
+	route := r.AdminRoute()
+	name := is(f.Name, r.Name) || f.Name == route
+	source := is(f.Source, r.Source) || f.Source == audit.Admin && route != ""
+	return is(f.ID, r.ID) && name && source && is(f.User, User(r)) && is(f.AccessKey, r.Caller.AccessKey) &&
 		(f.ReadOnly == nil || *f.ReadOnly == r.ReadOnly) && (!f.Failed || r.ErrorCode != "") &&
 		(f.ResourceType == "" && f.Resource == "" || slices.ContainsFunc(r.Resources, resource))
 }
@@ -120,7 +126,7 @@ func Search(ctx context.Context, t *table.Table, account string, f Filter, next 
 			if err := json.Unmarshal(row.Value, &record); err != nil {
 				return Page{}, store.Errorf(store.KindCorrupt, "search audit events", "record %x: %w", row.Key, err)
 			}
-			if !f.matches(&record) {
+			if !f.matches(&record) || f.Confined && !record.Confine() {
 				continue
 			}
 			if len(found.Records) == limit {

@@ -38,6 +38,8 @@ type Explanation struct {
 	Reason       string   `json:"reason"`
 	Notes        []string `json:"notes"` // what had a say besides policies
 	Policies     []Policy `json:"policies"`
+
+	Owner string `json:"-"` // the canonical id of the resource's account; empty: the caller's
 }
 
 // Policy is one that was asked.
@@ -76,7 +78,9 @@ func (q *Question) Ask(r iam.Request, notes ...string) *Explanation {
 	if r.Granted != policy.Silent {
 		notes = append(notes, "The resource is granted to, or shared with, the caller or its account.")
 	}
-	return NewExplanation(q.Who.Explain(&r), notes...)
+	x := NewExplanation(q.Who.Explain(&r), notes...)
+	x.Owner = r.Owner
+	return x
 }
 
 type overlay struct {
@@ -96,19 +100,36 @@ var actionForm = regexp.MustCompile(`^[\w-]+:\w+$`)
 // Explain decides a query. Errors: [store.KindInvalid]; [store.KindNotFound] if its caller or its
 // resource does not exist.
 func (a *Analyzer) Explain(ctx context.Context, query Query, now time.Time) (*Explanation, error) {
-	service := field(query.Resource, serviceField)
-	if !actionForm.MatchString(query.Action) || service == "" && query.Resource != "*" {
-		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
-	}
 	who, err := a.caller(ctx, query.As, now)
 	if err != nil {
 		return nil, err
 	}
-	q := &Question{who, &iam.Origin{Time: now, Region: a.Region, Secure: true}, query.Action, query.Resource, iam.Keys{}}
+	return a.explain(ctx, who, a.origin(now), query)
+}
+
+// origin is that of a request that nobody makes.
+func (a *Analyzer) origin(now time.Time) *iam.Origin {
+	return &iam.Origin{Time: now, Region: a.Region, Secure: true}
+}
+
+func (a *Analyzer) explain(ctx context.Context, who *iam.Identity, from *iam.Origin, query Query) (*Explanation, error) {
+	if !actionForm.MatchString(query.Action) || field(query.Resource, serviceField) == "" && query.Resource != "*" {
+		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
+	}
+	q := &Question{who, from, query.Action, query.Resource, iam.Keys{}}
 	for key, values := range query.Keys {
 		q.Keys[strings.ToLower(key)] = append(q.Keys[strings.ToLower(key)], values...)
 	}
-	if s := a.Services[service]; s != nil {
+	x, err := a.decide(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	q.addAdminRules(x)
+	return x, nil
+}
+
+func (a *Analyzer) decide(ctx context.Context, q *Question) (*Explanation, error) {
+	if s := a.Services[field(q.Resource, serviceField)]; s != nil {
 		if e, err := s.Explain(ctx, q); e != nil || err != nil {
 			return e, err
 		}
@@ -126,13 +147,17 @@ func (a *Analyzer) Explain(ctx context.Context, query Query, now time.Time) (*Ex
 
 var sessionARN = regexp.MustCompile(`^arn:aws:sts::(\d{12}):assumed-role/([^/]+)/([^/]+)$`)
 
+func isService(as string) bool {
+	return strings.HasSuffix(as, ".amazonaws.com") && !strings.Contains(as, ":")
+}
+
 // caller returns who [Query.As] names. A role acts as a session without a policy or tags of its own.
 func (a *Analyzer) caller(ctx context.Context, as string, now time.Time) (who *iam.Identity, err error) {
 	session := "explain"
 	switch m := sessionARN.FindStringSubmatch(as); {
 	case as == "anonymous":
 		return nil, nil
-	case strings.HasSuffix(as, ".amazonaws.com") && !strings.Contains(as, ":"):
+	case isService(as):
 		return iam.ServiceCall{Principal: as}.Identity(), nil
 	case m != nil:
 		if as, err = a.IAM.RoleARN(ctx, m[1], m[2]); err != nil {

@@ -78,7 +78,7 @@ func All() []Policy {
 		{"/", "PowerUserAccess", "Allows everything but the management of users, groups and roles.",
 			append([]statement{{Effect: "Allow", NotAction: []string{"iam:*", "cairn:Administer", "cairn:ProvisionStorage", "cairn:AttachStorage"}, Resource: "*"}}, allow("iam:ListRoles")...)},
 		{"/", "ReadOnlyAccess", "Allows reading all settings, objects and audit records.",
-			allow(readS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, readCloudWatch, "sts:GetAccessKeyInfo cairn:Read*")},
+			allow(readS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, readCloudWatch, "sts:GetAccessKeyInfo cairn:ReadAccount")},
 		{"/", "SecurityAudit", "Allows reading all settings and audit records, and no data.",
 			allow(viewS3, readEC2, readEFS, readIAM, readKMS, readCloudTrail, "cloudwatch:Describe* cloudwatch:List*")},
 		{"/", "AWSDenyAll", "Denies everything.", []statement{{Effect: "Deny", Action: []string{"*"}, Resource: "*"}}},

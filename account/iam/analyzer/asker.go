@@ -1,0 +1,104 @@
+package analyzer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Asker is a signed-in caller who wants an explanation.
+type Asker struct {
+	Who    *iam.Identity
+	Origin *iam.Origin
+	Access iam.AdminAccess // Acting is Who if the admin API is not open to the caller
+}
+
+// ExplainTo is [Analyzer.Explain] for a caller with limited rights.
+//
+// A query about the asker is decided with its session and its origin, as its real requests are.
+// Without iam:SimulatePrincipalPolicy it gets the verdict alone, and may ask about nobody else.
+// Without access to every account it may not ask about their principals, and is not shown the
+// policies of their resources. Further error: [store.KindDenied].
+func (a *Analyzer) ExplainTo(ctx context.Context, asker Asker, query Query) (*Explanation, error) {
+	confined := !asker.Access.EveryAccount
+	if confined && namesOtherAccount(query.As, asker.Who) {
+		return nil, &store.Error{Op: "explain", Kind: store.KindDenied, Err: errors.New("you can test only the users and roles of your own account")}
+	}
+	who, from := asker.Who, asker.Origin
+	self := query.As == who.ARN()
+	simulation := iam.Request{Action: "iam:SimulatePrincipalPolicy", Resource: "*"}
+	var unknown error
+	if !self {
+		from = a.origin(from.Time)
+		who, unknown = a.caller(ctx, query.As, from.Time)
+	}
+	if unknown == nil && who != nil && who.Service == nil {
+		simulation = who.AsResource(simulation.Action)
+	}
+	simulation.Owner = "" // other accounts were ruled out or allowed above
+	simulation.Origin = asker.Origin
+	refused := asker.Access.Acting.Authorize(&simulation)
+	if refused != nil && !self {
+		return nil, refused
+	}
+	if unknown != nil {
+		return nil, unknown
+	}
+	x, err := a.explain(ctx, who, from, query)
+	if confined && store.Is(err, store.KindNotFound) { // its hint may describe another account's resource
+		return nil, &store.Error{Op: "explain", Kind: store.KindNotFound, Resource: query.Resource}
+	}
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case refused != nil:
+		x.Policies = []Policy{}
+		x.Notes = []string{"To see the statements, you need iam:SimulatePrincipalPolicy. An administrator of your account can open this page for you."}
+	case confined && x.Owner != "" && x.Owner != asker.Who.CanonicalID:
+		x.Policies = slices.DeleteFunc(x.Policies, func(p Policy) bool { return p.Kind == iam.LayerResource })
+		x.Notes = []string{"The resource belongs to another account, so its policy is not shown."}
+	}
+	return x, nil
+}
+
+// namesOtherAccount reports whether a [Query.As] is about another account than that of who.
+func namesOtherAccount(as string, who *iam.Identity) bool {
+	switch {
+	case as == "anonymous" || isService(as):
+		return false
+	case strings.HasPrefix(as, "arn:"):
+		return field(as, accountField) != who.AccountID()
+	}
+	return as != who.DisplayName && as != who.AccountID()
+}
+
+// addAdminRules adds what the admin API decides otherwise than IAM alone.
+func (q *Question) addAdminRules(x *Explanation) {
+	if q.Who == nil || q.Who.Service != nil {
+		return
+	}
+	if !strings.HasPrefix(strings.ToLower(q.Action), iam.AdminPrefix) {
+		for _, action := range []string{iam.ActionAdminister, iam.ActionRead, iam.ActionProvision, iam.ActionAttach} {
+			access, err := q.Who.AdminAccess(q.Origin, action)
+			if err == nil && access.Named && !x.Allowed && !x.ExplicitDeny {
+				x.Notes = append(x.Notes, "This is the decision of the AWS API. On the routes of the admin API that "+action+
+					" opens, each policy that names it counts as an Allow. The other policies still apply.")
+				return
+			}
+		}
+		return
+	}
+	access, err := q.Who.AdminAccess(q.Origin, q.Action)
+	switch {
+	case q.Who.DisplayName != iam.RootAccount:
+		x.Allowed = false
+		x.Reason = "Only users and roles of the root account can use the admin API."
+	case err == nil && !access.EveryAccount:
+		x.Notes = append(x.Notes, "No identity-based policy names this action, so it reaches only the caller's account, as far as the caller has each route's AWS actions.")
+	}
+}

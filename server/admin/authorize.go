@@ -1,0 +1,215 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// authorizingMux registers each handler behind the check of its route's [permission].
+type authorizingMux struct {
+	*http.ServeMux
+	s *Server
+}
+
+func (m authorizingMux) HandleFunc(pattern string, h http.HandlerFunc) { m.Handle(pattern, h) }
+
+func (m authorizingMux) Handle(pattern string, h http.Handler) {
+	p := permissionOf(pattern)
+	m.ServeMux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		rec := recordingOf(r)
+		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, action: p.action}
+		rec.check = c
+		err := c.authorize(p)
+		rec.admitted = !store.Is(err, store.KindDenied)
+		if err != nil {
+			writeError(w, err)
+			return
+		}
+		if c.usesKeys && c.who != nil && !c.abroad {
+			r = r.WithContext(iam.WithCaller(r.Context(), c.Acting, c.origin))
+		}
+		h.ServeHTTP(w, r)
+	})
+}
+
+// needs finds the resources of a request and checks the AWS actions on them, with the same
+// condition keys and resource policies as the AWS API.
+type needs func(*check) error
+
+// check is the authorization of one request.
+type check struct {
+	s    *Server
+	r    *http.Request
+	ctx  context.Context
+	call *audit.Call
+
+	who    *iam.Identity // nil: the caller has a token. Nothing is refused, and resources are noted for the audit
+	origin *iam.Origin
+	iam.AdminAccess
+
+	action   string   // the AWS action that the request performs; needs may choose another
+	further  []string // others that it performs, which get audit records of their own
+	usesKeys bool     // the handler uses KMS keys, whose policies must admit the caller
+	abroad   bool     // a resource belongs to another account, whose keys the cluster uses instead
+}
+
+func (c *check) authorize(p permission) error {
+	if c.who == nil {
+		return c.noteResources(p)
+	}
+	c.origin = iam.OriginOf(c.r, c.s.cfg.Region, clustertime.Now())
+	var err error
+	c.AdminAccess, err = c.who.AdminAccess(c.origin, p.opener, p.narrow...)
+	if err != nil && p.console && fromConsole(c.r) {
+		c.Acting = c.who
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := c.mayHave(p.power); err != nil {
+		return err
+	}
+	if p.everyAccount && !c.EveryAccount {
+		return otherAccounts("this call covers every account")
+	}
+	if p.needs == nil {
+		return nil
+	}
+	return p.needs(c)
+}
+
+// noteResources finds the resources of a token's call for the audit. The handler reports what is
+// wrong with the request, but need not wait a second time for a cluster that does not respond.
+func (c *check) noteResources(p permission) error {
+	if p.needs == nil || !recorded(c.r) {
+		return nil
+	}
+	err := p.needs(c)
+	if store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout) {
+		return err
+	}
+	return nil
+}
+
+// mayHave refuses control of the cluster to a caller from whom IAM keeps access keys. Whoever
+// controls the cluster can act as the root user and as every other user.
+func (c *check) mayHave(p power) error {
+	if p == powerResource {
+		return nil
+	}
+	for _, arn := range []string{iam.RootARN(c.who.AccountID()), iamARN(c.who.CanonicalID, "user/*")} {
+		q := &iam.Request{Action: "iam:CreateAccessKey", Resource: arn, Origin: c.origin}
+		v := c.Acting.Decide(q)
+		barred := v.Decision == policy.Deny || v.By == iam.LayerCredentials
+		if barred || p == powerRoot && !v.Allowed() {
+			return denied(errors.New(c.who.Sentence(q, v)), "this call controls the whole cluster, so it is only for those who may create access keys")
+		}
+	}
+	return nil
+}
+
+// ask refuses a caller who may not do what q asks. For a caller with access to every account, the
+// resource of another one counts as shared: its policy can only deny.
+func (c *check) ask(q iam.Request) error {
+	err := c.reach(q.Owner)
+	if err != nil && q.Granted == policy.Silent {
+		return err
+	}
+	c.call.Touch(q.Resource, q.Owner)
+	if c.who == nil {
+		return nil
+	}
+	if c.foreign(q.Owner) && c.EveryAccount {
+		q.Granted = max(q.Granted, policy.AllowAccount)
+		c.abroad = true
+	}
+	if q.Origin == nil {
+		q.Origin = c.origin
+	}
+	v := c.Acting.Decide(&q)
+	if !v.Allowed() {
+		return denied(errors.New(c.who.Sentence(&q, v)), "")
+	}
+	return nil
+}
+
+// foreign reports whether a canonical id is that of another account than the signed caller's.
+func (c *check) foreign(owner string) bool {
+	return c.who != nil && owner != "" && owner != c.who.CanonicalID
+}
+
+// confined reports whether the caller reaches only its own account.
+func (c *check) confined() bool { return c.who != nil && !c.EveryAccount }
+
+// reach refuses an account that the caller may not reach.
+func (c *check) reach(owner string) error {
+	if c.confined() && c.foreign(owner) {
+		return otherAccounts("it belongs to another account")
+	}
+	return nil
+}
+
+func otherAccounts(cause string) error {
+	return denied(errors.New(cause), "you reach only the root account; others need a policy that names cairn: actions, such as CairnReadOnlyAccess or CairnAdministratorAccess")
+}
+
+// each calls f with the route's action, if it has one, and with more.
+func (c *check) each(more []string, f func(action string) error) error {
+	for _, action := range append([]string{c.action}, more...) {
+		if action == "" {
+			continue
+		}
+		if err := f(action); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pin replaces a name in the path by the id that was checked, so that the handler acts on that
+// resource even if the name moves to another one meanwhile.
+func (c *check) pin(wildcard, id string) {
+	if c.who != nil {
+		c.r.SetPathValue(wildcard, id)
+	}
+}
+
+// pinBody is pin for the names in a body.
+func (c *check) pinBody(v any) {
+	if c.who != nil {
+		b, _ := json.Marshal(v) // it came from JSON
+		c.r.Body = io.NopCloser(bytes.NewReader(b))
+	}
+}
+
+// peek returns up to limit bytes of the body, and leaves all of it for the handler.
+func (c *check) peek(limit int64) ([]byte, error) {
+	b, err := io.ReadAll(io.LimitReader(c.r.Body, limit))
+	c.r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(b), c.r.Body))
+	if err != nil {
+		return nil, store.Errorf(store.KindInvalid, "read request", "%w", err)
+	}
+	return b, nil
+}
+
+// body decodes the body as the handler will.
+func (c *check) body(v any) error {
+	b, err := c.peek(maxBody + 1)
+	if err != nil {
+		return err
+	}
+	r := c.r.WithContext(c.ctx)
+	r.Body = io.NopCloser(bytes.NewReader(b))
+	return readBody(r, v)
+}

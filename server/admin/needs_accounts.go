@@ -1,0 +1,172 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/store"
+)
+
+func iamARN(owner, resource string) string {
+	return "arn:aws:iam::" + iam.AccountID(owner) + ":" + resource
+}
+
+// reachNamed refuses an account, given by its name or an id, that the caller may not reach. It does
+// not tell whether the account exists.
+func (c *check) reachNamed(account string) error {
+	if !c.confined() {
+		return nil
+	}
+	switch account {
+	case "", c.who.DisplayName, c.who.CanonicalID:
+		return nil
+	}
+	return otherAccounts("the call is about another account")
+}
+
+// account returns the canonical id of an account that the caller may reach; for "", of root.
+func (c *check) account(name string) (string, error) {
+	if err := c.reachNamed(name); err != nil {
+		return "", err
+	}
+	a, err := c.s.cfg.IAM.Find(c.ctx, cmp.Or(name, iam.RootAccount))
+	return a.CanonicalID, err
+}
+
+// confineQuery handles the parameter account, without which some lists have all accounts.
+func (c *check) confineQuery() error {
+	if !c.confined() {
+		return nil
+	}
+	query := c.r.URL.Query()
+	if account := query.Get("account"); account != c.who.AccountID() {
+		if err := c.reachNamed(account); err != nil {
+			return err
+		}
+	}
+	query.Set("account", c.who.DisplayName)
+	c.r.URL.RawQuery = query.Encode()
+	return nil
+}
+
+func inPathAccount(c *check) error { return c.reachNamed(c.r.PathValue("name")) }
+
+// inAccount is for the account of the query, and actions that have no resource.
+func inAccount(more ...string) needs {
+	return func(c *check) error {
+		if err := c.confineQuery(); err != nil {
+			return err
+		}
+		return c.each(more, func(action string) error { return c.ask(iam.Request{Action: action, Resource: "*"}) })
+	}
+}
+
+// onIAM checks an action on IAM resources of an account, such as "root" or "user/*".
+func (c *check) onIAM(action, owner string, resources ...string) error {
+	for _, resource := range resources {
+		if err := c.ask(iam.Request{Action: action, Resource: iamARN(owner, resource), Owner: owner}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *check) onRootUser(account string) error {
+	owner, err := c.account(account)
+	if err != nil {
+		return err
+	}
+	return c.onIAM(c.action, owner, "root")
+}
+
+func onListedKeys(c *check) error {
+	if err := c.confineQuery(); err != nil {
+		return err
+	}
+	owner, err := c.account(c.r.URL.Query().Get("account"))
+	if err != nil {
+		return err
+	}
+	return c.onIAM(c.action, owner, "root", "user/*")
+}
+
+func onNewAccessKey(c *check) error {
+	var body keyBody
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	return c.onRootUser(body.Account)
+}
+
+func onImportedAccessKey(c *check) error {
+	var body client.ImportAccessKeyRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	return c.onRootUser(body.Account)
+}
+
+func onAccessKey(c *check) error {
+	holder, err := c.s.cfg.IAM.KeyHolder(c.ctx, c.r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return c.ask(holder.AsResource(c.action))
+}
+
+func onNewDevice(c *check) error {
+	var body keyBody
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	owner, err := c.account(body.Account)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(c.onIAM("iam:CreateVirtualMFADevice", owner, "mfa/*"), c.onIAM(c.action, owner, "root"))
+}
+
+func onDevice(c *check) error {
+	owner, err := c.account(c.r.PathValue("account"))
+	if err != nil {
+		return err
+	}
+	return cmp.Or(c.onIAM(c.action, owner, "root"), c.onIAM("iam:DeleteVirtualMFADevice", owner, "mfa/*"))
+}
+
+// importActions are what an import can do, by the type of the entity.
+var importActions = [][2]string{
+	{"policy", "CreatePolicy CreatePolicyVersion"},
+	{"group", "CreateGroup AttachGroupPolicy DetachGroupPolicy AddUserToGroup RemoveUserFromGroup"},
+	{"user", "CreateUser AttachUserPolicy DetachUserPolicy CreateAccessKey DeleteAccessKey"},
+}
+
+func onImportedUsers(c *check) error {
+	if c.who == nil { // the audit does not list the entities
+		return nil
+	}
+	b, err := c.peek(maxIAMImport)
+	if err != nil {
+		return err
+	}
+	var body client.ImportIAMRequest
+	if err := json.NewDecoder(bytes.NewReader(b)).Decode(&body); err != nil {
+		return store.Errorf(store.KindInvalid, "read request", "JSON: %w", err)
+	}
+	owner, err := c.account(body.Account)
+	if err != nil {
+		return err
+	}
+	for _, entity := range importActions {
+		for action := range strings.FieldsSeq(entity[1]) {
+			if err := c.onIAM("iam:"+action, owner, entity[0]+body.Path+"*"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,170 @@
+package admin
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/objectapi/authz"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// askS3 decides a question, of which the bucket, the action and the key are set, as S3 does.
+func (c *check) askS3(q authz.Question) error {
+	if err := c.reach(q.Bucket.Owner); err != nil {
+		return err
+	}
+	if q.Bucket.Name != "" {
+		c.call.Touch(q.Bucket.ARN(), q.Bucket.Owner)
+	}
+	if c.who == nil {
+		return nil
+	}
+	q.Request = authz.Request{Caller: &sigv4.Caller{Identity: c.Acting}, Origin: c.origin, HTTP: c.r, Header: http.Header{}}
+	q.Facts = noFacts{}
+	e, _, err := q.Explain()
+	switch {
+	case err != nil || e.Allowed():
+		return err
+	case c.foreign(q.Bucket.Owner) && e.Decision != policy.Deny:
+		return c.ask(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner})
+	}
+	return denied(errors.New(e.Sentence), "")
+}
+
+// noFacts are the facts of a request that is about no existing object.
+type noFacts struct{}
+
+func (noFacts) Object() (*machine.Record, error)      { return nil, nil }
+func (noFacts) Upload() (*machine.Upload, error)      { return nil, nil }
+func (noFacts) CopiedTags() ([]machine.Pair, error)   { return nil, nil }
+func (noFacts) Document() ([]byte, error)             { return nil, nil }
+func (noFacts) Block() (iam.PublicAccessBlock, error) { return iam.PublicAccessBlock{}, nil }
+
+func (c *check) bucket(name string) (*bucket.Bucket, error) {
+	registry, err := c.s.bucketRegistry()
+	if err != nil {
+		return nil, err
+	}
+	return registry.Read(c.ctx, name)
+}
+
+// onBucketOfPath checks the route's action and more on the bucket that the path names.
+func (c *check) onBucketOfPath(more ...string) (*bucket.Bucket, error) {
+	b, err := c.bucket(c.r.PathValue("bucket"))
+	if err != nil {
+		return nil, err
+	}
+	return b, c.each(more, func(action string) error { return c.askS3(authz.Question{Bucket: b, Action: action}) })
+}
+
+func onBucket(more ...string) needs {
+	return func(c *check) error {
+		_, err := c.onBucketOfPath(more...)
+		return err
+	}
+}
+
+func onBucketList(c *check) error {
+	owner := c.who.CanonicalID
+	return c.askS3(authz.Question{
+		Bucket: &bucket.Bucket{Owner: owner}, Action: "s3:ListAllMyBuckets", Resource: authz.AccountResource("ListBuckets", c.s.cfg.Region, owner, ""),
+	})
+}
+
+func (c *check) onBucketCreation(name, owner string) error {
+	return c.askS3(authz.Question{Bucket: &bucket.Bucket{Name: name, Owner: owner}, Action: "s3:CreateBucket"})
+}
+
+func onNewBucket(c *check) error {
+	var body client.CreateBucketRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	owner, err := c.account(body.Account)
+	if err != nil {
+		return err
+	}
+	return c.onBucketCreation(body.Name, owner)
+}
+
+// onBucketKey treats the erasure of a key as the deletion of every object and version.
+func onBucketKey(c *check) error {
+	b, err := c.onBucketOfPath("s3:PutEncryptionConfiguration")
+	if err != nil || c.r.PathValue("action") != "erase" {
+		return err
+	}
+	for _, version := range []string{"", "*"} {
+		if err := c.askS3(authz.Question{Bucket: b, Action: authz.DeleteObject, Key: "*", Version: version}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// onNewSigner treats a signer as a policy statement that shares the objects under its prefix.
+func onNewSigner(c *check) error {
+	var body client.CreateSignerRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	b, err := c.onBucketOfPath("s3:PutBucketPolicy")
+	if err != nil {
+		return err
+	}
+	return c.askS3(authz.Question{Bucket: b, Action: authz.GetObject, Key: body.Prefix + "*"})
+}
+
+// isImport reports whether a forwarded request imports an object, which S3 accepts only from a root user.
+func isImport(r *http.Request) bool { return r.Header.Get(wire.ImportHeader) != "" }
+
+// onForwardedRequest checks the requests that go to S3 as an account's root user, by their method.
+// S3 decides the others itself; see [actingIn].
+func onForwardedRequest(c *check) error {
+	query := c.r.URL.Query()
+	owner, err := c.account(query.Get("account"))
+	if err != nil || !c.foreign(owner) && !isImport(c.r) {
+		return err
+	}
+	target, err := url.ParseRequestURI(query.Get("target"))
+	if err != nil {
+		return store.Errorf(store.KindInvalid, "read request", "target: %w", err)
+	}
+	name, key, _ := strings.Cut(strings.TrimPrefix(target.Path, "/"), "/")
+	b := &bucket.Bucket{Name: name, Owner: owner}
+	if !c.foreign(owner) { // to another account's policy the caller is its root user
+		b, err = c.bucket(name)
+		if err != nil {
+			return err
+		}
+	}
+	action := forwardedAction(query.Get("method"), key, target.RawQuery != "")
+	return c.askS3(authz.Question{Bucket: b, Action: action, Key: key, Version: target.Query().Get("versionId")})
+}
+
+func forwardedAction(method, key string, subresource bool) string {
+	reads := method == http.MethodGet || method == http.MethodHead
+	switch {
+	case key != "" && reads:
+		return authz.GetObject
+	case key != "" && method == http.MethodDelete:
+		return authz.DeleteObject
+	case key != "":
+		return authz.PutObject
+	case reads:
+		return authz.ListBucket
+	case subresource: // a setting, of which the policy gives the most
+		return "s3:PutBucketPolicy"
+	case method == http.MethodDelete:
+		return "s3:DeleteBucket"
+	}
+	return "s3:CreateBucket"
+}

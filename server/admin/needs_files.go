@@ -1,0 +1,242 @@
+package admin
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/objectapi/authz"
+	"github.com/cairn-storage/cairn/server/gateway"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// askEFS checks actions on a filesystem. accessPoint is the id of the one that they are limited to, or empty.
+func (c *check) askEFS(f *catalog.Filesystem, accessPoint string, actions ...string) error {
+	if c.who == nil {
+		c.call.Touch(f.ARN(c.s.cfg.Region), f.Owner)
+		return nil
+	}
+	resource, err := guard.ResourceOf(f, c.s.cfg.Region)
+	if err != nil {
+		return err
+	}
+	for _, action := range actions {
+		if action == "" {
+			continue
+		}
+		q, err := resource.Request(c.who, action, accessPoint)
+		if err != nil {
+			return err
+		}
+		if q.PolicyRules && c.Named { // a policy of the first release names only who may mount
+			q.Granted = policy.AllowAccount
+		}
+		if err := c.ask(q); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// filesystem returns the filesystem that the path names.
+func (c *check) filesystem() (*gateway.Files, *catalog.Filesystem, error) {
+	files, f, err := c.s.findFilesystem(c.r)
+	if err != nil {
+		return nil, nil, err
+	}
+	c.pin("fs", f.ID())
+	return files, f, nil
+}
+
+func onFilesystem(more ...string) needs {
+	return func(c *check) error {
+		_, f, err := c.filesystem()
+		if err != nil {
+			return err
+		}
+		return c.askEFS(f, "", append([]string{c.action}, more...)...)
+	}
+}
+
+func onFilesystemList(c *check) error {
+	return c.ask(iam.Request{Action: c.action, Resource: catalog.ARN(c.s.cfg.Region, c.who.CanonicalID, "file-system/*")})
+}
+
+func (c *check) onFilesystemCreation(owner string, encrypted bool) error {
+	c.usesKeys = true
+	return c.ask(iam.Request{
+		Action: efs + "CreateFileSystem", Resource: catalog.ARN(c.s.cfg.Region, owner, "file-system/*"), Owner: owner,
+		Keys: iam.Keys{}.Set(efs+"Encrypted", strconv.FormatBool(encrypted)),
+	})
+}
+
+func onNewFilesystem(c *check) error {
+	var body client.CreateFilesystemRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	owner, err := c.account(body.Account)
+	if err != nil {
+		return err
+	}
+	return c.onFilesystemCreation(owner, body.Encrypted)
+}
+
+func onChangedFilesystem(c *check) error {
+	var body client.FilesystemUpdate
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	var actions []string
+	if body.Throughput != "" || body.TrashDays != nil || body == (client.FilesystemUpdate{}) {
+		actions = append(actions, efs+"UpdateFileSystem")
+	}
+	if body.Lifecycle != "" {
+		actions = append(actions, efs+"PutLifecycleConfiguration")
+	}
+	if body.Backup != nil {
+		actions = append(actions, efs+"PutBackupPolicy")
+	}
+	if len(actions) > 0 {
+		c.action = actions[0]
+		c.further = actions[1:]
+	}
+	return onFilesystem(c.further...)(c)
+}
+
+// onDeletedFilesystem also needs the deletion of what goes with it: its mount targets, and with
+// force its buckets.
+func onDeletedFilesystem(c *check) error {
+	files, f, err := c.filesystem()
+	if err != nil {
+		return err
+	}
+	settings, err := f.Settings()
+	if err != nil {
+		return err
+	}
+	actions := []string{c.action}
+	if len(settings.Targets) > 0 {
+		actions = append(actions, efs+"DeleteMountTarget")
+	}
+	err = c.askEFS(f, "", actions...)
+	if err != nil || c.r.URL.Query().Get("force") != "true" {
+		return err
+	}
+	exposed, err := files.Buckets(c.ctx, f)
+	if err != nil {
+		return err
+	}
+	for _, directory := range exposed {
+		c.further = []string{"s3:DeleteBucket"}
+		b, err := c.bucket(directory.Name)
+		if err != nil {
+			return err
+		}
+		if err := c.askS3(authz.Question{Bucket: b, Action: "s3:DeleteBucket"}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// onExposedDirectory needs what a mount would, because the bucket reads and writes the files.
+func onExposedDirectory(c *check) error {
+	var body client.CreateFilesystemBucketRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	files, f, err := c.filesystem()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(c.onBucketCreation(body.Bucket, f.Owner), c.askEFS(f, "", guard.ActionMount, guard.ActionWrite)); err != nil {
+		return err
+	}
+	if body.UID == nil {
+		directory, err := files.Directory(c.ctx, f, body.Path)
+		if err != nil {
+			return err
+		}
+		body.UID = &directory.UID
+	}
+	if *body.UID != 0 {
+		return nil
+	}
+	return c.askEFS(f, "", guard.ActionRoot)
+}
+
+func onNewReplica(c *check) error {
+	var body client.FilesystemReplicationRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	files, f, err := c.filesystem()
+	if err != nil {
+		return err
+	}
+	c.usesKeys = true
+	if err := c.askEFS(f, "", c.action, efs+"ReplicationRead"); err != nil {
+		return err
+	}
+	replica, err := findInScope(c.r, files, body.To)
+	if err == nil {
+		return c.askEFS(replica, "", efs+"ReplicationWrite")
+	}
+	if !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	settings, err := f.Settings()
+	if err != nil {
+		return err
+	}
+	return c.onFilesystemCreation(f.Owner, settings.Encryption != nil)
+}
+
+// onNewShare needs what a mount would if the share is a copy of other files.
+func onNewShare(c *check) error {
+	var body client.CreateShareRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	files, f, err := c.filesystem()
+	if err != nil {
+		return err
+	}
+	c.usesKeys = true
+	err = c.askEFS(f, "", c.action)
+	if err != nil || body.From == nil {
+		return err
+	}
+	source, err := findInScope(c.r, files, body.From.Filesystem)
+	if err != nil {
+		return err
+	}
+	body.From.Filesystem = source.ID()
+	c.pinBody(&body)
+	return cmp.Or(c.askEFS(source, "", guard.ActionMount), c.askEFS(f, "", guard.ActionWrite))
+}
+
+// onDeletedShare needs the deletion of the access point, and of the files under it.
+func onDeletedShare(c *check) error {
+	_, f, err := c.filesystem()
+	if err != nil {
+		return err
+	}
+	settings, err := f.Settings()
+	if err != nil {
+		return err
+	}
+	point := catalog.AccessPoint{ID: "*"} // an interrupted deletion may have left only the files
+	for _, p := range settings.AccessPoints {
+		if p.Token == c.r.PathValue("share") {
+			point = p
+		}
+	}
+	q := iam.Request{Action: c.action, Resource: f.AccessPointARN(c.s.cfg.Region, point.ID), Owner: f.Owner, Keys: iam.Keys{}.ResourceTags(catalog.TagMap(point.Tags))}
+	return cmp.Or(c.ask(q), c.askEFS(f, point.ID, guard.ActionWrite))
+}

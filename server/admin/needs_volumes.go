@@ -1,0 +1,216 @@
+package admin
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/client"
+)
+
+func (c *check) askEC2(action string, r permit.Resource) error {
+	return c.ask(r.Request(action, c.who))
+}
+
+// demands returns the checks that EC2 makes too, for the request's action.
+func (c *check) demands() permit.Demands {
+	return permit.Demands{Region: c.s.cfg.Region, Action: c.action, Ask: c.askEC2}
+}
+
+func onEC2Account(c *check) error {
+	return c.askEC2(c.action, permit.Account(c.s.cfg.Region, c.who.CanonicalID))
+}
+
+// onCertificate is never implied: a certificate stands for the caller itself.
+func onCertificate(c *check) error {
+	if c.who == nil {
+		return nil
+	}
+	c.Acting = c.who
+	return onEC2Account(c)
+}
+
+// volume returns the volume that the path names.
+func (c *check) volume() (*control.Volume, error) {
+	_, v, err := c.s.findVolume(c.r)
+	if err != nil {
+		return nil, err
+	}
+	c.pin("volume", v.ID.String())
+	return v, nil
+}
+
+func onVolume(more ...string) needs {
+	return func(c *check) error {
+		v, err := c.volume()
+		if err != nil {
+			return err
+		}
+		return c.each(more, func(action string) error { return c.askEC2(action, permit.Volume(c.s.cfg.Region, v)) })
+	}
+}
+
+// onDeletedVolume also needs the detachments that force implies.
+func onDeletedVolume(c *check) error {
+	v, err := c.volume()
+	if err != nil {
+		return err
+	}
+	region := c.s.cfg.Region
+	err = c.askEC2(c.action, permit.Volume(region, v))
+	if err != nil || c.r.URL.Query().Get("force") != "true" {
+		return err
+	}
+	const detach = "ec2:DetachVolume"
+	for _, a := range v.Attachments {
+		if err := cmp.Or(c.askEC2(detach, permit.Volume(region, v)), c.askEC2(detach, permit.Instance(region, v.User, a.Host))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func onModifiedVolume(c *check) error {
+	var body client.CreateVolumeRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	x, err := modificationOf(&body)
+	if err != nil {
+		return err
+	}
+	v, err := c.volume()
+	if err != nil {
+		return err
+	}
+	return c.demands().Modification(v, x)
+}
+
+func onNewVolume(c *check) error {
+	var body client.CreateVolumeRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	volumes, x, err := c.s.volumeToCreate(c.r, &body)
+	if err != nil {
+		return err
+	}
+	c.usesKeys = true
+	switch {
+	case x.Snapshot != catalog.SnapshotID{}:
+		body.From = x.Snapshot.String()
+		err = c.onSnapshotID(x.Snapshot)
+	case x.Volume != catalog.VolumeID{}:
+		body.From = x.Volume.String()
+		c.action = "ec2:CopyVolumes"
+		err = c.onVolumeID(volumes, x.Volume)
+	}
+	if err != nil {
+		return err
+	}
+	c.pinBody(&body)
+	plan, err := volumes.Plan(c.ctx, scopeOf(c.r), x)
+	if err != nil {
+		return err
+	}
+	return c.demands().NewVolume(x, plan)
+}
+
+func (c *check) onVolumeID(volumes *control.Service, id catalog.VolumeID) error {
+	v, err := volumes.Volume(c.ctx, scopeOf(c.r), id)
+	if err != nil {
+		return err
+	}
+	return c.askEC2(c.action, permit.Volume(c.s.cfg.Region, v))
+}
+
+func onNewSnapshot(c *check) error {
+	var body client.CreateSnapshotRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	v, err := c.volume()
+	if err != nil {
+		return err
+	}
+	tags := tagList(body.Tags)
+	if body.Name != "" {
+		tags = append(tags, machine.Tag{Key: catalog.NameTag, Value: body.Name})
+	}
+	return c.demands().NewSnapshot(v, tags)
+}
+
+func (c *check) onSnapshotID(id catalog.SnapshotID) error {
+	volumes, err := c.s.volumes()
+	if err != nil {
+		return err
+	}
+	x, err := volumes.Snapshot(c.ctx, scopeOf(c.r), id)
+	if err != nil {
+		return err
+	}
+	return c.askEC2(c.action, permit.Snapshot(c.s.cfg.Region, x))
+}
+
+func onSnapshot(c *check) error {
+	_, id, err := c.s.findSnapshot(c.r)
+	if err != nil {
+		return err
+	}
+	c.pin("id", id.String())
+	return c.onSnapshotID(id)
+}
+
+func onSnapshotData(c *check) error {
+	c.usesKeys = true
+	return onSnapshot(c)
+}
+
+func onListedBlocks(c *check) error {
+	since := c.r.URL.Query().Get("since")
+	if since == "" {
+		return onSnapshot(c)
+	}
+	c.action = "ebs:ListChangedBlocks"
+	base, err := catalog.ParseSnapshotID(since)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(onSnapshot(c), c.onSnapshotID(base))
+}
+
+func onStartedSnapshot(c *check) error {
+	var body client.SnapshotUploadRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	owner, err := c.account(iam.RootAccount)
+	if err != nil {
+		return err
+	}
+	c.usesKeys = true
+	keys := iam.Keys{}.Set("ebs:volumesize", strconv.FormatUint(uint64(body.SizeGiB), 10)).Set("ebs:description", body.Description)
+	return c.demands().Create(permit.NewSnapshot(c.s.cfg.Region, owner, body.SizeGiB).With(keys), tagList(body.Tags))
+}
+
+// onEveryVolume is for rules that the cluster applies to volumes and snapshots by their tags.
+func onEveryVolume(actions ...string) needs {
+	return func(c *check) error {
+		if c.who == nil {
+			return nil
+		}
+		region, owner := c.s.cfg.Region, c.who.CanonicalID
+		return c.each(actions, func(action string) error {
+			r := permit.Account(region, owner)
+			r.ARN = permit.SnapshotARN(region, "*")
+			if action == "ec2:DeleteVolume" {
+				r.ARN = permit.VolumeARN(region, owner, "*")
+			}
+			return c.askEC2(action, r)
+		})
+	}
+}

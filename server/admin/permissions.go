@@ -1,0 +1,237 @@
+package admin
+
+import "github.com/cairn-storage/cairn/account/iam"
+
+// permission is what a route requires of a caller who signs with an access key. Tokens are not
+// subject to policies.
+type permission struct {
+	// opener is the action of Cairn's that opens the route; empty: none is needed. The narrow
+	// actions open it too, for the caller's own account.
+	opener string
+	narrow []string
+
+	// action is the AWS action that the route performs, and its name in the audit. It is empty if
+	// AWS has no such operation.
+	action string
+	// needs checks the AWS actions on the request's resources; nil: it has none.
+	needs needs
+
+	power        power
+	everyAccount bool // it shows or changes all accounts at once
+	console      bool // the console may call it for any user; the handler limits the response
+}
+
+// power is how much control of the cluster a route gives.
+type power int
+
+const (
+	powerResource power = iota // none beyond what its needs check
+	powerCluster               // closed to those who are explicitly denied iam:CreateAccessKey
+	powerRoot                  // open only to those who may create access keys
+)
+
+const actionCertificate = "ec2:CreateClientCertificate"
+
+var (
+	public  = permission{}
+	status  = read("", nil) // the state of the cluster, without any account's names
+	operate = change("", nil).with(powerCluster)
+	asRoot  = change("", nil).with(powerRoot)
+)
+
+func read(action string, n needs) permission {
+	return permission{opener: iam.ActionRead, action: action, needs: n}
+}
+
+func change(action string, n needs) permission {
+	return permission{opener: iam.ActionAdminister, action: action, needs: n}
+}
+
+func (p permission) with(power power) permission {
+	p.power = power
+	return p
+}
+
+func (p permission) or(narrow ...string) permission {
+	p.narrow = narrow
+	return p
+}
+
+func (p permission) ofEveryAccount() permission {
+	p.everyAccount = true
+	return p
+}
+
+// permissionOf returns the entry of a route. One that has none gets the strictest.
+func permissionOf(pattern string) permission {
+	p, ok := permissions[pattern]
+	if !ok {
+		return asRoot.ofEveryAccount()
+	}
+	return p
+}
+
+const (
+	provision = iam.ActionProvision
+	attach    = iam.ActionAttach
+	efs       = "elasticfilesystem:"
+)
+
+// permissions has an entry for each route of routes.go.
+var permissions = map[string]permission{
+	"GET /healthz": public,
+	"GET /readyz":  public,
+	"/":            status,
+	"GET /metrics": {opener: iam.ActionReadMetrics, everyAccount: true},
+
+	// The cluster.
+	"GET /v1/status":                   status,
+	"GET /v1/status/recent":            status.or(provision),
+	"GET /v1/nodes":                    status,
+	"GET /v1/nodes/{name}/ok-to-stop":  status,
+	"GET /v1/doctor":                   status,
+	"GET /v1/census":                   status,
+	"GET /v1/scrub":                    status,
+	"GET /v1/scrub/metadata":           status,
+	"GET /v1/plan":                     status,
+	"POST /v1/plan":                    status,
+	"POST /v1/plan/reencode":           status,
+	"POST /v1/plan/outage":             status,
+	"GET /v1/upgrade":                  status,
+	"GET /v1/durability":               status,
+	"GET /v1/usage":                    status,
+	"GET /v1/load":                     status,
+	"GET /v1/history":                  status,
+	"GET /v1/ca":                       status,
+	"GET /v1/ranges":                   status.ofEveryAccount(),
+	"POST /v1/ranges/split":            operate.ofEveryAccount(),
+	"POST /v1/ranges/merge":            operate.ofEveryAccount(),
+	"POST /v1/ranges/move":             operate.ofEveryAccount(),
+	"GET /v1/trace":                    operate.ofEveryAccount(),
+	"GET /v1/nodes/{name}/diagnostics": operate.ofEveryAccount(),
+	"GET /debug/pprof/":                operate,
+	"GET /debug/pprof/profile":         operate,
+	"GET /debug/pprof/trace":           operate,
+	"GET /debug/pprof/symbol":          operate,
+	"POST /v1/scrub":                   operate,
+	"POST /v1/apply":                   operate,
+	"POST /v1/apply/reencode":          operate,
+	"POST /v1/plan/recover":            operate,
+	"DELETE /v1/nodes/{name}":          operate,
+	"POST /v1/nodes/{name}/{action}":   operate,
+	"POST /v1/zones/{name}/{action}":   operate,
+	"POST /v1/disks":                   operate,
+	"POST /v1/disks/replace":           operate,
+	"POST /v1/disks/reopen":            operate,
+	"POST /v1/upgrade/finalize":        operate,
+	"POST /v1/recover":                 asRoot,
+	"POST /v1/backup":                  asRoot,
+	"POST /v1/backup/stored":           asRoot,
+	"POST /v1/restore/check":           asRoot,
+	"POST /v1/restore/accept":          asRoot,
+	"POST /v1/token":                   asRoot,
+	"POST /v1/token/revoke":            asRoot,
+	"POST /v1/metrics-token":           asRoot,
+	"POST /v1/ca/rotate":               asRoot,
+
+	// Accounts and their credentials.
+	"GET /v1/iam/accounts":                read("", nil),
+	"POST /v1/iam/accounts":               asRoot,
+	"DELETE /v1/iam/accounts/{name}":      change("", inPathAccount).with(powerRoot),
+	"GET /v1/iam/accounts/{name}/quota":   read("", inPathAccount),
+	"PATCH /v1/iam/accounts/{name}/quota": change("", inPathAccount).with(powerCluster),
+	"GET /v1/iam/accounts/{name}/usage":   read("", inPathAccount),
+	"GET /v1/iam/keys":                    read("iam:ListAccessKeys", onListedKeys),
+	"POST /v1/iam/keys":                   change("iam:CreateAccessKey", onNewAccessKey).with(powerRoot),
+	"POST /v1/iam/keys/import":            change("iam:CreateAccessKey", onImportedAccessKey).with(powerRoot),
+	"DELETE /v1/iam/keys/{id}":            change("iam:DeleteAccessKey", onAccessKey).with(powerRoot),
+	"POST /v1/iam/mfa":                    change("iam:EnableMFADevice", onNewDevice).with(powerRoot),
+	"DELETE /v1/iam/mfa/{account}":        change("iam:DeactivateMFADevice", onDevice).with(powerRoot),
+	"POST /v1/iam/import":                 change("", onImportedUsers).with(powerRoot),
+	"GET /v1/iam/findings":                read("", inAccount("iam:GetAccountAuthorizationDetails")),
+	"POST /v1/iam/explain":                {opener: iam.ActionRead, action: "iam:SimulatePrincipalPolicy", console: true},
+	"GET /v1/audit":                       read("cloudtrail:LookupEvents", inAccount()),
+	"GET /v1/targets":                     read("", inAccount()),
+	"POST /v1/targets":                    change("", inAccount()).with(powerRoot), // it can redirect replication
+	"POST /v1/targets/{name}/test":        change("", inAccount()).with(powerCluster),
+	"DELETE /v1/targets/{name}":           change("", inAccount()).with(powerCluster),
+
+	// KMS.
+	"GET /v1/keys":                 read("kms:ListKeys", inAccount("kms:ListAliases")),
+	"POST /v1/keys":                change("kms:CreateKey", onNewKMSKey),
+	"POST /v1/keys/{key}/{action}": change("", onKMSKeyAction),
+	"DELETE /v1/keys/{key}":        change("kms:ScheduleKeyDeletion", onKMSKeyDeletion),
+
+	// Buckets.
+	"GET /v1/buckets":                             read("", onBucketList),
+	"POST /v1/buckets":                            change("s3:CreateBucket", onNewBucket),
+	"DELETE /v1/buckets/{bucket}":                 change("s3:DeleteBucket", onBucket()),
+	"GET /v1/usage/buckets":                       read("", onBucketList),
+	"GET /v1/usage/buckets/{bucket}":              read("", onBucket("s3:ListBucket")),
+	"GET /v1/buckets/{bucket}/lifecycle":          read("", onBucket("s3:GetLifecycleConfiguration")),
+	"POST /v1/buckets/{bucket}/lifecycle/preview": read("", onBucket("s3:GetLifecycleConfiguration", "s3:ListBucket", "s3:ListBucketVersions")),
+	"POST /v1/buckets/{bucket}/lifecycle/run":     change("", onBucket("s3:PutLifecycleConfiguration")),
+	"GET /v1/buckets/{bucket}/replication":        read("", onBucket("s3:GetReplicationConfiguration")),
+	"POST /v1/buckets/{bucket}/replication/retry": change("", onBucket("s3:PutReplicationConfiguration")),
+	"GET /v1/bucket-keys":                         read("", onBucketList),
+	"POST /v1/bucket-keys/rewrap":                 asRoot.ofEveryAccount(),
+	"POST /v1/bucket-keys/{bucket}/{action}":      change("", onBucketKey),
+	"GET /v1/bucket-signers/{bucket}":             read("", onBucket("s3:GetBucketPolicy")),
+	"POST /v1/bucket-signers/{bucket}":            change("", onNewSigner),
+	"DELETE /v1/bucket-signers/{bucket}/{id}":     change("", onBucket("s3:PutBucketPolicy")),
+	"POST /v1/s3":                                 change("", onForwardedRequest).with(powerRoot),
+
+	// Volumes and snapshots.
+	"GET /v1/volumes":                        read("ec2:DescribeVolumes", onEC2Account).or(provision),
+	"POST /v1/volumes":                       change("ec2:CreateVolume", onNewVolume).or(provision),
+	"GET /v1/volumes/{volume}":               read("ec2:DescribeVolumes", onEC2Account).or(provision, attach),
+	"PATCH /v1/volumes/{volume}":             change("ec2:ModifyVolume", onModifiedVolume).or(provision),
+	"DELETE /v1/volumes/{volume}":            change("ec2:DeleteVolume", onDeletedVolume).or(provision),
+	"POST /v1/volumes/{volume}/restore":      change("ec2:RestoreVolumeFromRecycleBin", onVolume()),
+	"POST /v1/volumes/{volume}/disconnect":   change("", onVolume("ec2:DetachVolume")),
+	"POST /v1/volumes/{volume}/snapshots":    change("ec2:CreateSnapshot", onNewSnapshot).or(provision),
+	"GET /v1/volumes/{volume}/reservations":  read("ec2:DescribeVolumes", onEC2Account).or(provision, attach),
+	"POST /v1/volumes/{volume}/reservations": change("", onVolume("ec2:ClientWrite")).or(attach),
+	"GET /v1/volumes/{volume}/content":       read("ec2:DescribeVolumes", onEC2Account).or(attach),
+	"POST /v1/volume-certificates":           change(actionCertificate, onCertificate).or(actionCertificate),
+	"GET /v1/snapshots":                      read("ec2:DescribeSnapshots", onEC2Account).or(provision),
+	"POST /v1/snapshots":                     change("ebs:StartSnapshot", onStartedSnapshot),
+	"POST /v1/snapshots/{id}/complete":       change("ebs:CompleteSnapshot", onSnapshotData),
+	"GET /v1/snapshots/{id}/blocks":          read("ebs:ListSnapshotBlocks", onListedBlocks),
+	"GET /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:GetSnapshotBlock", onSnapshotData),
+	"PUT /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:PutSnapshotBlock", onSnapshotData),
+	"DELETE /v1/snapshots/{id}":              change("ec2:DeleteSnapshot", onSnapshot).or(provision),
+	"POST /v1/snapshots/{id}/restore":        change("ec2:RestoreSnapshotFromRecycleBin", onSnapshot),
+	"GET /v1/schedules":                      status,
+	"POST /v1/schedules":                     change("", onEveryVolume("ec2:CreateSnapshot", "ec2:DeleteSnapshot")).with(powerCluster),
+	"DELETE /v1/schedules/{name}":            change("", onEveryVolume("ec2:DeleteSnapshot")).with(powerCluster),
+	"GET /v1/retentions":                     status,
+	"POST /v1/retentions":                    operate,
+	"DELETE /v1/retentions/{name}":           change("", onEveryVolume("ec2:DeleteVolume", "ec2:DeleteSnapshot")).with(powerCluster),
+
+	// Filesystems.
+	"GET /v1/files":                              read(efs+"DescribeFileSystems", onFilesystemList).or(provision),
+	"POST /v1/files":                             change(efs+"CreateFileSystem", onNewFilesystem).or(provision),
+	"GET /v1/files/{fs}":                         read(efs+"DescribeFileSystems", onFilesystem()).or(provision, attach),
+	"PATCH /v1/files/{fs}":                       change(efs+"UpdateFileSystem", onChangedFilesystem),
+	"DELETE /v1/files/{fs}":                      change(efs+"DeleteFileSystem", onDeletedFilesystem).or(provision),
+	"GET /v1/files/{fs}/sessions":                read(efs+"DescribeFileSystems", onFilesystem()),
+	"GET /v1/files/{fs}/space":                   read(efs+"DescribeFileSystems", onFilesystem()).or(provision),
+	"GET /v1/files/{fs}/users":                   read(efs+"DescribeFileSystems", onFilesystem()),
+	"GET /v1/files/{fs}/directories":             read("", onFilesystem(efs+"ClientMount")),
+	"PATCH /v1/files/{fs}/limits":                change("", onFilesystem(efs+"UpdateFileSystem")).or(provision),
+	"GET /v1/files/{fs}/trash":                   read("", onFilesystem(efs+"ClientMount")),
+	"DELETE /v1/files/{fs}/trash":                change("", onFilesystem(efs+"ClientWrite")),
+	"POST /v1/files/{fs}/restore":                change("", onFilesystem(efs+"Restore", efs+"ClientWrite")),
+	"GET /v1/files/{fs}/buckets":                 read(efs+"DescribeFileSystems", onFilesystem()),
+	"POST /v1/files/{fs}/buckets":                change("s3:CreateBucket", onExposedDirectory),
+	"DELETE /v1/files/{fs}/buckets/{bucket}":     change("s3:DeleteBucket", onBucket()),
+	"POST /v1/files/{fs}/replication":            change(efs+"CreateReplicationConfiguration", onNewReplica),
+	"DELETE /v1/files/{fs}/replication":          change(efs+"DeleteReplicationConfiguration", onFilesystem()),
+	"GET /v1/files/{fs}/snapshots":               read(efs+"DescribeFileSystems", onFilesystem()).or(provision),
+	"POST /v1/files/{fs}/snapshots":              change("", onFilesystem(efs+"Backup")).or(provision),
+	"DELETE /v1/files/{fs}/snapshots/{snapshot}": change("", onFilesystem(efs+"Backup", "backup:DeleteRecoveryPoint")).or(provision),
+	"GET /v1/files/{fs}/shares":                  read(efs+"DescribeAccessPoints", onFilesystem()).or(provision, attach),
+	"POST /v1/files/{fs}/shares":                 change(efs+"CreateAccessPoint", onNewShare).or(provision),
+	"DELETE /v1/files/{fs}/shares/{share}":       change(efs+"DeleteAccessPoint", onDeletedShare).or(provision),
+}

@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"net/http"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/server/gateway"
+)
+
+// scopeOf returns the canonical id of the one account that a request may reach, or
+// [control.Operator], which is empty, for all.
+func scopeOf(r *http.Request) string {
+	c := recordingOf(r).check
+	if c == nil || !c.confined() {
+		return control.Operator
+	}
+	return c.who.CanonicalID
+}
+
+// inScope reports whether a request may reach the account of a canonical id.
+func inScope(r *http.Request, owner string) bool {
+	scope := scopeOf(r)
+	return scope == control.Operator || scope == owner
+}
+
+// findInScope returns a filesystem that the request may reach.
+func findInScope(r *http.Request, c *gateway.Files, name string) (*catalog.Filesystem, error) {
+	f, err := c.Find(r.Context(), name)
+	if err != nil {
+		return nil, err
+	}
+	if !inScope(r, f.Owner) {
+		return nil, otherAccounts("the filesystem belongs to another account")
+	}
+	return f, nil
+}
+
+// mayList reports whether the caller has an EC2 action that adds items to a list.
+func mayList(r *http.Request, action string) bool {
+	c := recordingOf(r).check
+	return c.who == nil || c.ask(permit.Account(c.s.cfg.Region, c.who.CanonicalID).Request(action, c.who)) == nil
+}
+
+// actingIn returns the identity as which a handler calls S3 for an account with the root user given:
+// in the caller's own account, the caller.
+func actingIn(r *http.Request, root *iam.Identity) *iam.Identity {
+	c := recordingOf(r).check
+	if c.who == nil || c.foreign(root.CanonicalID) || isImport(r) {
+		return root
+	}
+	return c.Acting
+}
