@@ -54,7 +54,7 @@ type run struct {
 
 // Plan returns what [Cluster.Recover] would do. It changes nothing.
 func (c Cluster) Plan(ctx context.Context, req Request) (*Plan, error) {
-	r, err := c.resolve(req.Lost)
+	r, err := c.resolve(ctx, req.Lost)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (c Cluster) Plan(ctx context.Context, req Request) (*Plan, error) {
 // Recover removes the lost nodes and gives every Raft group a majority of survivors. It may be
 // interrupted and repeated, on any survivor.
 func (c Cluster) Recover(ctx context.Context, req Request) (*Plan, error) {
-	r, err := c.resolve(req.Lost)
+	r, err := c.resolve(ctx, req.Lost)
 	if err != nil {
 		return nil, err
 	}
@@ -88,13 +88,13 @@ func reject(hint, format string, args ...any) error {
 
 // resolve divides the nodes into the lost and the survivors. A name that only a removed node has
 // is accepted, so that a finished recovery can be repeated.
-func (c Cluster) resolve(lost []string) (*run, error) {
+func (c Cluster) resolve(ctx context.Context, lost []string) (*run, error) {
 	view, r := c.Root.View(), &run{Cluster: c}
 	if len(lost) == 0 {
 		return nil, &store.Error{Op: "recover", Kind: store.KindInvalid, Err: errors.New("no node is named as lost"), Hint: "use --lost"}
 	}
-	if !view.Cluster().Formed {
-		return nil, reject("run the command on another survivor; if none has the map, see `cairn restore --help`", "this node has no cluster map")
+	if err := c.awaitMap(ctx); err != nil {
+		return nil, err
 	}
 	for _, name := range lost {
 		if n := view.NodeNamed(name); n != nil {
@@ -113,6 +113,16 @@ func (c Cluster) resolve(lost []string) (*run, error) {
 		return nil, r.notLost(self)
 	}
 	return r, nil
+}
+
+// awaitMap gives a node that has just started the time to read its cluster map.
+func (c Cluster) awaitMap(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	if err := c.Root.Wait(ctx, func(v *root.View) bool { return v.Cluster().Formed }); err != nil {
+		return reject("run the command on another survivor; if none has the map, see `cairn restore --help`", "this node has no cluster map")
+	}
+	return nil
 }
 
 func (r *run) notLost(nodes ...uint32) error {

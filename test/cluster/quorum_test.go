@@ -144,10 +144,8 @@ func TestRecoveryFromOneOfThreeNeedsConsent(t *testing.T) {
 	c.Kill("c1")
 	c.Restart("c1")
 	req := recovery.Request{Lost: []string{"a1", "b1"}}
-	require.EventuallyWithT(t, func(collect *assert.CollectT) { // it first reads its map
-		_, err = c.Node("c1").Recovery().Recover(t.Context(), req)
-		require.ErrorContains(collect, err, "--accept-loss")
-	}, patience, 100*time.Millisecond)
+	_, err = c.Node("c1").Recovery().Recover(t.Context(), req) // it waits for its map
+	require.ErrorContains(t, err, "--accept-loss")
 	req.AcceptLoss = true
 	plan, err := c.Node("c1").Recovery().Recover(t.Context(), req)
 	require.NoError(t, err)
