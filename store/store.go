@@ -80,8 +80,8 @@ type Blobs interface {
 	// Get returns the payload's bytes [off, off+n). Each byte passed its
 	// checksum in this process or was rebuilt from shards that did; otherwise
 	// the error is [KindCorrupt], or [KindUnavailable] while too few disks
-	// answer. A blob that was deleted gives [KindNotFound]. The caller must
-	// Release the result.
+	// answer. A blob that was deleted gives [KindNotFound]; see also
+	// [ErrUnconfirmed]. The caller must Release the result.
 	Get(ctx context.Context, ref Ref, off, n int) (*Bytes, error)
 
 	// Reading announces a read of rows and of what they refer to: blobs that

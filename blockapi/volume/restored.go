@@ -2,6 +2,7 @@ package volume
 
 import (
 	"context"
+	"errors"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
@@ -19,6 +20,7 @@ func (v *Volume) replayRestored(ctx context.Context, r *wal.Recovered, pending [
 	if err == nil {
 		err = v.probePatched(ctx)
 	}
+	err = confirmLoss(err)
 	if !store.Is(err, store.KindNotFound) {
 		return err
 	}
@@ -26,10 +28,21 @@ func (v *Volume) replayRestored(ctx context.Context, r *wal.Recovered, pending [
 		v.lag.give(l.bytes)
 	}
 	v.dropLayers()
-	if err := r.Truncate(ctx, func(x *wal.Record) error { return v.probeRecord(ctx, x) }); err != nil {
+	if err := r.Truncate(ctx, func(x *wal.Record) error { return confirmLoss(v.probeRecord(ctx, x)) }); err != nil {
 		return err
 	}
 	return v.replay(ctx, r, pending)
+}
+
+// confirmLoss leaves [store.KindNotFound] only to a blob that no disk has.
+func confirmLoss(err error) error {
+	if !errors.Is(err, store.ErrUnconfirmed) {
+		return err
+	}
+	return &store.Error{
+		Op: "replay journal", Kind: store.KindUnavailable, Err: err,
+		Hint: "start the nodes that are down, or remove those that are lost for good; see `cairn status`",
+	}
 }
 
 // probePatched reads the pages that a flush of the layers would read.

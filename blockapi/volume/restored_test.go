@@ -117,3 +117,30 @@ func TestVolumeThatWasClosedIsRestoredUnimpaired(t *testing.T) {
 		require.NoError(t, v.Close(ctx))
 	})
 }
+
+// doubted is a store in which one disk has deleted every blob, and the others do not respond.
+type doubted struct{ store.Store }
+
+func (doubted) Get(context.Context, store.Ref, int, int) (*store.Bytes, error) {
+	return nil, &store.Error{Op: "get blob", Kind: store.KindNotFound, Err: store.ErrUnconfirmed}
+}
+
+func TestOneTombstoneCutsNoRestoredJournal(t *testing.T) {
+	bothWays(t, func(t *testing.T, e *env) {
+		b := e.create(1)
+		v := e.openDirect(b)
+		require.NoError(t, write(v, machine.PageSize, fill(machine.PageSize, 9), false))
+		require.NoError(t, write(v, 0, []byte{2}, true))
+		v.abandon()
+		e.restore()
+
+		e.store = &faulty{Store: doubted{e.mem}}
+		_, err := Open(ctx, e.config(), e.ns, b, true)
+		require.Equal(t, store.KindUnavailable, store.KindOf(err), "%v", err)
+
+		e.store = &faulty{Store: e.mem}
+		v = e.open(b)
+		require.Equal(t, []byte{2}, e.read(v, 0, 1))
+		require.NoError(t, v.Close(ctx))
+	})
+}

@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/meta"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -77,7 +76,7 @@ func (c Cluster) probe(ctx context.Context, ns store.NS, what string, refs []sto
 	for _, ref := range refs {
 		b, err := c.Blobs.Get(ctx, ref, 0, 1)
 		if err != nil {
-			gone := store.Is(err, store.KindNotFound) && !errors.Is(err, blob.ErrUnconfirmed)
+			gone := store.Is(err, store.KindNotFound) && !errors.Is(err, store.ErrUnconfirmed)
 			return Dangling{c.Root.View().Describe(ns), what, ref.Blob.String(), gone, err.Error()}
 		}
 		b.Release()

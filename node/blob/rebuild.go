@@ -2,7 +2,6 @@ package blob
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -216,10 +215,6 @@ func (f *failures) add(err error) {
 	f.last = err
 }
 
-// ErrUnconfirmed is in the [store.KindNotFound] of a blob that one disk has deleted and others may
-// still have. If its owner refers to it, a restore or a recovery has discarded the deletion.
-var ErrUnconfirmed = errors.New("a disk has deleted it, and others did not respond")
-
 // verdict turns the failures into one error. A blob is gone only if a disk has
 // its tombstone, or nobody who could have a shard failed to answer.
 func (f *failures) verdict(g *getJob) error {
@@ -230,7 +225,7 @@ func (f *failures) verdict(g *getJob) error {
 	case f.deleted:
 		e.Kind, e.Reason = store.KindNotFound, disk.ReasonDeleted
 		if f.other > 0 {
-			e.Err = ErrUnconfirmed
+			e.Err = store.ErrUnconfirmed
 		}
 	case f.other > 0:
 		e.Hint = "too few of its shards are readable; see `cairn status`"
