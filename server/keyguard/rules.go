@@ -94,8 +94,9 @@ func (e *evidence) choice() (key string, final bool, err error) {
 		}
 	}
 	unconfigured := func(m member) bool { return len(m.keys) == 1 }
+	protected := slices.ContainsFunc(e.keys[:len(e.keys)-1], func(key string) bool { return e.stored[key] > 0 })
 	switch {
-	case e.stored[first] == 0 && slices.ContainsFunc(lack, unconfigured):
+	case !protected && slices.ContainsFunc(lack, unconfigured):
 		return rootkey.Derived, false, nil
 	case 1+len(have) > len(lack):
 		return first, false, nil

@@ -59,6 +59,7 @@ func TestWhichNodeStartsAndWhatItWrapsWith(t *testing.T) {
 		"rotation, restart before it":         {evidenceOf("A", "A", "A* B", "A* B"), "A"},
 		"rotation, key moved first":           {evidenceOf("B A", "A", "A* B", "A* B"), "B"},
 		"rotation, moved first too early":     {evidenceOf("B A", "A", "A* B", "A*"), "A"},
+		"rotation, a node without any key":    {evidenceOf("B A", "A", "B A", ""), "B"},
 		"rotation, old key removed":           {evidenceOf("B", "B", "B* A", "B* A"), "B"},
 		"rotation, removed before the rewrap": {evidenceOf("B", "A B", "B* A", "B* A"), rejected},
 		"upgrade, first node":                 {evidenceOf("A", "B", "old", "old"), "A"},
