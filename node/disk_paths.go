@@ -60,6 +60,8 @@ type diskPath struct {
 
 	openErr error // of the last attempt to open found
 	retryAt time.Time
+
+	journalWaits bool // the open disk got errHistoryUnknown
 }
 
 func newDiskPaths(configured []config.Disk) *diskPaths {
@@ -340,6 +342,7 @@ func (n *Node) checkPaths(ctx context.Context) error {
 	changed = n.attachFound(ctx) || changed
 	n.paths.remember()
 	n.noteBlocked()
+	n.openWaitingJournals(ctx)
 	if !changed && slices.EqualFunc(before, n.paths.rows(), func(a, b *pb.DiskPath) bool { return proto.Equal(a, b) }) {
 		return nil
 	}

@@ -100,7 +100,7 @@ func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
 	case diskfs.Transient(err):
 		n.detach(p)
 		return p.failedToOpen(err)
-	case err != nil:
+	case err != nil && !p.journalWaits:
 		n.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
 	}
 	p.problem, p.openErr = "", nil
@@ -110,6 +110,11 @@ func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
 func (n *Node) openJournal(p *diskPath) error {
 	if diskClass(p.Class) == placement.DiskArchive {
 		return nil // it takes no journal
+	}
+	err := n.checkDiskHistory(p.open.FS())
+	p.journalWaits = errors.Is(err, errHistoryUnknown)
+	if err != nil {
+		return err
 	}
 	return n.holders.Add(p.open)
 }

@@ -116,6 +116,7 @@ func (n *Node) giveUp(nodes []placement.NodeID, era store.Era) error {
 	if err != nil {
 		return fmt.Errorf("record the lost nodes: %w", err)
 	}
+	n.markDisksGivenUp()
 	defer n.fence.givenUp.restart()
 	return n.fenceOff(nodes)
 }

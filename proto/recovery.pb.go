@@ -27,7 +27,8 @@ const (
 type LostNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []uint32               `protobuf:"varint,1,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
-	Era           uint32                 `protobuf:"varint,2,opt,name=era,proto3" json:"era,omitempty"` // of a fence: the generation that the recovery begins, or 0
+	Era           uint32                 `protobuf:"varint,2,opt,name=era,proto3" json:"era,omitempty"`                                 // of a fence: the generation that the recovery begins, or 0
+	MaxVersion    uint32                 `protobuf:"varint,3,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"` // the newest cluster version that the coordinator knows; absent in release 0.2.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -72,6 +73,13 @@ func (x *LostNodes) GetNodes() []uint32 {
 func (x *LostNodes) GetEra() uint32 {
 	if x != nil {
 		return x.Era
+	}
+	return 0
+}
+
+func (x *LostNodes) GetMaxVersion() uint32 {
+	if x != nil {
+		return x.MaxVersion
 	}
 	return 0
 }
@@ -517,10 +525,12 @@ var File_recovery_proto protoreflect.FileDescriptor
 
 const file_recovery_proto_rawDesc = "" +
 	"\n" +
-	"\x0erecovery.proto\x12\x05cairn\"3\n" +
+	"\x0erecovery.proto\x12\x05cairn\"T\n" +
 	"\tLostNodes\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\rR\x05nodes\x12\x10\n" +
-	"\x03era\x18\x02 \x01(\rR\x03era\"\xdc\x01\n" +
+	"\x03era\x18\x02 \x01(\rR\x03era\x12\x1f\n" +
+	"\vmax_version\x18\x03 \x01(\rR\n" +
+	"maxVersion\"\xdc\x01\n" +
 	"\x0eSurvivorReport\x123\n" +
 	"\breplicas\x18\x01 \x03(\v2\x17.cairn.SurvivingReplicaR\breplicas\x12\x1e\n" +
 	"\n" +

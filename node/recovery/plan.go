@@ -112,10 +112,15 @@ func (rs replicas) decide(id uint32) Group {
 	switch {
 	case len(g.force.Voters) >= placement.Majority(g.Voters):
 		g.Action = Keep
-	case g.Surviving >= placement.Majority(g.Voters), g.Surviving >= placement.ReadQuorum(g.Voters) && !best.Changing:
+	case keepsAllEntries(g.Surviving, g.Voters, best.Changing):
 		g.Action = Rebuild
 	default:
 		g.Action = Salvage
 	}
 	return g
+}
+
+// keepsAllEntries reports whether the surviving voters of a group have every committed entry.
+func keepsAllEntries(surviving, voters int, changing bool) bool {
+	return surviving >= placement.Majority(voters) || surviving >= placement.ReadQuorum(voters) && !changing
 }

@@ -195,11 +195,12 @@ func (r *run) inspect(ctx context.Context) (groups []Group, err error) {
 // callAll sends the list of lost nodes to every survivor, and fails unless all respond.
 func (r *run) callAll(ctx context.Context, m fabric.Method) ([]*pb.SurvivorReport, error) {
 	reports, errs := make([]*pb.SurvivorReport, len(r.survivors)), make([]error, len(r.survivors))
+	request := &pb.LostNodes{Nodes: r.lost, Era: uint32(r.gen.era), MaxVersion: uint32(version.V4)}
 	var calls sync.WaitGroup
 	for i, node := range r.survivors {
 		reports[i] = &pb.SurvivorReport{}
 		calls.Go(func() {
-			errs[i] = r.call(ctx, node, m, &pb.LostNodes{Nodes: r.lost, Era: uint32(r.gen.era)}, reports[i])
+			errs[i] = r.call(ctx, node, m, request, reports[i])
 		})
 	}
 	calls.Wait()

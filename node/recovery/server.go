@@ -104,11 +104,26 @@ func (s Survivor) inspect(ctx context.Context, lost *pb.LostNodes) (proto.Messag
 				r.Voters = append(r.Voters, &pb.SurvivingVoter{Node: uint32(m.Node), Incarnation: m.Incarnation[:]})
 			}
 		}
+		if version.Cluster(lost.MaxVersion) < version.V4 && mayLoseEntries(r, lost.Nodes) {
+			return nil, reject("run the command against a node of cairn "+version.Release+" or later",
+				"log entries may be lost, and the node that runs the recovery is too old to recover from that safely")
+		}
 		if standing.LastIndex > 0 {
 			report.Replicas = append(report.Replicas, r)
 		}
 	}
 	return report, nil
+}
+
+// mayLoseEntries reports whether a replica's own list of voters leaves too few of them.
+func mayLoseEntries(r *pb.SurvivingReplica, lost []uint32) bool {
+	surviving := 0
+	for _, v := range r.Voters {
+		if !slices.Contains(lost, v.Node) {
+			surviving++
+		}
+	}
+	return len(r.Voters) > 0 && !keepsAllEntries(surviving, len(r.Voters), r.Changing)
 }
 
 // describeMap returns a report of how far the node and its view have come.
