@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 	"github.com/cairn-storage/cairn/server/admin"
 )
 
@@ -182,6 +183,15 @@ func TestPolicies(t *testing.T) {
 			assert.Equal(t, http.StatusForbidden, r.status, "%s: %s", c.route, r.body)
 			assert.Contains(t, r.body, c.action, c.route)
 		}
+	})
+
+	t.Run("forwarded S3 requests are the caller's", func(t *testing.T) {
+		u := w.root.newUser(t, allow("cairn:*"), deny("arn:aws:s3:::of-root/secret/*", "s3:PutObject"))
+		const put = "POST /v1/s3?method=PUT&target="
+		u.send(t, "cairn", put+"/of-root/open", "data").ok(t)
+		require.True(t, u.send(t, "cairn", put+"/of-root/secret/a", "data").denied(t))
+		require.True(t, u.send(t, "cairn", put+"/of-root/secret/a", "data", wire.ImportHeader, "x").denied(t))
+		require.Contains(t, u.send(t, "cairn", "POST /v1/s3?method=GET&target=/missing%3Fversions", "", wire.ImportHeader, "x").body, "NoSuchBucket")
 	})
 
 	t.Run("a key that admits nobody can be reset", func(t *testing.T) {

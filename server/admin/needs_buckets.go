@@ -141,8 +141,10 @@ func onForwardedRequest(c *check) error {
 	name, key, _ := strings.Cut(strings.TrimPrefix(target.Path, "/"), "/")
 	b := &bucket.Bucket{Name: name, Owner: owner}
 	if !c.foreign(owner) { // to another account's policy the caller is its root user
-		b, err = c.bucket(name)
-		if err != nil {
+		found, err := c.bucket(name)
+		if err == nil {
+			b = found
+		} else if !store.Is(err, store.KindNotFound) { // which S3 reports in its own format
 			return err
 		}
 	}
