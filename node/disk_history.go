@@ -7,22 +7,22 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // If both halves of a split are recovered, they issue the same volume ids and epochs. A disk of the
 // discarded half can be reopened for its shards, but its journal would pass for that of other
 // volumes. So a disk records the nodes that its recoveries gave up, each as an empty file, and its
-// journal opens only in a cluster that has removed all of them.
+// journal opens only in a cluster that has removed all of them. A mark also names its generation, and
+// is void in a later one, whose numbers are all new. A restore can therefore bring those nodes back.
 
 const (
-	gaveUpPrefix = "GAVE-UP-"
+	gaveUpMark = "GAVE-UP-%d-IN-%d" // node, generation
 	// foreignMark keeps a journal closed after this cluster has removed those nodes too.
 	foreignMark = "FOREIGN-JOURNAL"
 
@@ -53,10 +53,18 @@ func (n *Node) markDisksGivenUp() {
 }
 
 func (n *Node) markGivenUp(dir diskfs.FS) {
-	for _, id := range n.fence.givenUp.nodes() {
-		if err := createMark(dir, fmt.Sprint(gaveUpPrefix, uint32(id))); err != nil {
-			n.log.Warn("cannot record a given-up node on a disk", "peer", id, "err", err)
+	nodes := n.fence.givenUp.nodes()
+	if len(nodes) == 0 {
+		return
+	}
+	era, err := n.recordedEra()
+	for _, id := range nodes {
+		if err == nil {
+			err = createMark(dir, fmt.Sprintf(gaveUpMark, id, era))
 		}
+	}
+	if err != nil {
+		n.log.Warn("cannot record the given-up nodes on a disk", "err", err)
 	}
 }
 
@@ -79,7 +87,7 @@ func createMark(dir diskfs.FS, name string) error {
 
 // checkDiskHistory returns nil if the journal in a disk's directory may be opened. It needs no map.
 func (n *Node) checkDiskHistory(dir diskfs.FS) error {
-	return n.matchMarks(dir, func(id placement.NodeID) bool { return n.fence.blocks(id) || n.fence.givenUp.has(id) })
+	return n.matchMarks(dir, 0, func(id placement.NodeID) bool { return n.fence.blocks(id) || n.fence.givenUp.has(id) })
 }
 
 // openWaitingJournals opens the journals that waited for the cluster map. The caller holds the turn.
@@ -107,7 +115,8 @@ func (n *Node) settleDiskHistory(ctx context.Context, dir diskfs.FS) error {
 	if n.root.Sync(ctx) != nil {
 		return errHistoryUnknown
 	}
-	err := n.matchMarks(dir, func(id placement.NodeID) bool {
+	era := store.Era(n.root.View().Cluster().Era)
+	err := n.matchMarks(dir, era, func(id placement.NodeID) bool {
 		return n.root.View().Node(id).GetRemoved() || n.fence.givenUp.has(id)
 	})
 	if errors.Is(err, errHistoryUnknown) {
@@ -116,8 +125,9 @@ func (n *Node) settleDiskHistory(ctx context.Context, dir diskfs.FS) error {
 	return err
 }
 
-// matchMarks fails unless all nodes that a disk has given up are gone. It then adds this node's.
-func (n *Node) matchMarks(dir diskfs.FS, gone func(placement.NodeID) bool) error {
+// matchMarks removes the marks from before generation current, and fails unless the nodes of all
+// others are gone. It then adds this node's marks.
+func (n *Node) matchMarks(dir diskfs.FS, current store.Era, gone func(placement.NodeID) bool) error {
 	names, err := dir.List()
 	if err != nil {
 		return err
@@ -126,10 +136,16 @@ func (n *Node) matchMarks(dir diskfs.FS, gone func(placement.NodeID) bool) error
 		return errForeignJournal
 	}
 	for _, name := range names {
-		number, isMark := strings.CutPrefix(name, gaveUpPrefix)
-		id, err := strconv.ParseUint(number, 10, 32)
-		if isMark && err == nil && !gone(placement.NodeID(id)) {
+		var id placement.NodeID
+		var era store.Era
+		if _, err := fmt.Sscanf(name, gaveUpMark, &id, &era); err != nil || gone(id) {
+			continue
+		}
+		if era >= current {
 			return errHistoryUnknown
+		}
+		if err := dir.Remove(name); err != nil {
+			return err
 		}
 	}
 	n.markGivenUp(dir)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/recovery"
@@ -99,7 +100,7 @@ func TestJournalOfTheSameHistoryOpensOnANewNode(t *testing.T) {
 	l.loseMajority()
 	l.recoverAt("c1")
 	require.NoError(t, l.Node("c1").Root().AcceptRestore(ctx))
-	require.FileExists(t, filepath.Join(l.DiskPath("a2"), "GAVE-UP-1"))
+	require.FileExists(t, filepath.Join(l.DiskPath("a2"), "GAVE-UP-1-IN-1"))
 
 	removed := uint32(l.Node("a2").ID())
 	id, _ := diskOf(l.Cluster, "a2")
@@ -108,6 +109,25 @@ func TestJournalOfTheSameHistoryOpensOnANewNode(t *testing.T) {
 	l.rejoin("a2")
 	require.Eventually(t, func() bool {
 		_, err := l.Node("c1").Journals().Logs(ctx, uint32(id), store.Log{}, 1)
+		return err == nil
+	}, patience, 100*time.Millisecond)
+}
+
+func TestJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery(t *testing.T) {
+	d := startDrill(t, 3)
+	b := d.backUp(func(backup.Object) {})
+	id, _ := diskOf(d.Cluster, "c1")
+	d.Kill("a1")
+	d.Kill("b1")
+	(&lossDrill{d.Cluster, t}).recoverAt("c1")
+	d.Stop("c1")
+	for _, name := range d.Names() {
+		d.WipeMeta(name)
+		require.NoError(t, d.restore(name, b, 2))
+	}
+	d.resume(d.Names()...)
+	require.Eventually(t, func() bool {
+		_, err := d.Node("a1").Journals().Fence(t.Context(), uint32(id), store.Log{NS: 1}, 1)
 		return err == nil
 	}, patience, 100*time.Millisecond)
 }
