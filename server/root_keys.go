@@ -1,8 +1,12 @@
 package server
 
 import (
+	"context"
+
+	"github.com/cairn-storage/cairn/internal/version"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/server/keyguard"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func (s *Server) guardRootKeys() *keyguard.Guard {
@@ -11,6 +15,23 @@ func (s *Server) guardRootKeys() *keyguard.Guard {
 		cfg.Peers = keyguard.PeersOf(s.node)
 	}
 	return keyguard.New(cfg)
+}
+
+// keyGeneration implements kms.Generation.
+func (s *Server) keyGeneration() store.Era {
+	view := s.node.Root().View()
+	if view.Version() < version.V4 {
+		return 0
+	}
+	return store.Era(view.Cluster().GetEra())
+}
+
+func (s *Server) waitKeysReplicated(ctx context.Context) error {
+	nodes := s.cfg.Nodes()
+	if len(nodes) == 0 {
+		return ErrNoNode
+	}
+	return nodes[0].Root().WaitReplicated(ctx)
 }
 
 func (s *Server) reportRootKeys(r *pb.ReportReply) { r.RootKeys = s.rootKeys.Report() }

@@ -59,14 +59,19 @@ func (s *Service) Create(ctx context.Context, spec Spec) (Key, error) {
 // create makes a key unless the alias has one; it returns that of the alias.
 func (s *Service) create(ctx context.Context, want Key, alias string) (k Key, fresh bool, err error) {
 	want.ID, want.State = newID(), Enabled
+	var era store.Era
 	if alias != "" {
 		n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: aliasName(accountOf(want.Owner), alias), Owner: want.ID})
 		if err != nil && !store.Is(err, store.KindExists) {
 			return Key{}, false, err
 		}
 		want.ID = n.Owner
+		if err != nil { // the alias may have outlived a key of this id
+			era = s.Generation.Of(n.Gen)
+		}
 	}
 	e := &entry{Key: want}
+	e.numberNext(era)
 	if err := s.reseal(ctx, e, 1); err != nil {
 		return Key{}, false, err
 	}

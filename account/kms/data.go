@@ -35,37 +35,33 @@ func (s *Service) Encrypt(ctx context.Context, id string, message []byte, u Use)
 	if len(message) > MaxMessage {
 		return nil, store.Errorf(store.KindTooLarge, "encrypt", "%d bytes; %d are allowed", len(message), MaxMessage)
 	}
-	e, err := s.usable(ctx, id, 1, u.or("Encrypt"))
+	e, err := s.usable(ctx, id, 0, u.or("Encrypt"))
 	if err != nil {
 		return nil, err
 	}
-	material, err := s.material(ctx, e, len(e.Versions))
+	material, err := s.material(ctx, e, len(e.Versions)-1)
 	if err != nil {
 		return nil, err
 	}
 	raw, _ := parseID(id) // there is such a key
 	b := append([]byte{sealedFormat}, raw...)
-	b = binary.BigEndian.AppendUint32(b, uint32(len(e.Versions)))
+	b = binary.BigEndian.AppendUint32(b, e.Version)
 	return xgcm.New(material).Seal(b, message, bound(b, u.Context)), nil
 }
 
 // Decrypt opens what Encrypt sealed for the same context. Errors: those of Encrypt, and
 // [ReasonSealed] if anything differs.
 func (s *Service) Decrypt(ctx context.Context, sealed []byte, u Use) ([]byte, error) {
-	id, err := KeyOf(sealed)
+	id, version, err := headOf(sealed)
 	if err != nil {
 		return nil, err
 	}
 	head := sealed[:sealedHead]
-	version := binary.BigEndian.Uint32(head[1+idSize:])
-	if version == 0 || version > maxVersions {
-		return nil, notSealed(id)
-	}
-	e, err := s.usable(ctx, id, int(version), u.or("Decrypt"))
+	e, err := s.usable(ctx, id, version, u.or("Decrypt"))
 	if err != nil {
 		return nil, err
 	}
-	material, err := s.material(ctx, e, int(version))
+	material, err := s.material(ctx, e, e.index(version))
 	if err != nil {
 		return nil, err
 	}
@@ -87,6 +83,19 @@ func KeyOf(sealed []byte) (string, error) {
 	return formatID(sealed[1 : 1+idSize]), nil
 }
 
+// headOf returns the key and the version that a sealed message claims to be of.
+func headOf(sealed []byte) (id string, version uint32, err error) {
+	id, err = KeyOf(sealed)
+	if err != nil {
+		return "", 0, err
+	}
+	version = binary.BigEndian.Uint32(sealed[1+idSize:])
+	if version == 0 {
+		return "", 0, notSealed(id)
+	}
+	return id, version, nil
+}
+
 // bound returns the head of a sealed message and its context, as no other pair has them.
 func bound(head []byte, c Context) []byte {
 	b := slices.Clone(head)
@@ -99,11 +108,11 @@ func bound(head []byte, c Context) []byte {
 	return b
 }
 
-// usable returns a key that the caller may use so, that is enabled and has the version.
-func (s *Service) usable(ctx context.Context, id string, version int, u Use) (e *entry, err error) {
+// usable returns a key that the caller may use so, that is enabled and has the version (0: any).
+func (s *Service) usable(ctx context.Context, id string, version uint32, u Use) (e *entry, err error) {
 	defer func() { s.record(ctx, id, &u, err) }()
 	e, err = s.permitted(ctx, id, u)
-	if err != nil || e.State == Enabled && len(e.Versions) >= version {
+	if err != nil || e.State == Enabled && (version == 0 || e.index(version) >= 0) {
 		return e, err
 	}
 	e, err = s.entry(ctx, s.names.ReadName, id) // the copy may be behind
@@ -112,8 +121,8 @@ func (s *Service) usable(ctx context.Context, id string, version int, u Use) (e 
 		return nil, err
 	case e.State != Enabled:
 		return nil, e.unusable()
-	case len(e.Versions) < version:
-		return nil, notSealed(id)
+	case version != 0 && e.index(version) < 0:
+		return nil, s.noVersion(e, version)
 	}
 	return e, e.permit(ctx, u)
 }

@@ -44,6 +44,8 @@ type entry struct {
 	// it is rotated or wrapped anew.
 	Envelope []byte   `json:",omitempty"`
 	Versions [][]byte `json:",omitempty"` // sealed
+	// Numbers are those of the versions, unless they count from 1 without a gap. From cluster version 4.
+	Numbers []uint32 `json:",omitempty"`
 
 	gen  uint64
 	open atomic.Pointer[xgcm.Key] // the envelope key, once it was unwrapped
@@ -87,11 +89,15 @@ func decodeEntry(n store.Name) (*entry, error) {
 	default:
 		return nil, &store.Error{Op: "open key", Kind: store.KindUnknownFormat, Resource: n.Name, Hint: "this key was created by a newer version; upgrade this node"}
 	}
+	ok = ok && (e.Numbers == nil || len(e.Numbers) == len(e.Versions))
 	if !ok || e.State < Enabled || e.State > Deleted || e.State != Deleted && len(e.Versions) != len(e.Rotations)+1 {
 		return nil, store.Errorf(store.KindCorrupt, "open key", "%s cannot be decoded", n.Name)
 	}
 	e.ID, e.Owner, e.Created = n.Name, n.Owner, n.Created
 	e.rules = new(rules)
+	if len(e.Versions) > 0 {
+		e.Version = e.number(len(e.Versions) - 1)
+	}
 	return e, nil
 }
 

@@ -34,11 +34,11 @@ func (s *Service) reseal(ctx context.Context, e *entry, more int) error {
 	for i := range versions {
 		material, err := newSecret(), error(nil)
 		if i < len(e.Versions) {
-			if material, err = s.material(ctx, e, i+1); err != nil {
+			if material, err = s.material(ctx, e, i); err != nil {
 				return err
 			}
 		}
-		versions[i] = envelope.Seal(nil, material[:], versionOf(e.ID, i+1))
+		versions[i] = envelope.Seal(nil, material[:], versionOf(e.ID, e.number(i)))
 	}
 	w, err := s.root.Wrap(ctx, secret[:], envelopeOf(e))
 	if err != nil {
@@ -49,13 +49,13 @@ func (s *Service) reseal(ctx context.Context, e *entry, more int) error {
 	return nil
 }
 
-// material returns what a version seals with.
-func (s *Service) material(ctx context.Context, e *entry, version int) (material [xgcm.KeySize]byte, err error) {
+// material returns what the version at an index of e.Versions seals with.
+func (s *Service) material(ctx context.Context, e *entry, i int) (material [xgcm.KeySize]byte, err error) {
 	envelope, err := s.envelope(ctx, e)
 	if err != nil {
 		return material, err
 	}
-	b, ok := envelope.Open(e.Versions[version-1], versionOf(e.ID, version))
+	b, ok := envelope.Open(e.Versions[i], versionOf(e.ID, e.number(i)))
 	if !ok || len(b) != xgcm.KeySize {
 		return material, &store.Error{
 			Op: "open key", Kind: store.KindCorrupt, Resource: e.ID,
@@ -91,7 +91,7 @@ func (s *Service) envelope(ctx context.Context, e *entry) (*xgcm.Key, error) {
 func envelopeOf(e *entry) []byte { return []byte("kms/" + e.ID + "/" + e.Owner) }
 
 // versionOf is what a version's material is bound to.
-func versionOf(id string, version int) []byte { return fmt.Appendf(nil, "%s/%d", id, version) }
+func versionOf(id string, version uint32) []byte { return fmt.Appendf(nil, "%s/%d", id, version) }
 
 func newSecret() (m [xgcm.KeySize]byte) {
 	rand.Read(m[:]) // never fails

@@ -129,7 +129,7 @@ func TestCryptoErase(t *testing.T) {
 		require.NoError(t, err)
 		e, err := decodeEntry(row)
 		require.NoError(t, err)
-		material, err := s.material(ctx, e, 1)
+		material, err := s.material(ctx, e, 0)
 		require.NoError(t, err)
 		require.NotContains(t, string(row.Attrs), base64.StdEncoding.EncodeToString(material[:30]))
 		_, err = backup.CreateName(ctx, row)

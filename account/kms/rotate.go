@@ -49,6 +49,7 @@ func (s *Service) rotate(ctx context.Context, e *entry, automatic bool) error {
 		return store.Errorf(store.KindTooLarge, "rotate key", "%s already has %d versions; create another key", e.ID, maxVersions)
 	}
 	e.Rotations = append(e.Rotations, Rotation{store.TimeOf(s.now()), automatic})
+	e.numberNext(s.Generation.Of(e.gen))
 	return s.reseal(ctx, e, 1)
 }
 

@@ -23,6 +23,9 @@ const pageSize = 500
 
 // Service manages and uses keys. Make one with [New].
 type Service struct {
+	// Generation must be set before the service is used, if the registry can lose entries.
+	Generation Generation
+
 	names   store.Names
 	root    rootkey.Ring
 	cluster *xgcm.Key // seals the material of keys that have no envelope key
@@ -50,6 +53,7 @@ type Key struct {
 	ID      string     `json:"-"`
 	Owner   string     `json:"-"` // the canonical id of its account; "": the cluster
 	Created store.Time `json:"-"`
+	Version uint32     `json:"-"` // the number of its newest material
 
 	State       State
 	Deletion    store.Time        `json:",omitempty"` // when a key that is [Deleting] goes

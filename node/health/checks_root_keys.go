@@ -51,6 +51,16 @@ func addRootKeys(uses map[string]*rootKeyUse, node string, r *pb.RootKeyReport) 
 	}
 }
 
+// cannotUnwrap reports whether a node lacks a root key that wraps stored keys, or cannot use it.
+func (f *Facts) cannotUnwrap(node string) bool {
+	for _, u := range rootKeyUses(f) {
+		if u.wrapped > 0 && (slices.Contains(u.lack, node) || slices.Contains(u.failing, node)) {
+			return true
+		}
+	}
+	return false
+}
+
 func okRootKeys(v *view) string {
 	if len(rootKeyUses(v.Facts)) == 0 {
 		return "no node has reported its root keys"
@@ -75,7 +85,7 @@ func findRootKeys(v *view) (out []Condition) {
 		}
 		if len(u.failing) > 0 {
 			out = append(out, Condition{
-				Name: "root-key-unusable", Severity: Critical, Affected: u.failing,
+				Name: "root-key-unusable", Severity: Critical, Stops: u.wrapped > 0, Affected: u.failing,
 				What: fmt.Sprintf("the root key %s does not work on %s: %s", name, list(u.failing), u.failure),
 				Next: "check that encryption.vault_key names the Vault that wrapped the keys, and restart no node until it works: running nodes keep the keys that they have unwrapped",
 			})
@@ -86,7 +96,7 @@ func findRootKeys(v *view) (out []Condition) {
 
 func rootKeyMissing(name string, u *rootKeyUse) Condition {
 	c := Condition{
-		Name: "root-key-missing", Severity: Critical, Affected: u.lack,
+		Name: "root-key-missing", Severity: Critical, Stops: u.wrapped > 0, Affected: u.lack,
 		What: fmt.Sprintf("the root key %s, which wraps %s, is missing on %s", name, counted(int(u.wrapped), "stored key"), list(u.lack)),
 		Next: fmt.Sprintf("add the key from %s to those nodes, keep the keys that they have, and restart them one at a time; then run `cairn bucket key rewrap`", list(u.have)),
 	}

@@ -60,3 +60,33 @@ func TestNoPromiseWhileARootKeyIsMissing(t *testing.T) {
 	require.True(t, without(t, f, 3).Readable())
 	require.True(t, without(t, f, 1).LosesRootKey)
 }
+
+func TestUnavailableWhileStoredKeysCannotBeUnwrapped(t *testing.T) {
+	works := &pb.RootKeyState{Name: "A", Configured: true, Wrapped: 1}
+	for name, broken := range map[string]*pb.RootKeyState{
+		"missing":  {Name: "A", Wrapped: 1},
+		"unusable": {Name: "A", Configured: true, Wrapped: 1, Error: "status 503"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := wellCluster(t, "a1", "b1", "c1")
+			report := func(states ...*pb.RootKeyState) *Status {
+				for i, state := range states {
+					f.Reports[placement.NodeID(i+1)].RootKeys = &pb.RootKeyReport{Keys: []*pb.RootKeyState{state}}
+				}
+				return Compute(f)
+			}
+			require.NotEqual(t, Unavailable, report(works, works, works).Verdict)
+
+			s := report(works, broken, works)
+			require.Equal(t, Unavailable, s.Verdict)
+			require.NoError(t, s.Serving(true), "a1 is asked, and can serve everything")
+
+			s = report(broken, broken, broken)
+			require.Equal(t, Unavailable, s.Verdict)
+			require.Contains(t, s.Summary, "root key A")
+			require.Error(t, s.Serving(false))
+			require.Error(t, s.Serving(true))
+			require.False(t, without(t, f).Readable())
+		})
+	}
+}

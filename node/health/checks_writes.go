@@ -76,6 +76,8 @@ func (s *Status) Serving(write bool) error {
 		return errors.New("some metadata cannot be read; see `cairn status`")
 	case slices.ContainsFunc(s.Data.Policies, unreadable):
 		return errors.New("some data cannot be read; see `cairn status`")
+	case s.outlook.f.cannotUnwrap(s.From):
+		return errors.New("some data cannot be decrypted; see `cairn status`")
 	case !write:
 		return nil
 	case slices.ContainsFunc(groups, func(g Group) bool { return g.rejectsWrites() }):

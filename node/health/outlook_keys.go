@@ -6,19 +6,19 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-// addRootKeys allows for root keys that wrap stored keys and that some node lacks. What they wrap
-// is readable only through the other nodes, so no loss is promised.
+// addRootKeys allows for root keys that wrap stored keys and that some node lacks or cannot use. What
+// they wrap is readable only through the other nodes, so no loss is promised.
 func (o *Outlook) addRootKeys(loss Loss) {
 	uses := rootKeyUses(o.f)
 	for _, name := range sortedKeys(uses) {
 		use := uses[name]
-		if use.wrapped == 0 || len(use.lack) == 0 {
+		if use.wrapped == 0 || len(use.lack)+len(use.failing) == 0 {
 			continue
 		}
 		o.Data.limitTo(noMargin)
 		o.Data.blobs = o.Data.blobs.And(noMargin)
 		remains := func(n *pb.NodeRow) bool {
-			return slices.Contains(use.have, n.Name) && !slices.Contains(loss.Nodes, n.Id)
+			return slices.Contains(use.have, n.Name) && !slices.Contains(use.failing, n.Name) && !slices.Contains(loss.Nodes, n.Id)
 		}
 		if slices.ContainsFunc(o.f.Nodes, remains) {
 			continue

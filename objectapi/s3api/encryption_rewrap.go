@@ -3,6 +3,8 @@ package s3api
 import (
 	"context"
 	"encoding/json"
+	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -19,6 +21,7 @@ const rewrapsAtOnce = 16
 
 // rewrapJob brings the keys of a bucket's objects under the newest version of the bucket's, after
 // that was rotated. Each is one compare-and-swap, so it may be broken off and repeated anywhere.
+// It changes no row while a recovery could lose that version.
 func (g *Gateway) rewrapJob() jobs.Job {
 	return jobs.Job{
 		Name: "rewrap", AtOnce: 2, Run: g.rewrapBucket,
@@ -49,12 +52,18 @@ func (g *Gateway) rewrapBucket(ctx context.Context, b *bucket.Bucket, turn *jobs
 	if json.Unmarshal(turn.State(), &at) != nil || at.Version != status.Version {
 		at = rewrapCursor{Version: status.Version}
 	}
+	replicated := sync.OnceValue(func() error { return g.keys.WaitReplicated(ctx) })
 	for {
 		page, err := rows.ListVersions(ctx, b.NS(), machine.ListVersions{
 			List: machine.List{After: at.After, Max: machine.MaxPage}, AfterVersion: at.AfterVersion,
 		})
 		if err != nil {
 			return 0, err
+		}
+		if slices.ContainsFunc(page.Entries, func(v machine.Version) bool { return status.Behind(v.Encryption) }) {
+			if err := replicated(); err != nil {
+				return 0, err
+			}
 		}
 		group, within := errgroup.WithContext(ctx)
 		group.SetLimit(rewrapsAtOnce)
@@ -80,7 +89,7 @@ func (g *Gateway) rewrapVersion(ctx context.Context, rows *machine.Client, b *bu
 	for status.Behind(rec.Encryption) {
 		u := &machine.Update{Of: rec.ID(), Stamp: rec.Stamp(), Set: machine.AttrEncryption}
 		var err error
-		if u.Encryption, err = g.keys.Rewrap(ctx, b, key, key, rec.Encryption); store.Is(err, store.KindCorrupt) {
+		if u.Encryption, err = g.keys.Rewrap(ctx, b, key, key, rec.Encryption); store.Is(err, store.KindCorrupt) || err == error(sse.ErrLost) {
 			g.observer.log.Error("the key of an object is damaged", "bucket", b.Name, "key", key, "cause", err)
 			return nil
 		}

@@ -1,7 +1,9 @@
 package s3api
 
 import (
+	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func (e *env) bucketKey(name string) (*bucket.Bucket, sse.Status) {
@@ -75,6 +78,49 @@ func TestRewrappingKeepsAnObjectThatWasReplacedMeanwhile(t *testing.T) {
 	require.NoError(t, e.gateway.rewrapVersion(t.Context(), e.gateway.objects, b, status, "k", &listed.Record))
 	require.False(t, status.Behind(e.located("b-1", "k").Encryption))
 	require.Equal(t, "new", string(e.get("b-1", "k")))
+}
+
+// A recovery loses a rotation. The old object must still be readable, and the new one must say why it is not.
+func TestNoObjectIsRewrappedUnderAVersionThatCanBeLost(t *testing.T) {
+	var replicated atomic.Bool
+	var waits, era atomic.Int32
+	e := newEnv(t, func(c *Config) {
+		c.Keys.Follow(func() store.Era { return store.Era(era.Load()) }, func(context.Context) error {
+			defer waits.Add(1)
+			if replicated.Load() {
+				return nil
+			}
+			return unavailable()
+		})
+	})
+	ctx, keys := t.Context(), e.gateway.keys
+	e.put(e.bucket("b-1"), "old", []byte("old"))
+	before, _ := e.bucketKey("b-1")
+	b, err := keys.Rotate(ctx, before)
+	require.NoError(t, err)
+	e.gateway.jobs.Notice(b)
+	require.Eventually(t, func() bool { return waits.Load() > 0 }, time.Minute, 5*time.Millisecond)
+	e.put("b-1", "new", []byte("new"))
+
+	era.Store(1)
+	_, err = keys.Buckets().Update(ctx, b, func(_ *bucket.Bucket, docs *bucket.Docs) error {
+		docs[bucket.FieldKeys] = before.Doc(bucket.FieldKeys)
+		return nil
+	})
+	require.NoError(t, err)
+	require.Equal(t, "old", string(e.get("b-1", "old")))
+	resp, text := e.raw(get, "/b-1/new", nil)
+	require.Equal(t, 403, resp.StatusCode)
+	require.Contains(t, text, "lost in a recovery")
+
+	b, err = keys.Rotate(ctx, b)
+	require.NoError(t, err)
+	replicated.Store(true)
+	e.gateway.jobs.Notice(b)
+	require.Eventually(t, func() bool { _, s := e.bucketKey("b-1"); return !s.Rewrapping }, time.Minute, 5*time.Millisecond)
+	_, status := e.bucketKey("b-1")
+	require.False(t, status.Behind(e.located("b-1", "old").Encryption))
+	require.Equal(t, "old", string(e.get("b-1", "old")))
 }
 
 func TestErasureEndsEveryModeAndLeavesTheBucketUsable(t *testing.T) {

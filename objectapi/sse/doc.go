@@ -23,6 +23,9 @@
 // removes them with its name. Raft logs and backups still hold them, wrapped, until they are
 // gone or the root key is.
 //
+// A recovery can lose the newest versions and keep envelopes under them ([ErrLost]). So a generation
+// skips the numbers of earlier ones, and old objects are rewrapped only after [Keys.WaitReplicated].
+//
 // # When something dies in between
 //
 // Every change of a bucket's keys is one compare-and-swap on its name, and a key is used only

@@ -5,8 +5,10 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
@@ -18,23 +20,42 @@ import (
 //
 // Format 1: u8 format | uvarint erased | uvarint rewrapped | for each version from erased+1
 // on: the name of the root key, the wrapped key, both with uvarint lengths.
+//
+// Format 2 is written only if the numbers have a gap, which needs cluster version 4. Each
+// version begins with its number as a uvarint.
 type keyring struct {
 	erased    uint32 // versions up to this one are gone
 	rewrapped uint32 // the objects were last brought under this version
 	wrapped   []rootkey.Wrapped
+	numbers   []uint32 // beside wrapped, ascending
 
 	open []atomic.Pointer[xgcm.Key] // beside wrapped: those that were unwrapped
 }
 
-const keyringFormat = 1
+const (
+	keyringFormat  = 1
+	numberedFormat = 2
+)
 
 var keyrings = bucket.Setting[keyring]{Field: bucket.FieldKeys, Parse: decodeKeyring}
 
-func (r *keyring) newest() uint32 { return r.erased + uint32(len(r.wrapped)) }
+func (r *keyring) newest() uint32 {
+	if len(r.numbers) == 0 {
+		return r.erased
+	}
+	return r.numbers[len(r.numbers)-1]
+}
 
 func (r *keyring) encode() []byte {
-	b := binary.AppendUvarint(binary.AppendUvarint([]byte{keyringFormat}, uint64(r.erased)), uint64(r.rewrapped))
-	for _, w := range r.wrapped {
+	format := byte(keyringFormat)
+	if r.newest() != r.erased+uint32(len(r.wrapped)) {
+		format = numberedFormat
+	}
+	b := binary.AppendUvarint(binary.AppendUvarint([]byte{format}, uint64(r.erased)), uint64(r.rewrapped))
+	for i, w := range r.wrapped {
+		if format == numberedFormat {
+			b = binary.AppendUvarint(b, uint64(r.numbers[i]))
+		}
 		b = appendBytes(appendBytes(b, []byte(w.Root)), w.Sealed)
 	}
 	return b
@@ -43,11 +64,18 @@ func (r *keyring) encode() []byte {
 func decodeKeyring(b []byte) (*keyring, error) {
 	const what = "the keys of a bucket"
 	d := decoder{b: b}
-	if d.u8() != keyringFormat {
+	format := d.u8()
+	if format != keyringFormat && format != numberedFormat {
 		return nil, unknownFormat(what)
 	}
 	r := &keyring{erased: d.u32(), rewrapped: d.u32()}
 	for len(d.b) > 0 {
+		number := r.newest() + 1
+		if format == numberedFormat {
+			number = d.u32()
+		}
+		d.bad = d.bad || number <= r.newest()
+		r.numbers = append(r.numbers, number)
 		r.wrapped = append(r.wrapped, rootkey.Wrapped{Root: string(d.bytes()), Sealed: d.bytes()})
 	}
 	if d.bad || len(r.wrapped) == 0 {
@@ -68,10 +96,16 @@ func newSecret() (s [xgcm.KeySize]byte) {
 	return s
 }
 
+// nextVersion returns the number of the next version of r, which is the keyring of b.
+func (k *Keys) nextVersion(b *bucket.Bucket, r *keyring) uint32 {
+	return kms.NextVersion(r.newest(), k.generation.Of(b.Gen))
+}
+
 // addVersion draws a key and makes it the newest of r.
-func (k *Keys) addVersion(ctx context.Context, bucket string, r *keyring) error {
+func (k *Keys) addVersion(ctx context.Context, bucket string, r *keyring, version uint32) error {
 	secret := newSecret()
-	w, err := k.root.Wrap(ctx, secret[:], versionOf(bucket, r.newest()+1))
+	w, err := k.root.Wrap(ctx, secret[:], versionOf(bucket, version))
+	r.numbers = append(r.numbers, version)
 	r.wrapped = append(r.wrapped, w)
 	return err
 }
@@ -79,8 +113,12 @@ func (k *Keys) addVersion(ctx context.Context, bucket string, r *keyring) error 
 // First returns the [bucket.FieldKeys] of a bucket that is about to be made. A bucket without
 // one gets it with its first object.
 func (k *Keys) First(ctx context.Context, bucket string) ([]byte, error) {
-	r := &keyring{rewrapped: 1}
-	if err := k.addVersion(ctx, bucket, r); err != nil {
+	return k.firstKeyring(ctx, bucket, 1)
+}
+
+func (k *Keys) firstKeyring(ctx context.Context, bucket string, version uint32) ([]byte, error) {
+	r := &keyring{rewrapped: version}
+	if err := k.addVersion(ctx, bucket, r, version); err != nil {
 		return nil, err
 	}
 	return r.encode(), nil
@@ -91,7 +129,7 @@ func (k *Keys) newest(ctx context.Context, b *bucket.Bucket) (key *xgcm.Key, ver
 	if !b.Has(bucket.FieldKeys) {
 		b, err = k.buckets.Update(ctx, b, func(now *bucket.Bucket, docs *bucket.Docs) (err error) {
 			if !now.Has(bucket.FieldKeys) {
-				docs[bucket.FieldKeys], err = k.First(ctx, now.Name)
+				docs[bucket.FieldKeys], err = k.firstKeyring(ctx, now.Name, k.nextVersion(now, &keyring{}))
 			}
 			return err
 		})
@@ -118,20 +156,32 @@ func (k *Keys) version(ctx context.Context, b *bucket.Bucket, version uint32) (*
 	switch {
 	case err != nil:
 		return nil, err
-	case r == nil || version > r.newest():
-		return nil, store.Errorf(store.KindCorrupt, "open object", "the key of bucket %s has no version %d", b.Name, version)
-	case version <= r.erased:
+	case r != nil && version <= r.erased:
 		return nil, ErrErased
+	case r != nil && slices.Contains(r.numbers, version):
+		return k.unwrap(ctx, b.Name, r, version)
+	case k.generation.Of(b.Gen) > 0:
+		return nil, ErrLost
 	}
-	return k.unwrap(ctx, b.Name, r, version)
+	return nil, store.Errorf(store.KindCorrupt, "open object", "the key of bucket %s has no version %d", b.Name, version)
 }
 
 // ErrErased says that an object was written before its bucket's keys were erased.
 var ErrErased = s3err.Msg(s3err.AccessDenied, "The key of this object was erased. It can never be read again; delete it.")
 
+// unwrapAll fails unless every version of r can be unwrapped.
+func (k *Keys) unwrapAll(ctx context.Context, bucket string, r *keyring) error {
+	for _, version := range r.numbers {
+		if _, err := k.unwrap(ctx, bucket, r, version); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // unwrap returns a version that r has. Who find it wrapped at the same time all ask the root key.
 func (k *Keys) unwrap(ctx context.Context, bucket string, r *keyring, version uint32) (*xgcm.Key, error) {
-	i := version - r.erased - 1
+	i := slices.Index(r.numbers, version)
 	if key := r.open[i].Load(); key != nil {
 		return key, nil
 	}

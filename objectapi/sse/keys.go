@@ -21,6 +21,10 @@ type Keys struct {
 	buckets *bucket.Registry
 	root    rootkey.Ring
 	kms     *kms.Service
+
+	// Set by Follow.
+	generation kms.Generation
+	replicated func(context.Context) error
 }
 
 // New returns the keys of the buckets among names. Behind the given root keys, which every
@@ -81,7 +85,7 @@ func (k *Keys) wrap(ctx context.Context, b *bucket.Bucket, name string, c Choice
 var ErrWrongKey = s3err.Msg(s3err.AccessDenied, "Requests specifying Server Side Encryption with Customer provided keys must provide the correct secret key.")
 
 // Open returns the key in the envelope of the object name. The client's key must be given if
-// and only if the object was written with one. Errors: [ErrWrongKey], [ErrErased], those of a
+// and only if the object was written with one. Errors: [ErrWrongKey], [ErrErased], [ErrLost], those of a
 // KMS key, and [store.KindCorrupt] for an envelope that is not this object's.
 func (k *Keys) Open(ctx context.Context, b *bucket.Bucket, name string, wrapped []byte, customer *CustomerKey) (Object, error) {
 	info, err := Describe(wrapped)

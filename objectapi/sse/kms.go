@@ -51,6 +51,8 @@ func (i *Info) use(action string, b *bucket.Bucket, name string) kms.Use {
 // ofKMS gives what is wrong with a KMS key its S3 form.
 func ofKMS(err error) error {
 	switch {
+	case errors.Is(err, kms.ErrLost):
+		return ErrLost
 	case store.Is(err, store.KindNotFound):
 		return s3err.New(s3err.KMSNotFound).Because(err)
 	case store.ReasonOf(err) == kms.ReasonKeyState:

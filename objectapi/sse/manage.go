@@ -2,6 +2,7 @@ package sse
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/cairn-storage/cairn/objectapi/bucket"
@@ -40,11 +41,14 @@ func (k *Keys) Buckets() *bucket.Registry { return k.buckets }
 
 // Rotate gives a bucket's key a new version, which wraps from now on.
 func (k *Keys) Rotate(ctx context.Context, b *bucket.Bucket) (*bucket.Bucket, error) {
-	return k.change(ctx, b, func(_ *bucket.Bucket, r *keyring) error {
+	return k.change(ctx, b, func(now *bucket.Bucket, r *keyring) error {
 		if len(r.wrapped) == maxVersions {
 			return store.Errorf(store.KindTooLarge, "rotate key", "the key of %s already has %d versions; copy the objects to a new bucket", b.Name, maxVersions)
 		}
-		return k.addVersion(ctx, b.Name, r)
+		if err := k.checkRootKeys(ctx, b.Name, r); err != nil {
+			return err
+		}
+		return k.addVersion(ctx, b.Name, r, k.nextVersion(now, r))
 	})
 }
 
@@ -67,9 +71,22 @@ func (k *Keys) Erase(ctx context.Context, b *bucket.Bucket) (*bucket.Bucket, err
 				Hint: "it has Object Lock; delete its versions as their locks allow, and then the bucket",
 			}
 		}
-		*r = keyring{erased: r.newest(), rewrapped: r.newest() + 1}
-		return k.addVersion(ctx, b.Name, r)
+		if err := k.checkRootKeys(ctx, b.Name, r); err != nil {
+			return err
+		}
+		next := k.nextVersion(now, r)
+		*r = keyring{erased: next - 1, rewrapped: next}
+		return k.addVersion(ctx, b.Name, r, next)
 	})
+}
+
+// checkRootKeys must pass before r gets a version. A node that cannot unwrap the present versions
+// may have the wrong root key, and the bucket would then need that one too.
+func (k *Keys) checkRootKeys(ctx context.Context, bucket string, r *keyring) error {
+	if err := k.unwrapAll(ctx, bucket, r); err != nil {
+		return fmt.Errorf("the key of bucket %s was not changed, because it cannot be unwrapped: %w", bucket, err)
+	}
+	return nil
 }
 
 // Reroot wraps all versions of a bucket's key anew under the first root key. A bucket without
@@ -80,7 +97,7 @@ func (k *Keys) Reroot(ctx context.Context, b *bucket.Bucket) (*bucket.Bucket, er
 	}
 	return k.change(ctx, b, func(_ *bucket.Bucket, r *keyring) error {
 		for i, w := range r.wrapped {
-			bound := versionOf(b.Name, r.erased+uint32(i)+1)
+			bound := versionOf(b.Name, r.numbers[i])
 			secret, err := k.root.Unwrap(ctx, w, bound)
 			if err != nil {
 				return err

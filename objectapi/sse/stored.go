@@ -18,7 +18,7 @@ func StoredKeys(n store.Name) (keys []rootkey.Stored, err error) {
 		return nil, err
 	}
 	for i, w := range r.wrapped {
-		keys = append(keys, rootkey.Stored{Wrapped: w, Bound: versionOf(b.Name, r.erased+uint32(i)+1)})
+		keys = append(keys, rootkey.Stored{Wrapped: w, Bound: versionOf(b.Name, r.numbers[i])})
 	}
 	return keys, nil
 }

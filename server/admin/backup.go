@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/backup"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/server/keycheck"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -61,7 +62,16 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 	send := func(l CheckLine) error {
 		return cmp.Or(json.NewEncoder(w).Encode(l), http.NewResponseController(w).Flush())
 	}
-	if err := n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{Checked: c}) }); err != nil {
+	// The keys come first, because the line that completes the groups ends the response.
+	keys := keycheck.Checker{Store: n.Store(), Keys: s.cfg.Keys, BucketKeys: s.cfg.BucketKeys}
+	keys.Found = func(d backup.Dangling) error {
+		return send(CheckLine{Checked: backup.Checked{Dangling: []backup.Dangling{d}}})
+	}
+	err = keys.Run(r.Context())
+	if err == nil {
+		err = n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{Checked: c}) })
+	}
+	if err != nil {
 		_ = send(CheckLine{Error: &client.Error{Message: err.Error(), Kind: client.Kind(store.KindOf(err))}}) // or the client is gone
 	}
 }

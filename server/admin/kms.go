@@ -32,7 +32,7 @@ func (s *Server) describeKeys(ctx context.Context, keys ...kms.Key) ([]client.KM
 		}
 		x := client.KMSKey{
 			ID: k.ID, Account: accounts[k.Owner], Aliases: append([]string{}, aliases[k.ID]...), State: k.State.String(),
-			Versions: len(k.Rotations) + 1, RootKey: k.RootKey, Created: k.Created.Std(),
+			Versions: len(k.Rotations) + 1, Version: k.Version, RootKey: k.RootKey, Created: k.Created.Std(),
 		}
 		if k.State == kms.Deleting {
 			x.Deletion = new(k.Deletion.Std())

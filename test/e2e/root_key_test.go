@@ -43,4 +43,6 @@ func TestRootKeyDiffers(t *testing.T) {
 	}, time.Minute, 200*time.Millisecond)
 	_, err = odd.Cairn(ctx, "doctor")
 	require.Error(t, err)
+	_, err = odd.Cairn(ctx, "bucket", "key", "rotate", "wrapped")
+	require.Error(t, err)
 }

@@ -44,7 +44,7 @@ func newBucketKeyRotateCommand(g *global) *cobra.Command {
 		Use: "rotate BUCKET", Short: "Create a new version of a bucket's key",
 		Long: `Create a new version of a bucket's key. New objects use it immediately, and the data
 keys of existing objects are rewrapped in the background. Object data is not
-rewritten.`,
+rewritten. The rewrapping waits while a voter of the root group is down.`,
 		Example: "  cairn bucket key rotate photos", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.changeBucketKey(c, args[0], (*client.Client).RotateBucketKey, "%s: now using key version %d; `cairn bucket key list` shows when rewrapping is complete\n")

@@ -95,7 +95,7 @@ func (g *global) showKey(name string, k *client.KMSKey) error {
 	if g.json {
 		return writeJSON(g.out, k)
 	}
-	_, err := fmt.Fprintf(g.out, "%s: %s, version %d\n", name, keyState(k), k.Versions)
+	_, err := fmt.Fprintf(g.out, "%s: %s, version %d\n", name, keyState(k), max(int(k.Version), k.Versions))
 	return err
 }
 

@@ -16,8 +16,8 @@ func newRestoreCheckCommand(g *global) *cobra.Command {
 		Short: "List references to missing data; exit with 1 if there are any",
 		Long: `Check every blob that the metadata references, and list the objects, files and
 volume ranges whose data is missing. After a restore, these are the ones that were
-deleted or overwritten since the backup. The command changes nothing. The exit code
-is 1 if anything is listed.`,
+deleted or overwritten since the backup. Also list what cannot be decrypted. The
+command changes nothing. The exit code is 1 if anything is listed.`,
 		Example: "  cairn restore check\n  cairn restore check --json | jq '.dangling[] | select(.gone)'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runRestoreCheck(c.Context(), g) },
@@ -53,8 +53,11 @@ func renderCheck(c *client.RestoreCheck) string {
 	var b textBuffer
 	for _, d := range c.Dangling {
 		state := "missing"
-		if !d.Gone {
+		switch {
+		case !d.Gone:
 			state = "currently unreadable: " + d.Error
+		case d.Blob == "" && d.Error != "": // its key is lost
+			state = d.Error
 		}
 		fmt.Fprintln(&b, plain(d.Container+", "+d.Item+": "+state))
 	}

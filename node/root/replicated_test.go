@@ -1,0 +1,47 @@
+package root
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/node/fabric"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+func TestWaitReplicatedNeedsEveryVoter(t *testing.T) {
+	s, ctx := start(t), t.Context()
+	s.must(register("a1", "a", 1), nil)
+	s.must(register("b1", "b", 2), nil)
+	voters := func(members ...*pb.GroupMember) {
+		s.view.mu.Lock()
+		defer s.view.mu.Unlock()
+		s.view.groups[uint32(Group)] = &pb.GroupRow{Members: members}
+	}
+	voters(&pb.GroupMember{Node: 1})
+	require.NoError(t, s.WaitReplicated(ctx))
+
+	voters(&pb.GroupMember{Node: 1}, &pb.GroupMember{Node: 2})
+	err := s.WaitReplicated(ctx)
+	require.True(t, store.Is(err, store.KindUnavailable))
+	require.ErrorContains(t, err, "b1 is down or behind")
+
+	// The voter returns three entries behind, and applies one each time it is asked.
+	want, _ := s.view.Epoch()
+	var applied atomic.Uint64
+	applied.Store(want - 3)
+	b1 := s.net.Join(2)
+	defer b1.Close()
+	b1.Handle(MethodWatch, func(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+		var r pb.WatchRequest
+		if decode(req, &r) != nil || len(r.After) == 0 {
+			return nil, store.Errorf(store.KindUnavailable, "watch map", "not a replica")
+		}
+		return encode(&pb.WatchReply{Epoch: applied.Add(1)})
+	})
+	require.NoError(t, s.WaitReplicated(ctx))
+	require.Equal(t, want, applied.Load())
+}

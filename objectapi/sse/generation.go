@@ -1,0 +1,59 @@
+package sse
+
+import (
+	"context"
+
+	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// ErrLost says that an object's key is wrapped by a key version that the cluster no longer has.
+var ErrLost = s3err.Msg(s3err.AccessDenied,
+	"The key of this object was lost in a recovery or restore of the cluster's metadata. It cannot be read; upload it again or delete it.")
+
+// Follow connects k to a registry that can lose entries, and must be called before k is used.
+// replicated returns once no recovery can lose what the registry had committed before the call.
+func (k *Keys) Follow(generation kms.Generation, replicated func(context.Context) error) {
+	k.generation = generation
+	k.kms.Generation = generation
+	k.replicated = replicated
+}
+
+// WaitReplicated returns once the key versions that exist now would survive a recovery. Until then,
+// an object that a recovery would keep must not be moved to one of them.
+func (k *Keys) WaitReplicated(ctx context.Context) error {
+	if k.replicated == nil {
+		return nil
+	}
+	return k.replicated(ctx)
+}
+
+// CheckBucket returns why this node cannot unwrap all versions of a bucket's key, or nil.
+func (k *Keys) CheckBucket(ctx context.Context, b *bucket.Bucket) error {
+	r, err := keyrings.Of(b)
+	if r == nil {
+		return err
+	}
+	return k.unwrapAll(ctx, b.Name, r)
+}
+
+// Check returns why the envelope of the object name cannot be opened, or nil. It needs no client's
+// key and asks no policy. Keys that were erased or deleted on purpose pass. If the object can never
+// be read, the error is [store.KindCorrupt].
+func (k *Keys) Check(ctx context.Context, b *bucket.Bucket, name string, wrapped []byte) error {
+	if len(wrapped) == 0 {
+		return nil
+	}
+	info, inner, err := k.disclose(ctx, b, name, wrapped)
+	switch {
+	case err == error(ErrErased): // errors.Is would match every AccessDenied
+		return nil
+	case err == error(ErrLost):
+		return store.Errorf(store.KindCorrupt, "decrypt", "its version of the bucket key was %w", kms.ErrLost)
+	case err == nil && info.Mode == KMS:
+		return k.kms.Check(ctx, inner)
+	}
+	return err
+}
