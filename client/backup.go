@@ -44,6 +44,7 @@ func (c *Client) CheckRestore(ctx context.Context, progress func(RestoreCheck)) 
 	sum := RestoreCheck{Dangling: []DanglingReference{}}
 	err := stream(ctx, c, newRequest("POST /v1/restore/check"), func(l RestoreCheck) (done bool, err error) {
 		l.Dangling = append(sum.Dangling, l.Dangling...)
+		l.Impaired = append(sum.Impaired, l.Impaired...)
 		sum = l
 		if progress != nil {
 			progress(sum)
@@ -123,9 +124,12 @@ type RestoreCheck struct {
 	Groups     int                 `json:"groups"`
 	References int64               `json:"refs"` // blob references checked
 	Dangling   []DanglingReference `json:"dangling"`
+	// Impaired are the volumes that were opened again and may lack their last writes.
+	Impaired []string `json:"impaired_volumes,omitempty"`
 }
 
-// DanglingReference is metadata that refers to a blob that cannot be read.
+// DanglingReference is metadata that refers to a blob that cannot be read, or a volume whose
+// journal cannot be. The latter has no Blob.
 type DanglingReference struct {
 	Container string `json:"in"`   // a bucket, a filesystem, or a volume with its snapshots and clones
 	Item      string `json:"what"` // the object, file or range in the container

@@ -63,13 +63,20 @@ type RecoveryPlan struct {
 	Lost      []string        `json:"lost"`
 	Survivors []string        `json:"survivors"`
 	Groups    []GroupRecovery `json:"groups"`
-	Losses    []string        `json:"losses"` // what may be lost; empty if nothing is
+	Losses    []string        `json:"losses"` // what this run may lose; empty if nothing
 	// Generation is the one that the recovery begins because log entries may be lost, or 0. Garbage
 	// collection is then held until [Client.AcceptRestore].
 	Generation uint8 `json:"generation,omitempty"`
 	// Finalizes says that the recovery also finalizes the upgrade, because a generation needs that.
 	Finalizes bool `json:"finalizes,omitempty"`
-	Done      bool `json:"done"`
+	// CollectionHeld says that a recovery with loss or a restore, this one or an earlier one, waits
+	// for [Client.AcceptRestore].
+	CollectionHeld bool `json:"collection_held,omitempty"`
+	// VolumesAtRisk may lose flushed writes, because no remaining disk has a part of their journal.
+	VolumesAtRisk []string `json:"volumes_at_risk,omitempty"`
+	// VolumesImpaired keep their flushed writes. As after a power failure, they may lose later ones.
+	VolumesImpaired []string `json:"volumes_impaired,omitempty"`
+	Done            bool     `json:"done"`
 }
 
 // GroupRecovery is the part of a recovery for one Raft group.

@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -20,6 +21,7 @@ import (
 func (n *Node) serveRecovery(ctx context.Context) {
 	recovery.Survivor{
 		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.recordedEra,
+		Machines: n.opts.Machines, Journals: journal.NewClient(n.fabric, n.root.View(), n.root.Live()),
 	}.Serve()
 	n.opts.Fabric.Handle(methodGivenUp, n.serveGivenUp)
 	n.running.Go(func() { n.notifyGivenUp(ctx) })

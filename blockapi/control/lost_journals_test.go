@@ -24,4 +24,21 @@ func TestLostJournals(t *testing.T) {
 	unreadable, _, err = e.LostJournals(ctx, []uint32{1, 2})
 	require.NoError(t, err)
 	require.Equal(t, []string{written.ID.String()}, unreadable)
+
+	needed, err := e.NeededJournals(ctx)
+	require.NoError(t, err)
+	require.Equal(t, map[string][][]uint32{written.ID.String(): {{1, 2}}}, needed)
+}
+
+func TestImpairedVolumeIsListedUntilItIsChecked(t *testing.T) {
+	e := newEnv(t)
+	v := e.volume(alice, "v", 1)
+	require.NoError(t, e.Set(ctx, Operator, v.ID, &machine.SetVolume{Impaired: new(true)}))
+	_, impaired, err := e.UnreportedJournals(ctx, func(*Volume) bool { return true })
+	require.NoError(t, err)
+	require.Equal(t, []string{v.ID.String()}, impaired)
+	require.Equal(t, impaired, e.StillImpaired(ctx, impaired))
+
+	require.NoError(t, e.Set(ctx, Operator, v.ID, &machine.SetVolume{Impaired: new(false)}))
+	require.Empty(t, e.StillImpaired(ctx, impaired))
 }

@@ -20,10 +20,10 @@ func TestUnreportedJournals(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, rows.Seal(ctx, family, &machine.Seal{Branch: written.Branch, Epoch: epoch, Number: first}))
 
-	journals, err := e.UnreportedJournals(ctx, func(v *Volume) bool { return v.Owner == "1.1" })
+	journals, _, err := e.UnreportedJournals(ctx, func(v *Volume) bool { return v.Owner == "1.1" })
 	require.NoError(t, err)
 	require.Empty(t, journals)
-	journals, err = e.UnreportedJournals(ctx, func(*Volume) bool { return false })
+	journals, _, err = e.UnreportedJournals(ctx, func(*Volume) bool { return false })
 	require.NoError(t, err)
 	require.Len(t, journals, 1)
 	require.Equal(t, written.ID, journals[0].Volume.ID)

@@ -90,7 +90,7 @@ groups:
   - name: cairn-data
     rules:
       - alert: CairnDataUnreadable
-        expr: cluster_condition:cairn_condition:agreed{condition=~"data-unreadable|journal-lost"}
+        expr: cluster_condition:cairn_condition:agreed{condition=~"data-unreadable|journal-lost|journal-unavailable"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -308,7 +308,7 @@ groups:
           cluster_condition:cairn_condition:agreed{
             condition!~"node-down|node-suspect|node-unknown|zone-down|no-quorum|no-root-quorum|certificate-expiring",
             condition!~"certificate-expired|replica-halted|replicas-disagree|replica-damaged|group-time-ahead|root-silent",
-            condition!~"data-unreadable|journal-lost|data-lost|redundancy-reduced|repairing|debts|bad-shards|journal-damaged",
+            condition!~"data-unreadable|journal-lost|journal-unavailable|data-lost|redundancy-reduced|repairing|debts|bad-shards|journal-damaged",
             condition!~"group-reduced|replica-behind|replica-muted|disk-failed|disk-missing|disk-out|disk-slow|journal-missing",
             condition!~"damage-found|volume-impaired|scrub-overdue|comparison-overdue|no-recent-backup|backup-failed|cluster-full",
             condition!~"metadata-disk-hung|disk-hung|debts-unknown|data-unwritable",

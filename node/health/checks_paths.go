@@ -45,6 +45,9 @@ func findMissingPaths(v *view) (out []Condition) {
 				name = diskName(n, n.Disks[i])
 			}
 			next := fmt.Sprintf("mount it there and the node uses it immediately; or mount an empty disk and run `cairn disk replace %s %s`", n.Name, p.Path)
+			if len(p.Uuid) == 0 { // its disk is open elsewhere, or is not known
+				next += fmt.Sprintf("; if the disk is now in use at another path, remove %s from the disks in the configuration of %s and restart it", p.Path, n.Name)
+			}
 			if strings.Contains(p.Problem, disk.ErrMarked.Error()) { // the row has only the text
 				next = failedDiskAdvice(n.Name, p.Path)
 			}
@@ -96,23 +99,34 @@ func findSharedDevices(v *view) (out []Condition) {
 	return out
 }
 
-// LastCopies returns how many placement groups cannot be read without the disk that is missing
-// at a path. If it is not known which disk belongs there, all that the node lacks count.
-func (f *Facts) LastCopies(nodeID uint32, path string) (groups int, err error) {
+// MissingAt returns the disks of a node that may be the one that is missing at a path.
+func (f *Facts) MissingAt(nodeID uint32, path string) (missing []uint32) {
 	at := slices.IndexFunc(f.Nodes, func(n *pb.NodeRow) bool { return n.Id == nodeID })
 	if at < 0 {
-		return 0, nil
+		return nil
 	}
 	node := f.Nodes[at]
 	i := slices.IndexFunc(node.Paths, func(p *pb.DiskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(path) })
 	if i < 0 || node.Paths[i].Problem == "" {
-		return 0, nil
+		return nil
 	}
-	var missing []placement.DiskID
 	for _, d := range f.Disks {
 		if at := f.pathOf(d); d.Node == node.Id && (at == node.Paths[i] || at == nil && len(node.Paths[i].Uuid) == 0) {
-			missing = append(missing, placement.DiskID(d.Id))
+			missing = append(missing, d.Id)
 		}
+	}
+	return missing
+}
+
+// LastCopies returns how many placement groups cannot be read without the disk that is missing
+// at a path. If it is not known which disk belongs there, all that the node lacks count.
+func (f *Facts) LastCopies(nodeID uint32, path string) (groups int, err error) {
+	var missing []placement.DiskID
+	for _, d := range f.MissingAt(nodeID, path) {
+		missing = append(missing, placement.DiskID(d))
+	}
+	if len(missing) == 0 {
+		return 0, nil
 	}
 	topo, err := f.Topology()
 	if err != nil {

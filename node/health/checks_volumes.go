@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cairn-storage/cairn/placement"
 )
@@ -11,10 +12,11 @@ type VolumeLosses struct {
 	Unreadable []string // a part of their journal is on lost disks only
 	Impaired   []string // they were recovered without it
 
-	Unreported [][]uint32 // the disks of the journal segments that no node reports
-	Standalone [][]uint32 // the same in a dev cluster, whose volumes' owner outlives every node
-	Unowned    []string   // the volumes with such segments whose owner is gone or silent
-	Unknown    bool       // the metadata has not been read since nodes or disks came or went
+	Unreported [][]uint32     // the disks of the journal segments that no node reports
+	Standalone [][]uint32     // the same in a dev cluster, whose volumes' owner outlives every node
+	Unowned    []string       // the volumes with such segments whose owner is gone or silent
+	Waiting    VolumeJournals // the journals of the Unowned
+	Unknown    bool           // the metadata has not been read since nodes or disks came or went
 }
 
 // LostDisks returns the disks that are marked out or retired, and cannot be read.
@@ -53,12 +55,29 @@ func findWeakJournals(v *view) (out []Condition) {
 	return out
 }
 
+// strandedVolumes names the volumes that no node serves or can take over, except those whose
+// journals are lost.
+func (v *view) strandedVolumes() []string {
+	if v.Volumes.Unknown || v.outlook.topo == nil {
+		return nil
+	}
+	names := v.Volumes.Waiting.with(func(segment []uint32) bool { return v.outlook.strands(segment, true, noNode) })
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(v.Volumes.Unreadable, name) })
+}
+
 func findVolumeLosses(v *view) (out []Condition) {
 	if names := v.Volumes.Unreadable; len(names) > 0 {
 		out = append(out, Condition{
 			Name: "journal-lost", Severity: Critical, Stops: true, Affected: names,
 			What: fmt.Sprintf("the most recent writes to %s exist only on lost disks", list(names)),
-			Next: "bring one of the disks back; or attach the volume, which discards those writes once the disks are retired; or delete the volume",
+			Next: "bring one of the disks back; or attach the volume, which discards those writes once the disks are replaced or their nodes removed; or delete the volume",
+		})
+	}
+	if names := v.strandedVolumes(); len(names) > 0 {
+		out = append(out, Condition{
+			Name: "journal-unavailable", Severity: Critical, Stops: true, Affected: names,
+			What: fmt.Sprintf("%s cannot be read or written: too few journal replicas respond", list(names)),
+			Next: "bring back the nodes and disks that are down; if they are lost for good, see `cairn node remove --help` and `cairn disk replace --help`",
 		})
 	}
 	if names := v.Volumes.Impaired; len(names) > 0 {

@@ -117,15 +117,30 @@ func (o *Outlook) addUnownedWrites() {
 	if len(o.f.Volumes.Unowned) == 0 {
 		return
 	}
+	for _, m := range o.unflushedBlobMargins() {
+		o.Data.limitTo(atLeast(m, noMargin))
+		o.volumesUnreadable = o.volumesUnreadable || m.Disks < 0
+	}
+}
+
+// unflushedBlobMargins returns, by policy, what a blob survives of which only its acknowledgement is known.
+func (o *Outlook) unflushedBlobMargins() (margins []placement.Margin) {
 	margin := func(p placement.Policy, pg *placement.PG) placement.Margin {
 		return o.byAckRule(p, pg, o.backlog.damagedIn(pg))
 	}
 	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.f.used(), margin) {
 		if h.Rows > 0 && o.f.Policies[i].Class == store.ClassStandard {
-			o.Data.limitTo(atLeast(h.Margin, noMargin))
-			o.volumesUnreadable = o.volumesUnreadable || h.Margin.Disks < 0
+			margins = append(margins, h.Margin)
 		}
 	}
+	return margins
+}
+
+// UnflushedBlobsSurvive reports whether the blobs that only a journal refers to can be read after a
+// loss, whichever shards they were acknowledged without.
+func (f *Facts) UnflushedBlobsSurvive(loss Loss) bool {
+	o, err := f.Outlook(loss)
+	return err == nil && !slices.ContainsFunc(o.unflushedBlobMargins(), func(m placement.Margin) bool { return m.Disks < 0 })
 }
 
 // toFence returns how many replicas of an open segment a new owner must reach.

@@ -14,6 +14,13 @@
 //     new voters are the planner's ordinary work.
 //  7. If a group has lost a step of a move, each range goes to the group with its newest rows.
 //
+// # Journals
+//
+// The plan asks a survivor with the most advanced log of each group for the journal segments in its
+// rows and in its unapplied entries. One replica of an open segment has all flushed writes. A sealed
+// segment may have ended without a replica, so its last record is read. A segment of which the
+// survivors show neither counts as lost, and so does a group that cannot be asked.
+//
 // # Generations
 //
 // If any group may have lost entries, the recovery begins a generation ([store.Era]) above all that

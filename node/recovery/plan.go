@@ -17,13 +17,18 @@ type Plan struct {
 	Lost      []string `json:"lost"`
 	Survivors []string `json:"survivors"`
 	Groups    []Group  `json:"groups"`
-	// Losses says what may be lost. If it is empty, no acknowledged write is.
+	// Losses says what this run may lose.
 	Losses []string `json:"losses"`
 	// Generation is the one that the recovery begins because log entries may be lost, or 0.
 	Generation store.Era `json:"generation,omitempty"`
 	// Finalizes says that beginning it raises the cluster version.
 	Finalizes bool `json:"finalizes,omitempty"`
-	Done      bool `json:"done"`
+	// CollectionHeld says that a recovery with loss or a restore is not accepted yet.
+	CollectionHeld bool `json:"collection_held,omitempty"`
+	// VolumesAtRisk may lose flushed writes, and VolumesImpaired only those that were not flushed.
+	VolumesAtRisk   []string `json:"volumes_at_risk,omitempty"`
+	VolumesImpaired []string `json:"volumes_impaired,omitempty"`
+	Done            bool     `json:"done"`
 }
 
 // Action is what a recovery does to a Raft group.

@@ -79,6 +79,7 @@ func (c Cluster) Recover(ctx context.Context, req Request) (*Plan, error) {
 		return nil, &store.Error{Op: "recover", Kind: store.KindOf(err), Err: err, Hint: "run the same command again; it continues safely"}
 	}
 	plan.Done = true
+	plan.CollectionHeld = r.Root.View().Cluster().CollectionHeld
 	return plan, nil
 }
 
@@ -161,7 +162,10 @@ func (r *run) plan(ctx context.Context) (*Plan, error) {
 	}
 	p.Generation = r.gen.era
 	p.Finalizes = p.Generation != 0 && r.Root.View().Version() < version.V4
-	p.Losses = append(p.Losses, health.Collect(ctx, r.Fabric, r.Root).LostWithout(r.lost)...)
+	p.CollectionHeld = r.Root.View().Cluster().CollectionHeld
+	facts := health.Collect(ctx, r.Fabric, r.Root)
+	p.Losses = append(p.Losses, facts.LostWithout(r.lost)...)
+	r.addJournalLosses(ctx, p, facts)
 	return p, nil
 }
 

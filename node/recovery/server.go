@@ -44,6 +44,9 @@ type Survivor struct {
 	GiveUp func([]placement.NodeID, store.Era) error
 	// Era returns the latest generation that the node has recorded.
 	Era func() (store.Era, error)
+	// Machines tell which journal segments the rows need, and Journals reads those.
+	Machines []store.Machine
+	Journals store.Journals
 }
 
 // Serve registers the survivor's methods.
@@ -55,6 +58,7 @@ func (s Survivor) Serve() {
 	handle(s.Fabric, methodChanges, s.changes)
 	handle(s.Fabric, methodReload, s.reload)
 	handle(s.Fabric, methodApplyLog, s.applyLog)
+	s.Fabric.Handle(methodJournals, s.serveJournals)
 }
 
 func handle[R any, P interface {

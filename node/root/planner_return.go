@@ -30,6 +30,13 @@ func (p *Planner) stillReplaced(d *pb.DiskRow) bool {
 	})
 }
 
+// awaited reports whether a path of its node still waits for a disk. Such a disk is not retired: it
+// may hold the last copy of a volume's journal, which the next owner would then give up.
+func (p *Planner) awaited(d *pb.DiskRow) bool {
+	paths := p.client.view.Node(placement.NodeID(d.Node)).GetPaths()
+	return slices.ContainsFunc(paths, func(at *pb.DiskPath) bool { return bytes.Equal(at.Uuid, d.Uuid) })
+}
+
 // reverseMoves turns around the moves whose target is lost and whose source is usable, unless
 // moves gives them another target. That happens when a replaced disk returns to its path and
 // the cluster has no third disk. The lost target becomes the slot's previous disk, so that what

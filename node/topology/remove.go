@@ -12,8 +12,18 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+const lostHint = "bring it or other nodes back; if they are lost for good, see `cairn recover --help`"
+
+// HoldsLastJournal is the error for the removal of a node that [health.Facts.LastJournalCopies] finds volumes on.
+func HoldsLastJournal(name string, volumes []string) error {
+	return &store.Error{
+		Op: "remove node", Kind: store.KindConflict, Resource: name, Hint: lostHint,
+		Err: fmt.Errorf("it may hold the last copy of the newest writes to %s", health.List(volumes)),
+	}
+}
+
 // CheckRemoval returns the number of a node that may be removed: one that is drained, or one that
-// is down and holds the last copy of nothing.
+// is down and holds the last copy of no blob. The caller checks the journals of the latter.
 func CheckRemoval(f *health.Facts, name string, journals Journals) (uint32, error) {
 	const op = "remove node"
 	conflict := func(hint, format string, args ...any) (uint32, error) {
@@ -39,14 +49,13 @@ func CheckRemoval(f *health.Facts, name string, journals Journals) (uint32, erro
 	if f.Liveness[placement.NodeID(n.Id)].State == root.Up {
 		return conflict("check the network; if the node has just stopped, try again in a few seconds", "the node does not respond here but still sends heartbeats")
 	}
-	const lost = "bring it or other nodes back; if they are lost for good, see `cairn recover --help`"
 	for _, g := range f.Groups {
 		if _, leader := f.Leader(g.Id); leader == nil {
-			return conflict(lost, "group %s has no leader", health.GroupName(g.Id))
+			return conflict(lostHint, "group %s has no leader", health.GroupName(g.Id))
 		}
 	}
 	if losses := f.LostWithout([]uint32{n.Id}); len(losses) > 0 {
-		return conflict(lost, "without it, %s", strings.Join(losses, "; "))
+		return conflict(lostHint, "without it, %s", strings.Join(losses, "; "))
 	}
 	after, err := f.Outlook(health.Loss{Nodes: []uint32{n.Id}})
 	if err != nil {
@@ -54,7 +63,7 @@ func CheckRemoval(f *health.Facts, name string, journals Journals) (uint32, erro
 	}
 	for _, p := range after.Data.Policies {
 		if !p.Readable() {
-			return conflict(lost, "without it, blobs of %s that lack shards may keep too few to be read", policyName(p))
+			return conflict(lostHint, "without it, blobs of %s that lack shards may keep too few to be read", policyName(p))
 		}
 	}
 	return n.Id, nil

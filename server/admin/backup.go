@@ -49,7 +49,8 @@ func (s *Server) backupStored(r *http.Request) (any, error) {
 // CheckLine is a line of a check's answer. The last one has all groups done, or an error.
 type CheckLine struct {
 	backup.Checked
-	Error *client.Error `json:"error,omitempty"`
+	Impaired []string      `json:"impaired_volumes,omitempty"`
+	Error    *client.Error `json:"error,omitempty"`
 }
 
 func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
@@ -62,12 +63,15 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 	send := func(l CheckLine) error {
 		return cmp.Or(json.NewEncoder(w).Encode(l), http.NewResponseController(w).Flush())
 	}
-	// The keys come first, because the line that completes the groups ends the response.
+	// Keys and journals come first, because the line that completes the groups ends the response.
 	keys := keycheck.Checker{Store: n.Store(), Keys: s.cfg.Keys, BucketKeys: s.cfg.BucketKeys}
 	keys.Found = func(d backup.Dangling) error {
 		return send(CheckLine{Checked: backup.Checked{Dangling: []backup.Dangling{d}}})
 	}
 	err = keys.Run(r.Context())
+	if err == nil {
+		err = s.checkJournals(r.Context(), n, send)
+	}
 	if err == nil {
 		err = n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{Checked: c}) })
 	}

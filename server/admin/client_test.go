@@ -17,10 +17,15 @@ import (
 
 // startNode runs a one-node cluster with all services and returns how to reach it.
 func startNode(t *testing.T) *client.ServerInfo {
+	_, info := startCluster(t, local.Layout{Zones: 1, Nodes: 1})
+	return info
+}
+
+func startCluster(t *testing.T, layout local.Layout) (*local.Cell, *client.ServerInfo) {
 	const anyPort = "127.0.0.1:0"
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
 	cluster, err := local.Open(t.Context(), local.Config{
-		Dir: dir, Layout: local.Layout{Zones: 1, Nodes: 1}, Machines: server.StateMachines(), Logger: log,
+		Dir: dir, Layout: layout, Machines: server.StateMachines(), Logger: log,
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
@@ -34,7 +39,7 @@ func startNode(t *testing.T) *client.ServerInfo {
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	info, err := client.ReadServerInfo(dir)
 	require.NoError(t, err)
-	return info
+	return cluster, info
 }
 
 // must unwraps the result of a call: must(c.Status(ctx))(t).

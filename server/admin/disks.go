@@ -35,12 +35,20 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 	done := client.ReplacedDisk{Node: body.Node, Path: body.Path}
 	reply, err := n.ReplaceDisk(ctx, placement.NodeID(row.Id), body.Path, func() error {
 		facts := health.Collect(ctx, n.Fabric(), n.Root())
-		if done.GroupsUnreadable, err = facts.LastCopies(row.Id, body.Path); err != nil || done.GroupsUnreadable == 0 || body.Force {
+		if done.GroupsUnreadable, err = facts.LastCopies(row.Id, body.Path); err != nil || body.Force {
 			return err
+		}
+		last := fmt.Sprintf("data: %d placement groups cannot be read without it", done.GroupsUnreadable)
+		if done.GroupsUnreadable == 0 {
+			volumes, err := s.lastJournalCopies(ctx, facts, health.Loss{Disks: facts.MissingAt(row.Id, body.Path)})
+			if err != nil || len(volumes) == 0 {
+				return err
+			}
+			last = "the newest writes to " + health.List(volumes)
 		}
 		return &store.Error{
 			Op: op, Kind: store.KindConflict, Resource: body.Path,
-			Err:  fmt.Errorf("the missing disk may have the last copy of data: %d placement groups cannot be read without it", done.GroupsUnreadable),
+			Err:  fmt.Errorf("the missing disk may have the last copy of %s", last),
 			Hint: "mount it, or bring back the other missing disks and nodes; if it is permanently lost, repeat with --force",
 		}
 	})

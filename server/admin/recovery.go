@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/topology"
 )
@@ -33,6 +34,13 @@ func (s *Server) removeNode(r *http.Request) (any, error) {
 	id, err := topology.CheckRemoval(f, name, s.journals(r.Context()))
 	if err != nil {
 		return nil, err
+	}
+	volumes, err := s.lastJournalCopies(r.Context(), f, health.Loss{Nodes: []uint32{id}})
+	if err != nil {
+		return nil, err
+	}
+	if len(volumes) > 0 {
+		return nil, topology.HoldsLastJournal(name, volumes)
 	}
 	return client.NodeAction{Action: "remove", Nodes: []string{name}}, n.Root().RemoveNodes(r.Context(), []uint32{id})
 }

@@ -18,11 +18,13 @@ import (
 const (
 	// lossWait is how long a status waits for a scan of the volumes before it uses the last one.
 	lossWait = time.Second
+	// impairedWait is how long a status may take to see which impaired volumes were checked since the scan.
+	impairedWait = 250 * time.Millisecond
 	// lossTimeout bounds a scan.
 	lossTimeout = 5 * time.Minute
 	// lossRest is how many times its own duration the result of a scan is reused.
 	lossRest = 10
-	// calmRest is how long a scan is reused that found nothing while every node reported.
+	// calmRest is how long a scan is reused that found no journal at risk while every node reported.
 	calmRest = 10 * time.Minute
 )
 
@@ -52,6 +54,9 @@ func (s *Server) collect(ctx context.Context, n *node.Node) *health.Facts {
 		f.Volumes = s.losses.get(ctx, volumeState(f), func(ctx context.Context) (health.VolumeLosses, bool, error) {
 			return scanVolumes(ctx, v.Service, &facts)
 		})
+		rereading, cancel := context.WithTimeout(ctx, impairedWait)
+		defer cancel()
+		f.Volumes.Impaired = v.StillImpaired(rereading, f.Volumes.Impaired)
 	}
 	return f
 }
@@ -74,13 +79,15 @@ func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts)
 			reports[r.Process] = r
 		}
 	}
-	journals, err := volumes.UnreportedJournals(ctx, func(v *control.Volume) bool {
+	journals, impaired, err := volumes.UnreportedJournals(ctx, func(v *control.Volume) bool {
 		r := reports[v.Owner]
 		return r != nil && r.Abandoned[v.ID.String()] != v.Epoch
 	})
 	if err != nil {
 		return l, false, err
 	}
+	l.Impaired = impaired
+	l.Waiting = health.VolumeJournals{}
 	for _, j := range journals {
 		if _, onNode := peers.NodeOf(j.Volume.Owner); !onNode && j.Volume.Owner != "" && len(reports) == 0 {
 			l.Standalone = append(l.Standalone, j.Segments...)
@@ -89,6 +96,7 @@ func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts)
 		l.Unreported = append(l.Unreported, j.Segments...)
 		if reports[j.Volume.Owner] != nil || !mayBeRunning(f, j.Volume.Owner) {
 			l.Unowned = append(l.Unowned, j.Volume.ID.String())
+			l.Waiting[j.Volume.ID.String()] = j.Segments
 		}
 	}
 	l.Unreported = distinctSets(l.Unreported)
@@ -96,7 +104,7 @@ func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts)
 	if lost := f.LostDisks(); len(lost) > 0 {
 		l.Unreadable, l.Impaired, err = volumes.LostJournals(ctx, lost)
 	}
-	return l, len(reports) == len(f.Nodes) && len(journals)+len(l.Unreadable)+len(l.Impaired) == 0, err
+	return l, len(reports) == len(f.Nodes) && len(journals)+len(l.Unreadable) == 0, err
 }
 
 func distinctSets(sets [][]uint32) [][]uint32 {

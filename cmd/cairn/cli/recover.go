@@ -23,10 +23,11 @@ the remaining nodes. Run it against any one of them; all of them must be up.
 Power off the lost nodes first. A node that is only cut off goes on serving old data,
 and with enough others it accepts writes, until it reaches one of the remaining nodes.
 
-Without --yes it shows the plan and changes nothing. If three of six voters remain,
-no acknowledged write is lost. With fewer, the plan says what may be lost, and the
-command needs --accept-loss. If metadata may be lost, garbage collection is then held
-until you run "cairn restore accept". The lost nodes can never rejoin with their old state.
+Without --yes it shows the plan and changes nothing. The plan checks metadata, shards
+and volume journals. If it cannot rule out a loss, it says what may be lost, and the
+command needs --accept-loss. Three of six voters have all metadata, but not always all
+data. If metadata may be lost, garbage collection is held until you run
+"cairn restore accept". The lost nodes can never rejoin with their old state.
 
 An interrupted recovery continues when you run the command again. See
 docs/operate/failures.md.`,
@@ -87,17 +88,14 @@ func renderRecovery(p *client.RecoveryPlan) string {
 		}
 	})
 	flags := "--yes"
-	if len(p.Losses) == 0 {
-		fmt.Fprintln(w, "\nNo acknowledged write is lost: the remaining nodes have all metadata, and enough\nshards of every placement group.")
-	} else {
+	if len(p.Losses) > 0 {
 		flags += " --accept-loss"
-		fmt.Fprintln(w, "\nData may be lost:")
-		for _, loss := range p.Losses {
-			fmt.Fprintf(w, "  - %s\n", plain(loss))
-		}
 	}
+	renderRecoveryLosses(w, p)
 	if p.Generation != 0 {
 		fmt.Fprintf(w, "\nThe recovery begins generation %d. Garbage collection is held until you run\n`cairn restore accept`.\n", p.Generation)
+	} else if p.CollectionHeld {
+		fmt.Fprintln(w, "\nGarbage collection is held until you run `cairn restore accept`.")
 	}
 	if p.Finalizes {
 		fmt.Fprintln(w, "It also finalizes the upgrade: no node can go back to its previous release.")
@@ -111,6 +109,25 @@ func renderRecovery(p *client.RecoveryPlan) string {
 		fmt.Fprintf(w, "Nothing was changed. To recover, repeat the command with %s.\n", flags)
 	}
 	return w.String()
+}
+
+func renderRecoveryLosses(w *textBuffer, p *client.RecoveryPlan) {
+	switch {
+	case len(p.Losses) > 0:
+		fmt.Fprintln(w, "\nData may be lost:")
+		for _, loss := range p.Losses {
+			fmt.Fprintf(w, "  - %s\n", plain(loss))
+		}
+	case p.CollectionHeld || p.Generation != 0:
+		fmt.Fprintln(w, "\nThis run loses nothing more, but an earlier recovery or restore may have lost\nacknowledged writes.")
+	case len(p.Lost) == 0:
+		fmt.Fprintln(w, "\nThe named nodes were removed earlier. This run loses nothing more.")
+	default:
+		fmt.Fprintln(w, "\nNo acknowledged write is lost: the remaining nodes have all metadata, enough\nshards of every placement group, and the flushed writes of every volume.")
+	}
+	if len(p.VolumesImpaired) > 0 {
+		fmt.Fprintf(w, "\nAs after a power failure, these volumes may lose writes that their clients had not\nflushed, and may be marked impaired: %s\n", plain(strings.Join(p.VolumesImpaired, ", ")))
+	}
 }
 
 func powerOffWarning(p *client.RecoveryPlan) string {

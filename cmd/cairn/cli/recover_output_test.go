@@ -18,3 +18,15 @@ func TestRecoveryPlanListsLossesAndWarns(t *testing.T) {
 	plan.Done = true
 	require.Contains(t, renderRecovery(plan), "Keep a1, b1 powered off")
 }
+
+func TestRepeatedRecoveryDeniesNoLoss(t *testing.T) {
+	const denial = "No acknowledged write is lost"
+	require.Contains(t, renderRecovery(&client.RecoveryPlan{Lost: []string{"a1"}}), denial)
+	require.NotContains(t, renderRecovery(&client.RecoveryPlan{}), denial)
+	for _, plan := range []*client.RecoveryPlan{{CollectionHeld: true}, {Lost: []string{"a1"}, CollectionHeld: true}, {Lost: []string{"a1"}, Generation: 2}} {
+		text := renderRecovery(plan)
+		require.NotContains(t, text, denial)
+		require.Contains(t, text, "may have lost")
+		require.Contains(t, text, "`cairn restore accept`")
+	}
+}

@@ -16,8 +16,9 @@ func newRestoreCheckCommand(g *global) *cobra.Command {
 		Short: "List references to missing data; exit with 1 if there are any",
 		Long: `Check every blob that the metadata references, and list the objects, files and
 volume ranges whose data is missing. After a restore, these are the ones that were
-deleted or overwritten since the backup. Also list what cannot be decrypted. The
-command changes nothing. The exit code is 1 if anything is listed.`,
+deleted or overwritten since the backup. Also list what cannot be decrypted, and
+the volumes whose journals cannot be read. The command changes nothing. The exit code
+is 1 if anything is listed, other than volumes that are only marked impaired.`,
 		Example: "  cairn restore check\n  cairn restore check --json | jq '.dangling[] | select(.gone)'",
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return runRestoreCheck(c.Context(), g) },
@@ -47,10 +48,13 @@ func runRestoreCheck(ctx context.Context, g *global) error {
 }
 
 func renderCheck(c *client.RestoreCheck) string {
-	if len(c.Dangling) == 0 {
-		return "every blob that the metadata references is present"
-	}
 	var b textBuffer
+	for _, volume := range c.Impaired {
+		fmt.Fprintln(&b, plain(volume)+": impaired: it may lack its last writes; check its filesystem")
+	}
+	if len(c.Dangling) == 0 {
+		return b.String() + "every blob that the metadata references is present"
+	}
 	for _, d := range c.Dangling {
 		state := "missing"
 		switch {
