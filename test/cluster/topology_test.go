@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	blocks "github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/node/health"
@@ -92,14 +93,23 @@ func TestGrowDrainAndReplace(t *testing.T) {
 	require.Greater(t, o.facts().Slots(kept), len(o.facts().PGs)/4)
 	c.Kill("b1")
 
-	id, h := newVolume(t, st), volumeHost(t, c, "c1")
-	written := writeVolume(t, h, id, 0, 100, 4096)
-	written.await(t, 50)
-	written.stop()
+	// A journal avoids its owner's node, so those of c2 are on c1 or c3.
+	h := volumeHost(t, c, "c2")
+	old, _ := diskOf(c, "c1")
+	var id catalog.VolumeID
+	var written *volumeWriters
+	var journals []string
+	for attempt := 0; len(journals) == 0 && attempt < 30; attempt++ {
+		id = newVolume(t, st)
+		written = writeVolume(t, h, id, 0, 100, 4096)
+		written.await(t, 50)
+		written.stop()
+		journals, err = o.volumes.JournalsOn(t.Context(), []uint32{uint32(old)})
+		require.NoError(t, err)
+	}
 	idle, err := h.Open(t.Context(), id)
 	require.NoError(t, err)
-	old, _ := diskOf(c, "c1")
-	journals, err := o.volumes.JournalsOn(t.Context(), []uint32{uint32(old)})
+	journals, err = o.volumes.JournalsOn(t.Context(), []uint32{uint32(old)})
 	require.NoError(t, err)
 	require.Equal(t, []string{id.String()}, journals)
 	require.Eventually(t, func() bool {
