@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -42,10 +43,11 @@ func ninesWithout(f *health.Facts, topo *placement.Topology, after *health.Outlo
 			}
 			byZone := map[string]int{}
 			for slot, d := range pg.Holders {
-				if pg.Prev != nil && pg.Prev[slot] != 0 { // the shard has not arrived yet
-					d = pg.Prev[slot]
+				// A shard of a moving slot may be on any one of its disks.
+				if slices.ContainsFunc(pg.DisksOf(slot), func(d placement.DiskID) bool { return !serves(d) }) {
+					continue
 				}
-				if n, ok := topo.NodeOf(d); ok && serves(d) {
+				if n, ok := topo.NodeOf(cmp.Or(pg.PrevOf(slot), d)); ok {
 					byZone[n.Zone]++
 				}
 			}

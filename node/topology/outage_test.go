@@ -85,3 +85,26 @@ func TestOutagesOfDisksAndTheirDurability(t *testing.T) {
 	require.Equal(t, "6 of 6 voters remain", o.Parts[0].State)
 	require.Greater(t, o.RebuildBytes, int64(100<<20))
 }
+
+// New shards of a moving slot are only on its target, or on an earlier target.
+func TestDurabilityCountsAMovingSlotOnlyWithAllItsDisks(t *testing.T) {
+	nines := func(without string) float64 {
+		f := sixVoters(t)
+		for i, pg := range f.PGs {
+			if slot := slices.Index(pg.Holders, 1); slot >= 0 {
+				f.PGs[i].Holders, f.PGs[i].Prev = slices.Clone(pg.Holders), make([]placement.DiskID, len(pg.Holders))
+				f.PGs[i].Holders[slot], f.PGs[i].Prev[slot] = 7, 1
+				f.PGs[i].Interim = []placement.Interim{{Slot: slot, Disk: 8}}
+			}
+		}
+		o, err := Without(f, []string{without})
+		require.NoError(t, err)
+		return o.Nines
+	}
+	withoutSource := nines("disk:1")
+	whole, err := Without(sixVoters(t), []string{"disk:8"})
+	require.NoError(t, err)
+	require.Less(t, withoutSource, whole.Nines)
+	require.Equal(t, withoutSource, nines("disk:7"))
+	require.Equal(t, withoutSource, nines("disk:8"))
+}

@@ -137,7 +137,7 @@ func checkNarrowing(f *health.Facts, row *pb.PlanRow, staying *placement.Topolog
 		if node == nil || root.Leaves(row, d.Node, d.ID) || !d.Admin.Counted() && f.Slots(d.ID) == 0 {
 			continue
 		}
-		if !d.Admin.Counted() || beat == nil || f.Liveness[d.Node].State != root.Up || data.Health(beat.Health) >= data.Failed {
+		if !d.Admin.Counted() || beat == nil || beat.Hung || f.Liveness[d.Node].State != root.Up || data.Health(beat.Health) >= data.Failed {
 			return refuse("bring it back or replace it; to go on without it, name it in --drain",
 				"the erasure codes do not fit the disks that would remain, and disk %d of %s is not working", d.ID, node.Name)
 		}

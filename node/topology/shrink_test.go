@@ -112,6 +112,7 @@ func TestShrinkingIsRefused(t *testing.T) {
 		"after a restore":             func(f *health.Facts) { f.Cluster.CollectionHeld = true },
 		"disk 1 of a1 is not working": func(f *health.Facts) { f.Disks[0].Admin = uint32(placement.DiskOut) },
 		"disk 2 of a2 is not working": func(f *health.Facts) { delete(f.Beats, 2) },
+		"disk 4 of b2 is not working": func(f *health.Facts) { f.Beats[4].Hung = true },
 		"disk 3 would be":             func(f *health.Facts) { f.Beats[3].Free = 1<<30/10 + 4096 },
 		"no disk would be left":       func(f *health.Facts) { f.Plan = &pb.PlanRow{Nodes: []uint32{1, 2, 3, 4, 5}} },
 	} {
