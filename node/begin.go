@@ -87,6 +87,7 @@ func (n *Node) openClients(writer uint32) {
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{
 		Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
+		Kept: n.kept, Keepers: n.keepers,
 		Refs: func(ctx context.Context, visit func(store.NS, string, store.BlobID)) error {
 			return n.Backups().EachRef(ctx, visit)
 		},

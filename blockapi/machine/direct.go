@@ -38,6 +38,9 @@ func (r *directRec) wire(c *wire.Coder) { wire.U32(c, &r.since) }
 
 var _ store.Keeper = (*Machine)(nil)
 
+// KeptKey returns the only key for which Keeps can be true.
+func (*Machine) KeptKey() []byte { return Key }
+
 // Keeps implements [store.Keeper]: a blob is kept as long as a journal that is not flushed
 // may name it.
 func (*Machine) Keeps(rd store.Reader, key []byte, blob store.BlobID) (kept bool, err error) {

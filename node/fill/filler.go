@@ -29,6 +29,11 @@ type Config struct {
 	Refs     RefsFunc
 	Logger   *slog.Logger
 
+	// Kept asks the owner of a blob, linearizably, whether a journal may name it; see [store.Keeper].
+	Kept func(context.Context, store.Owner, store.BlobID) (bool, error)
+	// Keepers returns all owners for which Kept can be true.
+	Keepers func(context.Context) ([]store.Owner, error)
+
 	Killpoint killpoint.Hook // nil but in tests
 }
 

@@ -25,11 +25,12 @@ func coordinator(pg *placement.PG) placement.DiskID {
 // toReencode returns the groups that this node is to re-encode now. Fills go first.
 func (f *Filler) toReencode() (rows []*placement.PG) {
 	view, mine := f.cfg.Root.View(), f.cfg.Local.ByID()
-	if view.Plan().GetReencoding() == nil {
+	topo, err := view.Topology()
+	if err != nil || view.Plan().GetReencoding() == nil {
 		return nil
 	}
 	for _, pg := range view.PGs() {
-		if pg.Target != nil && pg.Moving() == 0 && mine[coordinator(pg)] != nil {
+		if pg.Target != nil && !root.CanBackfill(topo, pg) && mine[coordinator(pg)] != nil {
 			rows = append(rows, pg)
 		}
 	}
@@ -68,10 +69,7 @@ func (f *Filler) reencode(ctx context.Context, p *Progress, pg *placement.PG) er
 		return err
 	}
 	if !listable {
-		if err := f.checkNoCommitPending(pg); err != nil {
-			return err
-		}
-		if err := f.verified(p); err != nil {
+		if err := f.checkUnlisted(ctx, p, pg, disks); err != nil {
 			return err
 		}
 	}
@@ -158,8 +156,13 @@ func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.Bl
 		return 0, err
 	}
 	// Before the owner is asked: a commit that comes later must be impossible by then.
-	if pending := f.checkNoCommitPending(pg); pending != nil && !allAnswered && f.mayBeAcknowledged(ctx, pg, id) {
-		return 0, fmt.Errorf("key %q of %s has too few shards on the disks that are in: %w", owner.Key, f.cfg.Root.View().Describe(owner.NS), pending)
+	if !allAnswered && f.mayBeAcknowledged(ctx, pg, id) {
+		if err := f.checkNoCommitPending(pg); err != nil {
+			return 0, fmt.Errorf("key %q of %s has too few shards on the disks that are in: %w", owner.Key, f.cfg.Root.View().Describe(owner.NS), err)
+		}
+		if err := f.checkNotJournaled(ctx, owner, id); err != nil {
+			return 0, err
+		}
 	}
 	if used, err := f.cfg.Used(ctx, owner, id); err != nil || !used {
 		return 0, err

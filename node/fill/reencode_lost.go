@@ -37,8 +37,12 @@ const pendingFor = 24 * time.Hour
 // they may return. Only the old encoding could read it then.
 func (f *Filler) checkNoCommitPending(pg *placement.PG) error {
 	view := f.cfg.Root.View()
-	for _, id := range pg.Holders {
+	sources := pg.Sources()
+	for _, id := range slices.Concat(pg.Holders, sources) {
 		d := view.Disk(id)
+		if slices.Contains(sources, id) && placement.AdminState(d.GetAdmin()).Counted() {
+			return store.Errorf(store.KindUnavailable, "re-encode", "disk %d is back, and its shards are backfilled first", id)
+		}
 		isOut := placement.AdminState(d.GetAdmin()) == placement.DiskOut
 		if isOut && d.Reason != root.RemovedReason && clustertime.Since(time.UnixMilli(d.ChangedMs)) < pendingFor {
 			return store.Errorf(store.KindUnavailable, "re-encode",
@@ -46,6 +50,21 @@ func (f *Filler) checkNoCommitPending(pg *placement.PG) error {
 		}
 	}
 	return nil
+}
+
+// checkUnlisted fails if a blob that none of the listed disks has may be needed.
+func (f *Filler) checkUnlisted(ctx context.Context, p *Progress, pg *placement.PG, listed []placement.DiskID) error {
+	if err := f.checkNoCommitPending(pg); err != nil {
+		return err
+	}
+	if err := f.checkNoneJournaled(ctx, pg); err != nil {
+		return err
+	}
+	// Those checks pass over a disk that is in again.
+	if now, _ := f.sourcesOf(pg); !slices.Equal(now, listed) {
+		return store.Errorf(store.KindConflict, "re-encode", "the disks of placement group %d have changed; its re-encoding starts over", pg.ID)
+	}
+	return f.verified(p)
 }
 
 // partialCursor is how far a re-encoding from lists that may lack blobs has come. It is not stored:

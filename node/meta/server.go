@@ -64,6 +64,7 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	f.Handle(methodDoBatch, s.doBatch)
 	f.Handle(MethodAsk, s.ask)
 	f.Handle(MethodUsed, s.used)
+	f.Handle(methodKept, s.kept)
 	f.Handle(MethodExpected, s.expected)
 	f.Handle(methodFates, s.fates)
 	f.Handle(methodSurvey, s.survey)

@@ -21,6 +21,17 @@ func awaitsReencoding(plan *pb.PlanRow, topo *placement.Topology, pg *placement.
 	return Successor(plan, pg.Policy) != 0 && !topo.AllIn(pg.Holders)
 }
 
+// CanBackfill reports whether a group has a moving slot with a disk that counts. Re-encoding waits
+// for such a slot. One whose target and sources are all lost may never move again.
+func CanBackfill(topo *placement.Topology, pg *placement.PG) bool {
+	for slot, prev := range pg.Prev {
+		if prev != 0 && slices.ContainsFunc(pg.DisksOf(slot), topo.Counted) {
+			return true
+		}
+	}
+	return false
+}
+
 // setTargets gives targets to groups that the plan re-encodes, a bounded number at a time,
 // and new ones to those whose disks are leaving. A group with a move to make gets none.
 func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan *pb.PlanRow, rows []placement.PG, moves []placement.Move) error {
@@ -44,7 +55,7 @@ func (p *Planner) setTargets(ctx context.Context, topo *placement.Topology, plan
 		case pg.Target != nil && topo.AllIn(pg.Target.Holders):
 			room--
 			space.promise(pg.Target.Holders)
-		case Successor(plan, pg.Policy) != 0 && pg.Moving() == 0 && !moving[pg.ID]:
+		case Successor(plan, pg.Policy) != 0 && !CanBackfill(topo, pg) && !moving[pg.ID]:
 			waiting = append(waiting, pg)
 		}
 	}
