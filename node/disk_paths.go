@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -154,7 +155,7 @@ func (n *Node) copiedElsewhere(p *diskPath) bool {
 
 // leaveOut records why a path has no open disk, and reports whether that is news.
 func (n *Node) leaveOut(p *diskPath, why error) bool {
-	p.blocked = diskfs.Transient(why)
+	p.blocked = diskfs.Transient(why) && !errors.Is(why, syscall.EROFS) // that is of one filesystem, not of the host
 	if p.problem == why.Error() {
 		return false
 	}

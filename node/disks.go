@@ -192,6 +192,9 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 	}
 	beats := n.data.Beats()
 	n.holders.Tell(beats)
+	if probes := n.writeProbes.Load(); probes != nil {
+		probes.noteReadOnly(beats)
+	}
 	r := &pb.HeartbeatRequest{Node: uint32(n.id.Node), Incarnation: n.id.Incarnation[:], Disks: beats}
 	for _, g := range n.Groups() {
 		if !g.IsLeader() {

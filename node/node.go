@@ -42,6 +42,8 @@ import (
 
 // Node is one running node.
 type Node struct {
+	writeProbes atomic.Pointer[writeProbes] // nil until they are started
+
 	cfg    *config.Config
 	id     *Identity
 	log    *slog.Logger

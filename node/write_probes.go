@@ -3,12 +3,15 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
+	"syscall"
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/writeprobe"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -37,6 +40,7 @@ func (n *Node) startWriteProbes(ctx context.Context) *writeProbes {
 			p.follow(ctx, n.data, &n.running)
 		}
 	})
+	n.writeProbes.Store(p)
 	return p
 }
 
@@ -68,6 +72,19 @@ func (p *writeProbes) follow(ctx context.Context, server *data.Server, running *
 // worthProbing is false for a disk that has failed or is suspended by a shortage: its heartbeat
 // says so. One whose writes are denied counts as hung, because that does not pass by itself.
 func worthProbing(d *disk.Disk) bool { return d.Failed() == nil || d.Denied() != nil }
+
+// noteReadOnly says so in the heartbeats of disks that hang because their filesystem is read-only.
+func (p *writeProbes) noteReadOnly(beats []*pb.DiskBeat) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, probe := range p.disks {
+		_, cause := probe.Stall()
+		i := slices.IndexFunc(beats, func(b *pb.DiskBeat) bool { return placement.DiskID(b.Disk) == probe.id })
+		if i >= 0 && beats[i].Hung && errors.Is(cause, syscall.EROFS) {
+			beats[i].Why = root.ReadOnlyReason
+		}
+	}
+}
 
 // stalls returns the disks that complete no writes. It waits for no I/O.
 func (p *writeProbes) stalls() (reports []*pb.StallReport) {

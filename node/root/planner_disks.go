@@ -171,7 +171,7 @@ func (p *Planner) silent(d placement.DiskID) bool {
 // failed reports whether a disk's node says that it cannot be vouched for. It may still
 // be read, and what it has is copied from it.
 func (p *Planner) failed(d placement.DiskID) bool {
-	return data.Health(p.client.live.Disk(d).GetHealth()) == data.Failed
+	return data.Health(p.client.live.Disk(d).GetHealth()) == data.Failed || p.readOnly(d)
 }
 
 // unplugged reports whether the node of a disk answers and does not have it. The

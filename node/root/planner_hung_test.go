@@ -57,3 +57,18 @@ func TestDisksThatTheHostKeepsClosedAreMarkedOutWithinTheLimits(t *testing.T) {
 	c.pass(1)
 	require.Equal(t, []uint32{1, 2, 3, 4}, c.disks(placement.DiskOut))
 }
+
+func TestReadOnlyDisksAreMarkedOutWithoutLimits(t *testing.T) {
+	c := startPlanned(t, 9)
+	readOnly := []uint32{3, 4, 5, 9, 10}
+	c.report = func(beat *pb.DiskBeat) {
+		if slices.Contains(readOnly, beat.Disk) {
+			beat.Hung, beat.Why = true, ReadOnlyReason
+		}
+	}
+	c.pass(12)
+	require.Equal(t, readOnly, c.disks(placement.DiskOut))
+	c.report = nil
+	c.pass(1)
+	require.Len(t, c.disks(placement.DiskIn), 18)
+}

@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/placement"
 )
@@ -88,6 +89,9 @@ func TestHungDiskIsMarkedOutAndComesBack(t *testing.T) {
 			broken.Store(true)
 			put("during")
 			awaitState(t, c, id, placement.DiskOut)
+			if o.cause == syscall.EROFS {
+				require.Equal(t, root.ReadOnlyReason, c.Node("a1").Root().Live().Disk(id).GetWhy())
+			}
 			s := awaitCondition(t, c, "disk-hung", "a1")
 			require.False(t, slices.ContainsFunc(s.Conditions, func(c health.Condition) bool { return c.Name == "disk-failed" }))
 			require.NoError(t, s.Serving(true))
