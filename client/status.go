@@ -110,6 +110,8 @@ type CheckResult struct {
 	Conditions []Condition `json:"conditions"`
 	// Listeners is set for the check "listeners", which passes even if it has a warning.
 	Listeners []Listener `json:"listeners,omitempty"`
+	// UnlistedNodes did not report their listeners. They are down, starting, or of an earlier release.
+	UnlistedNodes []string `json:"unlisted_nodes,omitempty"`
 }
 
 // Listener is an address that some nodes serve in the same way.

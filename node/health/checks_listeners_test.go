@@ -39,6 +39,7 @@ func TestListenerConditions(t *testing.T) {
 		require.True(t, result.OK, "the exit code of doctor must not change")
 		require.Equal(t, Healthy, status.Verdict)
 		require.Len(t, result.Listeners, 1)
+		require.Equal(t, []string{"a1", "c1"}, result.Unlisted)
 		if c.want == "" {
 			require.Equal(t, before.Conditions, status.Conditions, "%+v", c)
 			require.Equal(t, "the listeners of a1, c1 are unknown", result.What)

@@ -39,6 +39,8 @@ type CheckResult struct {
 	What       string      `json:"what"` // what was found, also when all is well
 	Conditions []Condition `json:"conditions"`
 	Listeners  []Listener  `json:"listeners,omitempty"` // of the check "listeners"
+	// Unlisted are the nodes that did not report their listeners.
+	Unlisted []string `json:"unlisted_nodes,omitempty"`
 }
 
 // check looks for conditions of one kind. ok says what is well if it finds none.
@@ -65,6 +67,7 @@ func Doctor(f *Facts) []CheckResult {
 		if c.name == listenersCheck {
 			r.OK = true
 			r.Listeners = f.listeners()
+			r.Unlisted = f.withoutListeners()
 		}
 		if len(r.Conditions) == 0 {
 			r.Conditions = []Condition{}

@@ -3,17 +3,26 @@ package cli
 import (
 	"bufio"
 	"context"
+	"io"
 	"os"
 	"strings"
 
 	"golang.org/x/sys/unix"
 )
 
+// prompts returns where questions go: standard error, unless only standard output is a terminal.
+func (g *global) prompts() io.Writer {
+	if !isTerminal(g.err) && isTerminal(g.out) {
+		return g.out
+	}
+	return g.err
+}
+
 // canAsk reports whether a person can see a question and answer it. A background job cannot: reading
 // its terminal would stop it.
 func (g *global) canAsk() bool {
 	in, ok := g.in.(*os.File)
-	if !ok || !isTerminal(in) || !isTerminal(g.err) {
+	if !ok || !isTerminal(in) || !isTerminal(g.prompts()) {
 		return false
 	}
 	foreground, err := unix.IoctlGetInt(int(in.Fd()), unix.TIOCGPGRP)

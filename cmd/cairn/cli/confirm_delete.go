@@ -34,7 +34,7 @@ func (g *global) confirmDeletion(ctx context.Context, api *cluster, name string,
 	} else if err != nil || d.empty {
 		return d, err
 	}
-	fmt.Fprintln(g.err, d.contents)
+	fmt.Fprintln(g.prompts(), d.contents)
 	if !g.confirm(ctx, fmt.Sprintf("Delete %s?", plain(name))) {
 		return d, &store.Error{Op: "delete", Kind: store.KindCanceled, Resource: name, Hint: "nothing was changed"}
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -145,4 +146,19 @@ func TestDeleteAsksOnATerminal(t *testing.T) {
 		require.Zero(t, Main(args, terminal, io.Discard, io.Discard), "nobody would see the question")
 		require.Equal(t, []string{"DELETE " + path, "DELETE " + path, "DELETE " + path}, drain())
 	}
+}
+
+func TestDeleteAsksWithStandardErrorRedirected(t *testing.T) {
+	calls := make(chan string, 100)
+	master, terminal := openTerminal(t)
+	_, err := master.WriteString("n\n")
+	require.NoError(t, err)
+	require.NotZero(t, Main([]string{"--admin", deletionAPI(t, calls), "volume", "delete", "db"}, terminal, terminal, io.Discard))
+	require.Equal(t, "GET /v1/volumes/db", <-calls)
+	require.Empty(t, calls)
+	_, err = terminal.WriteString("\x00")
+	require.NoError(t, err)
+	shown, err := bufio.NewReader(master).ReadString(0)
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)holds 3 GiB.*\[y/N\]`, shown)
 }

@@ -151,7 +151,7 @@ func (g *global) chooseTrust(ctx context.Context, saved *savedContext, answers *
 // ask reads a line. On a terminal it prompts first, and does not echo a secret.
 func (g *global) ask(answers *bufio.Reader, prompt string, secret bool) string {
 	if in, ok := g.in.(*os.File); ok && isTerminal(in) {
-		fmt.Fprint(g.err, prompt)
+		fmt.Fprint(g.prompts(), prompt)
 		if was, err := unix.IoctlGetTermios(int(in.Fd()), unix.TCGETS); secret && err == nil {
 			quiet := *was
 			quiet.Lflag = quiet.Lflag&^unix.ECHO | unix.ECHONL

@@ -47,8 +47,8 @@ func confirmRemoval(ctx context.Context, g *global, name string) error {
 	if err != nil || !holds {
 		return err
 	}
-	fmt.Fprintf(g.err, "Node %s is not drained. If you remove it, its data has less redundancy until it is rebuilt\n", name)
-	fmt.Fprintf(g.err, "on other disks, and the node cannot rejoin. `cairn plan --without %s` shows the effect.\n", name)
+	fmt.Fprintf(g.prompts(), "Node %s is not drained. If you remove it, its data has less redundancy until it is rebuilt\n", name)
+	fmt.Fprintf(g.prompts(), "on other disks, and the node cannot rejoin. `cairn plan --without %s` shows the effect.\n", name)
 	if g.confirm(ctx, fmt.Sprintf("Remove %s?", name)) {
 		return nil
 	}

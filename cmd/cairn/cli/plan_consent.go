@@ -20,7 +20,7 @@ func applyChange(ctx context.Context, g *global, api *cluster, change client.Top
 	if err != nil || !plan.NeedsConsent {
 		return nil, rejection
 	}
-	fmt.Fprint(g.err, renderPlan(*plan))
+	fmt.Fprint(g.prompts(), renderPlan(*plan))
 	if !g.confirm(ctx, "Apply this plan and give up that protection?") {
 		return nil, &client.Error{Kind: client.KindConflict, Message: "the plan was not applied; nothing was changed"}
 	}

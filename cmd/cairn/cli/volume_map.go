@@ -111,7 +111,11 @@ func (g *global) printMapping(m *mapping) error {
 	}
 	_, err := fmt.Fprintf(g.out, "%s is mapped at %s (%s, %d GiB%s)\n", m.Name, m.Path, m.Device, m.SizeBytes>>30, mode)
 	if len(m.Nodes) == 1 {
-		fmt.Fprintf(g.err, "cairn: only the address %s serves the volume, so I/O waits while that node is down; without nbd_tls, nodes on other hosts listen only on loopback\n", m.Nodes[0])
+		cause := ""
+		if !m.TLS {
+			cause = "; without nbd_tls, nodes on other hosts listen only on loopback"
+		}
+		fmt.Fprintf(g.err, "cairn: only the address %s serves the volume, so I/O waits while that node is down%s\n", m.Nodes[0], cause)
 	}
 	return err
 }

@@ -29,7 +29,8 @@ const remoteNBDHint = "to map a volume on another host, set `nbd_tls: {auto: tru
 const mapCallTime = 10 * time.Second
 
 // openVolume finds the nodes, gets a certificate if they require one, and connects. The state of
-// an earlier worker stands in for an admin API that is down. openVolume notes the endpoints in it.
+// an earlier worker stands in for an admin API that is down. openVolume notes in it the endpoints,
+// and whether it uses TLS.
 func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState, log *slog.Logger) (*failover.Volume, error) {
 	cfg := failover.Config{Export: o.name, Host: o.host, ReadOnly: o.readOnly, Logger: log}
 	for _, node := range o.nodes {
@@ -95,6 +96,7 @@ func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState,
 			v.Close()
 			return nil, usagef("map %s: %s belongs to another cluster than the admin API (%s)", o.name, cfg.Servers[0], remoteNBDHint)
 		}
+		state.TLS = secure
 		if secure {
 			go cert.keepFresh(ctx, log)
 		}

@@ -42,6 +42,7 @@ type mapState struct {
 	Host     string   `json:"host,omitempty"`
 	Node     string   `json:"node,omitempty"` // the NBD address in use
 	Nodes    []string `json:"nodes"`
+	TLS      bool     `json:"tls,omitempty"`
 	// Endpoints issue client certificates. They are known only from the admin API.
 	Endpoints []string `json:"endpoints,omitempty"`
 	Worker    int      `json:"worker_pid,omitempty"`
