@@ -60,6 +60,9 @@ type AccessExplanation struct {
 	Reason       string             `json:"reason"`
 	Notes        []string           `json:"notes"` // factors other than policies
 	Policies     []PolicyEvaluation `json:"policies"`
+	// DependsOn lists condition keys that policies test and that the query does not give. A request
+	// that has them may get another decision.
+	DependsOn []string `json:"depends_on,omitempty"`
 }
 
 // PolicyEvaluation is the result of one policy for an [AccessQuery].

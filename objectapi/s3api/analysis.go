@@ -96,6 +96,7 @@ func (a analysis) Explain(ctx context.Context, asked *analyzer.Question) (*analy
 	}
 	x := analyzer.NewExplanation(e, notes...)
 	x.Owner = q.b.Owner
+	x.DependsOn = asked.Unknown(question.Given)
 	if err := q.checkCaller(); x.Allowed && err != nil {
 		x.Allowed, x.Reason = false, toS3(err).Message
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -15,11 +16,22 @@ import (
 func explainAccess(v *visit) (*ui.Page, error) {
 	q := client.AccessQuery{Principal: strings.TrimSpace(cmp.Or(v.query("as"), v.who.ARN())), Action: strings.TrimSpace(v.query("action")), Resource: v.query("resource")}
 	page := &ui.Page{Title: "Access", Tabs: v.tabs(accessTabs)}
-	question := ui.Card{Title: "Test a request without making it", Body: ui.Filter("Explain",
+	fields := []ui.Field{
 		filled(needed("as", "User or role", ""), q.Principal),
 		filled(needed("action", "Action", ""), q.Action, "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListBucket", "ec2:AttachVolume", "elasticfilesystem:ClientMount"),
 		filled(needed("resource", "ARN or s3://BUCKET/KEY", ""), q.Resource),
-	)}
+	}
+	var keys []string
+	for n := 1; v.r.URL.Query().Has(keyField(n)); n++ {
+		key := v.query(keyField(n))
+		if key != "" {
+			keys = append(keys, key)
+		}
+	}
+	for i, key := range append(slices.Clone(keys), "") {
+		fields = append(fields, filled(line(keyField(i+1), fmt.Sprint("Condition key ", i+1, ", as NAME=VALUE"), ""), key))
+	}
+	question := ui.Card{Title: "Test a request without making it", Body: ui.Filter("Explain", fields...)}
 	if page.Body = question; q.Action == "" {
 		return page, nil
 	}
@@ -29,20 +41,40 @@ func explainAccess(v *visit) (*ui.Page, error) {
 	if !strings.Contains(q.Principal, ":") && !strings.Contains(q.Principal, ".amazonaws.com") && q.Principal != "anonymous" {
 		q.Principal = "arn:aws:iam::" + v.who.AccountID() + ":user/" + q.Principal
 	}
-	page.Body = []any{question, v.cards(card{title: "Decision", load: func() (any, error) { return v.evaluate(q) }})}
+	page.Body = []any{question, v.cards(card{title: "Decision", load: func() (any, error) { return v.evaluate(q, keys) }})}
 	return page, nil
 }
 
-func decision(allowed bool, reason any) any {
-	if allowed {
-		return ui.Verdict(ui.Good, "Allowed", reason)
+// decision shows the verdict. It is not "Allowed" if keys are unknown, or if the user comes from a
+// real denial.
+func decision(x *client.AccessExplanation, wasDenied bool) any {
+	unknown := "Policies test " + strings.Join(x.DependsOn, ", ") + ", so the result depends on the request's values. Enter them as condition keys."
+	switch {
+	case !x.Allowed:
+		return []any{ui.Verdict(ui.Bad, "Denied", ui.Prose(x.Reason)), when[any](len(x.DependsOn) > 0, ui.P(unknown))}
+	case len(x.DependsOn) > 0:
+		return ui.Verdict(ui.Warning, "Depends on the request", unknown)
+	case wasDenied:
+		return ui.Verdict(ui.Warning, "Not explained", "The policies do not deny this action now. They have changed, or the request needed something else. "+
+			"For example, S3 denies a missing object to a user who may not list the bucket.")
 	}
-	return ui.Verdict(ui.Bad, "Denied", reason)
+	return ui.Verdict(ui.Good, "Allowed", ui.Prose(x.Reason))
 }
 
 // evaluate asks the analyzer, which decides with the code of the real request. The admin API
 // answers this for every user of the console, within that user's permissions.
-func (v *visit) evaluate(q client.AccessQuery) (any, error) {
+func (v *visit) evaluate(q client.AccessQuery, keys []string) (any, error) {
+	q.ConditionKeys = map[string][]string{}
+	var flags []string
+	for _, key := range keys {
+		name, value, ok := strings.Cut(key, "=")
+		if !ok || !strings.Contains(name, ":") {
+			return nil, invalid("%q is not a condition key. Write NAME=VALUE, such as s3:prefix=home/.", key)
+		}
+		name = strings.TrimSpace(name)
+		q.ConditionKeys[name] = append(q.ConditionKeys[name], value)
+		flags = append(flags, "--key", name+"="+value)
+	}
 	x, err := v.Admin.ExplainAccess(v.ctx, q)
 	if err != nil {
 		return nil, err
@@ -57,8 +89,8 @@ func (v *visit) evaluate(q client.AccessQuery) (any, error) {
 			table.Add([]any{p.Name, ui.Muted(p.Kind)}, strings.TrimSpace(fmt.Sprint(s.Number, " ", s.Sid)), effect, ui.Prose(s.Reason))
 		}
 	}
-	command := ui.Command(sh("cairn iam explain", flag("--as", q.Principal), q.Action, q.Resource))
-	return []any{decision(x.Allowed, ui.Prose(x.Reason)), ui.List(x.Notes), when[any](len(x.Policies) > 0, table), when[any](v.operator, command)}, nil
+	command := ui.Command(sh("cairn iam explain", flag("--as", q.Principal), q.Action, q.Resource, flags))
+	return []any{decision(x, v.query("denied") != ""), ui.List(x.Notes), when[any](len(x.Policies) > 0, table), when[any](v.operator, command)}, nil
 }
 
 func showPublic(v *visit) (*ui.Page, error) {

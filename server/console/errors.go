@@ -105,13 +105,12 @@ func unless(err error, codes ...string) error {
 	return err
 }
 
-var denial = regexp.MustCompile(`to perform: (\S+) on resource: "?([^\s"]+)`)
-
 // explain renders an error, and for a denial the way to its reasons.
 func (v *visit) explain(err error) any {
 	_, message := describe(err)
-	if m := denial.FindStringSubmatch(message); m != nil {
-		return ui.P(message, " ", link("Why was this denied?", href("/explain", "as", v.who.ARN(), "action", m[1], "resource", m[2])))
+	to := v.denialURL(err)
+	if to != "" {
+		return ui.P(message, " ", link("Why was this denied?", to))
 	}
 	return ui.P(ui.Prose(message))
 }

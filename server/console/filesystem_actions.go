@@ -21,7 +21,7 @@ func createFilesystem(v *visit) (*action, error) {
 			done:    "Created the filesystem " + req.Name + ".", next: func() string { return filesystemURL(created) },
 			run: func() (err error) {
 				created, err = v.filesystems(v.administrator).CreateFilesystem(v.ctx, req)
-				return err
+				return withKeys(err, fmt.Sprint("elasticfilesystem:Encrypted=", req.Encrypted))
 			},
 		}
 	}}, nil

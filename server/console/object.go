@@ -71,7 +71,7 @@ func showObject(v *visit) (*ui.Page, error) {
 	} else if err != nil {
 		// A response to HEAD has no message.
 		_, reason := v.S3.GetObject(v.ctx, &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version), IfMatch: aws.String(`"none"`)})
-		return nil, cmp.Or(reason, err)
+		return nil, o.readFailure(cmp.Or(reason, err))
 	}
 	page.Actions = []ui.Link{primary("Download", o.url("download")), link("Share", o.url("object/share")), danger("Delete", o.url("object/delete"))}
 	cards := v.cards(

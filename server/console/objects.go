@@ -47,7 +47,7 @@ func (v *visit) currentObjects(prefix, delimiter, token string, limit int32) (l 
 		MaxKeys: &limit, EncodingType: types.EncodingTypeUrl,
 	})
 	if err != nil {
-		return l, err
+		return l, withKeys(err, listingKeys(prefix, delimiter, limit)...)
 	}
 	l = listing{entries: folders(out.CommonPrefixes), next: aws.ToString(out.NextContinuationToken)}
 	for _, o := range out.Contents {
@@ -63,7 +63,7 @@ func (v *visit) versions(prefix, delimiter, key, version string, limit int32) (l
 		MaxKeys: &limit, EncodingType: types.EncodingTypeUrl,
 	})
 	if err != nil {
-		return l, err
+		return l, withKeys(err, listingKeys(prefix, delimiter, limit)...)
 	}
 	for _, o := range out.Versions {
 		l.entries = append(l.entries, entry{

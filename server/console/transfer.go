@@ -47,7 +47,7 @@ func download(v *visit) error {
 		out, err = v.S3.GetObject(v.ctx, request)
 	}
 	if err != nil {
-		return err
+		return o.readFailure(err)
 	}
 	defer out.Body.Close()
 	h, status := v.w.Header(), http.StatusOK

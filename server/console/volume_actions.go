@@ -35,7 +35,8 @@ func (v *visit) volumeCreation(req client.CreateVolumeRequest) step {
 		done: "Created the volume " + req.Name + ".", next: func() string { return under("/volumes", created.ID) },
 		run: func() (err error) {
 			created, err = v.volumes(v.administrator).CreateVolume(v.ctx, req)
-			return err
+			return withKeys(err, when(req.SizeGiB > 0, fmt.Sprint("ec2:VolumeSize=", req.SizeGiB)), when(req.Type != "", "ec2:VolumeType="+req.Type),
+				when(req.IOPS > 0, fmt.Sprint("ec2:VolumeIops=", req.IOPS)), when(req.Encrypted, "ec2:Encrypted=true"))
 		},
 	}
 }
@@ -81,7 +82,8 @@ func resizeVolume(v *visit) (*action, error) {
 				command: v.either(sh("cairn volume resize", name, fmt.Sprint(n, "GiB")), sh("aws ec2 modify-volume", "--volume-id", x.ID, "--size", n)),
 				done:    "The volume now has " + gib(n) + ".",
 				run: func() error {
-					return failure(v.volumes(v.administrator).UpdateVolume(v.ctx, x.ID, client.VolumeUpdate{SizeGiB: n}))
+					_, err := v.volumes(v.administrator).UpdateVolume(v.ctx, x.ID, client.VolumeUpdate{SizeGiB: n})
+					return withKeys(err, fmt.Sprint("ec2:VolumeSize=", n))
 				},
 			}
 		}}

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
@@ -66,7 +67,26 @@ func (a volumeAnalysis) Explain(ctx context.Context, q *analyzer.Question) (*ana
 	if err != nil {
 		return nil, err
 	}
+	if strings.EqualFold(q.Action, "ec2:ModifyVolume") {
+		return explainModification(*q, r), nil
+	}
 	return q.Ask(r.Request(q.Action, q.Who)), nil
+}
+
+// explainModification asks about a volume as it is and as it will be, like [permit.Demands.Modification].
+func explainModification(q analyzer.Question, volume permit.Resource) *analyzer.Explanation {
+	changed := []string{"ec2:volumesize", "ec2:volumetype", "ec2:volumeiops", "ec2:volumethroughput"}
+	before := q
+	before.Keys = maps.Clone(q.Keys)
+	for _, key := range changed {
+		delete(before.Keys, key)
+	}
+	x := before.Ask(volume.Request(q.Action, q.Who))
+	if !x.Allowed {
+		return x
+	}
+	q.Changed = changed
+	return q.Ask(volume.Request(q.Action, q.Who))
 }
 
 type fileAnalysis struct {

@@ -29,6 +29,8 @@ type Question struct {
 	Origin           *iam.Origin
 	Action, Resource string
 	Keys             iam.Keys
+	// Changed are keys of the resource that the request may set to other values.
+	Changed []string
 }
 
 // Explanation is the answer to a [Query].
@@ -38,6 +40,9 @@ type Explanation struct {
 	Reason       string   `json:"reason"`
 	Notes        []string `json:"notes"` // what had a say besides policies
 	Policies     []Policy `json:"policies"`
+	// DependsOn are condition keys that policies test and that only the real request has. With them,
+	// the decision may be another.
+	DependsOn []string `json:"depends_on,omitempty"`
 
 	Owner string `json:"-"` // the canonical id of the resource's account; empty: the caller's
 }
@@ -74,25 +79,30 @@ func NewExplanation(e iam.Explanation, notes ...string) *Explanation {
 // Ask explains the request that a service has made of the question, with the question's keys and
 // origin put in.
 func (q *Question) Ask(r iam.Request, notes ...string) *Explanation {
-	r.Keys, r.Origin = overlay{q.Keys, r.Keys}, q.Origin
+	tested := iam.Keys{}
+	r.Keys, r.Origin = overlay{q.Keys, r.Keys, tested}, q.Origin
 	if r.Granted != policy.Silent {
 		notes = append(notes, "The resource is granted to, or shared with, the caller or its account.")
 	}
 	x := NewExplanation(q.Who.Explain(&r), notes...)
 	x.Owner = r.Owner
+	x.DependsOn = q.Unknown(tested)
 	return x
 }
 
 type overlay struct {
-	top   iam.Keys
-	below policy.Context // may be nil
+	top    iam.Keys
+	below  policy.Context // may be nil
+	tested iam.Keys       // gets each key that a policy asks for
 }
 
 func (o overlay) Values(key string) []string {
-	if values, ok := o.top[key]; ok || o.below == nil {
-		return values
+	values, given := o.top[key]
+	if !given && o.below != nil {
+		values = o.below.Values(key)
 	}
-	return o.below.Values(key)
+	o.tested[key] = values
+	return values
 }
 
 var actionForm = regexp.MustCompile(`^[\w-]+:\w+$`)
@@ -116,7 +126,7 @@ func (a *Analyzer) explain(ctx context.Context, who *iam.Identity, from *iam.Ori
 	if !actionForm.MatchString(query.Action) || field(query.Resource, serviceField) == "" && query.Resource != "*" {
 		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
 	}
-	q := &Question{who, from, query.Action, query.Resource, iam.Keys{}}
+	q := &Question{Who: who, Origin: from, Action: query.Action, Resource: query.Resource, Keys: iam.Keys{}}
 	for key, values := range query.Keys {
 		q.Keys[strings.ToLower(key)] = append(q.Keys[strings.ToLower(key)], values...)
 	}

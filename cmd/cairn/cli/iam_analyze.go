@@ -146,6 +146,9 @@ func printExplanation(w io.Writer, e *client.AccessExplanation) {
 		verdict = "allowed"
 	}
 	fmt.Fprintf(w, "%s: %s\n", verdict, harmless(e.Reason))
+	if len(e.DependsOn) > 0 {
+		fmt.Fprintf(w, "note: The result depends on %s. Pass the request's values with --key.\n", harmless(strings.Join(e.DependsOn, ", ")))
+	}
 	for _, note := range e.Notes {
 		fmt.Fprintln(w, "note:", note)
 	}
