@@ -141,6 +141,8 @@ type AccessKey struct {
 	// LastUsed is zero if the key was never used. Of the uses within 15 minutes, only the first is recorded.
 	LastUsed        time.Time `json:"last_used,omitzero"`
 	LastUsedService string    `json:"last_used_service,omitempty"` // such as "s3"
+	// LastUsedHidden says that the last use is left out, because the caller lacks iam:GetAccessKeyLastUsed.
+	LastUsedHidden bool `json:"last_used_hidden,omitempty"`
 }
 
 // MFADevice is a virtual device that generates one-time passwords.

@@ -46,15 +46,19 @@ func (i *Identity) AdminAccess(from *Origin, action string, narrow ...string) (A
 			Hint: "only users and roles of the root account can use the admin API",
 		}
 	}
-	candidates := append([]string{action}, narrow...)
+	candidates := []string{action}
 	if action == ActionRead {
 		candidates = append(candidates, ActionReadAccount)
 	}
+	candidates = append(candidates, narrow...)
 	access := AdminAccess{Acting: i}
 	open := false
 	for _, name := range candidates {
 		r := &Request{Action: name, Resource: "*", Origin: from}
 		v := i.Decide(r)
+		if name == ActionReadAccount {
+			v = access.Acting.Decide(r) // so far widened by ActionRead alone, which includes it in each layer
+		}
 		if v.Decision == policy.Deny && name == action {
 			break
 		}

@@ -13,6 +13,9 @@ type Request struct {
 	Action   string // such as "s3:GetObject"
 	Resource string // an ARN, or "*"
 	Owner    string // the canonical id of the resource's account; empty: the caller's
+	// Every says that the action is done to every resource that Resource matches; see [policy.Set].
+	// Without an Owner they may be of any account.
+	Every bool
 
 	Policy *policy.Policy // the resource's own, if it has one
 	// Granted is what the resource allows in other ways: an ACL or a shared snapshot
@@ -132,6 +135,9 @@ func (i *Identity) question(r *Request) *policy.Request {
 		q = i.Names()
 	}
 	q.Action, q.Resource, q.Context = r.Action, r.Resource, i.Keys(r)
+	if r.Every {
+		q.Set = r.set()
+	}
 	return &q
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -243,6 +244,13 @@ func updateFileSystem(q *request) (any, error) {
 func deleteFileSystem(q *request) (any, error) {
 	f, err := q.find(q.id)
 	if err != nil || f.Deleting {
+		return nil, err
+	}
+	resource, err := guard.ResourceOf(f, q.cfg.Region)
+	if err != nil {
+		return nil, err
+	}
+	if err := resource.AuthorizeContents(q.Context(), q.cfg.Files, q.Who, q.Origin); err != nil {
 		return nil, err
 	}
 	s, err := f.Settings()

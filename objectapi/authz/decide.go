@@ -47,7 +47,7 @@ func (q *Question) prepare() {
 	if q.Version != "" && q.Action == DeleteObject {
 		q.action.bucket = 0 // no ACL lets another destroy a version
 	}
-	q.asked = iam.Request{Action: q.Action, Resource: q.Resource, Owner: q.Bucket.Owner, Keys: q, Origin: q.Origin}
+	q.asked = iam.Request{Action: q.Action, Resource: q.Resource, Owner: q.Bucket.Owner, Every: q.Every, Keys: q, Origin: q.Origin}
 	if q.Version != "" {
 		q.asked.Action = cmp.Or(q.action.versioned, q.Action)
 	}

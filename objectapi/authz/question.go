@@ -49,6 +49,8 @@ type Question struct {
 	Version string // as the request names it; "": it does not
 	// New says that the object is the one which the request makes, not one that is there.
 	New bool
+	// Every says that Key ends in a "*" that stands for every object under the prefix before it.
+	Every bool
 	// Resource, if set, is the ARN of something that is no bucket. Bucket then only has an owner.
 	Resource string
 	// Given are condition keys that take the place of the request's. Each is made once, however

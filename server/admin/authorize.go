@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
@@ -103,13 +104,15 @@ func (c *check) noteResources(p permission) error {
 }
 
 // mayHave refuses control of the cluster to a caller from whom IAM keeps access keys. Whoever
-// controls the cluster can act as the root user and as every other user.
+// controls the cluster can act as the root user and as every other user, so a denial for any one
+// user closes the routes that amount to root.
 func (c *check) mayHave(p power) error {
 	if p == powerResource {
 		return nil
 	}
 	for _, arn := range []string{iam.RootARN(c.who.AccountID()), iamARN(c.who.CanonicalID, "user/*")} {
-		q := &iam.Request{Action: "iam:CreateAccessKey", Resource: arn, Origin: c.origin}
+		q := &iam.Request{Action: "iam:CreateAccessKey", Resource: arn, Owner: c.who.CanonicalID, Origin: c.origin}
+		q.Every = p == powerRoot && strings.HasSuffix(arn, "*")
 		v := c.Acting.Decide(q)
 		barred := v.Decision == policy.Deny || v.By == iam.LayerCredentials
 		if barred || p == powerRoot && !v.Allowed() {
@@ -127,12 +130,17 @@ func (c *check) ask(q iam.Request) error {
 		return err
 	}
 	c.call.Touch(q.Resource, q.Owner)
+	c.abroad = c.abroad || c.foreign(q.Owner) && c.EveryAccount
+	return c.decide(q)
+}
+
+// decide is ask without a trace in the audit.
+func (c *check) decide(q iam.Request) error {
 	if c.who == nil {
 		return nil
 	}
 	if c.foreign(q.Owner) && c.EveryAccount {
 		q.Granted = max(q.Granted, policy.AllowAccount)
-		c.abroad = true
 	}
 	if q.Origin == nil {
 		q.Origin = c.origin

@@ -1,8 +1,10 @@
 package admin_test
 
 import (
+	"encoding/json"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -148,9 +150,10 @@ func TestPolicies(t *testing.T) {
 			w.root.newUser(t, allow("*"), deny("arn:aws:iam::*:*", "iam:*")),
 			w.root.newUser(t, allow("*"), deny("arn:aws:iam::*:user/*", "iam:CreateAccessKey")),
 			w.root.newUser(t, allow("cairn:*"), deny("arn:aws:iam::*:root", "iam:Create*")),
+			w.root.newUser(t, allow("*"), deny("arn:aws:iam::*:user/exec/boss", "iam:*")),
 			bounded,
 		} {
-			for _, pattern := range routesLike(t, `^(POST|DELETE) /v1/(iam/(keys|mfa|import|accounts)|token|metrics-token|backup|restore|recover|ca|s3|targets$)`) {
+			for _, pattern := range routesLike(t, `^(POST|DELETE) /v1/(iam/(keys|mfa|import|accounts)|token|metrics-token|backup|restore|recover|ca|s3|bucket-signers/.bucket.$|targets$)`) {
 				r := own.call(t, u, pattern)
 				assert.Contains(t, r.body, "iam:CreateAccessKey", "%s by user %d", pattern, i)
 			}
@@ -182,6 +185,95 @@ func TestPolicies(t *testing.T) {
 			r := w.root.newUser(t, allow("cairn:*"), deny("*", c.action)).admin(t, c.route, c.body)
 			assert.Equal(t, http.StatusForbidden, r.status, "%s: %s", c.route, r.body)
 			assert.Contains(t, r.body, c.action, c.route)
+		}
+	})
+
+	t.Run("a denial of one resource holds for routes that act on many", func(t *testing.T) {
+		ifTagged := func(statement object) object {
+			statement["Condition"] = object{"StringEquals": object{"aws:ResourceTag/env": "prod"}}
+			return statement
+		}
+		f := newFilesystem(t, w, "test", nil)
+		w.root.admin(t, "POST /v1/files/"+f.id+"/shares", object{"name": "s"}).ok(t)
+		w.root.admin(t, "POST /v1/files/"+f.id+"/snapshots", object{"name": "s"}).ok(t)
+		must(w.api.CreateAccount(t.Context(), "leaving"))(t)
+		const secrets, volumes = "arn:aws:s3:::of-root/secret/*", "arn:aws:ec2:*:*:volume/*"
+		for _, c := range []struct {
+			denial object
+			route  string
+			body   object
+		}{
+			{deny(secrets, "s3:DeleteObject"), "POST /v1/bucket-keys/of-root/erase", nil},
+			{deny("arn:aws:s3:::of-acme/a", "s3:DeleteObjectVersion"), "POST /v1/bucket-keys/of-acme/erase", nil},
+			{deny(secrets, "s3:GetObject"), "POST /v1/bucket-signers/of-root", object{"prefix": "sec"}},
+			{deny(volumes, "ec2:CreateSnapshot"), "POST /v1/schedules", nil},
+			{deny("arn:aws:ec2:*:*:volume/"+other.volume, "ec2:CreateSnapshot"), "DELETE /v1/schedules/s", nil},
+			{deny("arn:aws:ec2:*::snapshot/"+own.snapshot, "ec2:DeleteSnapshot"), "POST /v1/schedules", nil},
+			{deny(volumes, "ec2:DeleteVolume"), "POST /v1/retentions", nil},
+			{ifTagged(deny("*", "ec2:DeleteVolume")), "DELETE /v1/retentions/r", nil},
+			{deny("arn:aws:iam::*:user/exec/boss", "iam:DeleteAccessKey"), "POST /v1/iam/import", object{"account": "root", "path": "/exec/"}},
+			{ifTagged(deny("*", "iam:DeleteUser")), "DELETE /v1/iam/accounts/leaving", nil},
+			{deny("arn:aws:elasticfilesystem:*:*:access-point/*", "elasticfilesystem:DeleteAccessPoint"), "DELETE /v1/files/" + f.id, nil},
+			{deny("*", "backup:DeleteRecoveryPoint"), "DELETE /v1/files/" + f.id, nil},
+		} {
+			u := w.root.newUser(t, allow("*", "cairn:*"), c.denial)
+			r := u.admin(t, c.route, c.body)
+			assert.Equal(t, http.StatusForbidden, r.status, "%s: %s", c.route, r.body)
+			assert.Contains(t, r.body, c.denial["Action"].([]string)[0], c.route)
+			if strings.Contains(c.route, "/files/") {
+				assert.True(t, u.efs(t, "DELETE", "file-systems/"+f.id).denied(t))
+			}
+		}
+
+		elsewhere := w.root.newUser(t, allow("cairn:*"), deny("arn:aws:s3:::other/*", "s3:*"), deny("arn:aws:ec2:*:*:instance/*", "ec2:*"),
+			deny("arn:aws:iam::*:user/exec/*", "iam:Attach*"), deny("*", "backup:*"))
+		elsewhere.admin(t, "POST /v1/bucket-keys/"+newBucket(t, w, "", nil).name+"/erase").ok(t)
+		elsewhere.admin(t, "POST /v1/iam/import", object{"account": "root", "path": "/staff/"}).ok(t)
+		elsewhere.admin(t, "DELETE /v1/iam/accounts/leaving").ok(t)
+		elsewhere.admin(t, "DELETE /v1/files/"+newFilesystem(t, w, "test", nil).id).ok(t)
+		wildcard := w.userWith(t, "AdministratorAccess")
+		for _, c := range []struct {
+			route string
+			body  object
+		}{
+			{"POST /v1/schedules", object{"name": "s", "tag_key": "a", "tag_value": "b", "every_hours": 1, "keep": 1}},
+			{"DELETE /v1/schedules/s", nil},
+			{"POST /v1/retentions", object{"name": "r", "days": 1}},
+			{"DELETE /v1/retentions/r", nil},
+		} {
+			require.Contains(t, wildcard.admin(t, c.route, c.body).body, "covers every account")
+			elsewhere.admin(t, c.route, c.body).ok(t)
+		}
+	})
+
+	t.Run("cairn:Read includes cairn:ReadAccount in each layer", func(t *testing.T) {
+		const readOnly = "arn:aws:iam::aws:policy/ReadOnlyAccess"
+		for boundary, u := range map[string]*principal{
+			readOnly: w.root.newUser(t, allow("cairn:Read")), w.newPolicy(t, allow("cairn:Read")): w.userWith(t, "ReadOnlyAccess"),
+		} {
+			w.root.query(t, "iam", "PutUserPermissionsBoundary", "UserName", u.name, "PermissionsBoundary", boundary).ok(t)
+			u.admin(t, "GET /v1/status").ok(t)
+			volumes := u.admin(t, "GET /v1/volumes").ok(t).body
+			require.Contains(t, volumes, own.volume)
+			require.NotContains(t, volumes, other.volume)
+		}
+	})
+
+	t.Run("the list of keys shows what IAM would", func(t *testing.T) {
+		hidden := w.root.newUser(t)
+		for _, grant := range []string{"*", "cairn:Read"} {
+			u := w.root.newUser(t, allow(grant), deny("arn:aws:iam::*:user/"+hidden.name, "iam:*"), deny("arn:aws:iam::*:root", "iam:GetAccessKeyLastUsed"))
+			var keys []client.AccessKey
+			require.NoError(t, json.Unmarshal([]byte(u.admin(t, "GET /v1/iam/keys").ok(t).body), &keys))
+			var ids []string
+			for _, k := range keys {
+				ids = append(ids, k.ID)
+				require.Equal(t, k.Owner == "root", k.LastUsedHidden, k.Owner)
+				require.True(t, !k.LastUsedHidden || k.LastUsed.IsZero() && k.LastUsedService == "")
+			}
+			require.Subset(t, ids, []string{u.keys.AccessKeyID, own.accessKey})
+			require.NotContains(t, ids, hidden.keys.AccessKeyID)
+			require.Equal(t, grant != "*", slices.Contains(ids, other.accessKey))
 		}
 	})
 

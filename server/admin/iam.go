@@ -77,11 +77,14 @@ func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
 
 func (s *Server) keys(r *http.Request) (any, error) {
 	list, err := s.cfg.IAM.Keys(r.Context(), r.URL.Query().Get("account"))
+	if err != nil {
+		return nil, err
+	}
 	out := []client.AccessKey{}
 	for _, k := range list {
 		out = append(out, keyOf(k))
 	}
-	return out, err
+	return recordingOf(r).check.visibleKeys(out)
 }
 
 // keyBody is the request for a new access key or MFA device.

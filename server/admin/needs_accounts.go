@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"strings"
+	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
@@ -65,11 +66,42 @@ func inAccount(more ...string) needs {
 	}
 }
 
-// onIAM checks an action on IAM resources of an account, such as "root" or "user/*".
-func (c *check) onIAM(action, owner string, resources ...string) error {
-	for _, resource := range resources {
-		if err := c.ask(iam.Request{Action: action, Resource: iamARN(owner, resource), Owner: owner}); err != nil {
-			return err
+// iamRequest is about one IAM resource of an account, such as "root", or about all under a prefix,
+// such as "user/*".
+func iamRequest(action, owner, resource string) iam.Request {
+	return iam.Request{Action: action, Resource: iamARN(owner, resource), Owner: owner, Every: strings.HasSuffix(resource, "*")}
+}
+
+func (c *check) onIAM(action, owner, resource string) error {
+	return c.ask(iamRequest(action, owner, resource))
+}
+
+// removalActions are what the removal of an account does, by resource.
+var removalActions = [][2]string{
+	{"root", "DeleteAccessKey DeactivateMFADevice"},
+	{"user/*", "DeleteUser DeleteUserPolicy DeleteAccessKey DeactivateMFADevice"},
+	{"group/*", "DeleteGroup DeleteGroupPolicy"},
+	{"role/*", "DeleteRole DeleteRolePolicy"},
+	{"policy/*", "DeletePolicy"},
+	{"instance-profile/*", "DeleteInstanceProfile"},
+	{"mfa/*", "DeleteVirtualMFADevice"},
+	{"oidc-provider/*", "DeleteOpenIDConnectProvider"},
+	{"saml-provider/*", "DeleteSAMLProvider"},
+}
+
+func onRemovedAccount(c *check) error {
+	if c.who == nil {
+		return nil
+	}
+	owner, err := c.account(c.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	for _, entity := range removalActions {
+		for action := range strings.FieldsSeq(entity[1]) {
+			if err := c.decide(iamRequest("iam:"+action, owner, entity[0])); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -83,6 +115,7 @@ func (c *check) onRootUser(account string) error {
 	return c.onIAM(c.action, owner, "root")
 }
 
+// onListedKeys admits the caller to the list, which [check.visibleKeys] then limits.
 func onListedKeys(c *check) error {
 	if err := c.confineQuery(); err != nil {
 		return err
@@ -91,7 +124,38 @@ func onListedKeys(c *check) error {
 	if err != nil {
 		return err
 	}
-	return c.onIAM(c.action, owner, "root", "user/*")
+	return c.onIAM(c.action, owner, "root")
+}
+
+// visibleKeys leaves out the keys and the last uses that IAM would not show to the caller.
+func (c *check) visibleKeys(keys []client.AccessKey) ([]client.AccessKey, error) {
+	const list, lastUse = "iam:ListAccessKeys", "iam:GetAccessKeyLastUsed"
+	ofEverybody := func(action string) bool {
+		return c.decide(iam.Request{Action: action, Resource: "arn:aws:iam::*:*", Every: true}) == nil
+	}
+	if ofEverybody(list) && ofEverybody(lastUse) {
+		return keys, nil
+	}
+	visible := []client.AccessKey{}
+	for _, k := range keys {
+		holder, err := c.s.cfg.IAM.KeyHolder(c.ctx, k.ID)
+		if store.Is(err, store.KindNotFound) { // deleted since it was listed
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if c.decide(holder.AsResource(list)) != nil {
+			continue
+		}
+		if c.decide(holder.AsResource(lastUse)) != nil {
+			k.LastUsed = time.Time{}
+			k.LastUsedService = ""
+			k.LastUsedHidden = true
+		}
+		visible = append(visible, k)
+	}
+	return visible, nil
 }
 
 func onNewAccessKey(c *check) error {

@@ -32,7 +32,7 @@ func (c *check) askS3(q authz.Question) error {
 	case err != nil || e.Allowed():
 		return err
 	case c.foreign(q.Bucket.Owner) && e.Decision != policy.Deny:
-		return c.ask(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner})
+		return c.ask(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner, Every: q.Every})
 	}
 	return denied(errors.New(e.Sentence), "")
 }
@@ -100,7 +100,7 @@ func onBucketKey(c *check) error {
 		return err
 	}
 	for _, version := range []string{"", "*"} {
-		if err := c.askS3(authz.Question{Bucket: b, Action: authz.DeleteObject, Key: "*", Version: version}); err != nil {
+		if err := c.askS3(authz.Question{Bucket: b, Action: authz.DeleteObject, Key: "*", Every: true, Version: version}); err != nil {
 			return err
 		}
 	}
@@ -117,5 +117,5 @@ func onNewSigner(c *check) error {
 	if err != nil {
 		return err
 	}
-	return c.askS3(authz.Question{Bucket: b, Action: authz.GetObject, Key: body.Prefix + "*"})
+	return c.askS3(authz.Question{Bucket: b, Action: authz.GetObject, Key: body.Prefix + "*", Every: true})
 }

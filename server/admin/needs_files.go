@@ -108,8 +108,8 @@ func onChangedFilesystem(c *check) error {
 	return onFilesystem(c.further...)(c)
 }
 
-// onDeletedFilesystem also needs the deletion of what goes with it: its mount targets, and with
-// force its buckets.
+// onDeletedFilesystem also needs the deletion of what goes with it: its mount targets, access
+// points and snapshots, and with force its buckets.
 func onDeletedFilesystem(c *check) error {
 	files, f, err := c.filesystem()
 	if err != nil {
@@ -123,7 +123,10 @@ func onDeletedFilesystem(c *check) error {
 	if len(settings.Targets) > 0 {
 		actions = append(actions, efs+"DeleteMountTarget")
 	}
-	err = c.askEFS(f, "", actions...)
+	if err := c.askEFS(f, "", actions...); err != nil {
+		return err
+	}
+	err = c.onContents(files, f)
 	if err != nil || c.r.URL.Query().Get("force") != "true" {
 		return err
 	}
@@ -142,6 +145,17 @@ func onDeletedFilesystem(c *check) error {
 		}
 	}
 	return nil
+}
+
+func (c *check) onContents(files *gateway.Files, f *catalog.Filesystem) error {
+	if c.who == nil {
+		return nil
+	}
+	resource, err := guard.ResourceOf(f, c.s.cfg.Region)
+	if err != nil {
+		return err
+	}
+	return resource.AuthorizeContents(c.ctx, files.Catalog, c.who, c.origin)
 }
 
 // onExposedDirectory needs what a mount would, because the bucket reads and writes the files.

@@ -197,20 +197,23 @@ func onStartedSnapshot(c *check) error {
 	return c.demands().Create(permit.NewSnapshot(c.s.cfg.Region, owner, body.SizeGiB).With(keys), tagList(body.Tags))
 }
 
-// onEveryVolume is for rules that the cluster applies to volumes and snapshots by their tags.
+// onEveryVolume is for rules that the cluster applies to the volumes and snapshots of every
+// account. Any of them may get the tag that a rule selects.
 func onEveryVolume(actions ...string) needs {
 	return func(c *check) error {
-		if c.who == nil {
-			return nil
-		}
-		region, owner := c.s.cfg.Region, c.who.CanonicalID
+		region := c.s.cfg.Region
 		return c.each(actions, func(action string) error {
-			r := permit.Account(region, owner)
-			r.ARN = permit.SnapshotARN(region, "*")
-			if action == "ec2:DeleteVolume" {
-				r.ARN = permit.VolumeARN(region, owner, "*")
+			arns := []string{"arn:aws:ec2:" + region + ":*:volume/*"}
+			if action != "ec2:DeleteVolume" {
+				arns = append(arns, permit.SnapshotARN(region, "*"))
 			}
-			return c.askEC2(action, r)
+			for _, arn := range arns {
+				err := c.decide(iam.Request{Action: action, Resource: arn, Every: true, Keys: iam.Keys{"ec2:region": {region}}})
+				if err != nil {
+					return err
+				}
+			}
+			return nil
 		})
 	}
 }

@@ -37,6 +37,9 @@ var (
 	status  = read("", nil) // the state of the cluster, without any account's names
 	operate = change("", nil).with(powerCluster)
 	asRoot  = change("", nil).with(powerRoot)
+
+	scheduling = change("", onEveryVolume("ec2:CreateSnapshot", "ec2:DeleteSnapshot")).with(powerCluster).ofEveryAccount()
+	retaining  = change("", onEveryVolume("ec2:DeleteVolume", "ec2:DeleteSnapshot")).with(powerCluster).ofEveryAccount()
 )
 
 func read(action string, n needs) permission {
@@ -137,7 +140,7 @@ var permissions = map[string]permission{
 	// Accounts and their credentials.
 	"GET /v1/iam/accounts":                read("", nil),
 	"POST /v1/iam/accounts":               asRoot,
-	"DELETE /v1/iam/accounts/{name}":      change("", inPathAccount).with(powerRoot),
+	"DELETE /v1/iam/accounts/{name}":      change("", onRemovedAccount).with(powerRoot),
 	"GET /v1/iam/accounts/{name}/quota":   read("", inPathAccount),
 	"PATCH /v1/iam/accounts/{name}/quota": change("", inPathAccount).with(powerCluster),
 	"GET /v1/iam/accounts/{name}/usage":   read("", inPathAccount),
@@ -177,7 +180,7 @@ var permissions = map[string]permission{
 	"POST /v1/bucket-keys/rewrap":                 asRoot.ofEveryAccount(),
 	"POST /v1/bucket-keys/{bucket}/{action}":      change("", onBucketKey),
 	"GET /v1/bucket-signers/{bucket}":             read("", onBucket("s3:GetBucketPolicy")),
-	"POST /v1/bucket-signers/{bucket}":            change("", onNewSigner),
+	"POST /v1/bucket-signers/{bucket}":            change("", onNewSigner).with(powerRoot), // its URLs act as the root user
 	"DELETE /v1/bucket-signers/{bucket}/{id}":     change("", onBucket("s3:PutBucketPolicy")),
 	"POST /v1/s3":                                 change("", onForwardedRequest).with(powerRoot),
 
@@ -203,11 +206,11 @@ var permissions = map[string]permission{
 	"DELETE /v1/snapshots/{id}":              change("ec2:DeleteSnapshot", onSnapshot).or(provision),
 	"POST /v1/snapshots/{id}/restore":        change("ec2:RestoreSnapshotFromRecycleBin", onSnapshot),
 	"GET /v1/schedules":                      status,
-	"POST /v1/schedules":                     change("", onEveryVolume("ec2:CreateSnapshot", "ec2:DeleteSnapshot")).with(powerCluster),
-	"DELETE /v1/schedules/{name}":            change("", onEveryVolume("ec2:DeleteSnapshot")).with(powerCluster),
+	"POST /v1/schedules":                     scheduling,
+	"DELETE /v1/schedules/{name}":            scheduling,
 	"GET /v1/retentions":                     status,
-	"POST /v1/retentions":                    operate,
-	"DELETE /v1/retentions/{name}":           change("", onEveryVolume("ec2:DeleteVolume", "ec2:DeleteSnapshot")).with(powerCluster),
+	"POST /v1/retentions":                    retaining,
+	"DELETE /v1/retentions/{name}":           retaining,
 
 	// Filesystems.
 	"GET /v1/files":                              read(efs+"DescribeFileSystems", onFilesystemList).or(provision),

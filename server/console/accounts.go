@@ -74,6 +74,9 @@ func showAccount(v *visit) (*ui.Page, error) {
 			shown, next := paginate(v, keys)
 			for _, k := range shown {
 				used := any("Never")
+				if k.LastUsedHidden {
+					used = "Unknown"
+				}
 				if !k.LastUsed.IsZero() {
 					used = k.LastUsed
 				}

@@ -69,6 +69,7 @@ type Request struct {
 	Action     string      // such as "s3:GetObject"
 	Resource   string      // an ARN
 	Context    Context
+	Set        *Set // nil: Resource is one resource, even if it has a "*"
 }
 
 // Context has the condition keys of a request.
@@ -129,11 +130,17 @@ func (e *evaluation) apply(s *statement, action string, r *Request) (Decision, m
 	switch {
 	case reach == Silent:
 		return Silent, otherPrincipal
+	case r.Set != nil:
+		miss := e.applyToSet(s, r)
+		if miss != applies {
+			return Silent, miss
+		}
 	case e.matchAny(s.resources, r.Resource) == s.notResource:
 		return Silent, otherResource
 	case !e.holdAll(s.conditions):
 		return Silent, conditionFails
-	case s.effect == Deny:
+	}
+	if s.effect == Deny {
 		return Deny, applies
 	}
 	return reach, applies

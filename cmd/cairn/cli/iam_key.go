@@ -79,6 +79,9 @@ func accessKeyRow(k *client.AccessKey) string {
 	if k.Inactive {
 		state = "inactive"
 	}
+	if k.LastUsedHidden {
+		used = "unknown"
+	}
 	if !k.LastUsed.IsZero() {
 		used = k.LastUsed.In(k.Created.Location()).Format(time.RFC3339)
 	}
