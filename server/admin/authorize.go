@@ -97,7 +97,7 @@ func (c *check) noteResources(p permission) error {
 		return nil
 	}
 	err := p.needs(c)
-	if store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout) {
+	if store.NoQuorum(err) || store.Is(err, store.KindTimeout) {
 		return err
 	}
 	return nil
