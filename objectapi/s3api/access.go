@@ -48,7 +48,7 @@ func (q *request) authorizeInAccount() error {
 	switch {
 	case q.owner() == "":
 		return s3err.New(s3err.AccessDenied)
-	case q.who.Principal == nil:
+	case q.who.Principal == nil && q.limitedBy() == nil:
 		return nil
 	}
 	var tagged bool
@@ -73,7 +73,7 @@ func (q *request) openBucket(write bool) (err error) {
 	if q.contents, err = q.lookupBucket(q.bucket, "x-amz-expected-bucket-owner"); err != nil {
 		return err
 	}
-	if !authz.Unrestricted(q.who, q.b) {
+	if !q.unrestricted(q.b) {
 		if err := q.authorizeOperation(); err != nil {
 			return err
 		}
@@ -98,12 +98,15 @@ func (q *request) lookupBucket(name, ownerHeader string) (contents, error) {
 }
 
 // Caller implements [iam.Caller], by which keys learn whom they are used for. Until the request is
-// authenticated that is the anonymous.
+// authenticated that is the anonymous. An operator uses the keys of its own account as itself.
 func (q *request) Caller() (*iam.Identity, *iam.Origin) {
 	from := iam.OriginOf(q.r, q.g.region, q.g.now())
 	from.Secure = from.Secure || q.ownCaller() != nil
 	if q.who == nil {
 		return nil, from
+	}
+	if operator := q.limitedBy(); operator != nil && operator.CanonicalID == q.owner() {
+		return operator, from
 	}
 	return q.who.Identity, from
 }
@@ -120,7 +123,7 @@ func (q *request) authorizeOperation() error {
 		return q.denied()
 	case actions == nil: // a policy that denies all denies this too
 		actions = []string{"s3:" + name}
-	case name == "DeleteObjects" && (q.b.Has(bucket.FieldPolicy) || q.who != nil && q.who.Principal != nil):
+	case name == "DeleteObjects" && (q.b.Has(bucket.FieldPolicy) || q.who != nil && q.who.Principal != nil || q.limitedBy() != nil):
 		actions = nil // each key has an answer of its own
 	case name == "GetObject", name == "HeadObject", name == "CopyObject":
 		s.later = true
@@ -179,7 +182,7 @@ func (q *request) subjectAt(key, version string) subject {
 
 // guard makes the source of a copy readable only as far as the caller may read it.
 func (from *copySource) guard(q *request) error {
-	if authz.Unrestricted(q.who, from.b) {
+	if q.unrestricted(from.b) {
 		return nil
 	}
 	s := from.subject(q)

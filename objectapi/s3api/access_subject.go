@@ -47,7 +47,7 @@ func (s subject) is(rec *machine.Record) subject {
 
 // require returns nil if the caller may do all the actions.
 func (s subject) require(actions ...string) error {
-	if authz.Unrestricted(s.q.who, s.in.b) {
+	if s.q.unrestricted(s.in.b) {
 		return nil
 	}
 	facts := new(s) // only now, so that the check above allocates nothing
@@ -69,7 +69,8 @@ func (s subject) require(actions ...string) error {
 // object exists.
 func (s *subject) denial(question *authz.Question) error {
 	e := s.q.denied()
-	if authz.InAccount(s.q.who, s.in.b) && s.q.who.Principal != nil && !s.read {
+	ofOperator := question.Caller != s.q.who
+	if (ofOperator || authz.InAccount(s.q.who, s.in.b) && s.q.who.Principal != nil) && !s.read {
 		e.Message = question.Sentence()
 	}
 	return e
@@ -84,16 +85,21 @@ func (s *subject) question(action string) *authz.Question {
 	return &authz.Question{
 		Request: authz.Request{
 			Caller: q.who, Operation: q.op.name, HTTP: q.r, Header: q.objectHeader(), Query: q.query,
-			Origin: from, InProcess: q.ownCaller() != nil,
+			Origin: from, InProcess: q.inProcess(),
 		},
 		Facts: s, Bucket: s.in.b, Action: action, Key: s.key, Version: s.version, New: s.created, Resource: s.resource,
 	}
 }
 
 func (s *subject) allows(question *authz.Question) (bool, error) {
+	unasked := *question
 	answer, err := question.Decide()
 	if answer == authz.AllowedByACL {
 		s.q.aclRequired = true
+	}
+	if operator := s.q.limitedBy(); operator != nil && answer != authz.Denied {
+		*question = unasked
+		answer, err = s.decideForOperator(question, operator)
 	}
 	return answer != authz.Denied, err
 }

@@ -50,14 +50,16 @@ func (q *request) tellAudit(b *bucket.Bucket, err error) {
 	}
 	switch data := q.key != "" || slices.Contains(dataOnBucket, q.op.name); {
 	case !data:
-		q.g.audit.Record(q.ctx(), q.call(b, err))
+		c := q.call(b, err)
+		q.markForwarded(c)
+		q.g.audit.Record(q.ctx(), c)
 		return
 	case q.who != nil && q.who.Service != nil && q.who.Service.Principal == audit.TrailService:
 		return // or a trail that watches its own bucket would never come to rest
 	case q.watched(b):
 		c := q.call(b, err)
 		c.Data = true
-		c.Touch("arn:aws:s3:::"+q.bucket+"/"+q.key+q.listedPrefix(), ownerOf(b))
+		c.Touch("arn:aws:s3:::"+q.bucket+"/"+q.key+q.listedPrefix(), q.auditedOwner(b))
 		q.g.audit.Record(q.ctx(), c)
 	}
 	for _, t := range q.touched {
@@ -67,9 +69,10 @@ func (q *request) tellAudit(b *bucket.Bucket, err error) {
 	}
 }
 
-func ownerOf(b *bucket.Bucket) string {
+// auditedOwner counts a bucket that was not found to the account in which the request acts.
+func (q *request) auditedOwner(b *bucket.Bucket) string {
 	if b == nil {
-		return ""
+		return q.owner()
 	}
 	return b.Owner
 }
@@ -95,6 +98,9 @@ func (q *request) bareCall(err error) *audit.Call {
 	default:
 		c.Who = q.who.Identity
 	}
+	if o := q.operator(); o != nil {
+		c.Who, c.Caller = o.Who, o.Token
+	}
 	if e, ok := errors.AsType[*s3err.Error](err); ok && e.Code != s3err.NotModified {
 		c.ErrorCode, c.ErrorMessage = string(e.Code), e.Message
 	}
@@ -105,7 +111,7 @@ func (q *request) call(b *bucket.Bucket, err error) *audit.Call {
 	c := q.bareCall(err)
 	c.ReadOnly = audit.Reads(c.Name) || q.r.Method == http.MethodGet || q.r.Method == http.MethodOptions
 	if validBucketName(q.bucket) {
-		c.Touch("arn:aws:s3:::"+q.bucket, ownerOf(b))
+		c.Touch("arn:aws:s3:::"+q.bucket, q.auditedOwner(b))
 	}
 	c.Input = q.parameters()
 	c.Output = map[string]any{"x-amz-version-id": strings.Join(q.w.Header()["x-amz-version-id"], "")}

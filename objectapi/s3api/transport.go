@@ -36,6 +36,7 @@ func (g *Gateway) Transport(who *iam.Identity) http.RoundTripper { return &trans
 type transport struct {
 	g          *Gateway
 	who        *iam.Identity
+	operator   *Operator // nil unless the admin API forwards the requests
 	replicates bool
 }
 

@@ -71,10 +71,17 @@ func (s *Server) forward(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	transport, err := s.forwarder(r, g, root)
+	if err != nil {
+		return nil, err
+	}
 	out := r.Clone(r.Context())
 	out.Method, out.URL = query.Get("method"), target
+	if r.ContentLength == 0 {
+		out.Body = http.NoBody // any other would count as one of unknown length
+	}
 	for _, name := range []string{"Authorization", "X-Amz-Date", "X-Amz-Security-Token"} {
 		out.Header.Del(name)
 	}
-	return g.Transport(actingIn(r, root)).RoundTrip(out)
+	return transport.RoundTrip(out)
 }

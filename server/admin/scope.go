@@ -3,7 +3,6 @@ package admin
 import (
 	"net/http"
 
-	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/permit"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
@@ -42,14 +41,4 @@ func findInScope(r *http.Request, c *gateway.Files, name string) (*catalog.Files
 func mayList(r *http.Request, action string) bool {
 	c := recordingOf(r).check
 	return c.who == nil || c.ask(permit.Account(c.s.cfg.Region, c.who.CanonicalID).Request(action, c.who)) == nil
-}
-
-// actingIn returns the identity as which a handler calls S3 for an account with the root user given:
-// in the caller's own account, the caller.
-func actingIn(r *http.Request, root *iam.Identity) *iam.Identity {
-	c := recordingOf(r).check
-	if c.who == nil || c.foreign(root.CanonicalID) || isImport(r) {
-		return root
-	}
-	return c.Acting
 }

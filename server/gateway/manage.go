@@ -46,6 +46,14 @@ func (s *Server) RootUser(ctx context.Context, account string) (*iam.Identity, e
 // Transport is [s3api.Gateway.Transport].
 func (s *Server) Transport(who *iam.Identity) http.RoundTripper { return s.gateway.Transport(who) }
 
+// Operator is [s3api.Operator].
+type Operator = s3api.Operator
+
+// Forward is [s3api.Gateway.Forward].
+func (s *Server) Forward(who *iam.Identity, operator Operator) http.RoundTripper {
+	return s.gateway.Forward(who, operator)
+}
+
 func (s *Server) asRoot(ctx context.Context, account string, r s3client.Request) error {
 	if !s3api.ValidBucketName(r.Bucket) { // with a slash it would name an object
 		return &s3client.Error{Status: http.StatusBadRequest, Code: "InvalidBucketName", Message: "The name is not valid."}
