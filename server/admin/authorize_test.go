@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 	"github.com/cairn-storage/cairn/server/admin"
 )
@@ -282,7 +283,7 @@ func TestPolicies(t *testing.T) {
 		const put = "POST /v1/s3?method=PUT&target="
 		u.send(t, "cairn", put+"/of-root/open", "data").ok(t)
 		require.True(t, u.send(t, "cairn", put+"/of-root/secret/a", "data").denied(t))
-		require.True(t, u.send(t, "cairn", put+"/of-root/secret/a", "data", wire.ImportHeader, "x").denied(t))
+		require.True(t, u.send(t, "cairn", put+"/of-root/secret/a", "data", wire.ImportHeader, wire.Format(machine.Import{Source: "null", Null: true, Version: machine.VersionID{5: 1}})).denied(t))
 		require.Contains(t, u.send(t, "cairn", "POST /v1/s3?method=GET&target=/missing%3Fversions", "", wire.ImportHeader, "x").body, "NoSuchBucket")
 	})
 
