@@ -57,11 +57,11 @@ func TestJournals(t *testing.T) {
 	for _, h := range all[0] {
 		require.NoError(t, j.Append(ctx, h, s, 1, []store.Record{r}))
 	}
-	require.NoError(t, c.Kill("a1")) // the first holder is on the node that serves
+	require.NoError(t, c.Kill("a2")) // the first holder is beside the node that serves
 	require.Len(t, j.Holders(), 6)
 	_, err = j.Sync(ctx, all[0][0])
 	require.Equal(t, store.KindUnavailable, store.KindOf(err))
-	require.NoError(t, c.Start("a1"))
+	require.NoError(t, c.Start("a2"))
 	require.NoError(t, c.WaitReady(ctx))
 	for _, h := range all[0] {
 		held, err := j.Fence(ctx, h, s.Log, 2)
