@@ -46,11 +46,16 @@ func (s *Server) backupStored(r *http.Request) (any, error) {
 	return OK{true}, n.Root().RecordBackup(r.Context(), &pb.BackupRecord{TakenMs: n.Now().UnixMilli()})
 }
 
+// CheckResult is what a check has found so far.
+type CheckResult struct {
+	backup.Checked
+	Impaired []string `json:"impaired_volumes,omitempty"`
+}
+
 // CheckLine is a line of a check's answer. The last one has all groups done, or an error.
 type CheckLine struct {
-	backup.Checked
-	Impaired []string      `json:"impaired_volumes,omitempty"`
-	Error    *client.Error `json:"error,omitempty"`
+	CheckResult
+	Error *client.Error `json:"error,omitempty"`
 }
 
 func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
@@ -66,14 +71,14 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 	// Keys and journals come first, because the line that completes the groups ends the response.
 	keys := keycheck.Checker{Store: n.Store(), Keys: s.cfg.Keys, BucketKeys: s.cfg.BucketKeys}
 	keys.Found = func(d backup.Dangling) error {
-		return send(CheckLine{Checked: backup.Checked{Dangling: []backup.Dangling{d}}})
+		return send(CheckLine{CheckResult: CheckResult{Checked: backup.Checked{Dangling: []backup.Dangling{d}}}})
 	}
 	err = keys.Run(r.Context())
 	if err == nil {
 		err = s.checkJournals(r.Context(), n, send)
 	}
 	if err == nil {
-		err = n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{Checked: c}) })
+		err = n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{CheckResult: CheckResult{Checked: c}}) })
 	}
 	if err != nil {
 		_ = send(CheckLine{Error: &client.Error{Message: err.Error(), Kind: client.Kind(store.KindOf(err))}}) // or the client is gone

@@ -114,7 +114,7 @@ func TestClientTypesMatchEngineTypes(t *testing.T) {
 		{recovery.Plan{}, client.RecoveryPlan{}},
 		{backup.Object{}, client.BackupObject{}},
 		{backup.Manifest{}, client.BackupManifest{}},
-		{CheckLine{}, client.RestoreCheck{}},
+		{CheckResult{}, client.RestoreCheck{}},
 		{iam.Quota{}, client.Quota{}},
 		{analyzer.Report{}, client.AccessReport{}},
 		{analyzer.Query{}, client.AccessQuery{}},
