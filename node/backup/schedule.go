@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"math/rand/v2"
 	"path"
@@ -124,6 +125,9 @@ func prune(ctx context.Context, to Target, folder, label, newest string, keep in
 	kept := 1
 	for _, id := range slices.Backward(ids) {
 		names, err := to.Names(ctx, folder+id+"/")
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // another node has pruned it
+		}
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"context"
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,4 +35,27 @@ func TestPruneKeepsTheNewestAndAllThatAreNotItsOwn(t *testing.T) {
 	left, err := dir.Names(t.Context(), "")
 	require.NoError(t, err)
 	require.ElementsMatch(t, kept, left)
+}
+
+// racedDir loses a backup just after it was listed.
+type racedDir struct {
+	offsite.Dir
+	pruned string
+}
+
+func (d racedDir) Names(ctx context.Context, folder string) ([]string, error) {
+	defer os.RemoveAll(d.Where(d.pruned))
+	return d.Dir.Names(ctx, folder)
+}
+
+func TestTwoNodesCanPruneAtOnce(t *testing.T) {
+	ids := []string{"meta-20300107-120000-auto-c1-A", "meta-20300108-120000-auto-c1-B", "meta-20300109-120000-auto-c1-C"}
+	dir := racedDir{offsite.Dir(t.TempDir()), ids[1]}
+	for _, id := range ids {
+		require.NoError(t, dir.Put(t.Context(), id+"/"+manifestName, []byte("manifest")))
+	}
+	require.NoError(t, prune(t.Context(), dir, "", "auto-c1-", ids[2], 1))
+	left, err := dir.Names(t.Context(), "")
+	require.NoError(t, err)
+	require.Equal(t, ids[2:], left)
 }
