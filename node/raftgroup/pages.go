@@ -19,6 +19,9 @@ import (
 // of which waits for its reply; the reply to the last is the outcome.
 func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req *raft.InstallSnapshotRequest,
 	resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if err := t.checkSendTerm(req.Term); err != nil {
+		return err
+	}
 	buf := make([]byte, pageBytes)
 	c := pageCall{session: rand.Uint64(), req: req}
 	for ; ; c.page++ {

@@ -20,7 +20,7 @@ func TestCallsDoNotPileUpBehindALostAnswer(t *testing.T) {
 		defer c.close()
 		c.startAll()
 		c.add1(NewSession(1), "a")
-		// A follower sends no appends of its own, and its calls are rejected at once for their term.
+		// A follower sends no appends of its own, and its calls are rejected at once, as they match no entry.
 		from, to := c.followers(c.leader())
 		var lost atomic.Bool
 		c.net.SetFaults(func(sender, _ placement.NodeID, m fabric.Method) fabric.Fault {
@@ -33,7 +33,7 @@ func TestCallsDoNotPileUpBehindALostAnswer(t *testing.T) {
 		var sent atomic.Int32
 		go func() {
 			for range 100 {
-				req := &raft.AppendEntriesRequest{RPCHeader: header(from.member(true).serverID()), PrevLogEntry: 1}
+				req := &raft.AppendEntriesRequest{RPCHeader: header(from.member(true).serverID()), Term: from.g.raft.CurrentTerm(), PrevLogEntry: 1}
 				if _, err := p.AppendEntries(req, &raft.AppendEntriesResponse{}); err != nil {
 					return
 				}

@@ -55,6 +55,9 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 	if err != nil {
 		return nil, err
 	}
+	if err := checkReceivedTerms(c.req); err != nil {
+		return nil, err
+	}
 	c.req.RPCHeader, c.req.Leader = header(from), []byte(from)
 	// hashicorp/raft commits up to the end of this replica's log. But an append vouches for the log
 	// only up to its own end: what follows may be a deposed leader's uncommitted entries.

@@ -130,6 +130,9 @@ func (t *transport) persist(id raft.ServerID, req *raft.AppendEntriesRequest, re
 }
 
 func (t *transport) sendAppend(id raft.ServerID, c appendCall, resp *raft.AppendEntriesResponse) error {
+	if err := t.checkSendTerm(c.req.Term); err != nil {
+		return err
+	}
 	t.progress.begin(id)
 	b, err := t.call(t.h.opts.WriteTimeout+t.h.opts.HeartbeatTimeout, id, methodAppend, c.encode)
 	var cond condition
