@@ -222,7 +222,8 @@ func (c *connection) done(m *message) (again bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.asked, m.header().Unique)
-	if !m.back || m.interrupted || !m.gaveUp() {
+	takenBack := m.back && !m.interrupted && m.gaveUp()
+	if !takenBack && !m.restarts() {
 		return false
 	}
 	if c.back = append(c.back, bytes.Clone(m.in)); !c.paused {

@@ -41,8 +41,10 @@
 // FLUSH releases the record locks of the process that closes a descriptor. RELEASE
 // releases what else was locked through the open file: flocks, and the record locks
 // that belong to the open file itself. FUSE does not tell these from a process's, so
-// a circle of such locks is refused with EDEADLK too. A filesystem without [Locks] leaves
-// them to the kernel.
+// a circle of such locks is refused with EDEADLK too. RELEASE arrives after close(2) has returned, when
+// another open file may have the same lock owner: see holders.go. Before a lock is granted the kernel
+// drops the file's pages, and before one is given up it writes the dirty ones: see lockpages.go.
+// A filesystem without [Locks] leaves them to the kernel.
 //
 // # Limits
 //

@@ -40,15 +40,18 @@ func (h *handle) locks(o owner) {
 	}
 }
 
-// flushed notes that an owner has no record locks any more. Were he still noted, the
-// end of this open file would take what he has locked since through another.
-func (h *handle) flushed(id uint64) {
+// flushed notes that a process has no record locks any more, and reports whether it had taken
+// any through the file.
+func (h *handle) flushed(id uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if i := slices.Index(h.owners, owner{id, machine.LockPOSIX}); i >= 0 {
-		h.ledger.Delete(h.ownerKey(h.owners[i]))
-		h.owners = slices.Delete(h.owners, i, i+1)
+	i := slices.Index(h.owners, owner{id, machine.LockPOSIX})
+	if i < 0 {
+		return false
 	}
+	h.ledger.Delete(h.ownerKey(h.owners[i]))
+	h.owners = slices.Delete(h.owners, i, i+1)
+	return true
 }
 
 // handles are the open files; the kernel names them by their place.
@@ -57,7 +60,8 @@ type handles struct {
 	list []*handle
 	free []uint64 // places that are empty
 
-	ledger *handover.Ledger
+	ledger  *handover.Ledger
+	holders holders
 }
 
 func (t *handles) add(h *handle) uint64 {

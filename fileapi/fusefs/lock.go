@@ -22,20 +22,23 @@ func lock(in *fuse.LkIn) machine.Lock {
 	return l
 }
 
-// unlockAll gives back all that an owner has locked of an inode.
-func unlockAll(n machine.Ino, o owner) *machine.SetLock {
-	return &machine.SetLock{Ino: n, Unlock: true, Lock: machine.Lock{Owner: o.ID, Kind: o.Kind, End: machine.LockEnd}}
-}
-
 func (b *bridge) setLock(cancel <-chan struct{}, in *fuse.LkIn, wait bool) fuse.Status {
-	x := &machine.SetLock{Ino: b.inode(in.NodeId), Lock: lock(in)}
-	if in.Lk.Typ == syscall.F_UNLCK {
-		x.Unlock = true
-		return b.do(&in.InHeader, cancel, func(ctx context.Context) error { return b.locks.SetLock(ctx, x) })
+	x := &machine.SetLock{Ino: b.inode(in.NodeId), Lock: lock(in), Unlock: in.Lk.Typ == syscall.F_UNLCK}
+	changeable := !x.Ino.Past()
+	if changeable && b.open.holders.weakens(x) && !b.kernel.writePages(in.NodeId) {
+		return statusRestart
+	}
+	if x.Unlock {
+		return b.do(&in.InHeader, cancel, func(ctx context.Context) error { return b.open.holders.unlock(ctx, x) })
 	}
 	x.Wait = wait
-	b.open.get(in.Fh).locks(owner{x.Lock.Owner, x.Lock.Kind})
-	return b.status(&in.InHeader, b.locks.SetLock(interrupt(cancel), x))
+	h := b.open.get(in.Fh)
+	h.locks(ownerOf(&x.Lock))
+	err := b.open.holders.lock(interrupt(cancel), h, x)
+	if err != nil || !changeable {
+		return b.status(&in.InHeader, err)
+	}
+	return b.refresh(cancel, &in.InHeader)
 }
 
 // SetLk takes a lock if it can be had, or gives it back.

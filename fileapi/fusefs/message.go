@@ -24,6 +24,7 @@ const (
 	opRemovexattr = 24
 	opInit        = 26
 	opReaddir     = 28
+	opSetlk       = 32
 	opSetlkw      = 33
 	opInterrupt   = 36
 	opIoctl       = 39
@@ -108,3 +109,9 @@ func (m *message) fail(status fuse.Status) int {
 
 // gaveUp reports whether the answer is that the request was interrupted.
 func (m *message) gaveUp() bool { return m.answer().Status == -int32(unix.EINTR) }
+
+// restarts reports whether a lock request has ended with [statusRestart].
+func (m *message) restarts() bool {
+	op := m.header().Opcode
+	return (op == opSetlk || op == opSetlkw) && m.answer().Status == -int32(statusRestart)
+}

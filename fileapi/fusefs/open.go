@@ -56,8 +56,8 @@ func (b *bridge) Flush(cancel <-chan struct{}, in *fuse.FlushIn) fuse.Status {
 	h := b.open.get(in.Fh)
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		err := h.Flush(ctx, in.LockOwner)
-		if err == nil {
-			h.flushed(in.LockOwner)
+		if err == nil && h.flushed(in.LockOwner) {
+			b.open.holders.forget(h, owner{in.LockOwner, machine.LockPOSIX})
 		}
 		return err
 	})
@@ -75,7 +75,7 @@ func (b *bridge) close(h *handle) {
 	h.record()
 	var err error
 	for _, o := range h.owners {
-		err = errors.Join(err, b.locks.SetLock(context.Background(), unlockAll(h.ino, o)))
+		err = errors.Join(err, b.open.holders.release(h, o))
 	}
 	if err = errors.Join(err, h.Close()); err != nil {
 		b.log.Error("closing a file failed", "inode", h.ino, "err", err)

@@ -183,7 +183,7 @@ func (f *file) Write(ctx context.Context, p []byte, off int64) (int, error) {
 }
 
 func (f *file) Flush(ctx context.Context, id uint64) error {
-	return f.SetLock(ctx, unlockAll(f.n, owner{id, machine.LockPOSIX}))
+	return f.SetLock(ctx, &machine.SetLock{Ino: f.n, Unlock: true, Lock: machine.Lock{Owner: id, Kind: machine.LockPOSIX, End: machine.LockEnd}})
 }
 
 func (f *file) Kept() bool { return false }

@@ -111,6 +111,7 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 	}
 	b.open.ledger = o.Ledger
 	b.locks, _ = fs.(Locks)
+	b.open.holders = holders{locks: b.locks, inodes: make(map[machine.Ino]*lockedInode)}
 	kernel, err := newConnection(b, device, b.protocol(o))
 	if err != nil {
 		return nil, err

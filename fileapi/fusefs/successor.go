@@ -82,6 +82,7 @@ func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, 
 			h.File = lostFile{f.writable}
 		}
 		s.bridge.open.place(f.Place, h)
+		s.bridge.open.holders.inherit(h)
 		if f.released {
 			s.released = append(s.released, h)
 		}

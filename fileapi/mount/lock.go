@@ -96,37 +96,55 @@ func (fs *FS) SetLock(ctx context.Context, x *machine.SetLock) error {
 	if x.Wait {
 		defer fs.recordWait(x)()
 	}
-	for {
-		s, r, err := fs.setLock(ctx, x)
-		if err != nil || r.Granted {
+	// A conversion lets others in, like an unlock.
+	if (!x.Lock.Write || x.Lock.Kind == machine.LockFlock) && fs.locks.has(x.Ino, ownerOf(&x.Lock)) {
+		if err := fs.commitWrites(ctx, x.Ino); err != nil {
 			return err
 		}
-		if !x.Wait {
+	}
+	for queued := false; ; queued = true {
+		r, err := fs.setLock(ctx, x)
+		switch {
+		case err != nil && queued:
+			return fs.leaveQueue(x, err)
+		case err != nil || r.Granted:
+			return err
+		case !x.Wait:
 			return &store.Error{Op: "lock file", Kind: store.KindConflict, Reason: ReasonLocked, Resource: x.Ino.String()}
+		case !fs.locks.wait(ctx, x.Ino):
+			return fs.leaveQueue(x, ctx.Err())
 		}
-		if fs.locks.wait(ctx, x.Ino) {
-			continue
-		}
-		leave := *x
-		leave.Unlock = true
-		last, r, err := fs.setLock(fs.ctx, &leave)
-		if err != nil || r.Left || last != s {
-			return ctx.Err()
-		}
-		return nil // it came at the last moment
 	}
 }
 
-// setLock gives a command, and returns for which session.
-func (fs *FS) setLock(ctx context.Context, x *machine.SetLock) (of machine.SessionID, r *machine.Locked, err error) {
+// leaveQueue ends the wait for a lock and returns cause, or nil if the lock came at the last moment.
+func (fs *FS) leaveQueue(x *machine.SetLock, cause error) error {
+	leave := *x
+	leave.Unlock = true
+	r, err := fs.setLock(fs.ctx, &leave)
+	if err != nil || r.Left {
+		return cause
+	}
+	// That it was not in the queue proves no grant: threads that wait for the same lock share one entry.
+	try := *x
+	try.Wait = false
+	r, err = fs.setLock(fs.ctx, &try)
+	if err != nil || !r.Granted {
+		return cause
+	}
+	return nil
+}
+
+// setLock gives one command.
+func (fs *FS) setLock(ctx context.Context, x *machine.SetLock) (*machine.Locked, error) {
 	o, noted := ownerOf(&x.Lock), uint64(0)
 	if err := fs.behind.settle(ctx); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
-	r, err = give(ctx, fs, true, func(ctx context.Context, s machine.SessionID) (*machine.Locked, error) {
+	r, err := give(ctx, fs, true, func(ctx context.Context, s machine.SessionID) (*machine.Locked, error) {
 		noted = fs.locks.add(x.Ino, o)
 		c := *x
-		c.Lock.Session, of = s, s
+		c.Lock.Session = s
 		return fs.rows.SetLock(ctx, &c)
 	})
 	switch {
@@ -136,23 +154,29 @@ func (fs *FS) setLock(ctx context.Context, x *machine.SetLock) (of machine.Sessi
 	case !x.Wait && (o.flock || x.Lock.Start == 0 && x.Lock.End == machine.LockEnd):
 		fs.locks.remove(x.Ino, o, noted)
 	}
-	return of, r, err
+	return r, err
 }
 
 func (fs *FS) unlock(ctx context.Context, x *machine.SetLock) error {
 	if !fs.locks.has(x.Ino, ownerOf(&x.Lock)) {
 		return nil
 	}
-	// What was written under the lock is seen by who has it next.
-	if n := fs.inodes.get(x.Ino); n != nil {
-		if err := n.sync(ctx); err != nil {
-			return err
-		}
+	if err := fs.commitWrites(ctx, x.Ino); err != nil {
+		return err
 	}
 	c := *x
 	c.Wait = false
-	_, _, err := fs.setLock(ctx, &c)
+	_, err := fs.setLock(ctx, &c)
 	return err
+}
+
+// commitWrites commits what was written under a lock, so that its next holder sees it.
+func (fs *FS) commitWrites(ctx context.Context, no machine.Ino) error {
+	n := fs.inodes.get(no)
+	if n == nil {
+		return nil
+	}
+	return n.sync(ctx)
 }
 
 // TestLock tells whether a lock could be had, and else who has one in its way.

@@ -164,3 +164,22 @@ func TestLostLocks(t *testing.T) {
 		e.done(g)
 	})
 }
+
+// Threads of a process that wait for the same lock share one entry in its queue.
+func TestTwoThreadsGiveUpOnOneLock(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		a, b := e.mount(), e.mount()
+		f, g := e.create(a, "f", 0), e.create(b, "f", 0)
+		require.NoError(t, a.SetLock(ctx, flock(f.n.no, 1, false)))
+		limited, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		results := make(chan error)
+		for range 2 {
+			go func() { results <- b.SetLock(limited, flock(f.n.no, 1, true)) }()
+		}
+		require.ErrorIs(t, <-results, context.DeadlineExceeded)
+		require.ErrorIs(t, <-results, context.DeadlineExceeded)
+		e.done(f)
+		e.done(g)
+	})
+}
