@@ -42,7 +42,7 @@ func findWeakJournals(v *view) (out []Condition) {
 		out = append(out, Condition{
 			Name: "journal-unowned", Severity: Warning, Affected: names,
 			What: fmt.Sprintf("no node serves %s, whose newest writes may be in the journal only", list(names)),
-			Next: "wait a few seconds for another node to flush the journal; if this lasts, bring back the nodes that are down, or attach the volume",
+			Next: v.unownedAdvice(),
 		})
 	}
 	if disks := v.outlook.deadJournalDisks(); len(disks) > 0 {
@@ -53,6 +53,19 @@ func findWeakJournals(v *view) (out []Condition) {
 		})
 	}
 	return out
+}
+
+// unownedAdvice allows for the journals that no node flushes by itself, since a retired disk may
+// have writes that were acknowledged and not flushed.
+func (v *view) unownedAdvice() string {
+	names := v.Volumes.Waiting.with(func(segment []uint32) bool {
+		left := slices.DeleteFunc(slices.Clone(segment), v.outlook.isRetired)
+		return len(left) < toFence(segment)
+	})
+	if len(names) == 0 {
+		return "wait a few seconds for another node to flush the journal; if this lasts, bring back the nodes that are down, or attach the volume"
+	}
+	return fmt.Sprintf("attach %s once, which flushes the remaining journal replica; the others were on disks that are replaced or removed", list(names))
 }
 
 // strandedVolumes names the volumes that no node serves or can take over, except those whose

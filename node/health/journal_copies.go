@@ -33,10 +33,15 @@ func (f *Facts) LastJournalCopies(journals VolumeJournals, loss Loss) []string {
 	return journals.with(func(segment []uint32) bool { return overlap(segment, lost) && !overlap(segment, left) })
 }
 
-// UnreadableJournals names the volumes with a segment that is on no disk that can be read now.
+// UnreadableJournals names the volumes that a new owner cannot open now, because too few replicas
+// of a segment can be read.
 func (f *Facts) UnreadableJournals(journals VolumeJournals) []string {
-	left := f.JournalDisks(Loss{})
-	return journals.with(func(segment []uint32) bool { return !overlap(segment, left) })
+	serving := f.JournalDisks(Loss{})
+	o := &Outlook{retired: f.retiredDisks()}
+	return journals.with(func(segment []uint32) bool {
+		left := slices.DeleteFunc(slices.Clone(segment), func(d uint32) bool { return !slices.Contains(serving, d) })
+		return !o.canTakeOver(segment, len(left))
+	})
 }
 
 // with names, in order, the volumes that have a matching segment.

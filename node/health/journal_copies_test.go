@@ -19,7 +19,7 @@ func TestLastJournalCopies(t *testing.T) {
 	require.Equal(t, []string{"two"}, f.LastJournalCopies(journals, Loss{Nodes: []uint32{1}}), "the other replica may not return")
 	require.Equal(t, []string{"two"}, f.LastJournalCopies(journals, Loss{Disks: []uint32{3}}))
 	require.Empty(t, f.LastJournalCopies(journals, Loss{Nodes: []uint32{6}}), "it holds no part of what cannot be read")
-	require.Equal(t, []string{"two"}, f.UnreadableJournals(journals))
+	require.Equal(t, []string{"three", "two"}, f.UnreadableJournals(journals), "one of three replicas is too few")
 
 	f.Beats[5].Journal = nil
 	require.Equal(t, []string{"three", "two"}, f.LastJournalCopies(journals, Loss{Nodes: []uint32{1}}))

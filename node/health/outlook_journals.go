@@ -13,10 +13,15 @@ const maxJournalReplicas = 3
 
 func noNode(placement.Node) bool { return false }
 
+// retiredDisks returns the disks that were replaced, or removed with their nodes.
 func (f *Facts) retiredDisks() map[placement.DiskID]bool {
+	removed := map[uint32]bool{}
+	for _, n := range f.Removed {
+		removed[n.Id] = true
+	}
 	retired := map[placement.DiskID]bool{}
 	for _, d := range f.Disks {
-		if placement.AdminState(d.Admin) == placement.DiskRetired {
+		if placement.AdminState(d.Admin) == placement.DiskRetired || removed[d.Node] {
 			retired[placement.DiskID(d.Id)] = true
 		}
 	}
@@ -103,7 +108,7 @@ func (o *Outlook) addLostVolumes(loss Loss) {
 		ownerLost := s.ownerless || slices.Contains(loss.Nodes, uint32(s.owner))
 		unreadable := o.strands(s.disks, ownerLost, noNode)
 		o.volumesUnreadable = o.volumesUnreadable || unreadable
-		o.VolumesWait = o.VolumesWait || unreadable || ownerLost && o.replicasLeft(s.disks, noNode) < toFence(s.disks)
+		o.VolumesWait = o.VolumesWait || unreadable || ownerLost && !o.canTakeOver(s.disks, o.replicasLeft(s.disks, noNode))
 	}
 	if o.f.Volumes.Unknown {
 		o.Data.limitTo(noMargin)
@@ -146,12 +151,24 @@ func (f *Facts) UnflushedBlobsSurvive(loss Loss) bool {
 // toFence returns how many replicas of an open segment a new owner must reach.
 func toFence(replicas []uint32) int { return max(len(replicas)-1, 1) }
 
+// canTakeOver reports whether a new owner can recover a segment of which so many replicas are left.
+// If it cannot fence enough of them, it waits for all but those on retired disks.
+func (o *Outlook) canTakeOver(replicas []uint32, left int) bool {
+	if left >= toFence(replicas) {
+		return true
+	}
+	awaited := slices.DeleteFunc(slices.Clone(replicas), o.isRetired)
+	return left > 0 && left == len(awaited)
+}
+
+func (o *Outlook) isRetired(disk uint32) bool { return o.retired[placement.DiskID(disk)] }
+
 // strands reports whether an open journal segment keeps its volume from being read without the
 // lost nodes. While its group has a quorum a volume needs an owner. Without a quorum it is read
 // from any one replica of each open segment.
 func (o *Outlook) strands(replicas []uint32, ownerLost bool, lost func(placement.Node) bool) bool {
 	switch left := o.replicasLeft(replicas, lost); {
-	case left >= toFence(replicas):
+	case o.canTakeOver(replicas, left):
 		return false
 	case left == 0:
 		return ownerLost || o.someGroup(false, lost)

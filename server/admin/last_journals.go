@@ -45,7 +45,7 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 	}
 	var line CheckLine
 	for _, volume := range f.UnreadableJournals(journals) {
-		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: "a part of its journal is on no disk that responds"})
+		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: "too few replicas of its journal respond"})
 	}
 	_, line.Impaired, err = s.block.Load().UnreportedJournals(ctx, func(*control.Volume) bool { return true })
 	if err != nil || len(line.Dangling)+len(line.Impaired) == 0 {
