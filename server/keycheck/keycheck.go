@@ -10,6 +10,7 @@ package keycheck
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/cairn-storage/cairn/account/kms"
@@ -59,9 +60,9 @@ func (c *Checker) report(in, what string, failure error) error {
 	if failure == nil {
 		return nil
 	}
-	return c.Found(backup.Dangling{
-		In: in, What: what, Gone: store.Is(failure, store.KindCorrupt), Error: fmt.Sprintf("cannot be decrypted: %v", failure),
-	})
+	// A key that exists and does not open may only need another root key or cluster key.
+	gone := errors.Is(failure, kms.ErrLost)
+	return c.Found(backup.Dangling{In: in, What: what, Gone: gone, Error: fmt.Sprintf("cannot be decrypted: %v", failure)})
 }
 
 // unlessDeleted ignores the error for something that was deleted during the check.

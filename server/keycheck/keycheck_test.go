@@ -123,3 +123,10 @@ func TestAMissingRootKeyIsListedForEachKeyAndIsNoLoss(t *testing.T) {
 		"bucket b, its encrypted objects, gone: false",
 	}, newChecker(mem).list(t))
 }
+
+func TestAKeyThatDoesNotOpenIsNoLoss(t *testing.T) {
+	mem := memstore.New(machine.New())
+	newChecker(mem).newBucket(t)
+	other := &Checker{Store: mem, Keys: kms.New(mem, [32]byte{2}), BucketKeys: sse.New(mem, [32]byte{2})}
+	require.Equal(t, []string{"bucket b, its encrypted objects, gone: false"}, other.list(t))
+}

@@ -17,7 +17,8 @@ func newRestoreCheckCommand(g *global) *cobra.Command {
 		Long: `Check every blob that the metadata references, and list the objects, files and
 volume ranges whose data is missing. After a restore, these are the ones that were
 deleted or overwritten since the backup. Also list what cannot be decrypted, and
-the volumes whose journals cannot be read. The command changes nothing. The exit code
+the volumes of whose journals too few replicas respond. An item that is "currently
+unreadable" may be intact: do not delete it. The command changes nothing. The exit code
 is 1 if anything is listed, other than volumes that are only marked impaired.`,
 		Example: "  cairn restore check\n  cairn restore check --json | jq '.dangling[] | select(.gone)'",
 		Args:    cobra.NoArgs,
@@ -55,15 +56,27 @@ func renderCheck(c *client.RestoreCheck) string {
 	if len(c.Dangling) == 0 {
 		return b.String() + "every blob that the metadata references is present"
 	}
+	gone := 0
 	for _, d := range c.Dangling {
-		state := "missing"
-		switch {
-		case !d.Gone:
-			state = "currently unreadable: " + d.Error
-		case d.Blob == "" && d.Error != "": // its key is lost
-			state = d.Error
+		state := "currently unreadable: " + d.Error
+		if d.Gone {
+			gone++
+			state = "missing"
+		}
+		if d.Gone && d.Blob == "" && d.Error != "" { // its key is lost
+			state += ": " + d.Error
 		}
 		fmt.Fprintln(&b, plain(d.Container+", "+d.Item+": "+state))
 	}
-	return b.String() + "delete or overwrite the items with missing data, or restore a newer backup; see docs/operate/backup.md"
+	if gone < len(c.Dangling) {
+		return b.String() + unreadableAdvice
+	}
+	return b.String() + missingAdvice
 }
+
+const (
+	unreadableAdvice = "keep these items: what is currently unreadable may be intact. Bring back the nodes, disks and root keys " +
+		"that `cairn status` names, and run the check again"
+	missingAdvice = "a disk that was removed (`cairn disk reopen`) or a newer backup may still have the missing data; " +
+		"if there is none, delete or overwrite these items. See docs/operate/backup.md"
+)
