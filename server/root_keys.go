@@ -10,7 +10,10 @@ import (
 )
 
 func (s *Server) guardRootKeys() *keyguard.Guard {
-	cfg := keyguard.Config{Keys: s.cfg.RootKeys, Registry: s.node.Root().View(), Logger: s.cfg.Logger}
+	cfg := keyguard.Config{
+		Keys: s.cfg.RootKeys, ClusterKey: s.node.ClusterKey(), Lost: s.cfg.Settings.Encryption.LostKeys,
+		Registry: s.node.Root().View(), Logger: s.cfg.Logger,
+	}
 	if s.cfg.Dev == nil { // the nodes of a dev cluster share one ring
 		cfg.Peers = keyguard.PeersOf(s.node)
 	}

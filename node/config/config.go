@@ -163,6 +163,8 @@ type Encryption struct {
 	// VaultKey is the URL of a key in a transit engine; VaultTokenFile has the token for it.
 	VaultKey       string `koanf:"vault_key"`
 	VaultTokenFile string `koanf:"vault_token_file"`
+	// LostKeys names the root keys that are lost for good, so that the node creates keys without them.
+	LostKeys []string `koanf:"lost_keys"`
 }
 
 // RootKeyEnv is the variable with root keys. It is no setting: those have flags, which

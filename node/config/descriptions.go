@@ -129,6 +129,10 @@ var descriptions = map[string]description{
 		details: "Requires `encryption.vault_token_file`.",
 	},
 	"encryption.vault_token_file": {summary: "file that holds the token for the Vault transit key"},
+	"encryption.lost_keys": {
+		summary: "names of root keys that are lost for good",
+		details: "A node that has none of the cluster's root keys creates no bucket or KMS key, unless this setting names them.",
+	},
 	"console.oidc_issuer": {
 		summary: "URL of the OpenID Connect provider through which people sign in to the console",
 		details: "Give all nodes the same values of `console`.",

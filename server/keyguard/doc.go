@@ -25,6 +25,10 @@
 // majority wrap with theirs and the others do not wrap at all. The derived key stands in only for a
 // first root key that wraps nothing yet.
 //
+// A node does not wrap if stored keys are under a root key that it lacks, and none is under a key
+// that it was given. Its key is then likely the wrong one, and would be discarded when the right one
+// is back. The operator can declare the missing key lost ([Config.Lost]).
+//
 // A node asks the others before it wraps until a majority of the cluster has confirmed its first
 // key. From then on, they reject any node that lacks it.
 package keyguard

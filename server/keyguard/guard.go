@@ -16,8 +16,10 @@ import (
 
 // Config is what a guard needs.
 type Config struct {
-	Keys     rootkey.Ring // the configured ones
-	Registry Registry
+	Keys       rootkey.Ring // the configured ones
+	ClusterKey [32]byte
+	Lost       []string // the names of the keys that the operator has given up
+	Registry   Registry
 	// Peers asks all other nodes. Nil means that there are none.
 	Peers  func(context.Context) []Peer
 	Logger *slog.Logger
@@ -31,6 +33,7 @@ type Guard struct {
 	services *serviceTests
 	latest   atomic.Pointer[decision] // nil until the node is admitted
 	deciding sync.Mutex
+	verified sync.Map // by name, the keys in services that have unwrapped a stored key
 }
 
 // decision is a result of [evidence.choice].
@@ -91,7 +94,7 @@ func (g *Guard) wrapping(ctx context.Context) (string, error) {
 const gatherTimeout = 5 * time.Second
 
 func (g *Guard) gather(ctx context.Context) *evidence {
-	e := &evidence{keys: g.names, stored: map[string]uint64{}}
+	e := &evidence{keys: g.names, stored: map[string]uint64{}, lost: g.cfg.Lost}
 	for key, u := range g.usage.get() {
 		e.stored[key] = u.count
 	}
@@ -153,12 +156,12 @@ func (g *Guard) Report() *pb.RootKeyReport {
 	return r
 }
 
-// Ring returns the configured keys, of which only the chosen one wraps.
+// Ring returns the configured keys and the derived one, of which only the chosen one wraps.
 func (g *Guard) Ring() (ring rootkey.Ring) {
 	for _, k := range g.cfg.Keys {
 		ring = append(ring, guarded{k, g})
 	}
-	return ring
+	return append(ring, guarded{rootkey.OfCluster(g.cfg.ClusterKey), g})
 }
 
 type guarded struct {
@@ -169,5 +172,31 @@ type guarded struct {
 // MayWrap implements [rootkey.Conditional].
 func (k guarded) MayWrap(ctx context.Context) (bool, error) {
 	chosen, err := k.guard.wrapping(ctx)
-	return chosen == k.Name(), err
+	if err != nil || chosen != k.Name() {
+		return false, err
+	}
+	err = k.guard.verify(ctx, k.Key)
+	return err == nil, err
+}
+
+// verify fails if a key in a service is not the one that wrapped the stored keys of its name.
+// Once it has unwrapped one of them, it is not asked again.
+func (g *Guard) verify(ctx context.Context, k rootkey.Key) error {
+	if !rootkey.InService(k) || slices.Contains(g.cfg.Lost, k.Name()) {
+		return nil
+	}
+	if _, done := g.verified.Load(k.Name()); done {
+		return nil
+	}
+	if u := g.usage.get()[k.Name()]; u.count > 0 {
+		_, err := k.Unwrap(ctx, u.sample.Sealed, u.sample.Bound)
+		if errors.Is(err, rootkey.ErrRejected) {
+			return wrongKey(k.Name())
+		}
+		if err != nil {
+			return err
+		}
+		g.verified.Store(k.Name(), true)
+	}
+	return nil
 }

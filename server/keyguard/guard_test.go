@@ -25,6 +25,7 @@ type cluster struct {
 	t      *testing.T
 	names  store.Names
 	epoch  uint64
+	lost   []string
 	guards map[string]*Guard
 }
 
@@ -43,7 +44,7 @@ func (c *cluster) EachName(kind store.NameKind, f func(store.Name)) {
 
 // start starts or restarts a node.
 func (c *cluster) start(name string, keys ...rootkey.Key) error {
-	g := New(Config{Keys: keys, Registry: c, Logger: slog.New(slog.DiscardHandler), Peers: func(context.Context) (peers []Peer) {
+	g := New(Config{Keys: keys, Lost: c.lost, Registry: c, Logger: slog.New(slog.DiscardHandler), Peers: func(context.Context) (peers []Peer) {
 		for other, g := range c.guards {
 			if other != name {
 				peers = append(peers, Peer{Name: other, Report: g.Report()})
@@ -160,4 +161,37 @@ func TestAVaultThatCannotUnwrapTheStoredKeysIsReported(t *testing.T) {
 	require.Empty(t, c.test("a"))
 	require.NoError(t, c.start("a", other))
 	require.Contains(t, c.test("a"), "decrypt")
+}
+
+func TestANodeWithAWrongKeyWrapsNothingUnlessTheRightOneIsLost(t *testing.T) {
+	keys, err := rootkey.Parse(strings.Repeat("1a", 32) + " " + strings.Repeat("2b", 32))
+	require.NoError(t, err)
+	vault, _ := startVault(t, 1)
+	otherVault, _ := startVault(t, 2)
+	for name, x := range map[string]struct {
+		right rootkey.Key
+		wrong rootkey.Ring
+	}{
+		"another key":   {keys[0], keys[1:]},
+		"no key":        {keys[0], nil},
+		"another Vault": {vault, rootkey.Ring{otherVault}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			require.NoError(t, c.start("a", x.right))
+			c.createKey("a")
+
+			require.NoError(t, c.start("a", x.wrong...))
+			_, err := c.guards["a"].Ring().Wrap(t.Context(), []byte("secret"), nil)
+			require.ErrorContains(t, err, x.right.Name())
+			require.ErrorContains(t, err, "encryption.lost_keys")
+
+			require.NoError(t, c.start("a", x.right))
+			require.Equal(t, x.right.Name(), c.createKey("a"))
+
+			c.lost = []string{x.right.Name()}
+			require.NoError(t, c.start("a", x.wrong...))
+			c.createKey("a")
+		})
+	}
 }

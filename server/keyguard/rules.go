@@ -2,6 +2,7 @@ package keyguard
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ type member struct {
 type evidence struct {
 	keys   []string          // its own, in their order; the last one is the derived key
 	stored map[string]uint64 // how many stored keys each root key wraps
+	lost   []string          // the keys that the operator has given up
 	others []member
 }
 
@@ -81,8 +83,42 @@ func (e *evidence) lacks(key string, have []member) error {
 	}
 }
 
+// missingKey returns a root key that wraps stored keys, if this node seems to have another in its
+// place, or "". A node that shares a key with the stored ones only lacks one.
+func (e *evidence) missingKey() string {
+	if e.protected() {
+		return ""
+	}
+	for _, key := range slices.Sorted(maps.Keys(e.stored)) {
+		if slices.Contains(e.keys, key) || slices.Contains(e.lost, key) {
+			continue
+		}
+		// Release 0.2.0 admitted a node with a root key to a cluster without one.
+		have, _ := e.sides(key)
+		if len(e.keys) > 1 || e.stored[rootkey.Derived] == 0 || len(have) == 0 {
+			return key
+		}
+	}
+	return ""
+}
+
+// protected reports whether a configured key of this node wraps stored keys.
+func (e *evidence) protected() bool {
+	return slices.ContainsFunc(e.keys[:len(e.keys)-1], func(key string) bool { return e.stored[key] > 0 })
+}
+
+func wrongKey(missing string) error {
+	return &store.Error{
+		Op: "wrap key", Kind: store.KindUnavailable, Err: fmt.Errorf("this node does not have the root key %q that wraps the stored keys", missing),
+		Hint: "restart it with that key; if the key is lost for good, name it in the setting encryption.lost_keys",
+	}
+}
+
 // choice returns the key that the node may wrap with. It is final if the node need not ask again.
 func (e *evidence) choice() (key string, final bool, err error) {
+	if missing := e.missingKey(); missing != "" {
+		return "", false, wrongKey(missing)
+	}
 	first := e.keys[0]
 	have, lack := e.sides(first)
 	if len(lack) == 0 {
@@ -94,9 +130,8 @@ func (e *evidence) choice() (key string, final bool, err error) {
 		}
 	}
 	unconfigured := func(m member) bool { return len(m.keys) == 1 }
-	protected := slices.ContainsFunc(e.keys[:len(e.keys)-1], func(key string) bool { return e.stored[key] > 0 })
 	switch {
-	case !protected && slices.ContainsFunc(lack, unconfigured):
+	case !e.protected() && slices.ContainsFunc(lack, unconfigured):
 		return rootkey.Derived, false, nil
 	case 1+len(have) > len(lack):
 		return first, false, nil
