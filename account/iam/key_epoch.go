@@ -44,7 +44,7 @@ func (s *Service) SwitchKey(ctx context.Context, k *KeyRow, inactive bool) error
 	if store.ReasonOf(err) == version.Reason {
 		return nil
 	}
-	k.Switches++
+	k.Switches = max(k.Switches, s.generation().First()) + 1 // above the epochs that were lost
 	return err
 }
 

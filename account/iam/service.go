@@ -26,6 +26,9 @@ type Service struct {
 	// Require returns the error of [version.NotFinalized] if the cluster is below a version. Set it before
 	// the first call. Nil means that the cluster has the newest version.
 	Require func(ctx context.Context, op string, need version.Cluster) error
+	// Generation returns the generation of the cluster's metadata. Set it before the first call. Nil
+	// means that there was no restore or recovery.
+	Generation func() store.Era
 
 	names  store.Names
 	sealed cipher.AEAD
