@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -52,13 +53,16 @@ func (s *Server) begin() bool {
 	return !s.closed
 }
 
-func (s *Server) handle(ctx context.Context, _ fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
+func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
 	if !s.begin() {
 		return nil, store.Errorf(store.KindUnavailable, "report", "the node is stopping")
 	}
 	defer s.running.Done()
 	stalls := s.source.Stalls()
 	r := s.unlessBlocked(len(stalls) > 0, func() *pb.ReportReply { return s.source.report(ctx, stalls) })
+	if r == nil && from.Node != s.source.Node && !knowsBlocked(s.source.View.Node(from.Node)) {
+		return nil, store.Errorf(store.KindUnavailable, "report", "%w", errBlocked)
+	}
 	if r == nil {
 		r = s.source.basics(stalls)
 		r.Blocked = true
@@ -67,6 +71,12 @@ func (s *Server) handle(ctx context.Context, _ fabric.Peer, _ *fabric.Message) (
 	r.ClockMs, r.ClusterMs = s.source.Clock.System().UnixMilli(), s.source.Clock.Now().UnixMilli()
 	head, err := proto.Marshal(r)
 	return &fabric.Message{Head: head}, err
+}
+
+// knowsBlocked reports whether a node reads [pb.ReportReply.Blocked]. Release 0.2.0 would take such a
+// report for that of a working node without replicas or disks.
+func knowsBlocked(caller *pb.NodeRow) bool {
+	return version.Cluster(caller.GetMaxVersion()) >= version.V4
 }
 
 // unlessBlocked returns the result of report, or nil if a stalled disk holds it up. While one

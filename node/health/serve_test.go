@@ -1,0 +1,23 @@
+package health
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/root"
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+func TestOlderNodesGetAnErrorForABlockedReport(t *testing.T) {
+	require.False(t, knowsBlocked(&pb.NodeRow{MaxVersion: uint32(version.V3)}))
+	require.True(t, knowsBlocked(&pb.NodeRow{MaxVersion: uint32(version.V4)}))
+
+	stalls := func() []*pb.StallReport { return []*pb.StallReport{{ForMs: 10_000}} }
+	s := &Server{source: Source{Node: 1, View: root.NewView(), Stalls: stalls}}
+	s.blocked.Store(1)
+	_, err := s.handle(t.Context(), fabric.Peer{Node: 2}, nil)
+	require.ErrorContains(t, err, errBlocked.Error())
+}
