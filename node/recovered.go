@@ -17,11 +17,15 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// savedKeysFile is the file in the node's directory for [root.SavedKeys].
+const savedKeysFile = "saved-keys"
+
 // serveRecovery lets the node take part in recoveries, and follows up on them.
 func (n *Node) serveRecovery(ctx context.Context) {
 	recovery.Survivor{
 		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.recordedEra,
 		Machines: n.opts.Machines, Journals: journal.NewClient(n.fabric, n.root.View(), n.root.Live()),
+		SavedKeys: root.ServeSavedKeys(n.root, n.rootServer, filepath.Join(n.cfg.Dir, savedKeysFile)),
 	}.Serve()
 	n.opts.Fabric.Handle(methodGivenUp, n.serveGivenUp)
 	n.running.Go(func() { n.notifyGivenUp(ctx) })

@@ -99,7 +99,11 @@ func (r *run) command(ctx context.Context, g Group) ([]byte, error) {
 		if err := r.call(ctx, newest, methodChanges, &pb.RootReplica{Node: g.source}, newer); err != nil {
 			return nil, err
 		}
-		return root.GenerationCommand(r.gen.era, newer), nil
+		withKeys := &pb.MapChanges{}
+		if err := r.call(ctx, g.source, methodAddKeys, newer, withKeys); err != nil {
+			return nil, err
+		}
+		return root.GenerationCommand(r.gen.era, withKeys), nil
 	case g.isRoot():
 		return root.GenerationCommand(r.gen.era, nil), nil
 	case r.gen.everywhere:

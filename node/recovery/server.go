@@ -27,6 +27,7 @@ const (
 	methodChanges  fabric.Method = 0x0234
 	methodReload   fabric.Method = 0x0235
 	methodApplyLog fabric.Method = 0x0237
+	methodAddKeys  fabric.Method = 0x0238
 )
 
 // pingTimeout is how long a node that is said to be lost has to respond.
@@ -34,8 +35,9 @@ const pingTimeout = 2 * time.Second
 
 // Survivor is a node's part in a recovery.
 type Survivor struct {
-	Fabric fabric.Fabric
-	Root   *root.Client
+	Fabric    fabric.Fabric
+	Root      *root.Client
+	SavedKeys *root.SavedKeys
 	// MaxVersion is the newest cluster version that the node knows.
 	MaxVersion version.Cluster
 	// Groups returns the node's replicas.
@@ -58,6 +60,7 @@ func (s Survivor) Serve() {
 	handle(s.Fabric, methodChanges, s.changes)
 	handle(s.Fabric, methodReload, s.reload)
 	handle(s.Fabric, methodApplyLog, s.applyLog)
+	handle(s.Fabric, methodAddKeys, s.addKeys)
 	s.Fabric.Handle(methodJournals, s.serveJournals)
 }
 
@@ -205,6 +208,10 @@ func (s Survivor) propose(ctx context.Context, c *pb.GroupCommand) (proto.Messag
 
 func (s Survivor) changes(ctx context.Context, r *pb.RootReplica) (proto.Message, error) {
 	return s.Root.ChangesSince(ctx, placement.NodeID(r.Node))
+}
+
+func (s Survivor) addKeys(ctx context.Context, newer *pb.MapChanges) (proto.Message, error) {
+	return s.SavedKeys.AddTo(ctx, newer)
 }
 
 func (s Survivor) reload(ctx context.Context, r *pb.RootReplica) (proto.Message, error) {

@@ -3,25 +3,29 @@ package root
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	// replicatedTimeout is how long WaitReplicated waits for all voters.
+	// replicatedTimeout is how long WaitReplicated waits for all nodes.
 	replicatedTimeout = 5 * time.Second
 	replicatedPoll    = 50 * time.Millisecond
 )
 
-// WaitReplicated returns once every voter of the root group, not only a majority, has applied all that was
-// committed before the call. A recovery then keeps it, whichever voter survives. If a voter is down
-// or behind, the error is [store.KindUnavailable].
+// WaitReplicated returns once a recovery would keep the keys that were committed before the call,
+// whichever node survives. Every voter of the root group, not only a majority, has then applied them,
+// and from cluster version 4 every former voter has [SavedKeys]. Only a node itself knows whether it
+// is one. If a node is down or behind, the error is [store.KindUnavailable].
 func (c *Client) WaitReplicated(ctx context.Context) error {
 	if err := c.Sync(ctx); err != nil {
 		return err
@@ -29,16 +33,29 @@ func (c *Client) WaitReplicated(ctx context.Context) error {
 	epoch, _ := c.view.Epoch()
 	ctx, cancel := context.WithTimeout(ctx, replicatedTimeout)
 	defer cancel()
-	for _, voter := range c.view.GroupNodes(uint32(Group)) {
-		if err := c.waitApplied(ctx, voter, epoch); err != nil {
+	voters := c.view.GroupNodes(uint32(Group))
+	var calls errgroup.Group
+	for _, row := range c.view.Nodes() {
+		node := placement.NodeID(row.Id)
+		calls.Go(func() error {
+			var err error
+			switch {
+			case slices.Contains(voters, node):
+				err = c.waitApplied(ctx, node, epoch)
+			case c.view.Version() >= version.V4:
+				err = c.call(ctx, node, methodSaveKeys, nil, &pb.WatchReply{})
+			}
+			if err == nil {
+				return nil
+			}
 			return &store.Error{
-				Op: "wait for all voters of the root group", Kind: store.KindUnavailable,
-				Err:  fmt.Errorf("%s is down or behind: %w", c.view.Node(voter).GetName(), err),
+				Op: "replicate keys", Kind: store.KindUnavailable,
+				Err:  fmt.Errorf("%s is down or behind: %w", row.Name, err),
 				Hint: "bring that node back, or remove it",
 			}
-		}
+		})
 	}
-	return nil
+	return calls.Wait()
 }
 
 // waitApplied waits until the replica on a node has reached an epoch.
