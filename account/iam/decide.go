@@ -63,6 +63,9 @@ func (v Verdict) Allowed() bool { return v.Decision == policy.Allow }
 //
 // Source: https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html
 func (i *Identity) Decide(r *Request) Verdict {
+	if v := i.askOperator(r); !v.Allowed() {
+		return v
+	}
 	resource := r.Granted
 	var p *Principal
 	if i != nil {
@@ -176,6 +179,9 @@ func (r refusal) Error() string { return string(r) }
 // Sentence says what a verdict is, as AWS does.
 func (i *Identity) Sentence(r *Request, v Verdict) string {
 	const form = "User: %s is %s to perform: %s on resource: %s %s"
+	if !i.askOperator(r).Allowed() {
+		return i.operator.Sentence(r, v)
+	}
 	own := v.Allowed() && v.By == LayerIdentity
 	abroad := own && r.Owner != "" && r.Owner != i.CanonicalID
 	switch {

@@ -22,6 +22,8 @@ type Identity struct {
 	Service   *ServiceCall // nil unless it is a service
 
 	key string // the long-term key that it depends on; empty: none
+
+	operator *Identity // see [Identity.OperatedBy]
 }
 
 // PrincipalType is what aws:PrincipalType says of a [Principal].

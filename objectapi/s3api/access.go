@@ -105,8 +105,8 @@ func (q *request) Caller() (*iam.Identity, *iam.Origin) {
 	if q.who == nil {
 		return nil, from
 	}
-	if operator := q.limitedBy(); operator != nil && operator.CanonicalID == q.owner() {
-		return operator, from
+	if who := q.operatedCaller(); who != nil {
+		return who, from
 	}
 	return q.who.Identity, from
 }

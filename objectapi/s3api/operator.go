@@ -21,7 +21,7 @@ type Operator struct {
 // Forward is [Gateway.Transport] for an operator's requests. Each action that a request needs must
 // be allowed both to who and to the operator, and the audit names the operator.
 func (g *Gateway) Forward(who *iam.Identity, operator Operator) http.RoundTripper {
-	return &transport{g: g, who: who, operator: &operator}
+	return &transport{g: g, who: who, operator: &operator, operated: who.OperatedBy(operator.Who)}
 }
 
 // operator returns nil unless the request comes from [Gateway.Forward].
@@ -39,6 +39,16 @@ func (q *request) limitedBy() *iam.Identity {
 		return nil
 	}
 	return o.Who
+}
+
+// operatedCaller returns in whose name other services, such as KMS, are asked. It is nil unless the
+// request is limited by an operator.
+func (q *request) operatedCaller() *iam.Identity {
+	operator := q.limitedBy()
+	if operator == nil || operator.CanonicalID == q.owner() {
+		return operator
+	}
+	return q.ctx().Value(callerKey{}).(*transport).operated
 }
 
 // unrestricted reports that every action of the request in a bucket is allowed.

@@ -36,7 +36,8 @@ func (g *Gateway) Transport(who *iam.Identity) http.RoundTripper { return &trans
 type transport struct {
 	g          *Gateway
 	who        *iam.Identity
-	operator   *Operator // nil unless the admin API forwards the requests
+	operator   *Operator     // nil unless the admin API forwards the requests
+	operated   *iam.Identity // who, limited by the operator's policies
 	replicates bool
 }
 

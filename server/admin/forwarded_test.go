@@ -88,6 +88,36 @@ func TestForwardedS3(t *testing.T) {
 		u.forward(t, "acme", "DELETE "+other+"?cors", "").ok(t)
 	})
 
+	t.Run("the caller's denials hold for keys and roles", func(t *testing.T) {
+		for account, root := range roots {
+			path := newBucket(t, account)
+			key := must(w.api.CreateKMSKey(t.Context(), account, client.CreateKMSKeyRequest{}))(t).ID
+			sealed := []string{"X-Amz-Server-Side-Encryption", "aws:kms", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", key}
+			trust := document(object{"Effect": "Allow", "Principal": object{"Service": "s3.amazonaws.com"}, "Action": "sts:AssumeRole"})
+			role := root.query(t, "iam", "CreateRole", "RoleName", w.newName(), "AssumeRolePolicyDocument", trust).ok(t).element("Arn")
+			target := newBucket(t, account)
+			for _, bucket := range []string{path, target} {
+				root.send(t, "s3", "PUT "+bucket+"?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>").ok(t)
+			}
+			rules := "<ReplicationConfiguration><Role>" + role + "</Role><Rule><Prefix></Prefix><Status>Enabled</Status><Destination><Bucket>arn:aws:s3:::" +
+				target[1:] + "</Bucket></Destination></Rule></ReplicationConfiguration>"
+			for _, c := range []struct {
+				action, resource, route, body string
+				header                        []string
+			}{
+				{"kms:GenerateDataKey", "arn:aws:kms:*:*:key/" + key, "PUT " + path + "/sealed", "x", sealed},
+				{"kms:Decrypt", "arn:aws:kms:*:*:key/" + key, "GET " + path + "/sealed", "", nil},
+				{"iam:PassRole", role, "PUT " + path + "?replication", rules, nil},
+			} {
+				w.root.newUser(t, allow("cairn:*"), deny(c.resource+"x", c.action)).forward(t, account, c.route, c.body, c.header...).ok(t)
+				u := w.root.newUser(t, allow("cairn:*"), deny(c.resource, c.action))
+				r := u.forward(t, account, c.route, c.body, c.header...)
+				assert.Equal(t, http.StatusForbidden, r.status, "%s in %s: %s", c.action, account, r.body)
+				assert.Contains(t, r.body, u.name+" is not authorized to perform: "+c.action)
+			}
+		}
+	})
+
 	t.Run("each key of a deletion is decided", func(t *testing.T) {
 		path := newBucket(t, "acme")
 		roots["acme"].send(t, "s3", "PUT "+path+"/free", "data").ok(t)
