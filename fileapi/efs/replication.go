@@ -6,6 +6,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -172,7 +173,7 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 func (q *request) mayMakeReplica(f *catalog.Filesystem, name string) error {
 	to, err := q.cfg.Files.Find(q.Context(), name)
 	if err == nil && to.Owner == q.who() {
-		return q.mayOn(to, replicationWrite)
+		return q.mayOverwrite(to)
 	}
 	if err != nil && !store.Is(err, store.KindNotFound) {
 		return err
@@ -182,6 +183,19 @@ func (q *request) mayMakeReplica(f *catalog.Filesystem, name string) error {
 		return err
 	}
 	return q.mayCreateFileSystem(s.Encryption != nil, nil)
+}
+
+func (q *request) mayOverwrite(f *catalog.Filesystem) error {
+	actions, err := guard.ReplicaActions(q.Context(), q.cfg.Files, f)
+	if err != nil {
+		return err
+	}
+	for _, action := range actions {
+		if err := q.mayOn(f, action); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func conflict(code, message string) error {

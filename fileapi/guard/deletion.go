@@ -9,11 +9,15 @@ import (
 )
 
 // AuthorizeContents refuses the deletion of the filesystem to a caller who is explicitly denied
-// that of one of its access points or snapshots, which go with it. As at AWS, they need no Allow.
-// The error is that of [iam.Identity.Authorize], or of reading the snapshots.
+// that of one of its access points or snapshots, which go with it, or the end of the replication
+// that fills it. They need no Allow.
+// The error is that of [iam.Identity.Authorize], or of reading the filesystem.
 func (r *Resource) AuthorizeContents(ctx context.Context, files *catalog.Catalog, who *iam.Identity, from *iam.Origin) error {
 	if r.Deleting {
 		return nil
+	}
+	if err := r.authorizeReplicaDeletion(ctx, files, who, from); err != nil {
+		return err
 	}
 	for _, p := range r.settings.AccessPoints {
 		q := iam.Request{
@@ -34,4 +38,27 @@ func (r *Resource) AuthorizeContents(ctx context.Context, files *catalog.Catalog
 		return err
 	}
 	return who.Authorize(&q)
+}
+
+// authorizeReplicaDeletion looks for a denial on both ends, if the filesystem is a replica.
+func (r *Resource) authorizeReplicaDeletion(ctx context.Context, files *catalog.Catalog, who *iam.Identity, from *iam.Origin) error {
+	source, _, _, err := files.Replicated(ctx, r.Filesystem)
+	if err != nil || source == nil || source.ID() == r.ID() {
+		return err
+	}
+	ofSource, err := ResourceOf(source, r.region)
+	if err != nil {
+		return err
+	}
+	for _, end := range []*Resource{ofSource, r} {
+		q, err := end.Request(who, "elasticfilesystem:DeleteReplicationConfiguration", "")
+		if err != nil {
+			return err
+		}
+		q.Origin = from
+		if who.Decide(&q).Decision == policy.Deny {
+			return who.Authorize(&q)
+		}
+	}
+	return nil
 }

@@ -199,7 +199,7 @@ func onNewReplica(c *check) error {
 	}
 	replica, err := findInScope(c.r, files, body.To)
 	if err == nil {
-		return c.askEFS(replica, "", efs+"ReplicationWrite")
+		return c.onOverwrittenFilesystem(files, replica)
 	}
 	if !store.Is(err, store.KindNotFound) {
 		return err
@@ -209,6 +209,19 @@ func onNewReplica(c *check) error {
 		return err
 	}
 	return c.onFilesystemCreation(f.Owner, settings.Encryption != nil)
+}
+
+func (c *check) onOverwrittenFilesystem(files *gateway.Files, f *catalog.Filesystem) error {
+	actions, err := guard.ReplicaActions(c.ctx, files.Catalog, f)
+	if err != nil {
+		return err
+	}
+	for _, action := range actions {
+		if err := c.askEFS(f, "", efs+action); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // onNewShare needs what a mount would if the share is a copy of other files.
