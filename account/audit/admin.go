@@ -3,6 +3,7 @@ package audit
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 )
 
 // AdminCall is the additional data of a call of the admin API that is recorded as an AWS action.
@@ -26,17 +27,40 @@ func (r *Record) AdminRoute() string {
 // ownRoutes create resources only in the root account.
 var ownRoutes = []string{"POST /v1/volumes", "POST /v1/snapshots"}
 
+// clusterPaths begin the paths of the routes whose parameters name nothing of an account.
+var clusterPaths = []string{
+	"/v1/apply", "/v1/backup", "/v1/ca", "/v1/disks", "/v1/metrics-token", "/v1/nodes", "/v1/plan", "/v1/recover", "/v1/restore",
+	"/v1/retentions", "/v1/schedules", "/v1/scrub", "/v1/token", "/v1/upgrade", "/v1/zones",
+}
+
+func aboutCluster(route string) bool {
+	_, path, _ := strings.Cut(route, " ")
+	return slices.ContainsFunc(clusterPaths, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
+}
+
 // Confine removes what a record of the admin API may tell about other accounts than its recipient,
-// and reports whether it may be shown. Without resources, a record does not say whose names its
-// parameters and its message have.
+// except their numbers, and reports whether all its resources are the recipient's. Without resources,
+// a record does not say whose names its parameters and its message have. Copies of r do not change.
 func (r *Record) Confine() bool {
 	route := r.AdminRoute()
 	if route == "" {
 		return true
 	}
-	if len(r.Resources) == 0 && (r.ErrorCode != "" || !slices.Contains(ownRoutes, route)) {
-		r.Parameters = nil
-		r.ErrorMessage = ""
+	own := true
+	r.Resources = slices.Clone(r.Resources)
+	for i, res := range r.Resources {
+		if res.Account != r.Recipient {
+			r.Resources[i].ARN = ""
+			own = false
+		}
 	}
-	return !slices.ContainsFunc(r.Resources, func(res Resource) bool { return res.Account != r.Recipient })
+	if own && (len(r.Resources) > 0 || r.ErrorCode == "" && slices.Contains(ownRoutes, route)) {
+		return true
+	}
+	r.ErrorMessage = ""
+	r.Response = nil
+	if !aboutCluster(route) {
+		r.Parameters = nil
+	}
+	return own
 }

@@ -48,7 +48,7 @@ func (s *Service) Record(ctx context.Context, c *audit.Call) {
 		if r.Recipient == "" {
 			r.Recipient = s.clusterAccount(ctx)
 		}
-		rows := s.rowsOf(r, now, inHistory)
+		rows := s.rowsOf(ctx, r, now, inHistory)
 		switch {
 		case len(rows) == 0:
 		case r.Recipient == "" || !s.writer.Add(r.Recipient, rows, change):
@@ -88,24 +88,39 @@ func rationOf(c *audit.Call, r *audit.Record) (key string, _ history.Ration) {
 }
 
 // rowsOf returns those for the history, if it is to have the record, and for the trails that take it.
-func (s *Service) rowsOf(r *audit.Record, now time.Time, inHistory bool) (rows []table.Row) {
-	var encoded []byte
-	encode := func() []byte {
-		if encoded == nil {
-			encoded, _ = json.Marshal(r) // all its parts are text or JSON already
-		}
-		return encoded
-	}
+func (s *Service) rowsOf(ctx context.Context, r *audit.Record, now time.Time, inHistory bool) (rows []table.Row) {
 	if inHistory {
-		rows = append(rows, history.Row(now, r.ID, encode()))
+		rows = append(rows, history.Row(now, r.ID, encodeRecord(r)))
 	}
+	var delivered []byte
 	trails := s.trails.Of(r.Recipient)
 	for i := range trails {
-		if trails[i].Takes(r, now) {
-			rows = append(rows, trails[i].Row(r, now, encode()))
+		if !trails[i].Takes(r, now) {
+			continue
 		}
+		if delivered == nil {
+			delivered = encodeRecord(s.forTrails(ctx, *r))
+		}
+		rows = append(rows, trails[i].Row(r, now, delivered))
 	}
 	return rows
+}
+
+// forTrails takes other accounts' names out of the root account's records of the admin API, because
+// reading a trail's bucket needs only the actions of S3.
+func (s *Service) forTrails(ctx context.Context, r audit.Record) *audit.Record {
+	if r.AdminRoute() == "" {
+		return &r
+	}
+	if root := s.clusterAccount(ctx); root == "" || root == r.Recipient {
+		r.Confine()
+	}
+	return &r
+}
+
+func encodeRecord(r *audit.Record) []byte {
+	encoded, _ := json.Marshal(r) // all its parts are text or JSON already
+	return encoded
 }
 
 // clusterAccount returns the number of the account root; "" if the cluster has none yet.
