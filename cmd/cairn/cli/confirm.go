@@ -19,14 +19,17 @@ func (g *global) prompts() io.Writer {
 }
 
 // canAsk reports whether a person can see a question and answer it. A background job cannot: reading
-// its terminal would stop it.
+// its terminal would stop it. A script inherits the terminal, but expects no question.
 func (g *global) canAsk() bool {
 	in, ok := g.in.(*os.File)
 	if !ok || !isTerminal(in) || !isTerminal(g.prompts()) {
 		return false
 	}
 	foreground, err := unix.IoctlGetInt(int(in.Fd()), unix.TIOCGPGRP)
-	return err != nil || foreground == unix.Getpgrp() // only the controlling terminal has job control
+	if err != nil { // only the controlling terminal has job control
+		return true
+	}
+	return foreground == unix.Getpgrp() && typedAtPrompt()
 }
 
 // confirm asks a question, and reports whether the answer is yes. An interrupt is a no.
