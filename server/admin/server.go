@@ -77,15 +77,16 @@ type Config struct {
 
 // Server is a running server.
 type Server struct {
-	cfg      Config
-	token    string
-	open     bool // clients on this host need no token
-	listener net.Listener
-	server   *http.Server
-	served   chan error
-	block    atomic.Pointer[volumes] // nil until there are some
-	files    atomic.Pointer[gateway.Files]
-	losses   lossScanner
+	cfg       Config
+	token     string
+	tokenKeys *tokenKeys
+	open      bool // clients on this host need no token
+	listener  net.Listener
+	server    *http.Server
+	served    chan error
+	block     atomic.Pointer[volumes] // nil until there are some
+	files     atomic.Pointer[gateway.Files]
+	losses    lossScanner
 
 	lastStatus recent.Value[any]
 
@@ -133,6 +134,7 @@ func Start(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
+	s.tokenKeys = startTokenKeys(filepath.Join(cfg.Dir, "admin-token-keys.json"), s.token, cfg.IAM, cfg.Logger)
 	s.server = &http.Server{
 		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
 		Handler:     s.withConsole(cfg.Proxies.Handler(s.audited(s.routes()))), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
@@ -162,6 +164,7 @@ func (s *Server) Close() error {
 	}
 	s.lastStatus.Stop()
 	s.losses.stop()
+	s.tokenKeys.close()
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
 		err = errors.Join(err, serr)
 	}

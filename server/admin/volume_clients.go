@@ -10,7 +10,6 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -63,9 +62,5 @@ func (s *Server) certificateSubject(r *http.Request) (*iam.Identity, error) {
 	if call.Caller != administrator {
 		return nil, denied(errors.New("these credentials cannot get a certificate"), "use an access key or the node's token")
 	}
-	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
-	if err != nil {
-		return nil, err
-	}
-	return s.cfg.IAM.Resolve(r.Context(), iam.Reference{Account: root.Name, CanonicalID: root.CanonicalID}, clustertime.Now())
+	return s.tokenKeys.subject(r.Context())
 }
