@@ -167,6 +167,8 @@ type BucketKey struct {
 	Erased     uint32   `json:"erased"`     // versions up to this one are destroyed
 	Rewrapping bool     `json:"rewrapping"` // data keys are being rewrapped under Version
 	RootKeys   []string `json:"root_keys"`  // the root keys that wrap its versions
+	// Hidden says that the caller may not read the bucket's encryption settings. Only Bucket and RootKeys are set.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // Signer is a public key that may sign URLs for the objects of a bucket.

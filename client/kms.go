@@ -58,6 +58,8 @@ type KMSKey struct {
 	RootKey  string     `json:"root_key"` // the root key that encrypts its material
 	Created  time.Time  `json:"created"`
 	Deletion *time.Time `json:"deletion,omitempty"` // when it will be deleted
+	// Hidden says that the caller may not describe the key. Only ID, Account, Aliases and RootKey are set.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // CreateKMSKeyRequest describes a new KMS key.

@@ -28,7 +28,7 @@ func (m authorizingMux) Handle(pattern string, h http.Handler) {
 	p := permissionOf(pattern)
 	m.ServeMux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		rec := recordingOf(r)
-		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, action: p.action}
+		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, action: p.action, report: p.report}
 		rec.check = c
 		err := c.authorize(p)
 		rec.admitted = !store.Is(err, store.KindDenied)
@@ -62,6 +62,8 @@ type check struct {
 	further  []string // others that it performs, which get audit records of their own
 	usesKeys bool     // the handler uses KMS keys, whose policies must admit the caller
 	abroad   bool     // a resource belongs to another account, whose keys the cluster uses instead
+	report   bool     // see [permission]
+	blind    bool     // the caller may change other accounts, but not read them; see [check.widenChange]
 }
 
 func (c *check) authorize(p permission) error {
@@ -81,6 +83,7 @@ func (c *check) authorize(p permission) error {
 	if err := c.mayHave(p.power); err != nil {
 		return err
 	}
+	c.widenChange(p)
 	if p.everyAccount && !c.EveryAccount {
 		return otherAccounts("this call covers every account")
 	}
@@ -88,6 +91,19 @@ func (c *check) authorize(p permission) error {
 		return nil
 	}
 	return p.needs(c)
+}
+
+// widenChange lets a change reach every account if a wildcard allows it, as AdministratorAccess does,
+// and the caller may create access keys. That caller could make the change with a root key anyway.
+func (c *check) widenChange(p permission) {
+	if c.EveryAccount || p.opener != iam.ActionAdminister || p.reveals || forwardsRead(c.r) {
+		return
+	}
+	administers := c.who.Decide(&iam.Request{Action: p.opener, Resource: "*", Origin: c.origin}).Allowed()
+	if administers && c.mayHave(powerRoot) == nil {
+		c.EveryAccount = true
+		c.blind = true
+	}
 }
 
 // noteResources finds the resources of a token's call for the audit. The handler reports what is
@@ -169,7 +185,7 @@ func (c *check) reach(owner string) error {
 }
 
 func otherAccounts(cause string) error {
-	return denied(errors.New(cause), "you reach only the root account; others need a policy that names cairn: actions, such as CairnReadOnlyAccess or CairnAdministratorAccess")
+	return denied(errors.New(cause), "this call reaches only the root account for you; others need a policy that names cairn: actions, such as CairnReadOnlyAccess or CairnAdministratorAccess")
 }
 
 // each calls f with the route's action, if it has one, and with more.

@@ -99,12 +99,26 @@ func TestPolicies(t *testing.T) {
 				assert.NotRegexp(t, "acme|"+other.volume+"|"+other.key+"|"+other.accessKey, r.body, "%s with %s", pattern, policy)
 			}
 			for _, pattern := range routesLike(t, `\{(volume|fs|bucket|key|id|account)\}|/accounts/\{|/v1/(audit|targets|keys|s3|iam/(keys|mfa|import|findings|explain))|POST /v1/(volumes|files|buckets)$`) {
+				reads := regexp.MustCompile(`^GET|/(s3|explain|preview)$`).MatchString(pattern)
+				if policy == "AdministratorAccess" && !reads {
+					continue // see TestWildcardAdministrator
+				}
 				r := other.call(t, u, pattern)
 				assert.Contains(t, []int{http.StatusForbidden, http.StatusNotFound}, r.status, "%s with %s: %s", pattern, policy, r.body)
 			}
 			require.Contains(t, u.admin(t, "GET /v1/volumes").ok(t).body, own.volume)
 			require.Contains(t, u.admin(t, "GET /v1/buckets").ok(t).body, "of-root")
 			u.admin(t, "GET /v1/status").ok(t)
+			require.Contains(t, u.admin(t, "GET /v1/ranges?name=of-root").ok(t).body, "of-root")
+			require.Equal(t, http.StatusNotFound, u.admin(t, "GET /v1/ranges?name=of-acme").status)
+			ownSeries := must(w.api.GetFilesystem(t.Context(), "of-root"))(t).ID
+			metrics := ""
+			for try := 0; try < 10 && !strings.Contains(metrics, ownSeries); try++ { // a slow filesystem is left out
+				metrics = u.admin(t, "GET /metrics").ok(t).body
+			}
+			require.Contains(t, metrics, "cairn_healthy")
+			require.Contains(t, metrics, ownSeries)
+			require.NotContains(t, metrics, must(w.api.GetFilesystem(t.Context(), "of-acme"))(t).ID)
 			require.NotContains(t, u.admin(t, "GET /v1/audit?limit=1000").ok(t).body, "acme")
 			input := object{"LookupAttributes": []object{{"AttributeKey": "EventName", "AttributeValue": "POST /v1/iam/accounts"}}}
 			events := u.send(t, "cloudtrail", "POST /", toJSON(input), "Content-Type", "application/x-amz-json-1.1",
@@ -232,7 +246,7 @@ func TestPolicies(t *testing.T) {
 		elsewhere.admin(t, "POST /v1/iam/import", object{"account": "root", "path": "/staff/"}).ok(t)
 		elsewhere.admin(t, "DELETE /v1/iam/accounts/leaving").ok(t)
 		elsewhere.admin(t, "DELETE /v1/files/"+newFilesystem(t, w, "test", nil).id).ok(t)
-		wildcard := w.userWith(t, "AdministratorAccess")
+		wildcard := w.root.newUser(t, allowAllBut("iam:*"))
 		for _, c := range []struct {
 			route string
 			body  object

@@ -31,12 +31,16 @@ func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
 
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.
 func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]client.BucketKey, error) {
+	c := recordingOf(r).check
 	all, errs := []client.BucketKey{}, []error(nil)
 	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
 		if b.Has(bucket.FieldDirectory) {
 			return nil
 		}
 		switch k, err := bucketKeyOf(f(b)); {
+		case err == nil && c.blind && c.foreign(b.Owner):
+		case err == nil && !c.mayOnBucket(b, "s3:GetEncryptionConfiguration"):
+			all = append(all, client.BucketKey{Bucket: k.Bucket, RootKeys: k.RootKeys, Hidden: true})
 		case err == nil:
 			all = append(all, k)
 		case !store.Is(err, store.KindNotFound):

@@ -50,21 +50,17 @@ func (s *Server) status(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.hideVolumes(r, health.Compute(f))
+	return health.Compute(f), nil
 }
 
 func (s *Server) recentStatus(r *http.Request) (any, error) {
-	st, err := s.lastStatus.Get(r.Context(), func(ctx context.Context) (any, error) {
+	return s.lastStatus.Get(r.Context(), func(ctx context.Context) (any, error) {
 		n, err := s.first()
 		if err != nil {
 			return nil, err
 		}
 		return health.Compute(s.collect(ctx, n)), nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	return s.hideVolumes(r, st)
 }
 
 func (s *Server) nodes(r *http.Request) (any, error) {
@@ -80,7 +76,7 @@ func (s *Server) doctor(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.hideVolumes(r, health.Doctor(f))
+	return health.Doctor(f), nil
 }
 
 // ready is for load balancers and for those who wait: it fails while a group has

@@ -3,12 +3,10 @@ package admin
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 	"regexp"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
-	"github.com/cairn-storage/cairn/blockapi/control"
 )
 
 // ownerWait bounds the search for the owners of the volumes in a report, which has to work without metadata.
@@ -16,29 +14,29 @@ const ownerWait = time.Second
 
 var volumeIDs = regexp.MustCompile(`\bvol-[0-9a-f]{17}\b`)
 
-// hideVolumes returns a report on the cluster's health as the caller may see it. One who reaches
-// only its own account gets the ids of the volumes that are known to be that account's.
-func (s *Server) hideVolumes(r *http.Request, report any) (any, error) {
-	scope := scopeOf(r)
-	if scope == control.Operator {
-		return report, nil
+// hideVolumes returns a response, or an error, as the caller may see it. On the routes about the
+// cluster, one who reaches only its own account gets the ids of the volumes that are known to be
+// that account's. c may be nil.
+func (c *check) hideVolumes(response any) any {
+	if c == nil || !c.report || !c.confined() && !c.blind {
+		return response
 	}
-	text, err := json.Marshal(report)
+	text, err := json.Marshal(response)
 	if err != nil {
-		return nil, err
+		return response // it cannot be sent either
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), ownerWait)
+	ctx, cancel := context.WithTimeout(c.ctx, ownerWait)
 	defer cancel()
 	shown := map[string]string{}
 	return json.RawMessage(volumeIDs.ReplaceAllStringFunc(string(text), func(id string) string {
 		if shown[id] == "" {
 			shown[id] = "vol-hidden"
-			if s.ownsVolume(ctx, scope, id) {
+			if c.s.ownsVolume(ctx, c.who.CanonicalID, id) {
 				shown[id] = id
 			}
 		}
 		return shown[id]
-	})), nil
+	}))
 }
 
 func (s *Server) ownsVolume(ctx context.Context, owner, name string) bool {

@@ -1,8 +1,8 @@
 package admin
 
 import (
-	"context"
-	"encoding/json"
+	"errors"
+	"net/http"
 	"net/http/httptest"
 	"testing"
 
@@ -15,12 +15,17 @@ import (
 func TestVolumesOfUnknownOwnersAreHidden(t *testing.T) {
 	id := catalog.VolumeID{}.String()
 	for everyAccount, want := range map[bool]string{true: id, false: "vol-hidden"} {
-		c := &check{who: &iam.Identity{CanonicalID: "own"}, AdminAccess: iam.AdminAccess{EveryAccount: everyAccount}}
-		ctx := context.WithValue(t.Context(), recordingKey{}, &recording{check: c})
-		report, err := new(Server).hideVolumes(httptest.NewRequestWithContext(ctx, "GET", "/v1/status", nil), []string{"no node serves " + id})
-		require.NoError(t, err)
-		text, err := json.Marshal(report)
-		require.NoError(t, err)
-		require.JSONEq(t, `["no node serves `+want+`"]`, string(text))
+		c := &check{s: new(Server), ctx: t.Context(), who: &iam.Identity{CanonicalID: "own"}, AdminAccess: iam.AdminAccess{EveryAccount: everyAccount}}
+		for _, route := range []string{
+			"GET /v1/status", "GET /v1/doctor", "GET /v1/scrub", "GET /v1/plan", "POST /v1/plan/outage", "GET /v1/nodes/{name}/ok-to-stop", "DELETE /v1/nodes/{name}",
+		} {
+			c.report = permissionOf(route).report
+			w := httptest.NewRecorder()
+			writeJSON(&recording{ResponseWriter: w, check: c}, http.StatusOK, []string{"no node serves " + id})
+			require.JSONEq(t, `["no node serves `+want+`"]`, w.Body.String(), route)
+			w = httptest.NewRecorder()
+			writeError(&recording{ResponseWriter: w, check: c}, errors.New("it has the journal of "+id))
+			require.Contains(t, w.Body.String(), "the journal of "+want, route)
+		}
 	}
 }

@@ -71,7 +71,16 @@ func (s *Server) masterKeys(r *http.Request) (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.describeKeys(r.Context(), keys...)
+	list, err := s.describeKeys(r.Context(), keys...)
+	if err != nil {
+		return nil, err
+	}
+	for i, k := range list {
+		if !recordingOf(r).check.mayDescribe(&keys[i]) {
+			list[i] = client.KMSKey{ID: k.ID, Account: k.Account, Aliases: k.Aliases, RootKey: k.RootKey, Hidden: true}
+		}
+	}
+	return list, nil
 }
 
 func (s *Server) createMasterKey(r *http.Request) (any, error) {

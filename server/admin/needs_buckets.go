@@ -22,6 +22,16 @@ func (c *check) askS3(q authz.Question) error {
 	if q.Bucket.Name != "" {
 		c.call.Touch(q.Bucket.ARN(), q.Bucket.Owner)
 	}
+	return c.decideS3(q, c.ask)
+}
+
+// mayOnBucket reports whether the caller has an action on a bucket, without a trace in the audit.
+func (c *check) mayOnBucket(b *bucket.Bucket, action string) bool {
+	return c.decideS3(authz.Question{Bucket: b, Action: action}, c.decide) == nil
+}
+
+// decideS3 leaves it to abroad to decide for another account's bucket whose policy does not deny.
+func (c *check) decideS3(q authz.Question, abroad func(iam.Request) error) error {
 	if c.who == nil {
 		return nil
 	}
@@ -32,7 +42,7 @@ func (c *check) askS3(q authz.Question) error {
 	case err != nil || e.Allowed():
 		return err
 	case c.foreign(q.Bucket.Owner) && e.Decision != policy.Deny:
-		return c.ask(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner, Every: q.Every})
+		return abroad(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner, Every: q.Every})
 	}
 	return denied(errors.New(e.Sentence), "")
 }

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net/http"
+	"net/url"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
@@ -16,6 +17,26 @@ func onForwardedRequest(c *check) error {
 		return err
 	}
 	return c.reach(owner)
+}
+
+// forwardsRead reports whether a request carries an S3 request that may return data or names.
+func forwardsRead(r *http.Request) bool {
+	if r.Pattern != "POST /v1/s3" {
+		return false
+	}
+	query := r.URL.Query()
+	switch query.Get("method") {
+	case http.MethodPut, http.MethodDelete:
+		return false
+	case http.MethodPost:
+		target, err := url.ParseRequestURI(query.Get("target"))
+		if err != nil {
+			return true
+		}
+		parameters, err := url.ParseQuery(target.RawQuery)
+		return err != nil || parameters.Has("select")
+	}
+	return true
 }
 
 // forwarder returns the transport by which a call reaches S3 in the account of a root user. It acts as

@@ -79,6 +79,17 @@ func (c *check) onKMSKey(k *kms.Key, action string, keys iam.Keys) error {
 	return c.ask(q)
 }
 
+// mayDescribe reports whether KMS would show the caller a key's state and rotations.
+func (c *check) mayDescribe(k *kms.Key) bool {
+	for _, action := range []string{"kms:DescribeKey", "kms:ListKeyRotations"} {
+		q, err := c.keyRequest(k, action, nil)
+		if err != nil || c.decide(q) != nil {
+			return false
+		}
+	}
+	return true
+}
+
 var kmsKeyActions = map[string]string{
 	"enable": "kms:EnableKey", "disable": "kms:DisableKey", "rotate": "kms:RotateKeyOnDemand", "reset-policy": "kms:PutKeyPolicy",
 }

@@ -19,6 +19,8 @@ type permission struct {
 	power        power
 	everyAccount bool // it shows or changes all accounts at once
 	console      bool // the console may call it for any user; the handler limits the response
+	report       bool // its response is about the cluster, and may name any account's volumes
+	reveals      bool // it returns users' data or names, although its opener is that of changes
 }
 
 // power is how much control of the cluster a route gives.
@@ -34,8 +36,8 @@ const actionCertificate = "ec2:CreateClientCertificate"
 
 var (
 	public  = permission{}
-	status  = read("", nil) // the state of the cluster, without any account's names
-	operate = change("", nil).with(powerCluster)
+	status  = permission{opener: iam.ActionRead, report: true} // the state of the cluster
+	operate = permission{opener: iam.ActionAdminister, report: true, power: powerCluster}
 	asRoot  = change("", nil).with(powerRoot)
 
 	scheduling = change("", onEveryVolume("ec2:CreateSnapshot", "ec2:DeleteSnapshot")).with(powerCluster).ofEveryAccount()
@@ -65,11 +67,16 @@ func (p permission) ofEveryAccount() permission {
 	return p
 }
 
+func (p permission) revealing() permission {
+	p.reveals = true
+	return p
+}
+
 // permissionOf returns the entry of a route. One that has none gets the strictest.
 func permissionOf(pattern string) permission {
 	p, ok := permissions[pattern]
 	if !ok {
-		return asRoot.ofEveryAccount()
+		return asRoot.ofEveryAccount().revealing()
 	}
 	return p
 }
@@ -85,7 +92,7 @@ var permissions = map[string]permission{
 	"GET /healthz": public,
 	"GET /readyz":  public,
 	"/":            status,
-	"GET /metrics": {opener: iam.ActionReadMetrics, everyAccount: true},
+	"GET /metrics": {opener: iam.ActionReadMetrics, narrow: []string{iam.ActionReadAccount}},
 
 	// The cluster.
 	"GET /v1/status":                   status,
@@ -106,12 +113,12 @@ var permissions = map[string]permission{
 	"GET /v1/load":                     status,
 	"GET /v1/history":                  status,
 	"GET /v1/ca":                       status,
-	"GET /v1/ranges":                   status.ofEveryAccount(),
+	"GET /v1/ranges":                   status,
 	"POST /v1/ranges/split":            operate.ofEveryAccount(),
 	"POST /v1/ranges/merge":            operate.ofEveryAccount(),
 	"POST /v1/ranges/move":             operate.ofEveryAccount(),
-	"GET /v1/trace":                    operate.ofEveryAccount(),
-	"GET /v1/nodes/{name}/diagnostics": operate.ofEveryAccount(),
+	"GET /v1/trace":                    operate.ofEveryAccount().revealing(),
+	"GET /v1/nodes/{name}/diagnostics": operate.ofEveryAccount().revealing(),
 	"GET /debug/pprof/":                operate,
 	"GET /debug/pprof/profile":         operate,
 	"GET /debug/pprof/trace":           operate,
@@ -201,7 +208,7 @@ var permissions = map[string]permission{
 	"POST /v1/snapshots":                     change("ebs:StartSnapshot", onStartedSnapshot),
 	"POST /v1/snapshots/{id}/complete":       change("ebs:CompleteSnapshot", onSnapshotData),
 	"GET /v1/snapshots/{id}/blocks":          read("ebs:ListSnapshotBlocks", onListedBlocks),
-	"GET /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:GetSnapshotBlock", onSnapshotData),
+	"GET /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:GetSnapshotBlock", onSnapshotData).revealing(),
 	"PUT /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:PutSnapshotBlock", onSnapshotData),
 	"DELETE /v1/snapshots/{id}":              change("ec2:DeleteSnapshot", onSnapshot).or(provision),
 	"POST /v1/snapshots/{id}/restore":        change("ec2:RestoreSnapshotFromRecycleBin", onSnapshot),

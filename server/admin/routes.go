@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"net/http/pprof"
 
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/store"
@@ -37,7 +35,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("POST /v1/recover", answer(s.recovery(recovery.Cluster.Recover)))
 	m.HandleFunc("DELETE /v1/nodes/{name}", answer(s.removeNode))
 	m.HandleFunc("GET /v1/nodes/{name}/ok-to-stop", answer(s.okToStop))
-	m.HandleFunc("GET /v1/ranges", answer(s.listRanges))
+	m.HandleFunc("GET /v1/ranges", answer(s.listRangesInScope))
 	m.HandleFunc("POST /v1/ranges/split", answer(s.changeRange))
 	m.HandleFunc("POST /v1/ranges/merge", answer(s.changeRange))
 	m.HandleFunc("POST /v1/ranges/move", answer(s.changeRange))
@@ -156,7 +154,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("DELETE /v1/retentions/{name}", answer(s.removeRetention))
 	m.HandleFunc("GET /healthz", answer(func(*http.Request) (any, error) { return OK{true}, nil }))
 	m.HandleFunc("GET /readyz", answer(s.ready))
-	m.Handle("GET /metrics", promhttp.HandlerFor(s.gatherer(), promhttp.HandlerOpts{}))
+	m.HandleFunc("GET /metrics", s.serveMetrics(s.gatherer()))
 	m.HandleFunc("GET /debug/pprof/", pprof.Index)
 	m.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	m.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
@@ -185,6 +183,9 @@ func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {
+	if rec, ok := w.(*recording); ok {
+		v = rec.check.hideVolumes(v)
+	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)

@@ -3,7 +3,6 @@ package analyzer
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
@@ -21,8 +20,8 @@ type Asker struct {
 //
 // A query about the asker is decided with its session and its origin, as its real requests are.
 // Without iam:SimulatePrincipalPolicy it gets the verdict alone, and may ask about nobody else.
-// Without access to every account it may not ask about their principals, and is not shown the
-// policies of their resources. Further error: [store.KindDenied].
+// Without access to every account it may not ask about their principals, and learns of their
+// resources only whether the request is allowed. Further error: [store.KindDenied].
 func (a *Analyzer) ExplainTo(ctx context.Context, asker Asker, query Query) (*Explanation, error) {
 	confined := !asker.Access.EveryAccount
 	if confined && namesOtherAccount(query.As, asker.Who) {
@@ -49,19 +48,15 @@ func (a *Analyzer) ExplainTo(ctx context.Context, asker Asker, query Query) (*Ex
 		return nil, unknown
 	}
 	x, err := a.explain(ctx, who, from, query)
-	if confined && store.Is(err, store.KindNotFound) { // its hint may describe another account's resource
-		return nil, &store.Error{Op: "explain", Kind: store.KindNotFound, Resource: query.Resource}
+	if confined {
+		x, err = a.confine(ctx, asker.Who, newQuestion(who, from, query), x, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case refused != nil:
+	if refused != nil {
 		x.Policies = []Policy{}
 		x.Notes = []string{"To see the statements, you need iam:SimulatePrincipalPolicy. An administrator of your account can open this page for you."}
-	case confined && x.Owner != "" && x.Owner != asker.Who.CanonicalID:
-		x.Policies = slices.DeleteFunc(x.Policies, func(p Policy) bool { return p.Kind == iam.LayerResource })
-		x.Notes = []string{"The resource belongs to another account, so its policy is not shown."}
 	}
 	return x, nil
 }

@@ -122,14 +122,23 @@ func (a *Analyzer) origin(now time.Time) *iam.Origin {
 	return &iam.Origin{Time: now, Region: a.Region, Secure: true}
 }
 
-func (a *Analyzer) explain(ctx context.Context, who *iam.Identity, from *iam.Origin, query Query) (*Explanation, error) {
-	if !actionForm.MatchString(query.Action) || field(query.Resource, serviceField) == "" && query.Resource != "*" {
-		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
-	}
+func wellFormed(action, resource string) bool {
+	return actionForm.MatchString(action) && (field(resource, serviceField) != "" || resource == "*")
+}
+
+func newQuestion(who *iam.Identity, from *iam.Origin, query Query) *Question {
 	q := &Question{Who: who, Origin: from, Action: query.Action, Resource: query.Resource, Keys: iam.Keys{}}
 	for key, values := range query.Keys {
 		q.Keys[strings.ToLower(key)] = append(q.Keys[strings.ToLower(key)], values...)
 	}
+	return q
+}
+
+func (a *Analyzer) explain(ctx context.Context, who *iam.Identity, from *iam.Origin, query Query) (*Explanation, error) {
+	if !wellFormed(query.Action, query.Resource) {
+		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
+	}
+	q := newQuestion(who, from, query)
 	x, err := a.decide(ctx, q)
 	if err != nil {
 		return nil, err

@@ -23,6 +23,9 @@ func newBucketKeyListCommand(g *global) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			fetch := func(api *cluster) ([]client.BucketKey, error) { return api.ListBucketKeys(c.Context()) }
 			return list(g, fetch, "BUCKET\tVERSION\tSTATE\tROOT KEY", func(k *client.BucketKey) string {
+				if k.Hidden {
+					return fmt.Sprintf("%s\t-\thidden\t%s", k.Bucket, orDash(strings.Join(k.RootKeys, " ")))
+				}
 				return fmt.Sprintf("%s\t%d\t%s\t%s", k.Bucket, k.Version, bucketKeyState(k), orDash(strings.Join(k.RootKeys, " ")))
 			})
 		},

@@ -66,6 +66,9 @@ func newMasterKeyListCommand(g *global) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			fetch := func(api *cluster) ([]client.KMSKey, error) { return api.ListKMSKeys(c.Context(), inAccount(c)) }
 			return list(g, fetch, "KEY\tALIASES\tSTATE\tVERSIONS\tCREATED\tACCOUNT\tROOT KEY", func(k *client.KMSKey) string {
+				if k.Hidden {
+					return fmt.Sprintf("%s\t%s\thidden\t-\t-\t%s\t%s", k.ID, orDash(strings.Join(k.Aliases, " ")), orDash(k.Account), k.RootKey)
+				}
 				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", k.ID, orDash(strings.Join(k.Aliases, " ")), keyState(k), k.Versions,
 					k.Created.Format(time.RFC3339), orDash(k.Account), k.RootKey)
 			})

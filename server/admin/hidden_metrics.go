@@ -1,0 +1,60 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/cairn-storage/cairn/blockapi/control"
+)
+
+// serveMetrics leaves out the series of other accounts' volumes and filesystems for a caller who
+// reaches only its own account.
+func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		visible := all
+		if owner := scopeOf(r); owner != control.Operator {
+			visible = prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+				families, err := all.Gather()
+				return s.ownSeries(r.Context(), owner, families), err
+			})
+		}
+		promhttp.HandlerFor(visible, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+	}
+}
+
+// ownSeries keeps the series that name no resource, and those of resources known to be the owner's.
+func (s *Server) ownSeries(ctx context.Context, owner string, families []*dto.MetricFamily) []*dto.MetricFamily {
+	ctx, cancel := context.WithTimeout(ctx, fileTime)
+	defer cancel()
+	owns := map[string]func(context.Context, string, string) bool{"volume": s.ownsVolume, "filesystem": s.ownsFilesystem}
+	owned := map[string]bool{}
+	foreign := func(label *dto.LabelPair) bool {
+		lookUp := owns[label.GetName()]
+		if lookUp == nil {
+			return false
+		}
+		id := label.GetValue()
+		if _, known := owned[id]; !known {
+			owned[id] = lookUp(ctx, owner, id)
+		}
+		return !owned[id]
+	}
+	for _, family := range families {
+		family.Metric = slices.DeleteFunc(family.Metric, func(m *dto.Metric) bool { return slices.ContainsFunc(m.Label, foreign) })
+	}
+	return slices.DeleteFunc(families, func(family *dto.MetricFamily) bool { return len(family.Metric) == 0 })
+}
+
+func (s *Server) ownsFilesystem(ctx context.Context, owner, id string) bool {
+	files, err := s.filesystems()
+	if err != nil {
+		return false
+	}
+	f, err := files.Find(ctx, id)
+	return err == nil && f.Owner == owner
+}
