@@ -12,14 +12,14 @@ import (
 // launchers run one command in place of the user's shell, and wait for it.
 var launchers = []string{"sudo", "sudo-rs", "doas", "runuser", "su", "time"}
 
-// process is what /proc/PID/stat says of one.
-type process struct {
+// processStat is what /proc/PID/stat says of a process.
+type processStat struct {
 	pid, parent, group int
 	name               string
 }
 
-func readProcess(pid int) (process, error) {
-	p := process{pid: pid}
+func readProcess(pid int) (processStat, error) {
+	p := processStat{pid: pid}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return p, err
