@@ -59,6 +59,7 @@ const (
 	opMakeUnnamed opcode = 40
 	opLinkUnnamed opcode = 41
 	opKeepAlive   opcode = 42
+	opProtect     opcode = 43
 
 	opOpenSession  opcode = 48
 	opRenew        opcode = 49
@@ -200,6 +201,7 @@ var commands = wire.Table[opcode, command]{
 		opOpenSession:  {Name: "open session", Make: func() command { return &OpenSession{} }},
 		opRenew:        {Name: "renew session", Frees: true, Make: func() command { return &Renew{} }},
 		opKeepAlive:    {Name: "renew session", Frees: true, Make: func() command { return &KeepAlive{} }},
+		opProtect:      {Name: "renew session", Frees: true, Make: func() command { return &Protect{} }},
 		opCloseSession: {Name: "close session", Frees: true, Make: func() command { return &CloseSession{} }},
 		opAnnounce:     {Name: "announce open files", Frees: true, Make: func() command { return &Announce{} }},
 		opReap:         {Name: "reap", Frees: true, Make: func() command { return &reap{} }},
@@ -311,6 +313,9 @@ var _ version.Gated = (*Machine)(nil)
 func (*Machine) Requires(cmd []byte) version.Cluster {
 	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive || op >= opDivide || intent.Owns(cmd) {
 		return version.V3
+	}
+	if _, op := open(cmd); op == opProtect {
+		return version.V4
 	}
 	return 0
 }

@@ -110,6 +110,9 @@ func (v view) sweepable(f *fsRec) (found bool, err error) {
 	if err != nil || found || f.sessions > 0 || s.replica {
 		return found, err
 	}
+	if found, err = v.anyExpired(); err != nil || found {
+		return found, err
+	}
 	err = v.eachIndexed(colOrphan, nil, func(suffix, _ []byte) (bool, error) {
 		r, err := v.inode(inoOf(suffix[8:]))
 		found = err == nil && r.flags&flagStage == 0 // stages wait for their time, and sort last

@@ -15,7 +15,7 @@ import (
 // projections are the shared columns. Each returns what a copy has of a row; changes of the rest stay in the root's range.
 var projections = map[store.Col]func(row []byte) ([]byte, error){
 	colNewest: nil, colTrashTime: nil, colCompaction: nil, colHorizon: nil,
-	colSession: projection(func(r *sessionRec) { *r = sessionRec{over: r.over} }),
+	colSession: projection(func(r *sessionRec) { *r = sessionRec{over: r.over, protected: r.protected} }),
 	colFS:      projection(func(r *fsRec) { *r = fsRec{ended: r.ended} }),
 }
 

@@ -33,7 +33,8 @@
 //
 // Nothing changes under a lease of another session: the command recalls it and is
 // refused with [ReasonRecall] until it was given back, at most for the time of the
-// holder's lease.
+// holder's lease. A session that is kept alive with [Protect] never ends for that, and
+// keeps its open files for ten minutes after it has expired.
 //
 // A filesystem that was ended ([End]) takes no more sessions. [Client.Erase] takes away
 // those that it has, and then all else.

@@ -43,6 +43,11 @@ func (x *KeepAlive) apply(c *change) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
+	return x.schedule(c, r, f), nil
+}
+
+// schedule decides how long a session that was just renewed may rest, and whether it is to reap.
+func (x *KeepAlive) schedule(c *change, r *sessionRec, f *fsRec) *KeptAlive {
 	stretch := min(max(f.sessions/crowdOfSessions, 1), maxStretch)
 	if x.Idle {
 		r.rest = uint32(stretch-1) * min(r.Lease/3, reapEvery)
@@ -51,7 +56,7 @@ func (x *KeepAlive) apply(c *change) (wirer, error) {
 	if due && f.sessions > 1 {
 		f.reaped, f.changed = c.at, true
 	}
-	return &KeptAlive{Renewed{c.at, due}, r.rest}, nil
+	return &KeptAlive{Renewed{c.at, due}, r.rest}
 }
 
 // KeepAlive extends a session's lease. It needs cluster version 3.

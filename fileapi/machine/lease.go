@@ -92,11 +92,11 @@ func (c *change) want(x *inode, write bool) error {
 		if l.session == c.who.Session || !write && !l.write {
 			continue
 		}
-		over, err := c.isOver(l.session)
+		lapsed, err := c.lapsed(l)
 		if err != nil {
 			return err
 		}
-		if !over {
+		if !lapsed {
 			c.recalls = append(c.recalls, x)
 			x.write = write
 			return nil
@@ -106,8 +106,8 @@ func (c *change) want(x *inode, write bool) error {
 }
 
 // recall drops all that the command has collected, and asks for the leases that
-// were in its way. A session that keeps one for longer than its own lease, or that
-// is silent, loses everything.
+// were in its way. A session that is silent loses everything. So does one that keeps
+// a lease for longer than its own, unless it is protected.
 func (c *change) recall() error {
 	wanted := c.recalls
 	c.rows, c.inodes, c.fs = nil, nil, nil
@@ -142,7 +142,7 @@ func (c *change) recallOne(n Ino, l *lease) error {
 		l.recalled = c.sessionTime()
 		c.tell(l.session, heldRecall, n)
 	}
-	if c.sessionTime() >= l.recalled+store.Time(s.Lease) {
+	if !s.protected && c.sessionTime() >= l.recalled+store.Time(s.Lease) {
 		return c.end(l.session, s)
 	}
 	_, err = c.press(l.session)
@@ -217,8 +217,7 @@ func (x *Lease) apply(c *change) (wirer, error) {
 	return out, nil
 }
 
-// grant notes the lease. What others have is of sessions that are over, unless all
-// of them read.
+// grant notes the lease. What others have has lapsed, unless all of them read.
 func (x *Lease) grant(c *change, n *inode) error {
 	r, err := c.leasesOf(n)
 	if err != nil {

@@ -65,6 +65,8 @@ func (s *Sent) Session() SessionID {
 		return x.Session
 	case *KeepAlive:
 		return x.Session
+	case *Protect:
+		return x.Session
 	case *Report:
 		return x.Session
 	case *CloseSession:
@@ -140,7 +142,7 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return uses
 	}
 	switch x := s.body.(type) {
-	case *OpenSession, *Renew, *KeepAlive, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *awaitLong, *askStatus:
+	case *OpenSession, *Renew, *KeepAlive, *Protect, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *awaitLong, *askStatus:
 		return nil, false, nil
 	case *Announce:
 		return of(0, x.Open...), false, nil

@@ -24,13 +24,15 @@ type sessionRec struct {
 	over      bool
 	health    Health // of the last Report
 	rest      uint32 // how much longer than Lease it may be silent now; see KeepAlive
+	protected bool   // see Protect
 }
 
 // The flags of a session's row.
 const (
-	flagEnded    = 1
-	flagReported = 2
-	flagResting  = 4
+	flagEnded     = 1
+	flagReported  = 2
+	flagResting   = 4
+	flagProtected = 8 // cluster version 4
 )
 
 func (r *sessionRec) wire(c *wire.Coder) {
@@ -50,7 +52,11 @@ func (r *sessionRec) wire(c *wire.Coder) {
 	if r.rest != 0 {
 		flags |= flagResting
 	}
-	wire.Enum(c, &flags, flagEnded|flagReported|flagResting)
+	if r.protected {
+		flags |= flagProtected
+	}
+	wire.Enum(c, &flags, flagEnded|flagReported|flagResting|flagProtected)
+	r.protected = flags&flagProtected != 0
 	r.over = flags&flagEnded != 0
 	if flags&flagReported != 0 {
 		r.health.wire(c)
@@ -179,6 +185,7 @@ func (x *CloseSession) apply(c *change) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.protected = false // it has nothing open
 	return nil, c.end(x.Session, r)
 }
 
@@ -237,6 +244,9 @@ func (c *change) pressed(id SessionID, r *sessionRec) (over bool, err error) {
 		return false, nil
 	case at < r.wanted+store.Time(r.Lease/3):
 		return false, nil
+	}
+	if r.protected {
+		r.wanted = at // it lingers from now on
 	}
 	return true, c.end(id, r)
 }

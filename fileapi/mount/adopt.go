@@ -21,6 +21,7 @@ func (l *leases) adopt(era uint64, r *machine.Created) {
 	defer l.Unlock()
 	a := r.Attr
 	if _, ok := l.touched[a.Ino]; ok || era != l.era || l.busy[a.Ino] > 0 || l.known[a.Ino] != nil {
+		l.returnLaterLocked(a.Ino)
 		return
 	}
 	k := &known{granted: true, used: l.useLocked(), whole: a.Type == machine.TypeDir}

@@ -43,8 +43,12 @@
 //
 // A lease counts while three things are true, by the clock of this machine: the session was
 // renewed, the mount has heard of all recalls in the last two thirds of its lease, and no
-// command has an outcome that stays unknown. The machine ends a session for silence, or for
-// a lease that was not given back, and never before the mount has stopped.
+// command has an outcome that stays unknown. The machine ends a session for silence, and passes
+// over a lease that was not given back (before cluster version 4 that ends the session too), but
+// never before the mount has stopped.
+//
+// Every recall is answered. A lease that is forgotten without being given back stays listed as
+// unreturned, so the mount goes on listening; and a renewal tells of any recall that it has missed.
 //
 // The mount hears of recalls, and of locks that it waited for, with a question that is always under
 // way. Its answer is held back until there is one, at most for [store.Patience], or for a quarter
@@ -103,7 +107,7 @@
 // A mount without locks and leases renews more seldom if the filesystem has hundreds of sessions (rest.go).
 //
 // A session is over when its lease has run out and somebody wanted what it had. The mount
-// opens another and goes on. But files on which it had locks fail from then on, with
+// opens another and goes on: for ten minutes the old one keeps its open files. But files on which it had locks fail from then on, with
 // [ReasonLost], until they are opened again, and what was written to them and not committed
 // is dropped: others may have had the locks. By its own clock the mount knows before the
 // machine when that may be, and asks before it reads such a file.

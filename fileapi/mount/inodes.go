@@ -137,6 +137,17 @@ func (t *inodes) said() {
 	t.left = make(chan struct{})
 }
 
+// unannounce has open inodes announced again, because that has failed.
+func (t *inodes) unannounce(open []machine.Ino) {
+	t.Lock()
+	defer t.Unlock()
+	for _, no := range open {
+		if n := t.all[no]; n != nil {
+			n.announced = false
+		}
+	}
+}
+
 // forget begins again: a new session has announced nothing. Files on which the old one
 // had locks are lost.
 func (t *inodes) forget(locked func(machine.Ino) bool) {

@@ -32,21 +32,22 @@ const (
 type leases struct {
 	fs *FS
 	sync.Mutex
-	known   map[machine.Ino]*known
-	busy    map[machine.Ino]int      // commands of this mount that are under way
-	asked   map[machine.Ino]int      // how often, of inodes that are not leased
-	pages   map[machine.Ino]*page    // the listings that inodes were in
-	wanted  map[machine.Ino]struct{} // to be leased
-	rests   map[machine.Ino]*rest    // by directory
-	learned int                      // bytes, about
-	uses    uint64                   // counts each use of what is known
-	swept   uint64                   // uses, at the last sweep
-	batched time.Time                // when leases were last asked for
-	urgent  bool                     // the leases that are wanted will be used at once
-	era     uint64                   // see expect
-	touched map[machine.Ino]struct{} // see adopt
-	heard   time.Time                // see trustedLocked
-	doubted machine.SessionID        // see doubt
+	known      map[machine.Ino]*known
+	busy       map[machine.Ino]int      // commands of this mount that are under way
+	asked      map[machine.Ino]int      // how often, of inodes that are not leased
+	pages      map[machine.Ino]*page    // the listings that inodes were in
+	wanted     map[machine.Ino]struct{} // to be leased
+	unreturned map[machine.Ino]struct{} // no longer known, but not given back: see returnLaterLocked
+	rests      map[machine.Ino]*rest    // by directory
+	learned    int                      // bytes, about
+	uses       uint64                   // counts each use of what is known
+	swept      uint64                   // uses, at the last sweep
+	batched    time.Time                // when leases were last asked for
+	urgent     bool                     // the leases that are wanted will be used at once
+	era        uint64                   // see expect
+	touched    map[machine.Ino]struct{} // see adopt
+	heard      time.Time                // see trustedLocked
+	doubted    machine.SessionID        // see doubt
 
 	borrow   map[machine.Ino]uint32 // directories to be lent, and who works there: see lent.go
 	confined bool                   // none ever is
@@ -54,7 +55,7 @@ type leases struct {
 	forgot   uint64                 // so many promises may be missing in what is known
 	removed  uint64                 // and so many in the attributes of what has no name any more
 	stale    bool                   // some of known are: see discard
-	unlisted bool                   // the session may have leases that are not in known: see Recover
+	unlisted bool                   // the session may have leases that are not listed here: see Recover and unlist
 
 	lastMapped machine.Ino // the file whose first map was fetched last
 	singleMaps bool        // the cluster rejects [machine.Client.FirstMaps]
@@ -80,6 +81,7 @@ func (l *leases) forget() {
 	l.known, l.wanted, l.learned = make(map[machine.Ino]*known), make(map[machine.Ino]struct{}), 0
 	l.asked, l.pages = make(map[machine.Ino]int), make(map[machine.Ino]*page)
 	l.unlisted, l.singleMaps = false, false
+	l.unreturned = make(map[machine.Ino]struct{})
 	l.era, l.touched = l.era+1, make(map[machine.Ino]struct{})
 	l.borrow, l.forgot = make(map[machine.Ino]uint32), l.fs.behind.count()
 }
@@ -107,6 +109,7 @@ func (l *leases) doubt(s machine.SessionID) {
 	l.doubted = s
 	l.Unlock()
 	l.forget()
+	l.unlist()
 }
 
 // trustedLocked reports whether our leases count. The machine ends a session that was

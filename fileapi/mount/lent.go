@@ -271,11 +271,14 @@ func (l *leases) shownLocked(n machine.Ino) *machine.Attr {
 	return &a
 }
 
-// dropOneLocked forgets an inode that is gone, and its lease with it.
+// dropOneLocked forgets an inode that has lost its name. Its lease stays while it is open or in the trash.
 func (l *leases) dropOneLocked(n machine.Ino) {
 	if k := l.known[n]; k != nil {
 		k.gone = true
 		delete(l.known, n)
+		if k.home == nil {
+			l.returnLaterLocked(n)
+		}
 	}
 	if l.removed = l.fs.behind.count(); n == n.Home() { // names may be looked up in it
 		l.forgot = l.removed

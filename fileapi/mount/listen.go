@@ -21,8 +21,8 @@ const (
 	deafPause = 250 * time.Millisecond
 )
 
-// listener hears what the mount is to be told, gives leases back, and asks for others. It does
-// nothing while the mount has none and waits for no lock.
+// listener hears what the mount is to be told, gives leases back, and asks for others. While
+// the mount has none and waits for no lock, it only looks when a renewal of the session calls check.
 type listener struct {
 	fs     *FS
 	woken  chan struct{} // there are leases to be asked for
@@ -50,6 +50,15 @@ func (l *listener) wake() {
 	}
 }
 
+// check has the listener look for notices, also if it expects none: a recall must be answered even
+// for a lease that the mount has lost track of.
+func (l *listener) check() {
+	select {
+	case l.needed <- struct{}{}:
+	default:
+	}
+}
+
 // hear follows notices as they come. What fails is tried again; if that goes on, no lease counts
 // any more.
 func (l *listener) hear(life context.Context) {
@@ -59,9 +68,10 @@ func (l *listener) hear(life context.Context) {
 			select {
 			case <-l.needed:
 			case <-life.Done():
+				return
 			}
 			waits = false
-			continue
+			p.Reset()
 		}
 		began := time.Now()
 		news, err := l.look(life, l.fs.session.id(), waits)
@@ -166,6 +176,7 @@ func (l *listener) yield(ctx context.Context, s machine.SessionID, d dropped) er
 			l.fs.leases.doubt(s) // it could take a lease that we get later
 		}
 		if err != nil {
+			l.fs.leases.returnLater(inos)
 			return err
 		}
 		inos = inos[n:]
@@ -221,6 +232,9 @@ func (l *listener) ask(ctx context.Context, s machine.SessionID) error {
 			x.Inos = append(x.Inos, t.n)
 		}
 		r, err := l.lease(ctx, x)
+		if unknown(err) {
+			l.fs.leases.unlist()
+		}
 		if err != nil {
 			r = &machine.Leased{}
 		}

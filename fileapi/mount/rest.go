@@ -11,16 +11,20 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// keepAliveRetry is after how long a mount asks again whether the cluster knows [machine.KeepAlive].
-const keepAliveRetry = 10 * time.Minute
+// After so long a mount asks again whether the cluster knows [machine.KeepAlive] and [machine.Protect].
+const (
+	keepAliveRetry = 10 * time.Minute
+	protectRetry   = time.Minute
+)
 
 // resting lets an idle mount of a crowded filesystem renew its session seldom. By its own clock the lease
 // runs out meanwhile, so it relies on nothing until it has renewed.
 type resting struct {
-	stirred atomic.Bool // since the last renewal began
-	asleep  atomic.Bool // the next renewal may be late
-	unknown time.Time   // until when plain renewals are sent; of run
-	reaping bool        // its last reap left work; of run
+	stirred     atomic.Bool // since the last renewal began
+	asleep      atomic.Bool // the next renewal may be late
+	unknown     time.Time   // until when plain renewals are sent; of run
+	unprotected time.Time   // until when Protect is not tried; of run
+	reaping     bool        // its last reap left work; of run
 }
 
 // stir has a session that rests renewed now.
@@ -30,24 +34,43 @@ func (s *session) stir() {
 	}
 }
 
-// keepAlive renews the session.
-func (s *session) keepAlive(ctx context.Context, x machine.Renew) (*machine.KeptAlive, error) {
-	if !toCome(s.rest.unknown) {
-		idle := !s.rest.stirred.Swap(false) && !s.fs.leases.any() && s.fs.locks.none()
-		s.rest.asleep.Store(false)
-		r, err := s.fs.rows.KeepAlive(ctx, &machine.KeepAlive{Renew: x, Idle: idle})
-		if err == nil && r.Rest > 0 {
-			if s.rest.asleep.Store(true); s.rest.stirred.Load() {
-				s.stir()
-			}
+// keepAlive renews the session, which replaces former.
+func (s *session) keepAlive(ctx context.Context, x machine.Renew, former machine.SessionID) (*machine.Protected, error) {
+	idle := !s.rest.stirred.Swap(false) && !s.fs.leases.any() && s.fs.locks.none()
+	s.rest.asleep.Store(false)
+	r, err := s.sendRenewal(ctx, &machine.Protect{KeepAlive: machine.KeepAlive{Renew: x, Idle: idle}, Replaces: former})
+	if err == nil && r.Rest > 0 {
+		if s.rest.asleep.Store(true); s.rest.stirred.Load() {
+			s.stir()
 		}
-		if store.ReasonOf(err) != version.Reason && !store.Is(err, store.KindUnknownFormat) {
+	}
+	return r, err
+}
+
+// sendRenewal uses the newest command that the cluster knows. The older ones do not tell of recalls,
+// so there may be some after each.
+func (s *session) sendRenewal(ctx context.Context, x *machine.Protect) (*machine.Protected, error) {
+	if !toCome(s.rest.unprotected) {
+		r, err := s.fs.rows.Protect(ctx, x)
+		if !unsupported(err) {
 			return r, err
+		}
+		s.rest.unprotected = time.Now().Add(protectRetry)
+	}
+	if !toCome(s.rest.unknown) {
+		r, err := s.fs.rows.KeepAlive(ctx, &x.KeepAlive)
+		if !unsupported(err) {
+			return &machine.Protected{KeptAlive: *r, Recalled: true}, err
 		}
 		s.rest.unknown = time.Now().Add(keepAliveRetry)
 	}
-	r, err := s.fs.rows.Renew(ctx, &x)
-	return &machine.KeptAlive{Renewed: *r}, err
+	r, err := s.fs.rows.Renew(ctx, &x.Renew)
+	return &machine.Protected{KeptAlive: machine.KeptAlive{Renewed: *r}, Recalled: true}, err
+}
+
+// unsupported reports whether a command was rejected because the cluster or a node is too old for it.
+func unsupported(err error) bool {
+	return store.ReasonOf(err) == version.Reason || store.Is(err, store.KindUnknownFormat)
 }
 
 // renewDuring keeps the session alive while f takes long, without announcing anything. In a split filesystem

@@ -25,10 +25,11 @@ type session struct {
 
 	mu      sync.Mutex
 	number  machine.SessionID
-	until   time.Time     // when the lease runs out, by our own clock
-	said    store.Time    // the Now of the last reply
-	skew    time.Duration // of group time to our own clock
-	renewed chan struct{} // closed when until grows
+	former  machine.SessionID // that it replaces, until the cluster has been told; see [machine.Protect]
+	until   time.Time         // when the lease runs out, by our own clock
+	said    store.Time        // the Now of the last reply
+	skew    time.Duration     // of group time to our own clock
+	renewed chan struct{}     // closed when until grows
 }
 
 func (s *session) init(fs *FS) {
@@ -69,6 +70,9 @@ func (s *session) note(was, number machine.SessionID, began time.Time, now store
 	defer s.mu.Unlock()
 	if s.number != was {
 		return
+	}
+	if was != number {
+		s.former = was
 	}
 	s.number, s.said = number, now
 	s.recordLocked()
@@ -170,6 +174,7 @@ func (s *session) sure(ctx context.Context) error {
 func (s *session) run(life context.Context) {
 	ctx, refused := s.fs.ctx, false
 	s.fs.report(ctx, s.id())
+	s.renewSoon() // the first renewal protects the session
 	for p, wait, last := newBackoff(), s.fs.cfg.Lease/3, false; !last; {
 		last = retry.SleepOrWake(life, wait, s.replaced) != nil // a new session has announced nothing yet
 		old := s.id()
@@ -199,15 +204,23 @@ func (s *session) renew(ctx context.Context, number machine.SessionID) (rest tim
 		return 0, s.replace(ctx, number)
 	}
 	s.mu.Lock()
-	said := s.said
+	said, former := s.said, s.former
 	s.mu.Unlock()
 	if err := s.renewDuring(ctx, number, s.announce); err != nil {
 		return 0, err
 	}
 	began := time.Now()
-	r, err := s.keepAlive(ctx, machine.Renew{Session: number, Announced: said})
+	r, err := s.keepAlive(ctx, machine.Renew{Session: number, Announced: said}, former)
 	if err != nil {
 		return 0, err
+	}
+	s.mu.Lock()
+	if s.number == number {
+		s.former = noSession
+	}
+	s.mu.Unlock()
+	if r.Recalled {
+		s.fs.listener.check()
 	}
 	s.note(number, number, began, r.Now)
 	if r.Reap || s.rest.reaping {
@@ -248,6 +261,9 @@ func (s *session) announce(ctx context.Context, number machine.SessionID) error 
 			return s.fs.rows.Announce(ctx, &machine.Announce{Session: number, Open: open, Closed: closed})
 		})
 		s.fs.inodes.said()
+		if err != nil { // the session may have been replaced before the census
+			s.fs.inodes.unannounce(open)
+		}
 		if err != nil || max(len(open), len(closed)) < machine.MaxPage {
 			return err
 		}

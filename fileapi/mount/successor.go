@@ -197,6 +197,7 @@ func (l *leases) pass(st *State) {
 	l.Lock()
 	defer l.Unlock()
 	st.Doubted, st.Unlisted = l.doubted == st.Session, l.unlisted
+	st.Leases = slices.Collect(maps.Keys(l.unreturned))
 	for n, k := range l.known {
 		if k.home == nil {
 			st.Leases = append(st.Leases, n)
@@ -212,7 +213,7 @@ func (l *leases) pass(st *State) {
 // and no more: it takes no attributes that are under way when it is told to, and who has just got
 // a lock would read what was there before.
 func (l *leases) inherit(st *State) {
-	if l.unlisted = st.Unlisted; st.Doubted {
+	if l.unlisted = st.Unlisted || st.Doubted; st.Doubted {
 		l.doubted = st.Session
 	}
 	for _, n := range st.Leases {

@@ -40,7 +40,42 @@ func (l *leases) restLocked(home machine.Ino) {
 func (l *leases) any() bool {
 	l.Lock()
 	defer l.Unlock()
-	return len(l.known)+len(l.wanted) > 0 || l.unlisted
+	return len(l.known)+len(l.wanted)+len(l.unreturned) > 0 || l.unlisted
+}
+
+// unlist notes that the session may have any lease. The mount listens for recalls until it ends.
+func (l *leases) unlist() {
+	l.Lock()
+	defer l.Unlock()
+	l.unlisted = true
+	l.fs.listener.wake()
+}
+
+// returnLaterLocked notes a lease that the session may still have on an inode that is not known any
+// more. The mount listens for its recall until the next sweep has given it back.
+func (l *leases) returnLaterLocked(n machine.Ino) {
+	l.unreturned[n] = struct{}{}
+	if len(l.unreturned) == 1 {
+		l.fs.listener.wake()
+	}
+}
+
+func (l *leases) returnLater(inos []machine.Ino) {
+	l.Lock()
+	defer l.Unlock()
+	for _, n := range inos {
+		l.returnLaterLocked(n)
+	}
+}
+
+// takeUnreturnedLocked adds the leases of returnLaterLocked, except those that were asked for again.
+func (l *leases) takeUnreturnedLocked(d *dropped) {
+	for n := range l.unreturned {
+		if l.known[n] == nil {
+			d.all = append(d.all, n)
+		}
+	}
+	clear(l.unreturned)
 }
 
 // hear notes that all recalls until then have been followed.
@@ -95,10 +130,14 @@ func (l *leases) discard(forGood bool) {
 	l.fs.listener.wake()
 }
 
-// discarded returns the leases that discard has left to be given back.
+// discarded returns the leases that discard has left to be given back, and the unreturned ones if
+// they fill a command.
 func (l *leases) discarded() (d dropped) {
 	l.Lock()
 	defer l.Unlock()
+	if len(l.unreturned) >= machine.MaxPage {
+		l.takeUnreturnedLocked(&d)
+	}
 	if l.stale {
 		l.stale = false
 		l.dropLocked(&d, func(_ machine.Ino, k *known) bool { return k.stale })
@@ -115,6 +154,7 @@ func (l *leases) sweep() (d dropped) {
 			delete(l.rests, h)
 		}
 	}
+	l.takeUnreturnedLocked(&d)
 	l.dropLocked(&d, func(_ machine.Ino, k *known) bool { return k.used <= l.swept })
 	l.swept = l.uses
 	return d

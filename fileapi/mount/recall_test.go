@@ -1,0 +1,110 @@
+package mount
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+)
+
+// chmodTakes changes an inode through a mount, and returns how long that took.
+func (e *env) chmodTakes(fs *FS, n machine.Ino) time.Duration {
+	began := time.Now()
+	_, err := fs.SetAttr(ctx, &machine.SetAttr{Ino: n, Set: machine.SetMode, Mode: 0o600})
+	require.NoError(e.t, err)
+	return time.Since(began)
+}
+
+// requireLocked checks that a mount's flock is still in the way of another mount.
+func (e *env) requireLocked(other *FS, n machine.Ino) {
+	r, err := other.TestLock(ctx, n, flock(n, 1, false).Lock)
+	require.NoError(e.t, err)
+	require.False(e.t, r.Granted, "the lock is lost")
+}
+
+func TestRecallsOfForgottenLeasesAreAnswered(t *testing.T) {
+	for name, c := range map[string]struct {
+		forget func(fs *FS)
+		within time.Duration
+	}{
+		"removed": {func(fs *FS) {
+			fs.leases.Lock()
+			defer fs.leases.Unlock()
+			for no := range fs.leases.known {
+				fs.leases.dropOneLocked(no)
+			}
+		}, time.Second},
+		"unknown outcome": {func(fs *FS) { fs.leases.doubt(fs.Session()) }, time.Second},
+		"lost track":      {func(fs *FS) { fs.leases.forget() }, 6 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, e *env) {
+				a, b := e.mount(), e.mount()
+				db, log := e.create(b, "db", 0), e.create(b, "log", 0)
+				require.NoError(t, a.SetLock(ctx, flock(db.n.no, 1, false)))
+				e.known(a, log.n.no)
+				c.forget(a)
+				time.Sleep(11 * time.Second)
+				require.Less(t, e.chmodTakes(b, log.n.no), c.within)
+				e.requireLocked(b, db.n.no)
+				e.done(db)
+				e.done(log)
+			})
+		})
+	}
+}
+
+// A mount that has removed a file which is open elsewhere gives its lease back by itself.
+func TestLeasesOnRemovedFilesAreReturned(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		a, b := e.mount(), e.mount()
+		log := e.create(b, "log", 0)
+		require.NoError(t, log.Sync(ctx))
+		for _, name := range []string{"1", "2", "3", "4", "5", "6"} {
+			e.done(e.create(a, name, 0))
+			e.known(a, machine.Root)
+		}
+		e.known(a, log.n.no)
+		_, err := a.Lookup(ctx, &machine.Caller{}, machine.Root, "log")
+		require.NoError(t, err)
+		queued := a.behind.count()
+		_, err = a.Remove(ctx, &machine.Remove{Dir: machine.Root, Name: "log"})
+		require.NoError(t, err)
+		require.Greater(t, a.behind.count(), queued, "the directory was delegated")
+
+		time.Sleep(3 * sweepEvery)
+		h, err := a.rows.Holdings(ctx, a.Session())
+		require.NoError(t, err)
+		require.Zero(t, h.Leased)
+		require.False(t, a.leases.any())
+		e.done(log)
+	})
+}
+
+// A mount that renews its session and cannot hear recalls loses the lease, and nothing else.
+func TestOverdueRecallEndsNoSession(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var w wire
+		a, b := e.mount(w.faults), e.mount()
+		db, log := e.create(b, "db", 0), e.create(b, "log", 0)
+		require.NoError(t, a.SetLock(ctx, flock(db.n.no, 1, false)))
+		e.known(a, log.n.no)
+		time.Sleep(5 * time.Second)
+		w.cut(false, true)
+		time.Sleep(5 * time.Second) // the question that was under way has ended
+		require.InDelta(t, 15, e.chmodTakes(b, log.n.no).Seconds(), 1)
+		e.requireLocked(b, db.n.no)
+
+		w.cut(false, false)
+		for range 20 {
+			attr, err := a.Attr(ctx, log.n.no)
+			require.NoError(t, err)
+			require.EqualValues(t, 0o600, attr.Mode)
+			time.Sleep(100 * time.Millisecond)
+		}
+		e.done(db)
+		e.done(log)
+	})
+}
