@@ -25,6 +25,9 @@ func (c *call) decode(k *kind, n store.Name) *entity {
 	if !c.ok(err) {
 		return nil
 	}
+	if k == policies {
+		c.api.iam.SkipLostVersions(e.policy, n)
+	}
 	e.stored, e.arn = n, e.ARN(c.accountID, k.word)
 	return e
 }

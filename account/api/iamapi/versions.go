@@ -65,7 +65,6 @@ func createPolicyVersion(c *call, in *createVersionInput) (*versionOutput, error
 	if err != nil {
 		return nil, err
 	}
-	c.api.iam.SkipLostVersions(p.policy, p.stored)
 	v, err := c.addVersion(p.policy, in.PolicyDocument)
 	if err != nil {
 		return nil, err
