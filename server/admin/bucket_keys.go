@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -24,9 +25,24 @@ func (s *Server) bucketKeys(r *http.Request) (any, error) {
 }
 
 // rewrapBucketKeys brings all that root keys wrap under the first: the keys of KMS too.
+// Its success lets the operator destroy the other root keys, so no recovery may undo it.
 func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
+	// Waiting first keeps the lists of keys from showing a rewrap that is known to be unsafe.
+	if err := s.waitRewrapSafe(r.Context()); err != nil {
+		return nil, err
+	}
 	all, err := s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(r.Context(), b) })
-	return all, errors.Join(err, s.cfg.Keys.Rewrap(r.Context()))
+	if err := errors.Join(err, s.cfg.Keys.Rewrap(r.Context())); err != nil {
+		return all, err
+	}
+	return all, s.waitRewrapSafe(r.Context())
+}
+
+func (s *Server) waitRewrapSafe(ctx context.Context) error {
+	if err := s.cfg.BucketKeys.WaitReplicated(ctx); err != nil {
+		return fmt.Errorf("keep the old root keys until this command succeeds: %w", err)
+	}
+	return nil
 }
 
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.

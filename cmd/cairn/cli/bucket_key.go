@@ -47,7 +47,7 @@ func newBucketKeyRotateCommand(g *global) *cobra.Command {
 		Use: "rotate BUCKET", Short: "Create a new version of a bucket's key",
 		Long: `Create a new version of a bucket's key. New objects use it immediately, and the data
 keys of existing objects are rewrapped in the background. Object data is not
-rewritten. The rewrapping waits while a voter of the root group is down.`,
+rewritten. The rewrapping waits while a node is down.`,
 		Example: "  cairn bucket key rotate photos", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.changeBucketKey(c, args[0], (*client.Client).RotateBucketKey, "%s: now using key version %d; `cairn bucket key list` shows when rewrapping is complete\n")
@@ -98,8 +98,9 @@ func newBucketKeyRewrapCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "rewrap", Short: "Rewrap all bucket keys and KMS keys with the first root key",
 		Long: `Rewrap all bucket keys and KMS keys with the first root key of the node that
-receives the request. Every node must have that key. Afterwards you can remove the
-other root keys.`,
+receives the request. Every node must have that key and be up, so that a recovery
+cannot undo the change. Once the command has succeeded, you can remove the other
+root keys.`,
 		Example: "  cairn bucket key rewrap", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			api, err := g.client()
