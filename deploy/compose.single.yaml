@@ -1,6 +1,6 @@
 # One node on one Docker volume, for development and tests. It keeps no second copy of anything.
 #
-#   export CAIRN_ROOT_ACCESS_KEY=admin CAIRN_ROOT_SECRET_KEY=$(openssl rand -hex 20) CAIRN_NBD_TLS_AUTO=true
+#   export CAIRN_ROOT_ACCESS_KEY=admin CAIRN_ROOT_SECRET_KEY=$(openssl rand -hex 20)
 #   docker compose -f deploy/compose.single.yaml up --wait
 #
 # docs/operate/deploy.md#docker-compose lists the ports and the variables.
@@ -19,7 +19,9 @@ services:
       CAIRN_NAME: cairn
       CAIRN_ADVERTISE: cairn
       CAIRN_NBD: 0.0.0.0:10809
+      # Unless CAIRN_NBD_TLS_AUTO is set, NBD requires TLS in a new installation, and an older one keeps its behavior.
       CAIRN_NBD_TLS_AUTO: ${CAIRN_NBD_TLS_AUTO:-false}
+      CAIRN_NBD_TLS_IF_NEW: ${CAIRN_NBD_TLS_AUTO:-true}
       CAIRN_MEMORY: ${CAIRN_MEMORY:-1GiB}
       CAIRN_ROOT_ACCESS_KEY: ${CAIRN_ROOT_ACCESS_KEY:-}
       CAIRN_ROOT_SECRET_KEY: ${CAIRN_ROOT_SECRET_KEY:-}
@@ -28,7 +30,7 @@ services:
       - ${CAIRN_BIND:-0.0.0.0}:9000:9000
       - ${CAIRN_BIND:-0.0.0.0}:9001:9001
       - ${CAIRN_BIND:-0.0.0.0}:9002:9002
-      - 127.0.0.1:10809:10809 # NBD has no authentication without CAIRN_NBD_TLS_AUTO
+      - 127.0.0.1:10809:10809 # NBD has no authentication without TLS
     healthcheck:
       test: [CMD, cairn, ready, --admin, /var/lib/cairn]
       interval: 5s

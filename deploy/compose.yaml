@@ -1,6 +1,6 @@
 # A trial cluster of six nodes in three zones on one Docker host:
 #
-#   export CAIRN_ROOT_ACCESS_KEY=admin CAIRN_ROOT_SECRET_KEY=$(openssl rand -hex 20) CAIRN_NBD_TLS_AUTO=true
+#   export CAIRN_ROOT_ACCESS_KEY=admin CAIRN_ROOT_SECRET_KEY=$(openssl rand -hex 20)
 #   docker compose -f deploy/compose.yaml up --wait
 #   docker compose -f deploy/compose.yaml exec a1 cairn status
 #
@@ -33,10 +33,12 @@ x-node: &node
 
 x-environment: &environment
   CAIRN_NBD: 0.0.0.0:10809
+  # Unless CAIRN_NBD_TLS_AUTO is set, NBD requires TLS in a new installation, and an older one keeps its behavior.
   CAIRN_NBD_TLS_AUTO: ${CAIRN_NBD_TLS_AUTO:-false}
+  CAIRN_NBD_TLS_IF_NEW: ${CAIRN_NBD_TLS_AUTO:-true}
   CAIRN_MEMORY: ${CAIRN_MEMORY:-1GiB}
 
-# NBD has no authentication without CAIRN_NBD_TLS_AUTO, so CAIRN_BIND does not apply to it.
+# NBD has no authentication without TLS, so CAIRN_BIND does not apply to it.
 services:
   a1:
     <<: *node

@@ -55,6 +55,9 @@ type Config struct {
 	// use every volume; so an address without a host then means this machine only.
 	NBDTLS ClientTLS `koanf:"nbd_tls"`
 
+	// NBDTLSIfNew sets NBDTLS.Auto for a node that was created with this setting.
+	NBDTLSIfNew bool `koanf:"nbd_tls_if_new"`
+
 	// AcknowledgeNoTLS lists the listeners, of "nbd" and "s3", that other hosts are meant to reach
 	// without TLS. It only silences the health check.
 	AcknowledgeNoTLS []string `koanf:"acknowledge_no_tls"`

@@ -89,6 +89,10 @@ var descriptions = map[string]description{
 		summary: "PEM file of further CAs whose NBD client certificates are accepted",
 		details: "Certificates from `cairn volume certificate` are always accepted.",
 	},
+	"nbd_tls_if_new": {
+		summary: "Turn on `nbd_tls.auto` only for a node that `cairn server` created with this setting",
+		details: "With `--token-dir`, a new node follows its cluster. The Compose files use it, so that an upgrade keeps NBD as it was.",
+	},
 	"acknowledge_no_tls": {
 		summary: "listeners that other hosts are meant to reach without TLS: `nbd`, `s3` or both",
 		details: "Status and `cairn doctor` then report no condition for them. It does not change who has access.",

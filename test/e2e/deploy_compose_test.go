@@ -109,6 +109,10 @@ cairn fs show home`, service, files))
 		run("up\n" + fill("cairn"))
 		require.Equal(t, "65532\n", run(`stat -c %u /proc/$(docker inspect -f '{{.State.Pid}}' $(compose ps -q))`))
 		run("compose down; up")
+		require.Contains(t, run("nbdinfo --size nbd://127.0.0.1/db 2>&1 || true"), "TLS")
+		require.NotContains(t, run("compose exec -T cairn cairn status"), "nbd-without-tls")
+
+		run("export CAIRN_NBD_TLS_AUTO=false; up")
 		published(t, run, "cairn", 9000, 9002, 10809)
 		require.Contains(t, run("compose exec -T cairn cairn status"), "nbd-without-tls")
 
@@ -117,7 +121,7 @@ cairn fs show home`, service, files))
 	})
 
 	t.Run("six nodes", func(t *testing.T) {
-		run := with(t, "compose.yaml", "CAIRN_USER=65532")
+		run := with(t, "compose.yaml", "CAIRN_USER=65532", "CAIRN_NBD_TLS_AUTO=false")
 		run("up\n" + fill("a1"))
 		published(t, run, "a1", 9000, 9010, 10809)
 		published(t, run, "b1", 9002, 9011, 10810)

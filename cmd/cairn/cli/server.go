@@ -206,6 +206,9 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
 		node.CompleteConfig(cfg)
 	}
+	if err := o.applyNBDDefault(ctx, cfg); err != nil {
+		return err
+	}
 	if err := o.adoptZone(ctx, cfg, log); err != nil {
 		return err
 	}
