@@ -42,7 +42,7 @@ func (n *Node) kept(ctx context.Context, owner store.Owner, blob store.BlobID) (
 		return false, nil
 	}
 	if n.root.View().Version() < version.V4 {
-		return false, store.Errorf(store.KindUnavailable, "re-encode",
+		return false, store.Errorf(store.KindUnavailable, "check journals",
 			"a volume's journal may need disks that are marked out; bring them back, or upgrade all nodes and run `cairn upgrade finalize`")
 	}
 	return n.rows.Kept(ctx, owner.NS, owner.Key, blob)

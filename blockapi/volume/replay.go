@@ -26,7 +26,7 @@ func (v *Volume) recover(ctx context.Context, t *machine.Takeover) (gap bool, er
 		replay, why = v.replayRestored, "needs data that was deleted after the backup"
 	}
 	if err := replay(ctx, r, t.Pending); err != nil {
-		return false, err
+		return false, replayError(err)
 	}
 	if gap = r.End > r.Lost; gap {
 		v.cfg.Logger.Error("the end of a volume's journal "+why+": its last writes are lost",

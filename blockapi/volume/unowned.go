@@ -50,7 +50,7 @@ func (u *Unowned) open(ctx context.Context) (err error) {
 		return err
 	}
 	v.flush.done = u.row.Volume.Flushed
-	return v.replay(ctx, r, nil)
+	return replayError(v.replay(ctx, r, nil))
 }
 
 // Info returns the volume's row, for which every successful read is current.

@@ -24,7 +24,8 @@
 //     in its log that it was asked, so that, if the blob is committed later by a
 //     receipt that is older than the row, the debt is recorded with it.
 //     A blob that is referred to and has too few shards now stops the slot: it
-//     is tried again a little later.
+//     is tried again a little later. The same holds for one that may have been
+//     acknowledged and that a volume's journal may name.
 //     So do disks that do not answer, may come back, and could have a blob that
 //     no other disk has: what is listed is brought in without waiting for them.
 //     If so many disks are marked out that a blob can be on none of the others, the

@@ -12,13 +12,23 @@ import (
 // and that may take for ever. Each check here must come before the rows are asked, because a flush
 // hands the blob from the journal to the rows.
 
+// mayBeJournaled reports whether a blob may be a write that was acknowledged in a journal. A put
+// that has failed is not, so it does not hold up the replacement of a disk.
+func (f *Filler) mayBeJournaled(ctx context.Context, pg *placement.PG, owner store.Owner, blob store.BlobID) (bool, error) {
+	kept, err := f.cfg.Kept(ctx, owner, blob)
+	if err == nil && !kept || !f.mayBeAcknowledged(ctx, pg, blob) {
+		return false, nil
+	}
+	return kept, err
+}
+
 // checkNotJournaled fails if a journal that is not flushed may name a blob.
 func (f *Filler) checkNotJournaled(ctx context.Context, owner store.Owner, blob store.BlobID) error {
 	kept, err := f.cfg.Kept(ctx, owner, blob)
 	if err != nil || !kept {
 		return err
 	}
-	return store.Errorf(store.KindUnavailable, "re-encode",
+	return store.Errorf(store.KindUnavailable, "check journals",
 		"the journal of a volume in %s may name data on disks that are marked out; bring them back, or delete the volume; "+
 			"if the volume is intact, attach it for an hour or detach it", f.cfg.Root.View().Describe(owner.NS))
 }

@@ -65,6 +65,11 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 	if m.unsure != nil {
 		return m.unsure
 	}
+	if m.partial {
+		if err := f.checkNoneJournaled(ctx, pg); err != nil {
+			return err
+		}
+	}
 	// Without redundancy, a blob may also have been lost with an earlier target of this move.
 	if m.partial || policy.M == 0 {
 		if err := f.verified(p); err != nil {
@@ -147,7 +152,7 @@ func (f *Filler) bring(ctx context.Context, local *disk.Disk, gen uint32, id dis
 	return n, err
 }
 
-// passOver reports whether a blob that could not be rebuilt is nobody's: its
+// passOver reports whether a blob that could not be rebuilt is nobody's: no journal may name it, and its
 // owner says, in its log, that nothing refers to it. If that changes later, the
 // receipt is older than the row and the debt is recorded. A blob that tells no owner
 // is passed over if it cannot have been acknowledged, as when only a damaged stray is left.
@@ -155,6 +160,9 @@ func (f *Filler) passOver(ctx context.Context, pg *placement.PG, id disk.ShardID
 	owner, err := f.cfg.Blobs.Owner(ctx, id.Blob)
 	if err != nil {
 		return !f.mayBeAcknowledged(ctx, pg, id.Blob)
+	}
+	if journaled, err := f.mayBeJournaled(ctx, pg, owner, id.Blob); journaled || err != nil {
+		return false
 	}
 	_, slot := placement.SplitIndex(id.Index)
 	used, err := f.cfg.PassOver(ctx, owner, id.Blob, pg.Gen, slot)

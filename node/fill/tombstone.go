@@ -11,14 +11,19 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// inUse asks the owner of a blob whether it refers to it. A blob that no disk can name an owner of
-// is not in use; that takes an answer from every disk that counts.
+// inUse asks the owner of a blob whether it refers to it, or a journal may. A blob that no disk can
+// name an owner of is not in use; that takes an answer from every disk that counts.
 func (f *Filler) inUse(ctx context.Context, blob store.BlobID) (bool, error) {
+	pg := f.cfg.Root.View().PG(placement.PGID(blob.PG()))
 	owner, err := f.cfg.Blobs.Owner(ctx, blob)
+	if err == nil && pg != nil {
+		if journaled, err := f.mayBeJournaled(ctx, pg, owner, blob); journaled || err != nil {
+			return journaled, err
+		}
+	}
 	if err == nil {
 		return f.cfg.Used(ctx, owner, blob)
 	}
-	pg := f.cfg.Root.View().PG(placement.PGID(blob.PG()))
 	if store.Is(err, store.KindNotFound) && pg != nil && f.noHeaderLeft(ctx, pg, blob) {
 		return false, nil
 	}

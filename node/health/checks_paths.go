@@ -118,27 +118,15 @@ func (f *Facts) MissingAt(nodeID uint32, path string) (missing []uint32) {
 	return missing
 }
 
-// LastCopies returns how many placement groups cannot be read without the disk that is missing
-// at a path. If it is not known which disk belongs there, all that the node lacks count.
-func (f *Facts) LastCopies(nodeID uint32, path string) (groups int, err error) {
-	var missing []placement.DiskID
-	for _, d := range f.MissingAt(nodeID, path) {
-		missing = append(missing, placement.DiskID(d))
+// UnplacedDisks returns the disks of a node that are marked out, do not respond and belong at none
+// of its paths.
+func (f *Facts) UnplacedDisks(nodeID uint32) (disks []uint32) {
+	for _, d := range f.Disks {
+		if d.Node == nodeID && placement.AdminState(d.Admin) == placement.DiskOut && f.pathOf(d) == nil && f.diskReport(d) == nil {
+			disks = append(disks, d.Id)
+		}
 	}
-	if len(missing) == 0 {
-		return 0, nil
-	}
-	topo, err := f.Topology()
-	if err != nil {
-		return 0, err
-	}
-	used := f.used()
-	live := func(d placement.DiskID) bool { return !slices.Contains(missing, d) && f.live(d) }
-	affected := func(pg *placement.PG) bool { return slices.ContainsFunc(missing, pg.Has) && used(pg) }
-	for _, h := range placement.Margins(topo, f.Policies, f.PGs, live, affected) {
-		groups += h.Unreadable
-	}
-	return groups, nil
+	return disks
 }
 
 // vouched reports whether a disk that has all the shards of one of a group's slots has reported.

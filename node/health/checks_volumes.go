@@ -16,6 +16,7 @@ type VolumeLosses struct {
 	Standalone [][]uint32     // the same in a dev cluster, whose volumes' owner outlives every node
 	Unowned    []string       // the volumes with such segments whose owner is gone or silent
 	Waiting    VolumeJournals // the journals of the Unowned
+	Blocked    []string       // those of the Unowned whose journals name a blob that cannot be read
 	Unknown    bool           // the metadata has not been read since nodes or disks came or went
 }
 
@@ -83,7 +84,7 @@ func findVolumeLosses(v *view) (out []Condition) {
 		out = append(out, Condition{
 			Name: "journal-lost", Severity: Critical, Stops: true, Affected: names,
 			What: fmt.Sprintf("the most recent writes to %s exist only on lost disks", list(names)),
-			Next: "bring one of the disks back; or attach the volume, which discards those writes once the disks are replaced or their nodes removed; or delete the volume",
+			Next: "bring one of the disks back; or attach the volume, which discards those writes once the disks are replaced (see `cairn disk replace --help`) or their nodes removed; or delete the volume",
 		})
 	}
 	if names := v.strandedVolumes(); len(names) > 0 {
@@ -91,6 +92,13 @@ func findVolumeLosses(v *view) (out []Condition) {
 			Name: "journal-unavailable", Severity: Critical, Stops: true, Affected: names,
 			What: fmt.Sprintf("%s cannot be read or written: too few journal replicas respond", list(names)),
 			Next: "bring back the nodes and disks that are down; if they are lost for good, see `cairn node remove --help` and `cairn disk replace --help`",
+		})
+	}
+	if names := v.Volumes.Blocked; len(names) > 0 && !v.Volumes.Unknown {
+		out = append(out, Condition{
+			Name: "data-unreadable", Severity: Critical, Stops: true, Affected: names,
+			What: fmt.Sprintf("%s cannot be read or written: too few disks respond that have the latest large writes", list(names)),
+			Next: "bring back the missing nodes and disks, including any that were removed or replaced; if they are lost for good, delete the volume",
 		})
 	}
 	if names := v.Volumes.Impaired; len(names) > 0 {

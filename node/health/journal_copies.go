@@ -23,12 +23,7 @@ func (f *Facts) JournalDisks(loss Loss) (disks []uint32) {
 // LastJournalCopies names the volumes with a segment that is on a lost disk or node, and on no
 // other disk that can be read now.
 func (f *Facts) LastJournalCopies(journals VolumeJournals, loss Loss) []string {
-	lost := slices.Clone(loss.Disks)
-	for _, d := range f.Disks {
-		if slices.Contains(loss.Nodes, d.Node) {
-			lost = append(lost, d.Id)
-		}
-	}
+	lost := f.disksOf(loss)
 	left := f.JournalDisks(loss)
 	return journals.with(func(segment []uint32) bool { return overlap(segment, lost) && !overlap(segment, left) })
 }

@@ -121,10 +121,10 @@ func (r *run) journalSource(g Group) (node uint32, ok bool) {
 	return node, node != 0
 }
 
-func (r *run) askJournals(ctx context.Context, node uint32, q journalQuery) (risks journalRisks, err error) {
+func (c Cluster) askJournals(ctx context.Context, node uint32, q journalQuery) (risks journalRisks, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	reply, err := r.Fabric.Call(ctx, placement.NodeID(node), methodJournals, encodeMessage(q.wire))
+	reply, err := c.Fabric.Call(ctx, placement.NodeID(node), methodJournals, encodeMessage(q.wire))
 	if err != nil {
 		return risks, err
 	}

@@ -237,8 +237,9 @@ func (ch *change) setDisk(s *pb.SetDisk) error {
 	if !ok {
 		return &store.Error{Op: "set disk", Kind: store.KindNotFound, Resource: fmt.Sprintf("disk %d", s.Disk)}
 	}
-	if d.Admin == s.Admin {
-		return nil
+	replaced, err := ch.recordsReplacement(&d, s)
+	if err != nil || d.Admin == s.Admin && !replaced {
+		return err
 	}
 	d.Admin, d.Reason, d.ChangedMs = s.Admin, s.Reason, int64(ch.at)
 	ch.put(keyU32(colDisk, s.Disk), &d)

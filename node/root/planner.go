@@ -42,16 +42,21 @@ type Planner struct {
 	outliers    outliers
 	intakes     map[placement.DiskID]intake
 
+	journals journalGuard
+
+	life   context.Context // ends with Close
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }
 
 // StartPlanner starts the planner of a root replica. downOut is normally
 // [DownOut]. oneZone, if not empty, is where a cluster that forms keeps the one-zone class.
-func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, log *slog.Logger) *Planner {
+func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, journals JournalCheck, log *slog.Logger) *Planner {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Planner{client: c, server: s, log: log, downOut: downOut, oneZone: oneZone, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
 	p.silentSince = map[uint32]time.Time{}
+	p.life = ctx
+	p.journals.check = journals
 	p.done.Go(func() { p.run(ctx) })
 	return p
 }

@@ -67,7 +67,8 @@ func (p *Planner) nextState(d *pb.DiskRow, named map[placement.DiskID]bool, out 
 		if why := p.giveUp(d, out); why != "" {
 			return placement.DiskOut, why
 		}
-	case admin == placement.DiskOut && (ours && p.unplugged(d) && !p.awaited(d) || d.Reason == removedReason) && !named[id]:
+	case admin != placement.DiskOut || named[id]:
+	case d.Reason == removedReason || ours && p.unplugged(d) && !p.awaited(d) && p.mayRetire(d):
 		// It was replaced, and all it had is elsewhere: nothing is left to be done
 		// about it.
 		return placement.DiskRetired, d.Reason

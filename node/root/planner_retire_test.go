@@ -1,7 +1,10 @@
 package root
 
 import (
+	"context"
+	"errors"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,4 +32,40 @@ func TestMissingDiskIsNotRetiredWhileItsPathWaits(t *testing.T) {
 
 	setPath([]byte("its replacement"))
 	require.Equal(t, placement.DiskRetired, next())
+}
+
+func TestDiskIsNotRetiredWhileAJournalMayNeedIt(t *testing.T) {
+	for _, end := range []string{"the journals can be read", "it is replaced"} {
+		t.Run(end, func(t *testing.T) {
+			c := startPlanned(t, 6)
+			c.finalize()
+			c.closed = []uint32{1}
+			unreadable := errors.New("a journal cannot be read")
+			c.p.life = t.Context()
+			c.p.journals.check = func(context.Context) error { return unreadable }
+			// No placement group names the disk. The second decision has the result of a check.
+			next := func() (state placement.AdminState) {
+				for range 2 {
+					c.p.done.Wait()
+					c.p.journals.next = time.Time{}
+					if state, _ = c.p.nextState(c.view.Disk(1), nil, c.p.autoOut(nil)); state == placement.DiskRetired {
+						break
+					}
+				}
+				c.p.done.Wait()
+				return state
+			}
+			c.pass(12)
+			require.Equal(t, []uint32{1}, c.disks(placement.DiskOut))
+			require.Equal(t, placement.DiskOut, next())
+
+			if end == "it is replaced" {
+				require.NoError(t, c.MarkReplaced(t.Context(), 1))
+				require.NoError(t, c.Sync(t.Context()))
+			} else {
+				unreadable = nil
+			}
+			require.Equal(t, placement.DiskRetired, next())
+		})
+	}
 }

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -13,12 +15,28 @@ import (
 // MarkReplaced marks a disk out whose path has a new disk, so that its rebuild begins at once.
 // The planner takes it in again if it returns.
 func (c *Client) MarkReplaced(ctx context.Context, id placement.DiskID) error {
-	if !placement.AdminState(c.view.Disk(id).GetAdmin()).Counted() {
+	if d := c.view.Disk(id); !placement.AdminState(d.GetAdmin()).Counted() && !outByPlanner(d) {
 		return nil
 	}
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{
 		SetDisk: &pb.SetDisk{Disk: uint32(id), Admin: uint32(placement.DiskOut), Reason: replacedReason},
 	}}, nil)
+}
+
+// outByPlanner reports whether the planner has marked a disk out, because it was silent or had failed.
+func outByPlanner(d *pb.DiskRow) bool {
+	return placement.AdminState(d.GetAdmin()) == placement.DiskOut && (strings.HasPrefix(d.Reason, silentReason) || strings.HasPrefix(d.Reason, failedReason))
+}
+
+// recordsReplacement reports whether a command turns a disk that the planner has marked out into one
+// that an operator has replaced. Nodes of 0.2.0 ignore such a command.
+func (ch *change) recordsReplacement(d *pb.DiskRow, s *pb.SetDisk) (bool, error) {
+	if s.Reason != replacedReason || !outByPlanner(d) {
+		return false, nil
+	}
+	var cluster pb.ClusterRow
+	_, err := ch.get(keyCluster, &cluster)
+	return cluster.FeatureLevel >= uint32(version.V4), err
 }
 
 // stillReplaced reports whether a replaced disk is open at none of its node's paths. A heartbeat

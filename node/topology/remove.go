@@ -14,11 +14,11 @@ import (
 
 const lostHint = "bring it or other nodes back; if they are lost for good, see `cairn recover --help`"
 
-// HoldsLastJournal is the error for the removal of a node that [health.Facts.LastJournalCopies] finds volumes on.
-func HoldsLastJournal(name string, volumes []string) error {
+// HoldsLastCopy is the error for the removal of a node that [health.Facts.LastCopies] finds data on.
+func HoldsLastCopy(name, of string) error {
 	return &store.Error{
 		Op: "remove node", Kind: store.KindConflict, Resource: name, Hint: lostHint,
-		Err: fmt.Errorf("it may hold the last copy of the newest writes to %s", health.List(volumes)),
+		Err: fmt.Errorf("it may hold the last copy of %s", of),
 	}
 }
 
@@ -57,14 +57,12 @@ func CheckRemoval(f *health.Facts, name string, journals Journals) (uint32, erro
 	if losses := f.LostWithout([]uint32{n.Id}); len(losses) > 0 {
 		return conflict(lostHint, "without it, %s", strings.Join(losses, "; "))
 	}
-	after, err := f.Outlook(health.Loss{Nodes: []uint32{n.Id}})
+	last, err := f.LastCopies(health.Loss{Nodes: []uint32{n.Id}}, nil)
 	if err != nil {
 		return 0, err
 	}
-	for _, p := range after.Data.Policies {
-		if !p.Readable() {
-			return conflict(lostHint, "without it, blobs of %s that lack shards may keep too few to be read", policyName(p))
-		}
+	if last.Groups > 0 {
+		return conflict(lostHint, "without it, blobs that lack shards may keep too few to be read, in %d placement groups", last.Groups)
 	}
 	return n.Id, nil
 }

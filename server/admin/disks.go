@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,7 +23,6 @@ import (
 const replaceTimeout = time.Minute
 
 func (s *Server) replaceDisk(r *http.Request) (any, error) {
-	const op = "replace disk"
 	var body client.ReplaceDiskRequest
 	if err := readBody(r, &body); err != nil {
 		return nil, err
@@ -33,30 +34,45 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 		return nil, err
 	}
 	done := client.ReplacedDisk{Node: body.Node, Path: body.Path}
-	reply, err := n.ReplaceDisk(ctx, placement.NodeID(row.Id), body.Path, func() error {
+	if number, err := strconv.ParseUint(body.Path, 10, 32); err == nil {
 		facts := health.Collect(ctx, n.Fabric(), n.Root())
-		if done.GroupsUnreadable, err = facts.LastCopies(row.Id, body.Path); err != nil || body.Force {
-			return err
-		}
-		last := fmt.Sprintf("data: %d placement groups cannot be read without it", done.GroupsUnreadable)
-		if done.GroupsUnreadable == 0 {
-			volumes, err := s.lastJournalCopies(ctx, facts, health.Loss{Disks: facts.MissingAt(row.Id, body.Path)})
-			if err != nil || len(volumes) == 0 {
-				return err
+		if slices.Contains(facts.UnplacedDisks(row.Id), uint32(number)) {
+			done.Replaces = uint32(number)
+			if done.GroupsUnreadable, err = s.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body); err != nil {
+				return nil, err
 			}
-			last = "the newest writes to " + health.List(volumes)
+			return done, n.Root().MarkReplaced(ctx, placement.DiskID(number))
 		}
-		return &store.Error{
-			Op: op, Kind: store.KindConflict, Resource: body.Path,
-			Err:  fmt.Errorf("the missing disk may have the last copy of %s", last),
-			Hint: "mount it, or bring back the other missing disks and nodes; if it is permanently lost, repeat with --force",
-		}
+	}
+	reply, err := n.ReplaceDisk(ctx, placement.NodeID(row.Id), body.Path, func() (err error) {
+		facts := health.Collect(ctx, n.Fabric(), n.Root())
+		done.GroupsUnreadable, err = s.approveReplacement(ctx, n, facts, facts.MissingAt(row.Id, body.Path), body)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	done.Disk, done.Replaces = reply.Disk, reply.Replaces
 	return done, nil
+}
+
+// approveReplacement fails if missing disks may have the last copy of some data, unless the request
+// is forced. It then returns how many placement groups need them.
+func (s *Server) approveReplacement(ctx context.Context, n *node.Node, f *health.Facts, missing []uint32, req client.ReplaceDiskRequest) (groups int, err error) {
+	loss := health.Loss{Disks: missing}
+	if req.Force {
+		last, err := f.LastCopies(loss, nil)
+		return last.Groups, err
+	}
+	last, err := s.lastCopyOf(ctx, n, f, loss)
+	if err != nil || last == "" {
+		return 0, err
+	}
+	return 0, &store.Error{
+		Op: "replace disk", Kind: store.KindConflict, Resource: req.Path,
+		Err:  fmt.Errorf("the missing disk may have the last copy of %s", last),
+		Hint: "mount it, or bring back the other missing disks and nodes; if it is permanently lost, repeat with --force",
+	}
 }
 
 func (s *Server) addDisk(r *http.Request) (any, error) {

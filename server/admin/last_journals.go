@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/node"
@@ -29,12 +31,6 @@ func (s *Server) neededJournals(ctx context.Context, f *health.Facts) (health.Vo
 	return journals, nil
 }
 
-// lastJournalCopies names the volumes whose newest writes may be on the given nodes or disks only.
-func (s *Server) lastJournalCopies(ctx context.Context, f *health.Facts, loss health.Loss) ([]string, error) {
-	journals, err := s.neededJournals(ctx, f)
-	return f.LastJournalCopies(journals, loss), err
-}
-
 // checkJournals is the part of a restore check that no blob shows: the volumes whose journals cannot
 // be read, and those that went on without some writes.
 func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(CheckLine) error) error {
@@ -47,9 +43,29 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 	for _, volume := range f.UnreadableJournals(journals) {
 		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: "too few replicas of its journal respond"})
 	}
+	blocked, err := s.blockedVolumes(ctx, n, f, journals)
+	if err != nil {
+		return err
+	}
+	for _, volume := range blocked {
+		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its latest large writes", Error: "too few of their shards are on disks that respond"})
+	}
 	_, line.Impaired, err = s.block.Load().UnreportedJournals(ctx, func(*control.Volume) bool { return true })
 	if err != nil || len(line.Dangling)+len(line.Impaired) == 0 {
 		return err
 	}
 	return send(line)
+}
+
+// blockedVolumes names the volumes that no node has open and whose journals name a blob that cannot be read.
+func (s *Server) blockedVolumes(ctx context.Context, n *node.Node, f *health.Facts, journals health.VolumeJournals) ([]string, error) {
+	unserved, err := s.unservedVolumes(ctx, n, slices.Sorted(maps.Keys(journals)))
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, id := range unserved {
+		names = append(names, id.String())
+	}
+	return unreadableWrites(ctx, s.block.Load().Service, n.Journals(), f, names), nil
 }

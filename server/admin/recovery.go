@@ -35,12 +35,12 @@ func (s *Server) removeNode(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	volumes, err := s.lastJournalCopies(r.Context(), f, health.Loss{Nodes: []uint32{id}})
+	last, err := s.lastCopyOf(r.Context(), n, f, health.Loss{Nodes: []uint32{id}})
 	if err != nil {
 		return nil, err
 	}
-	if len(volumes) > 0 {
-		return nil, topology.HoldsLastJournal(name, volumes)
+	if last != "" {
+		return nil, topology.HoldsLastCopy(name, last)
 	}
 	return client.NodeAction{Action: "remove", Nodes: []string{name}}, n.Root().RemoveNodes(r.Context(), []uint32{id})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/peers"
-	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -52,7 +52,7 @@ func (s *Server) collect(ctx context.Context, n *node.Node) *health.Facts {
 	default:
 		facts := *f // the scan may outlive this call
 		f.Volumes = s.losses.get(ctx, volumeState(f), func(ctx context.Context) (health.VolumeLosses, bool, error) {
-			return scanVolumes(ctx, v.Service, &facts)
+			return scanVolumes(ctx, v.Service, n.Journals(), &facts)
 		})
 		rereading, cancel := context.WithTimeout(ctx, impairedWait)
 		defer cancel()
@@ -72,17 +72,9 @@ func volumeState(f *health.Facts) string {
 	return b.String()
 }
 
-func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts) (l health.VolumeLosses, calm bool, err error) {
-	reports := map[string]*pb.VolumesReport{}
-	for _, n := range f.Nodes {
-		if r := f.ReportOf(n.Id).GetVolumes(); r != nil {
-			reports[r.Process] = r
-		}
-	}
-	journals, impaired, err := volumes.UnreportedJournals(ctx, func(v *control.Volume) bool {
-		r := reports[v.Owner]
-		return r != nil && r.Abandoned[v.ID.String()] != v.Epoch
-	})
+func scanVolumes(ctx context.Context, volumes *control.Service, logs store.Journals, f *health.Facts) (l health.VolumeLosses, calm bool, err error) {
+	reports := volumeReports(f)
+	journals, impaired, err := volumes.UnreportedJournals(ctx, func(v *control.Volume) bool { return hasOpen(reports[v.Owner], v.ID) })
 	if err != nil {
 		return l, false, err
 	}
@@ -99,6 +91,9 @@ func scanVolumes(ctx context.Context, volumes *control.Service, f *health.Facts)
 			l.Waiting[j.Volume.ID.String()] = j.Segments
 		}
 	}
+	reading, cancel := context.WithTimeout(ctx, statusReadTime)
+	defer cancel()
+	l.Blocked = unreadableWrites(reading, volumes, logs, f, l.Unowned)
 	l.Unreported = distinctSets(l.Unreported)
 	l.Standalone = distinctSets(l.Standalone)
 	if lost := f.LostDisks(); len(lost) > 0 {

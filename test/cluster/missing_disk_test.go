@@ -90,6 +90,15 @@ func awaitState(t *testing.T, c *testcluster.Cluster, id placement.DiskID, want 
 	}, patience, 50*time.Millisecond)
 }
 
+// groupsThatNeed counts the placement groups that need the missing disk of a node.
+func groupsThatNeed(t *testing.T, c *testcluster.Cluster, name string) int {
+	t.Helper()
+	f := factsOf(c)
+	last, err := f.LastCopies(health.Loss{Disks: f.MissingAt(uint32(c.Node(name).ID()), c.DiskPath(name))}, nil)
+	require.NoError(t, err)
+	return last.Groups
+}
+
 // The only disk is not mounted at the start, and is marked out. Nothing is written in its place,
 // and when it is mounted, it serves without a restart.
 func TestUnmountedDiskIsMissing(t *testing.T) {
@@ -101,9 +110,7 @@ func TestUnmountedDiskIsMissing(t *testing.T) {
 	awaitState(t, c, id, placement.DiskOut)
 	restart(c, "a1", func() {})
 	require.Equal(t, health.Unavailable, awaitCondition(t, c, "disk-missing", c.DiskPath("a1")).Verdict)
-	groups, err := factsOf(c).LastCopies(1, c.DiskPath("a1"))
-	require.NoError(t, err)
-	require.NotZero(t, groups)
+	require.NotZero(t, groupsThatNeed(t, c, "a1"))
 	mount()
 	waitHealthy(t, c)
 	l.check(t, gateway(t, c, "a1"))
@@ -143,9 +150,7 @@ func TestDiskIsUnmountedAndReplacedWhileRunning(t *testing.T) {
 
 	unmount(t, path)
 	awaitCondition(t, c, "disk-missing", path)
-	groups, err := factsOf(c).LastCopies(uint32(c.Node("b1").ID()), path)
-	require.NoError(t, err)
-	require.Zero(t, groups, "the other nodes have copies")
+	require.Zero(t, groupsThatNeed(t, c, "b1"), "the other nodes have copies")
 	require.NoError(t, os.WriteFile(filepath.Join(path, "photo"), nil, 0o600))
 	_, err = replaceDisk(t, c, "b1", path)
 	require.ErrorContains(t, err, "photo")

@@ -62,7 +62,11 @@ that was there, and rebuild its shards. By default a node does not do this on it
 own, because an empty directory may be the mount point of an unmounted disk.
 
 The command exits with 5 if the directory is not empty. Unless you use --force, it
-also does so if some data is unreadable without the missing disk.`,
+also does so if some data is unreadable without the missing disk.
+
+A disk that is marked out and whose path was formatted or removed from the
+configuration is kept on record while a volume's journal may need it. To give it up,
+pass its number from "cairn status" in place of PATH.`,
 		Example: "  cairn disk replace b1 /mnt/disk2",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -89,7 +93,9 @@ func runDiskReplace(ctx context.Context, g *global, req client.ReplaceDiskReques
 		return writeJSON(g.out, done)
 	}
 	text := fmt.Sprintf("%s on %s is now disk %d", done.Path, done.Node, done.Disk)
-	if done.Replaces != 0 {
+	if done.Disk == 0 {
+		text = fmt.Sprintf("disk %d of %s is given up", done.Replaces, done.Node)
+	} else if done.Replaces != 0 {
 		text += fmt.Sprintf(", replacing disk %d; `cairn status` shows the rebuild", done.Replaces)
 	}
 	_, err = fmt.Fprintln(g.out, text)

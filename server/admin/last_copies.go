@@ -1,0 +1,123 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/volume"
+	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/health"
+	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	// journalReadTime bounds reading the unflushed writes of one volume for a command.
+	journalReadTime = 30 * time.Second
+	// statusReadTime bounds reading those of all volumes for a status.
+	statusReadTime = 5 * time.Second
+)
+
+// lastCopyOf describes the acknowledged data that may be unreadable without nodes or disks that are
+// down. It returns "" if there is none.
+func (s *Server) lastCopyOf(ctx context.Context, n *node.Node, f *health.Facts, loss health.Loss) (string, error) {
+	journals, err := s.neededJournals(ctx, f)
+	if err != nil {
+		return "", err
+	}
+	last, err := f.LastCopies(loss, journals)
+	switch {
+	case err != nil:
+		return "", err
+	case last.Groups > 0:
+		return fmt.Sprintf("data: %d placement groups cannot be read without it", last.Groups), nil
+	case len(last.Journals) > 0:
+		return "the newest writes to " + health.List(last.Journals), nil
+	}
+	unserved, err := s.unservedVolumes(ctx, n, last.Unproven)
+	if err != nil {
+		return "", err
+	}
+	for _, id := range unserved {
+		if why := checkJournal(ctx, s.block.Load().Service, n.Journals(), id, f.JournalDisks(loss)); why != nil {
+			return fmt.Sprintf("the newest writes to %s: %v", id, why), nil
+		}
+	}
+	return "", nil
+}
+
+// unservedVolumes returns those of the named volumes that no node has open. The others' owners have
+// the unflushed writes in memory, and report the blobs that lack shards.
+func (s *Server) unservedVolumes(ctx context.Context, n *node.Node, names []string) ([]catalog.VolumeID, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	var ids []catalog.VolumeID
+	owners := map[catalog.VolumeID]string{}
+	for _, name := range names {
+		id, err := catalog.ParseVolumeID(name)
+		if err != nil {
+			return nil, err
+		}
+		owner, err := s.block.Load().JournalOwner(ctx, id)
+		if store.Is(err, store.KindNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+		owners[id] = owner
+	}
+	// The reports must be newer than the rows: a process says that it is opening a volume before it claims it.
+	reports := volumeReports(health.Collect(ctx, n.Fabric(), n.Root()))
+	return slices.DeleteFunc(ids, func(id catalog.VolumeID) bool { return hasOpen(reports[owners[id]], id) }), nil
+}
+
+// volumeReports returns the nodes' reports on their volumes, by process.
+func volumeReports(f *health.Facts) map[string]*pb.VolumesReport {
+	reports := map[string]*pb.VolumesReport{}
+	for _, n := range f.Nodes {
+		if r := f.ReportOf(n.Id).GetVolumes(); r != nil {
+			reports[r.Process] = r
+		}
+	}
+	return reports
+}
+
+// hasOpen reports whether a volume's owner has replayed its journal. Each failed attempt has an
+// epoch of its own, so the epochs are not compared.
+func hasOpen(owner *pb.VolumesReport, id catalog.VolumeID) bool {
+	_, abandoned := owner.GetAbandoned()[id.String()]
+	return owner != nil && !abandoned
+}
+
+func checkJournal(ctx context.Context, volumes *control.Service, journals store.Journals, id catalog.VolumeID, disks []uint32) error {
+	ctx, cancel := context.WithTimeout(ctx, journalReadTime)
+	defer cancel()
+	return volumes.CheckJournal(ctx, journals, id, disks)
+}
+
+// unreadableWrites returns those of the named volumes whose journals name a blob that cannot be read
+// now. It reads nothing while every acknowledged blob is known to have enough shards.
+func unreadableWrites(ctx context.Context, volumes *control.Service, journals store.Journals, f *health.Facts, names []string) (found []string) {
+	if len(names) == 0 || f.UnflushedBlobsSurvive(health.Loss{}) {
+		return nil
+	}
+	disks := f.JournalDisks(health.Loss{})
+	for _, name := range names {
+		id, err := catalog.ParseVolumeID(name)
+		if err == nil {
+			err = checkJournal(ctx, volumes, journals, id, disks)
+		}
+		if errors.Is(err, volume.ErrBlobUnreadable) {
+			found = append(found, name)
+		}
+	}
+	return found
+}
