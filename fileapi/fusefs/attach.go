@@ -79,7 +79,7 @@ func askToMount(dir string, options []string) (int, error) {
 	c := exec.Command("fusermount3", "-o", strings.Join(options, ","), "--", dir)
 	c.ExtraFiles, c.Env = []*os.File{there}, append(os.Environ(), "_FUSE_COMMFD=3")
 	if out, err := c.CombinedOutput(); err != nil {
-		return -1, fmt.Errorf("%w: %s", err, strings.TrimSpace(string(out)))
+		return -1, &helperError{err, strings.TrimSpace(string(out))}
 	}
 	rights := make([]byte, unix.CmsgSpace(4))
 	_, n, _, _, err := unix.Recvmsg(pair[0], make([]byte, 1), rights, unix.MSG_CMSG_CLOEXEC)

@@ -1,11 +1,13 @@
 package fusefs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 
 	"github.com/cairn-storage/cairn/store"
@@ -14,16 +16,16 @@ import (
 // device is where the kernel speaks to filesystems.
 const device = "/dev/fuse"
 
-// cannot makes the error of a mount.
+// cannot makes the error of a mount. Without a hint, it gets a general one.
 func cannot(dir string, err error, hint string) error {
-	kind := store.KindInternal
+	kind, general := store.KindInternal, "check the directory and the options; `dmesg` may show the kernel's reason"
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		kind = store.KindNotFound
+		kind, general = store.KindNotFound, "check the path"
 	case errors.Is(err, fs.ErrPermission):
-		kind = store.KindDenied
+		kind, general = store.KindDenied, "use a directory that this user owns, or run the command as root"
 	}
-	return &store.Error{Op: "mount", Kind: kind, Resource: dir, Hint: hint, Err: err}
+	return &store.Error{Op: "mount", Kind: kind, Resource: dir, Hint: cmp.Or(hint, general), Err: err}
 }
 
 // Vacate makes room for a mount: what is left of one whose process has died goes. One that is
@@ -77,11 +79,40 @@ func empty(dir string) error {
 	return nil
 }
 
+// helperError is a failure of fusermount3.
+type helperError struct {
+	err    error
+	output string
+}
+
+func (e *helperError) Error() string {
+	return fmt.Sprintf("fusermount3 failed (%v): %s", e.err, e.output)
+}
+
+// hint returns the next step. fusermount3 exits with 1 for every cause, so only its message tells them apart.
+func (e *helperError) hint() string {
+	for _, known := range []struct{ message, hint string }{
+		{"user_allow_other", "add the line user_allow_other to /etc/fuse.conf, or drop the option allow_other"},
+		{"too many", "unmount another FUSE filesystem, or raise mount_max in /etc/fuse.conf"},
+		{device, "give this user read and write access to " + device + ", or mount as root"},
+		{"mountpoint", "use a directory that this user owns and may write to, or mount as root"},
+		{"not permitted", "fusermount3 must be setuid root, and a container needs `--device /dev/fuse --cap-add SYS_ADMIN`; or mount as root"},
+	} {
+		if strings.Contains(e.output, known.message) {
+			return known.hint
+		}
+	}
+	return "correct what fusermount3 reports, or mount as root"
+}
+
 // refused is the error of a mount that the kernel, or fusermount3, did not allow.
 func refused(dir string, err error) error {
-	hint := ""
-	if errors.Is(err, fs.ErrPermission) {
-		hint = "a container needs `--device /dev/fuse --cap-add SYS_ADMIN`"
+	var helper *helperError
+	switch {
+	case errors.As(err, &helper):
+		return cannot(dir, err, helper.hint())
+	case errors.Is(err, fs.ErrPermission):
+		return cannot(dir, err, "a container needs `--device /dev/fuse --cap-add SYS_ADMIN`")
 	}
-	return cannot(dir, err, hint)
+	return cannot(dir, err, "")
 }

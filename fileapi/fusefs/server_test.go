@@ -135,6 +135,19 @@ func TestWhoCannotMountLearnsWhatToDo(t *testing.T) {
 	require.NoError(t, mountable(dir, "/dev/null", true))
 }
 
+func TestRefusalsOfFusermountHaveANextStep(t *testing.T) {
+	for output, hint := range map[string]string{
+		"fusermount3: option allow_other only allowed if 'user_allow_other' is set in /etc/fuse.conf": "add the line",
+		"fusermount3: failed to open /dev/fuse: Permission denied":                                    "read and write access",
+		"fusermount3: user has no write access to mountpoint /srv":                                    "a directory that this user owns",
+		"fusermount3: something else":                                                                 "mount as root",
+	} {
+		err := refused("/srv", &helperError{os.ErrInvalid, output})
+		require.ErrorContains(t, err, output)
+		require.ErrorContains(t, err, hint)
+	}
+}
+
 func TestSpace(t *testing.T) {
 	r := newRows(t)
 	dir := mounted(t, r)

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -24,6 +26,9 @@ func testMountCommands(t *testing.T, c *testproc.Cluster, here, _ string) {
 		_, said, err := cairn.try(t, args...)
 		require.EqualError(t, err, fmt.Sprintf("exit status %d", code), said)
 		require.Contains(t, said, why)
+		if _, log, found := strings.Cut(strings.TrimSpace(said), "the log is "); found {
+			require.NoError(t, os.Remove(log), "the log is kept")
+		}
 	}
 	refused(4, "see `cairn fs list`", "mount", "other", dir)
 	refused(4, "mkdir -p", "mount", filesystem, filepath.Join(dir, "none"))
@@ -44,6 +49,7 @@ func testMountCommands(t *testing.T, c *testproc.Cluster, here, _ string) {
 	var m struct{ PID int }
 	require.NoError(t, json.Unmarshal([]byte(cairn.run(t, "mount", filesystem, dir, "--json")), &m))
 	require.FileExists(t, log)
+	testMountRefusedToUser(t, c)
 	f, err := os.Create(filepath.Join(dir, filepath.Base(here), "f"))
 	require.NoError(t, err)
 	refused(5, "in use by e2e.test (", "umount", dir)
@@ -56,6 +62,41 @@ func testMountCommands(t *testing.T, c *testproc.Cluster, here, _ string) {
 	b, err := os.ReadFile(filepath.Join(here, "f"))
 	require.NoError(t, err)
 	require.Equal(t, "written", string(b))
+}
+
+// testMountRefusedToUser mounts as a user other than root, whom fusermount3 refuses.
+func testMountRefusedToUser(t *testing.T, c *testproc.Cluster) {
+	const nobody = 65534
+	home, err := os.MkdirTemp("", "cairn-user-") // others cannot enter t.TempDir
+	require.NoError(t, err)
+	defer os.RemoveAll(home)
+	dir := filepath.Join(home, strings.Repeat("d", 250)) // too long for the name of a log
+	require.NoError(t, os.Mkdir(dir, 0o755))
+	require.NoError(t, os.Chown(home, nobody, nobody))
+	program(t, "install", "--mode=755", cairnBinary, filepath.Join(home, "cairn"))
+	program(t, "sh", "-c", `printf '#!/bin/sh\necho too many FUSE filesystems mounted >&2; exit 1\n' >"$0"; chmod 755 "$0"`, filepath.Join(home, "fusermount3"))
+	api, err := c.Node("b1").AdminClient()
+	require.NoError(t, err)
+	fs, err := api.GetFilesystem(t.Context(), filesystem)
+	require.NoError(t, err)
+	keys, err := c.Keys()
+	require.NoError(t, err)
+
+	cmd := exec.CommandContext(t.Context(), filepath.Join(home, "cairn"), "mount", filesystem, dir,
+		"--server", strings.Join(fs.Addresses, ","), "--fingerprint", fs.Fingerprint, "--region", fs.Region)
+	cmd.Dir = home
+	cmd.Env = []string{
+		"HOME=" + home, "PATH=" + home, "AWS_EC2_METADATA_DISABLED=true", "AWS_ACCESS_KEY_ID=" + keys.AccessKey, "AWS_SECRET_ACCESS_KEY=" + keys.Secret,
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	said, err := cmd.CombinedOutput()
+	require.EqualError(t, err, "exit status 1", "%s", said)
+	require.Contains(t, string(said), "too many FUSE filesystems")
+	require.Contains(t, string(said), "raise mount_max")
+	_, log, _ := strings.Cut(strings.TrimSpace(string(said)), "the log is ")
+	kept, err := os.ReadFile(log)
+	require.NoError(t, err)
+	require.Contains(t, string(kept), "too many FUSE filesystems")
 }
 
 // testFilesystemDeleted deletes a filesystem, which nobody can while it is mounted.

@@ -111,7 +111,7 @@ func runChaos(ctx context.Context, g *global, o chaos.Options) error {
 		return err
 	}
 	if sandbox.Possible(ctx) {
-		return sandbox.Run(ctx, self, g.args, g.out, g.err)
+		return passStatus(sandbox.Run(ctx, self, g.args, g.out, g.err))
 	}
 	if o.Seed == 0 {
 		o.Seed = 1 + uint64(rand.Uint32())

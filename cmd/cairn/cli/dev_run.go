@@ -100,7 +100,7 @@ func runCommand(ctx context.Context, g *global, args []string, r *devRun) error 
 		fmt.Fprintf(g.err, "cairn: start %s: %v\n", args[0], err)
 		return silentError{exitCommand}
 	}
-	return c.Wait()
+	return passStatus(c.Wait())
 }
 
 // commandEnv is env with the cell's addresses and keys. What would make a client

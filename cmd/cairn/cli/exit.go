@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -59,7 +58,6 @@ func (e silentError) Error() string { return fmt.Sprintf("exit code %d", e.code)
 func exitCode(err error) int {
 	var usage usageError
 	var silent silentError
-	var ran *exec.ExitError
 	switch {
 	case err == nil:
 		return exitOK
@@ -67,8 +65,6 @@ func exitCode(err error) int {
 		return silent.code
 	case errors.As(err, &usage):
 		return exitUsage
-	case errors.As(err, &ran):
-		return commandStatus(ran)
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"math"
 	"os"
@@ -18,11 +19,11 @@ import (
 
 // mountBehind runs the same command in the foreground of a process of its own, and returns
 // when that can be used, and says so unless it is to be quiet. If it ends before, what it said
-// and its code are ours.
+// and its code are ours, and its log stays.
 func (g *global) mountBehind(ctx context.Context, dir string, quiet bool) error {
 	log, err := openMountLog(dir)
 	if err != nil {
-		return err
+		return fmt.Errorf("open the mount's log: %w (make its directory writable, or pass --foreground to log to standard error)", err)
 	}
 	defer log.Close()
 	began, err := log.Seek(0, io.SeekEnd)
@@ -43,7 +44,7 @@ func (g *global) mountBehind(ctx context.Context, dir string, quiet bool) error 
 		return err
 	}
 	if err := p.Start(); err != nil {
-		return err
+		return fmt.Errorf("start the mount's background process: %w (check the limits on processes and memory)", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = p.Process.Signal(syscall.SIGTERM) })()
 	var m mountResult
@@ -54,15 +55,18 @@ func (g *global) mountBehind(ctx context.Context, dir string, quiet bool) error 
 		m.Event, m.Log = "", log.Name()
 		return errors.Join(g.sayMounted(&m), p.Process.Release())
 	}
-	err = p.Wait()
+	_ = p.Wait() // see ProcessState
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if began == 0 {
-		_ = os.Remove(log.Name()) // nothing is left of a mount that never was
-	}
 	said, _ := io.ReadAll(io.NewSectionReader(log, began, 1<<20))
 	fmt.Fprint(g.err, string(said))
+	if len(said) == 0 || !p.ProcessState.Exited() { // it was killed, or the log's disk is full
+		line := fmt.Sprintf("cairn: the mount's process ended before it was ready (%v); repeat the command with --foreground to see its messages\n", p.ProcessState)
+		fmt.Fprint(g.err, line)
+		fmt.Fprint(log, line)
+	}
+	fmt.Fprintf(g.err, "cairn: the log is %s\n", log.Name())
 	return silentError{max(p.ProcessState.ExitCode(), exitFailed)}
 }
 
@@ -84,5 +88,8 @@ func openMountLog(dir string) (*os.File, error) {
 		return nil, err
 	}
 	name := "mount" + strings.ReplaceAll(strings.TrimSuffix(dir, "/"), "/", "-") + ".log"
+	if len(name) > unix.NAME_MAX {
+		name = fmt.Sprintf("%s-%08x.log", strings.ToValidUTF8(name[:200], ""), crc32.ChecksumIEEE([]byte(dir)))
+	}
 	return os.OpenFile(filepath.Join(logs, name), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
 }

@@ -36,8 +36,17 @@ func plain(s string) string {
 
 func isSilent(err error) bool {
 	var s silentError
+	return errors.As(err, &s)
+}
+
+// passStatus makes the status of a child process ours. It is only for a child that writes to our
+// standard error, and so has reported its own failure.
+func passStatus(err error) error {
 	var ran *exec.ExitError
-	return errors.As(err, &s) || errors.As(err, &ran)
+	if errors.As(err, &ran) {
+		return silentError{commandStatus(ran)}
+	}
+	return err
 }
 
 // commandStatus is the status of a command as a shell gives it: its own, or 128
