@@ -327,8 +327,8 @@ func (fs *FS) SetXattr(_ context.Context, x *machine.SetXattr) (*machine.Attr, e
 	return nil, refuse(store.KindInvalid, machine.ReasonSupport, "set attribute "+x.Name, x.Ino.String())
 }
 
-// Space says that there is no limit, and does not count what is used.
-func (fs *FS) Space(context.Context, machine.Ino) (*machine.Space, error) {
+// SpaceAt says that there is no limit, and does not count what is used.
+func (fs *FS) SpaceAt(_ context.Context, _, _ machine.Ino) (*machine.Space, error) {
 	return &machine.Space{}, nil
 }
 

@@ -51,5 +51,5 @@ type Inodes interface {
 	Xattr(ctx context.Context, who *machine.Caller, n machine.Ino, name string) ([]byte, error)
 	Xattrs(ctx context.Context, who *machine.Caller, n machine.Ino) (*machine.Xattrs, error)
 	SetXattr(ctx context.Context, x *machine.SetXattr) (*machine.Attr, error)
-	Space(ctx context.Context, dir machine.Ino) (*machine.Space, error)
+	SpaceAt(ctx context.Context, at, top machine.Ino) (*machine.Space, error)
 }

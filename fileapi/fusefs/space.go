@@ -15,10 +15,10 @@ const (
 	blockSize     = 4096
 )
 
-// StatFs tells the space that is used and the limits.
+// StatFs tells the space that is used and the limits, of the nearest directory with a quota.
 func (b *bridge) StatFs(cancel <-chan struct{}, in *fuse.InHeader, out *fuse.StatfsOut) fuse.Status {
 	return b.do(in, cancel, func(ctx context.Context) error {
-		s, err := b.fs.Space(ctx, b.root)
+		s, err := b.fs.SpaceAt(ctx, b.inode(in.NodeId), b.root)
 		if err != nil {
 			return err
 		}

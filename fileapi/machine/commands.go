@@ -115,6 +115,7 @@ const (
 	queryStatus   opcode = 140
 	queryHoldings opcode = 141
 	queryBelow    opcode = 142
+	querySpaceAt  opcode = 154
 
 	querySnapshots opcode = 143
 	queryTrash     opcode = 144
@@ -253,6 +254,7 @@ var queries = wire.Table[opcode, query]{
 		queryAwaitLong: {Name: "wait long for notices", Make: func() query { return &awaitLong{} }},
 		querySessions:  {Name: "list sessions", Make: func() query { return &askSessions{} }},
 		querySpace:     {Name: "read usage", Make: func() query { return &askSpace{} }},
+		querySpaceAt:   {Name: "read usage at a directory", Make: func() query { return &askSpaceAt{} }},
 		queryUsers:     {Name: "list users", Make: func() query { return &askUsers{} }},
 		queryStatus:    {Name: "read status", Make: func() query { return &askStatus{} }},
 		queryHoldings:  {Name: "count what a session holds", Make: func() query { return &askHoldings{} }},

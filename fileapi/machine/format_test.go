@@ -172,7 +172,7 @@ var samples = map[opcode]wirer{
 	queryMap: &askMap{Root + 1, 2, 3}, querySeek: &askSeek{Root + 1, 2, true}, queryRagged: &askRagged{Place{Root + 1, 2}, true},
 	queryLock: &askLock{Root + 1, testLock}, queryNotices: &askNotices{1}, queryAwait: &awaitNotices{askNotices{1}},
 	queryAwaitLong: &awaitLong{awaitNotices{askNotices{1}}, 3750}, querySessions: &askSessions{1, 2},
-	querySpace: &askSpace{Root}, queryUsers: &askUsers{1, 2}, queryStatus: &askStatus{}, queryHoldings: &askHoldings{1},
+	querySpaceAt: &askSpaceAt{Root + 1, Root}, querySpace: &askSpace{Root}, queryUsers: &askUsers{1, 2}, queryStatus: &askStatus{}, queryHoldings: &askHoldings{1},
 	queryBelow: &askBelow{Root, []Ino{Root + 1}}, queryFirstMaps: &askFirstMaps{[]Ino{Root + 1, Root + 2}},
 
 	opPut: &Put{

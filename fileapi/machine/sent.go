@@ -204,6 +204,8 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return of(0, x.Ino), false, nil
 	case *askLock:
 		return of(0, x.Ino), false, nil
+	case *askSpaceAt:
+		return of(0, x.Dir, x.Top), false, nil
 	case *askSpace:
 		return of(0, x.Dir), false, nil
 	case *askEntries:

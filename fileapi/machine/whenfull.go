@@ -36,10 +36,10 @@ func addsNothing(command any) bool {
 	return false
 }
 
-// AsksSpace reports whether a query is that of [Client.Space].
+// AsksSpace reports whether a query is that of [Client.Space] or [Client.SpaceAt].
 func AsksSpace(query []byte) bool {
 	_, op := open(query)
-	return op == querySpace
+	return op == querySpace || op == querySpaceAt
 }
 
 // LimitSpace returns the reply to a query of [Client.Space] with a limit that leaves at

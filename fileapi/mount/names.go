@@ -308,11 +308,6 @@ func (fs *FS) Xattrs(ctx context.Context, who *machine.Caller, n machine.Ino) (*
 	return look(ctx, fs, fs.behind.count(), func(ctx context.Context) (*machine.Xattrs, error) { return fs.rows.Xattrs(ctx, who, n) })
 }
 
-// Space returns what is below a directory, and may be.
-func (fs *FS) Space(ctx context.Context, dir machine.Ino) (*machine.Space, error) {
-	return look(ctx, fs, fs.behind.count(), func(ctx context.Context) (*machine.Space, error) { return fs.rows.Space(ctx, dir) })
-}
-
 // current adds to attributes what was written here. since is what fs.commits was before
 // they were asked for: if the inode's data were committed later, they are asked for again.
 func (fs *FS) current(ctx context.Context, a *machine.Attr, since uint64) (*machine.Attr, error) {
