@@ -1,11 +1,22 @@
 package client
 
-import "context"
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // Ranges returns the ranges into which metadata is divided, by name and key. A non-empty name selects
 // those of one bucket, or of "fs:NAME" or "volume:NAME".
 func (c *Client) Ranges(ctx context.Context, name string) (*RangeList, error) {
 	return fetch[RangeList](ctx, c, newRequest("GET /v1/ranges").param("name", name))
+}
+
+// RangesWithDirectories returns the ranges, with the directories of filesystems that are split. It
+// lists their top two levels, so use [Client.Ranges] to poll.
+func (c *Client) RangesWithDirectories(ctx context.Context, name string) (*RangeList, error) {
+	return fetch[RangeList](ctx, c, newRequest("GET /v1/ranges").param("name", name).param("directories", true))
 }
 
 // SplitRange makes a range of a bucket begin at a key, or gives the region of a filesystem's directory a range
@@ -40,6 +51,19 @@ type RangeList struct {
 	Key string `json:"key,omitempty"`
 }
 
+// DirectorySummary returns the first few of [Range.Directories] on one line.
+func (r Range) DirectorySummary() string {
+	const most = 4
+	shown := slices.Clone(r.Directories[:min(len(r.Directories), most)])
+	if rest := len(r.Directories) - len(shown); rest > 0 {
+		shown = append(shown, fmt.Sprintf("%d more", rest))
+	}
+	if r.DirectoriesIncomplete {
+		shown = append(shown, "(incomplete)")
+	}
+	return strings.Join(shown, ", ")
+}
+
 // Range is an interval of keys whose metadata is in one Raft group.
 type Range struct {
 	Name     string `json:"name"`  // a bucket, or "fs:", "volume:" or "table:" and a name
@@ -52,4 +76,9 @@ type Range struct {
 	Measured bool    `json:"measured"`
 	Bytes    int64   `json:"bytes"`
 	Writes   float64 `json:"writes_per_second"`
+	// Directories are the paths of the top two levels whose metadata is in the range, in order. A
+	// directory that is in the same range as its parent is left out.
+	Directories []string `json:"directories,omitempty"`
+	// DirectoriesIncomplete says that the filesystem was too large or too slow to list them all.
+	DirectoriesIncomplete bool `json:"directories_incomplete,omitempty"`
 }

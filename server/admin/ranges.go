@@ -54,15 +54,19 @@ func (s *Server) listRanges(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := r.URL.Query().Get("name")
-	if name == "" {
-		return describeRanges(r.Context(), n, slices.Collect(maps.Keys(n.Root().View().Namespaces()))...), nil
+	namespaces := slices.Collect(maps.Keys(n.Root().View().Namespaces()))
+	if name := r.URL.Query().Get("name"); name != "" {
+		ns, err := findNamespace(r.Context(), n, name)
+		if err != nil {
+			return nil, err
+		}
+		namespaces = []store.NS{ns}
 	}
-	ns, err := findNamespace(r.Context(), n, name)
-	if err != nil {
-		return nil, err
+	list := describeRanges(r.Context(), n, namespaces...)
+	if r.URL.Query().Get("directories") == "true" {
+		s.nameDirectories(r.Context(), list.Ranges)
 	}
-	return describeRanges(r.Context(), n, ns), nil
+	return list, nil
 }
 
 func describeRanges(ctx context.Context, n *node.Node, namespaces ...store.NS) client.RangeList {

@@ -4,8 +4,11 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -43,4 +46,57 @@ func (s *Server) fileKeys(ctx context.Context, name, key string, split bool) ([]
 		keys = append(keys, end.Key())
 	}
 	return keys, files.CheckSplit(ctx, f, start)
+}
+
+// directoriesTimeout bounds the search for directory names. Ranges must be listed also while a group has no quorum.
+const directoriesTimeout = 5 * time.Second
+
+// nameDirectories fills in the directories of the filesystems that are split. The ranges are in order.
+func (s *Server) nameDirectories(ctx context.Context, ranges []client.Range) {
+	ctx, cancel := context.WithTimeout(ctx, directoriesTimeout)
+	defer cancel()
+	for len(ranges) > 0 {
+		count := 1
+		for count < len(ranges) && ranges[count].Name == ranges[0].Name {
+			count++
+		}
+		name, isFilesystem := strings.CutPrefix(ranges[0].Name, rangePrefixes[store.KindFile])
+		if isFilesystem && count > 1 {
+			s.nameDirectoriesOf(ctx, name, ranges[:count])
+		}
+		ranges = ranges[count:]
+	}
+}
+
+func (s *Server) nameDirectoriesOf(ctx context.Context, filesystem string, ranges []client.Range) {
+	rangeOf := func(n machine.Ino) *client.Range {
+		key := hex.EncodeToString(n.Key())
+		i := 0
+		for i < len(ranges)-1 && key >= ranges[i].End {
+			i++
+		}
+		return &ranges[i]
+	}
+	rangeOf(machine.Root).Directories = []string{"/"}
+	err := s.eachTopDirectory(ctx, filesystem, func(path string, dir, parent machine.Ino) {
+		if r := rangeOf(dir); r != rangeOf(parent) {
+			r.Directories = append(r.Directories, path)
+		}
+	})
+	for i := range ranges {
+		slices.Sort(ranges[i].Directories)
+		ranges[i].DirectoriesIncomplete = err != nil
+	}
+}
+
+func (s *Server) eachTopDirectory(ctx context.Context, filesystem string, visit func(path string, dir, parent machine.Ino)) error {
+	files, err := s.filesystems()
+	if err != nil {
+		return err
+	}
+	f, err := files.Find(ctx, filesystem)
+	if err != nil {
+		return err
+	}
+	return files.EachTopDirectory(ctx, f, visit)
 }

@@ -46,18 +46,27 @@ func (v *visit) showRaftGroups() (any, error) {
 func (v *visit) showRanges() (any, error) {
 	name := strings.TrimSpace(v.query("name"))
 	filter := ui.Filter("Show", filled(line("name", "Only of a bucket, fs:NAME or volume:NAME", ""), name))
-	list, err := v.Admin.Ranges(v.ctx, name)
+	list, err := v.Admin.RangesWithDirectories(v.ctx, name)
 	if err != nil {
 		return []any{filter, ui.Alert(v.explain(err))}, nil
 	}
 	table := ui.NewTable("No ranges yet. Each bucket, volume and filesystem starts with one.", "Of", "From key", "Group", ">Size", ">Writes", "")
 	shown, next := paginate(v, list.Ranges)
 	for _, r := range shown {
-		table.Add(r.Name, cmp.Or(when[any](r.Start != "", ui.Code(r.Start)), "The first"), fmt.Sprint(r.Group)+when(r.MovingTo != 0, fmt.Sprint(", moving to ", r.MovingTo)),
+		table.Add(r.Name, rangeStart(r), fmt.Sprint(r.Group)+when(r.MovingTo != 0, fmt.Sprint(", moving to ", r.MovingTo)),
 			when(r.Measured, ui.Bytes(r.Bytes)), when(r.Measured, ui.Rate(r.Writes)),
 			buttons(r.Name+" "+r.Start, link("Move", href("/operations/metadata/move", "name", r.Name, "key", r.Start))))
 	}
 	return []any{filter, table, next}, nil
+}
+
+// rangeStart shows where a range begins, and the directories that it holds.
+func rangeStart(r client.Range) any {
+	start := cmp.Or(when[any](r.Start != "", ui.Code(r.Start)), "The first")
+	if directories := r.DirectorySummary(); directories != "" {
+		return []any{start, " ", ui.Muted(directories)}
+	}
+	return start
 }
 
 func splitRange(v *visit) (*action, error) {

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -45,6 +47,16 @@ func testFilesSplit(t *testing.T, c *testproc.Cluster, _, _ string) {
 	require.NoError(t, json.Unmarshal(cairn("metadata", "ranges", "fs:spread", "--json"), &list))
 	for group := range uint32(3) {
 		require.True(t, slices.ContainsFunc(list.Ranges, func(r client.Range) bool { return r.Group == 1+group }), "%+v", list)
+	}
+	require.Eventually(t, func() bool { // the names are left out if they take long
+		table, _ := c.Node("b1").Cairn(t.Context(), "metadata", "ranges", "fs:spread")
+		return regexp.MustCompile(`(?m)^fs:spread +"\w+" +3 .* /c\b`).Match(table)
+	}, time.Minute, 100*time.Millisecond, "/c is shown in group 3")
+	cairn("fs", "limit", "spread:/c", "--inodes", "100000")
+	for path, limited := range map[string]bool{"c": true, "c/dir": true, "c/one": true, "b": false, ".": false} {
+		var s syscall.Statfs_t
+		require.NoError(t, syscall.Statfs(filepath.Join(there, path), &s))
+		require.Equal(t, limited, s.Files == 100000, "df of %s shows %d inodes", path, s.Files)
 	}
 	_, err := c.Node("b1").Cairn(t.Context(), "metadata", "split", "fs:spread", "/")
 	require.ErrorContains(t, err, "the root's region")

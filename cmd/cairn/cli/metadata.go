@@ -50,9 +50,11 @@ first range. The move goes on if this command is interrupted.`,
 	_ = move.MarkFlagRequired("to") // the flag exists
 	c.AddCommand(&cobra.Command{
 		Use: "ranges [NAME]", Short: "List ranges with their group, size and load",
-		Example: "  cairn metadata ranges photos", Args: cobra.MaximumNArgs(1),
+		Long: `List ranges with their group, size and load. For a filesystem that is split, show
+the directories of the top two levels that each range holds.`,
+		Example: "  cairn metadata ranges photos\n  cairn metadata ranges fs:home", Args: cobra.MaximumNArgs(1),
 		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
-			return api.Ranges(ctx, req.Name)
+			return api.RangesWithDirectories(ctx, req.Name)
 		}),
 	}, &cobra.Command{
 		Use: "split NAME KEY", Short: "Make a range begin at a key, or give a directory its own",
@@ -108,7 +110,12 @@ func rangeSize(r client.Range) string {
 func renderRanges(list *client.RangeList) string {
 	var b textBuffer
 	printTable(&b, func(w *tabwriter.Writer) {
-		fmt.Fprintln(w, "NAME\tFROM KEY\tGROUP\tSIZE\tWRITES/S\tNOTE")
+		header := "NAME\tFROM KEY\tGROUP\tSIZE\tWRITES/S\tNOTE"
+		named := slices.ContainsFunc(list.Ranges, func(r client.Range) bool { return len(r.Directories) > 0 })
+		if named {
+			header += "\tDIRECTORIES"
+		}
+		fmt.Fprintln(w, header)
 		for _, r := range list.Ranges {
 			from, note := "-", ""
 			if r.Start != "" {
@@ -119,7 +126,11 @@ func renderRanges(list *client.RangeList) string {
 			} else if r.Manual {
 				note = "split by an operator"
 			}
-			fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%.0f\t%s\n", plain(r.Name), from, r.Group, rangeSize(r), r.Writes, note)
+			fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%.0f\t%s", plain(r.Name), from, r.Group, rangeSize(r), r.Writes, note)
+			if named {
+				fmt.Fprintf(w, "\t%s", plain(r.DirectorySummary()))
+			}
+			fmt.Fprintln(w)
 		}
 	})
 	return b.String()
