@@ -26,7 +26,13 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 	}
 	// What a directory counts may be on its way still; see vacate.
 	if !open && !c.layout.Split && c.fs.sessions == own && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
-		return c.finish(x)
+		expired, err := c.anyExpired()
+		if err != nil {
+			return err
+		}
+		if !expired {
+			return c.finish(x)
+		}
 	}
 	c.recharge(x, Root)
 	return c.orphan(x.Ino, c.at)
@@ -116,12 +122,13 @@ func (*reap) apply(c *change) (wirer, error) {
 }
 
 // census returns the time up to which all sessions have announced what they have
-// open, and one that is over and whose row is still there. Those that are silent
+// open, and one that is over and no longer lingers. Those that are silent
 // are pressed.
 func (c *change) census() (said store.Time, over SessionID, err error) {
 	said = c.at + 1
 	err = c.eachSession(0, func(id SessionID, r *sessionRec) (bool, error) {
 		ended, err := c.pressed(id, r)
+		ended = ended && !c.lingers(id, r)
 		if ended {
 			over = id
 		}

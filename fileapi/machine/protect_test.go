@@ -62,3 +62,89 @@ func TestOverdueLeasesEndNoProtectedSession(t *testing.T) {
 		require.False(t, e.protect(holder, 0).Recalled)
 	})
 }
+
+// expire has a protected session open one file and announce it, open another without announcing it, create
+// a third without a name, and fall silent. The first session then removes the names.
+func (e *env) expire() (silent SessionID, files []Ino) {
+	files = []Ino{e.file("announced"), e.file("unannounced")}
+	silent = e.session("silent")
+	e.protect(silent, 0)
+	_, err := e.c.Announce(ctx, &Announce{Session: silent, Open: files[:1]})
+	require.NoError(e.t, err)
+	unnamed, err := e.c.MakeUnnamed(ctx, &MakeUnnamed{Caller: Caller{Session: silent}, Dir: Root})
+	require.NoError(e.t, err)
+	files = append(files, unnamed.Ino)
+	e.work(30*time.Second, e.first)
+	_, err = e.c.Renew(ctx, &Renew{Session: silent})
+	requireFails(e.t, err, store.KindPrecondition, ReasonSession)
+	require.NoError(e.t, e.remove(Root, "announced", false))
+	require.NoError(e.t, e.remove(Root, "unannounced", false))
+	return silent, files
+}
+
+// work renews sessions and reaps, as mounts do.
+func (e *env) work(d time.Duration, sessions ...SessionID) {
+	for ; d > 0; d -= 5 * time.Second {
+		e.wait(5 * time.Second)
+		for _, s := range sessions {
+			e.renew(s, e.renew(s, 0).Now)
+		}
+		e.reap()
+	}
+}
+
+func (e *env) exist(files []Ino) (exist []bool) {
+	for _, n := range files {
+		_, err := e.c.Attr(ctx, n)
+		if err != nil {
+			require.Equal(e.t, ReasonStale, store.ReasonOf(err))
+		}
+		exist = append(exist, err == nil)
+	}
+	return exist
+}
+
+func TestExpiredSessionsKeepTheirFilesForTenMinutes(t *testing.T) {
+	inEachLayout(t, func(t *testing.T, e *env) {
+		_, files := e.expire()
+		e.work(10*time.Minute-20*time.Second, e.first)
+		require.Equal(t, []bool{true, true, true}, e.exist(files))
+		e.work(time.Minute, e.first)
+		require.Equal(t, []bool{false, false, false}, e.exist(files))
+	})
+}
+
+func TestOnlyTheSameMountEndsTheLingering(t *testing.T) {
+	inEachLayout(t, func(t *testing.T, e *env) {
+		silent, files := e.expire()
+		e.protect(e.first, silent)
+		e.work(30*time.Second, e.first)
+		require.Equal(t, []bool{true, true, true}, e.exist(files))
+
+		next := e.session("silent")
+		_, err := e.c.Announce(ctx, &Announce{Session: next, Open: files[1:2]})
+		require.NoError(t, err)
+		e.protect(next, silent)
+		e.work(30*time.Second, e.first, next)
+		require.Equal(t, []bool{false, true, false}, e.exist(files))
+	})
+}
+
+func TestSweepEndsTheLingeringWithoutMounts(t *testing.T) {
+	inEachLayout(t, func(t *testing.T, e *env) {
+		_, files := e.expire()
+		require.NoError(t, e.c.CloseSession(ctx, &CloseSession{e.first}))
+		e.wait(10 * time.Minute)
+		for range 100 {
+			b, err := e.c.Backlog(ctx)
+			require.NoError(t, err)
+			if !b.Sweepable {
+				break
+			}
+			_, err = e.c.Sweep(ctx)
+			require.NoError(t, err)
+			e.wait(time.Second)
+		}
+		require.Equal(t, []bool{false, false, false}, e.exist(files))
+	})
+}

@@ -1,12 +1,16 @@
 package mount
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // chmodTakes changes an inode through a mount, and returns how long that took.
@@ -104,6 +108,54 @@ func TestOverdueRecallEndsNoSession(t *testing.T) {
 			require.EqualValues(t, 0o600, attr.Mode)
 			time.Sleep(100 * time.Millisecond)
 		}
+		e.done(db)
+		e.done(log)
+	})
+}
+
+func TestUnlinkedFilesSurviveAPartition(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var w wire
+		a, b := e.mount(w.faults), e.mount()
+		f, session := e.create(a, "scratch", 0), a.Session()
+		e.write(f, 0, []byte("hours of work"))
+		require.NoError(t, f.Sync(ctx))
+		_, err := a.Remove(ctx, &machine.Remove{Dir: machine.Root, Name: "scratch"})
+		require.NoError(t, err)
+		time.Sleep(time.Second)
+		w.cut(true, true)
+		time.Sleep(10 * time.Minute)
+		w.cut(false, false)
+		time.Sleep(time.Minute)
+		require.NotEqual(t, session, a.Session())
+		require.Equal(t, "hours of work", string(e.read(f, 0, 99)))
+
+		e.done(f)
+		time.Sleep(time.Minute)
+		_, err = b.Attr(ctx, f.n.no)
+		require.Equal(t, machine.ReasonStale, store.ReasonOf(err))
+	})
+}
+
+// Before cluster version 4 no renewal tells of recalls.
+func TestRecallsAreAnsweredBeforeFinalization(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		unfinalized := func(f *memstore.Faulty) {
+			f.BeforeDo = func(_ context.Context, _, cmd []byte) error {
+				if machine.New().Requires(cmd) > version.V3 {
+					return version.NotFinalized("run", version.V4, version.V3)
+				}
+				return nil
+			}
+		}
+		a, b := e.mount(unfinalized), e.mount(unfinalized)
+		db, log := e.create(b, "db", 0), e.create(b, "log", 0)
+		require.NoError(t, a.SetLock(ctx, flock(db.n.no, 1, false)))
+		e.known(a, log.n.no)
+		a.leases.forget()
+		time.Sleep(time.Minute)
+		require.Less(t, e.chmodTakes(b, log.n.no), 6*time.Second)
+		e.requireLocked(b, db.n.no)
 		e.done(db)
 		e.done(log)
 	})

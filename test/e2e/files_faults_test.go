@@ -59,13 +59,16 @@ func locateFilesystem(t *testing.T, c *testproc.Cluster) (fs location) {
 }
 
 // The process of a mount dies. What was synced is there for others at once, and the directory
-// can be mounted again as it is. Its locks are free when its lease has run out. What only it
-// had open, and had no name, is what requireNothingNameless looks for.
-func testFilesOutliveMount(t *testing.T, c *testproc.Cluster, here, there string) {
-	dir := t.TempDir()
-	m, err := c.Mount(t.Context(), filesystem, dir)
+// can be mounted again as it is. Its locks are free when its lease has run out. It has a filesystem
+// of its own, in which no removed file is freed for the next ten minutes.
+func testFilesOutliveMount(t *testing.T, c *testproc.Cluster, _, _ string) {
+	const name = "crashed"
+	_, err := c.Node("a1").Cairn(t.Context(), "fs", "create", name)
 	require.NoError(t, err)
-	path := func(name string) string { return filepath.Join(dir, filepath.Base(here), name) }
+	dir, there := t.TempDir(), mountAt(t, c, name, t.TempDir())
+	m, err := c.Mount(t.Context(), name, dir)
+	require.NoError(t, err)
+	path := func(name string) string { return filepath.Join(dir, name) }
 	f, err := os.Create(path("f"))
 	require.NoError(t, err)
 	defer f.Close()
@@ -89,7 +92,7 @@ func testFilesOutliveMount(t *testing.T, c *testproc.Cluster, here, there string
 	died := time.Now()
 	_, err = os.Stat(path("f")) // a kernel remembers attributes, and no names
 	require.ErrorIs(t, err, syscall.ENOTCONN)
-	for _, dir := range []string{there, filepath.Join(mountFiles(t, c, dir), filepath.Base(here))} {
+	for _, dir := range []string{there, mountAt(t, c, name, dir)} {
 		b, err := os.ReadFile(filepath.Join(dir, "f"))
 		require.NoError(t, err)
 		require.Equal(t, synced, b)
@@ -100,7 +103,7 @@ func testFilesOutliveMount(t *testing.T, c *testproc.Cluster, here, there string
 }
 
 // requireNothingNameless waits until all inodes have names: the others were removed, and nobody
-// has them open, or he is dead.
+// has them open.
 func requireNothingNameless(t *testing.T, c *testproc.Cluster, root string) {
 	t.Helper()
 	inodes := map[uint64]bool{}

@@ -26,9 +26,8 @@ func linkTmpfile(f *os.File, name string) error {
 	return unix.Linkat(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", f.Fd()), unix.AT_FDCWD, name, unix.AT_SYMLINK_FOLLOW)
 }
 
-// testTmpfile leaves files without a name behind, in a mount that lives and in one that dies.
-// TestFiles ends when they are freed.
-func testTmpfile(t *testing.T, c *testproc.Cluster, here, there string) {
+// testTmpfile leaves files without a name behind. TestFiles ends when they are freed.
+func testTmpfile(t *testing.T, _ *testproc.Cluster, here, there string) {
 	content := random(1, 100<<10)
 	byProc, byFD, never := openTmpfile(t, here, 0, content), openTmpfile(t, here, 0, content), openTmpfile(t, here, os.O_EXCL, content)
 	var s unix.Stat_t
@@ -50,10 +49,4 @@ func testTmpfile(t *testing.T, c *testproc.Cluster, here, there string) {
 		require.NoError(t, err)
 		require.Equal(t, content, b)
 	}
-
-	m, err := c.Mount(t.Context(), filesystem, t.TempDir())
-	require.NoError(t, err)
-	defer m.Unmount()
-	require.NoError(t, openTmpfile(t, m.Dir, 0, content).Sync())
-	m.Kill()
 }
