@@ -21,10 +21,11 @@
 // The folder is on floor 5 (see docs/architecture.md) and never imports node. Start with run.go;
 // docs/internals/chaos.md describes the command.
 //
-//	nemesis   the faults
-//	promise   turns what status promises into a loss of nodes; the simulation uses it too
-//	workload  the S3, NBD and FUSE clients
-//	history   records operations and checks that they are linearizable
-//	sandbox   runs the program in its own mount and network namespaces
-//	testproc  starts and controls a cluster of real processes; test/e2e uses it too
+//	nemesis     the faults
+//	promise     turns what status promises into a loss of nodes; the simulation uses it too
+//	workload    the S3, NBD and FUSE clients
+//	contention  checks mounts with processes that compete for locks, logs and names
+//	history     records operations and checks that they are linearizable
+//	sandbox     runs the program in its own mount and network namespaces
+//	testproc    starts and controls a cluster of real processes; test/e2e uses it too
 package chaos

@@ -4,6 +4,7 @@
 // [SmallFiles] has one writer per directory, and compares directories with its own record
 // of them. A [Probe] makes single requests for the checks of a nemesis. A [Reshaper] changes the ranges
 // of the metadata under them all. [Canaries] are the data on which the cluster's promises are checked.
+// [Contention] mounts a filesystem for package contention.
 package workload
 
 import (
