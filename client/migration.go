@@ -53,8 +53,10 @@ type ImportIAMRequest struct {
 	Account string `json:"account"` // empty: root
 	// Path is the IAM path of all entities, such as "/migrated/minio:9000/". Users below it that
 	// are not in the request lose their access keys.
-	Path     string           `json:"path"`
-	DryRun   bool             `json:"dry_run"`
+	Path   string `json:"path"`
+	DryRun bool   `json:"dry_run"`
+	// NoDelete keeps the access keys that only an earlier import had. It needs a node of 0.3.0 or later.
+	NoDelete bool             `json:"no_delete,omitempty"`
 	Policies []ImportedPolicy `json:"policies"`
 	Groups   []ImportedGroup  `json:"groups"`
 	Users    []ImportedUser   `json:"users"`
@@ -97,6 +99,20 @@ type IAMImport struct {
 	Policies int             `json:"policies"`
 	Revoked  int             `json:"revoked"` // users of an earlier import that lost their keys
 	Skipped  []SkippedEntity `json:"skipped"`
+
+	// Earlier is how many users of earlier imports had keys.
+	Earlier int `json:"earlier,omitempty"`
+	// Kept is how many keys stay because of [ImportIAMRequest.NoDelete].
+	Kept int `json:"kept,omitempty"`
+	// Renamed are the entities whose names IAM does not allow.
+	Renamed []RenamedEntity `json:"renamed,omitempty"`
+}
+
+// RenamedEntity is a user, group or policy that was imported under another name.
+type RenamedEntity struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	As   string `json:"as"`
 }
 
 // SkippedEntity is a user, group or policy that was not imported.

@@ -3,6 +3,7 @@ package outbound
 import (
 	"context"
 	"fmt"
+	"hash/maphash"
 	"io"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -13,11 +14,12 @@ import (
 const resumes = 3
 
 // Get is GetObject for a whole object. If its body breaks off, reading continues with a request
-// for the rest of the same object.
+// for the rest of the same object. An object without an ETag is read again from its start, and
+// must begin with the bytes that were already returned.
 func Get(ctx context.Context, client *s3.Client, in s3.GetObjectInput) (*s3.GetObjectOutput, error) {
 	out, err := client.GetObject(ctx, &in)
-	if err != nil || out.ETag == nil {
-		return out, err
+	if err != nil {
+		return nil, err
 	}
 	in.IfMatch = out.ETag
 	out.Body = &resuming{ReadCloser: out.Body, ctx: ctx, client: client, in: in, size: aws.ToInt64(out.ContentLength)}
@@ -29,44 +31,70 @@ type resuming struct {
 	ctx       context.Context // for the life of the body
 	client    *s3.Client
 	in        s3.GetObjectInput
-	off, size int64 // size is 0 if it is not known
+	off, size int64        // size is 0 if it is not known
+	returned  maphash.Hash // of the first off bytes
 	failures  int
+	err       error // why reading has ended
 }
 
 func (r *resuming) Read(p []byte) (int, error) {
-	for {
+	for r.err == nil {
 		n, err := r.ReadCloser.Read(p)
-		if r.off += int64(n); n > 0 {
+		r.off += int64(n)
+		_, _ = r.returned.Write(p[:n]) // it never fails
+		if n > 0 {
 			r.failures = 0
 		}
 		switch {
-		case err == nil, err == io.EOF, r.ctx.Err() != nil, r.failures == resumes:
+		case err == nil, err == io.EOF:
 			return n, err
 		case r.size > 0 && r.off == r.size:
 			return n, io.EOF
 		}
-		r.failures++
-		if err := r.reopen(); err != nil || n > 0 {
-			return n, err
+		r.err = r.resume(err)
+		if n > 0 {
+			return n, r.err
 		}
 	}
+	return 0, r.err
 }
 
-func (r *resuming) reopen() error {
-	_ = r.ReadCloser.Close() // it is broken
-	r.in.Range = aws.String(fmt.Sprintf("bytes=%d-", r.off))
-	out, err := r.client.GetObject(r.ctx, &r.in)
-	if err != nil {
-		return err
+// resume replaces a body that broke off with one that continues it.
+func (r *resuming) resume(broken error) error {
+	for r.ctx.Err() == nil && r.failures < resumes {
+		r.failures++
+		_ = r.ReadCloser.Close() // it is broken
+		if r.in.IfMatch != nil {
+			r.in.Range = aws.String(fmt.Sprintf("bytes=%d-", r.off))
+		}
+		out, err := r.client.GetObject(r.ctx, &r.in)
+		if err != nil {
+			return err
+		}
+		r.ReadCloser = out.Body
+		same := r.in.IfMatch == nil || aws.ToString(out.ETag) == *r.in.IfMatch
+		if same && out.ContentRange == nil { // the body is the whole object
+			r.size = aws.ToInt64(out.ContentLength)
+			same, broken = r.skipReturned()
+			if broken != nil {
+				continue
+			}
+		}
+		if !same {
+			return fmt.Errorf("%s was replaced while it was read", aws.ToString(r.in.Key))
+		}
+		return nil
 	}
-	if r.ReadCloser = out.Body; aws.ToString(out.ETag) != *r.in.IfMatch {
-		return fmt.Errorf("%s was replaced while it was read", aws.ToString(r.in.Key))
-	}
-	if out.ContentRange == nil { // the store ignores ranges
-		_, err = io.CopyN(io.Discard, out.Body, r.off)
-	}
+	return broken
+}
+
+// skipReturned reads as many bytes as were returned, and reports whether they are the same.
+func (r *resuming) skipReturned() (bool, error) {
+	var again maphash.Hash
+	again.SetSeed(r.returned.Seed())
+	_, err := io.CopyN(&again, r.ReadCloser, r.off)
 	if err == io.EOF {
-		return io.ErrUnexpectedEOF
+		return false, nil
 	}
-	return err
+	return again.Sum64() == r.returned.Sum64(), err
 }

@@ -90,3 +90,43 @@ func TestABodyIsResumed(t *testing.T) {
 		require.Equal(t, "one two three", string(body))
 	})
 }
+
+// inTurn returns a client of a store that sends the bodies one after the other. One that ends in "|" breaks off there.
+func inTurn(bodies ...string) *s3.Client {
+	return clientOf(func(*http.Request) (*http.Response, error) {
+		text, cut := strings.CutSuffix(bodies[0], "|")
+		bodies = bodies[min(1, len(bodies)-1):]
+		if cut {
+			return respond(200, io.MultiReader(strings.NewReader(text), iotest.ErrReader(io.ErrUnexpectedEOF)))
+		}
+		return respond(200, strings.NewReader(text))
+	})
+}
+
+func TestABodyWithoutAnETagIsReadAgain(t *testing.T) {
+	read := func(bodies ...string) (string, error) {
+		out, err := Get(t.Context(), inTurn(bodies...), s3.GetObjectInput{Bucket: aws.String("b"), Key: aws.String("k")})
+		require.NoError(t, err)
+		defer out.Body.Close()
+		body, err := io.ReadAll(out.Body)
+		return string(body), err
+	}
+	body, err := read("one |", "on|", "one two |", "one two three")
+	require.NoError(t, err)
+	require.Equal(t, "one two three", body)
+	_, err = read("one |", "uno dos")
+	require.ErrorContains(t, err, "replaced")
+	_, err = read("one |", "1")
+	require.ErrorContains(t, err, "replaced")
+	_, err = read("one |")
+	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
+}
+
+func TestAListingThatBreaksOffIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const page = "<ListBucketResult><Contents><Key>k</Key></Contents></ListBucketResult>"
+		out, err := inTurn(page[:30]+"|", page[:30], page).ListObjectsV2(t.Context(), &s3.ListObjectsV2Input{Bucket: aws.String("b")})
+		require.NoError(t, err)
+		require.Len(t, out.Contents, 1)
+	})
+}

@@ -1,8 +1,11 @@
 package outbound
 
 import (
+	"encoding/xml"
 	"errors"
+	"io"
 	"net/http"
+	"syscall"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
@@ -47,10 +50,19 @@ func retryable(err error) aws.Ternary {
 	api, refused := errors.AsType[smithy.APIError](err)
 	response, answered := errors.AsType[*awshttp.ResponseError](err)
 	switch {
-	case errors.Is(err, ErrStalled):
+	case BrokeOff(err):
 		return aws.TrueTernary
 	case refused && answered && response.HTTPStatusCode() >= 300:
 		return aws.BoolTernary(Classify(response.HTTPStatusCode(), api.ErrorCode()) == Temporary)
 	}
 	return aws.UnknownTernary
+}
+
+// BrokeOff reports whether err says that a response stalled or ended early.
+func BrokeOff(err error) bool {
+	syntax, ok := errors.AsType[*xml.SyntaxError](err)
+	if ok {
+		return syntax.Msg == "unexpected EOF"
+	}
+	return errors.Is(err, ErrStalled) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
 }

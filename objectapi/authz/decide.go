@@ -28,7 +28,7 @@ func (q *Question) Decide() (Answer, error) {
 	if err != nil {
 		return Denied, err
 	}
-	if p != nil {
+	if p != nil && !q.WithoutPolicy {
 		q.asked.Policy = p.compiled
 	}
 	answer := q.askIAM()

@@ -85,6 +85,20 @@ func NewPolicy(ctx context.Context, principals *iam.Service, text []byte, bucket
 	return p, nil
 }
 
+// CheckPolicy is the check of [NewPolicy] for a text that names no principals.
+func CheckPolicy(text []byte, bucketName string) error {
+	p, err := policy.Parse(policy.OfBucket, text)
+	if err != nil {
+		return err
+	}
+	for _, o := range p.Outlines() {
+		if err := checkNames(o, bucketName); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func checkNames(o policy.Outline, bucketName string) error {
 	for _, name := range o.Principals {
 		if name.Type == policy.Federated {

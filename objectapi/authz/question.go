@@ -53,6 +53,8 @@ type Question struct {
 	Every bool
 	// Resource, if set, is the ARN of something that is no bucket. Bucket then only has an owner.
 	Resource string
+	// WithoutPolicy decides as if the bucket had no policy.
+	WithoutPolicy bool
 	// Given are condition keys that take the place of the request's. Each is made once, however
 	// many statements ask, and then kept here.
 	Given iam.Keys

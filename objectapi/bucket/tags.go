@@ -1,6 +1,12 @@
 package bucket
 
-import "github.com/cairn-storage/cairn/objectapi/machine"
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/cairn-storage/cairn/objectapi/machine"
+)
 
 // Tags returns the tags of the bucket. They must not be changed.
 func (b *Bucket) Tags() ([]machine.Pair, error) {
@@ -30,4 +36,18 @@ func decodeTags(b []byte) (*[]machine.Pair, error) {
 		tags, b = append(tags, machine.Pair{Name: string(name), Value: string(value)}), rest
 	}
 	return &tags, nil
+}
+
+// ValidTagText reports whether s has least to most characters, all of them
+// letters, digits, spaces or one of + - = . _ : / @.
+func ValidTagText(s string, least, most int) bool {
+	if n := utf8.RuneCountInString(s); n < least || n > most || !utf8.ValidString(s) {
+		return false
+	}
+	for _, r := range s {
+		if !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.Is(unicode.Zs, r) && !strings.ContainsRune("+-=._:/@", r) {
+			return false
+		}
+	}
+	return true
 }

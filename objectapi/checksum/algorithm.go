@@ -1,14 +1,18 @@
 package checksum
 
 import (
+	"crypto/md5"
 	"crypto/sha1"
 	"crypto/sha256"
+	"crypto/sha512"
 	"encoding/base64"
 	"hash"
 	"hash/crc32"
 	"strings"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/minio/crc64nvme"
+	"github.com/zeebo/xxh3"
 )
 
 // Algorithm is a checksum algorithm. Zero is none.
@@ -22,20 +26,26 @@ const (
 	CRC64NVME Algorithm = 3
 	SHA1      Algorithm = 4
 	SHA256    Algorithm = 5
+	SHA512    Algorithm = 6
+	MD5       Algorithm = 7
+	XXHASH64  Algorithm = 8
+	XXHASH3   Algorithm = 9
+	XXHASH128 Algorithm = 10
 
-	last = SHA256
+	last = XXHASH128
 )
 
 // All lists the algorithms in the order of their numbers.
-var All = [...]Algorithm{CRC32, CRC32C, CRC64NVME, SHA1, SHA256}
+var All = [...]Algorithm{CRC32, CRC32C, CRC64NVME, SHA1, SHA256, SHA512, MD5, XXHASH64, XXHASH3, XXHASH128}
 
 var (
-	names   = [...]string{"", "CRC32", "CRC32C", "CRC64NVME", "SHA1", "SHA256"}
+	names   = [...]string{"", "CRC32", "CRC32C", "CRC64NVME", "SHA1", "SHA256", "SHA512", "MD5", "XXHASH64", "XXHASH3", "XXHASH128"}
 	headers = [...]string{
 		"", "x-amz-checksum-crc32", "x-amz-checksum-crc32c", "x-amz-checksum-crc64nvme",
-		"x-amz-checksum-sha1", "x-amz-checksum-sha256",
+		"x-amz-checksum-sha1", "x-amz-checksum-sha256", "x-amz-checksum-sha512", "x-amz-checksum-md5",
+		"x-amz-checksum-xxhash64", "x-amz-checksum-xxhash3", "x-amz-checksum-xxhash128",
 	}
-	sizes      = [...]int{0, 4, 4, 8, 20, 32}
+	sizes      = [...]int{0, 4, 4, 8, 20, 32, 64, 16, 8, 8, 16}
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
@@ -91,7 +101,10 @@ func (a Algorithm) Size() int {
 // IsCRC reports whether checksums of parts combine to that of the whole.
 func (a Algorithm) IsCRC() bool { return a >= CRC32 && a <= CRC64NVME }
 
-// New returns a hash whose Sum is the checksum, big-endian for CRCs. It panics
+// NeedsV4 reports whether nodes before cluster version 4 do not know the algorithm.
+func (a Algorithm) NeedsV4() bool { return a > SHA256 }
+
+// New returns a hash whose Sum is the checksum, big-endian for CRCs and xxHash. It panics
 // for an algorithm that is none of the constants.
 func (a Algorithm) New() hash.Hash {
 	switch a {
@@ -105,8 +118,28 @@ func (a Algorithm) New() hash.Hash {
 		return sha1.New()
 	case SHA256:
 		return sha256.New()
+	case SHA512:
+		return sha512.New()
+	case MD5:
+		return md5.New()
+	case XXHASH64:
+		return xxhash.New()
+	case XXHASH3:
+		return xxh3.New()
+	case XXHASH128:
+		return xxh128{xxh3.New()}
 	}
 	panic("checksum: no such algorithm: " + a.String())
+}
+
+// xxh128 is XXH3 with a sum of 128 bits.
+type xxh128 struct{ *xxh3.Hasher }
+
+func (xxh128) Size() int { return 16 }
+
+func (h xxh128) Sum(b []byte) []byte {
+	sum := h.Sum128().Bytes()
+	return append(b, sum[:]...)
 }
 
 // Sum returns the checksum of b.
@@ -122,7 +155,7 @@ func Encode(sum []byte) string { return base64.StdEncoding.EncodeToString(sum) }
 // Decode reads the base64 form of a checksum of algorithm a; ok is false if it
 // is not one.
 func (a Algorithm) Decode(s string) (sum []byte, ok bool) {
-	if len(s) > base64.StdEncoding.EncodedLen(sizes[last]) {
+	if len(s) > base64.StdEncoding.EncodedLen(sha512.Size) {
 		return nil, false
 	}
 	b, err := base64.StdEncoding.Strict().DecodeString(s)

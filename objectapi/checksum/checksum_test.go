@@ -22,13 +22,30 @@ func TestVectors(t *testing.T) {
 		"hello":     {"NhCmhg==", "mnG7TA==", "M3eFcAZSQlc=", "qvTGHdzF6KLavt4PO0gs2a6pQ00=", "LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ="},
 		"123456789": {"y/Q5Jg==", "4waSgw==", "rosUhgp5mIg=", "98O8HYCOBHMq32eZZczDTKeuNEE=", "FeKw08M4keuw8e9gnsQZQgwg4yDOlMZfvIwzEkSOsiU="},
 	} {
-		for i, a := range All {
+		for i, a := range All[:len(want)] {
 			sum := a.Sum([]byte(data))
 			require.Equal(t, want[i], Encode(sum), "%s of %q", a, data)
 			back, ok := a.Decode(want[i])
 			require.True(t, ok)
 			require.Equal(t, sum, back)
 		}
+	}
+}
+
+// The sums of no input are those of RFC 1321, FIPS 180 and xxHash's reference implementation.
+func TestVectorsOfVersion4(t *testing.T) {
+	for a, want := range map[Algorithm]string{
+		SHA512:    "cf83e1357eefb8bdf1542850d66d8007d620e4050b5715dc83f4a921d36ce9ce47d0d13c5d85f2b0ff8318d2877eec2f63b931bd47417a81a538327af927da3e",
+		MD5:       "d41d8cd98f00b204e9800998ecf8427e",
+		XXHASH64:  "ef46db3751d8e999",
+		XXHASH3:   "2d06800538d394c2",
+		XXHASH128: "99aa06d3014798d86001c324468d497f",
+	} {
+		require.Equal(t, want, hex.EncodeToString(a.Sum(nil)), a)
+		back, ok := a.Decode(Encode(a.Sum(nil)))
+		require.True(t, ok)
+		require.Equal(t, a.Sum(nil), back)
+		require.True(t, a.NeedsV4() && Composite.Allows(a) && !FullObject.Allows(a), a)
 	}
 }
 

@@ -38,13 +38,13 @@ func (t Type) String() string {
 }
 
 // Allows reports whether a multipart object may have a checksum of algorithm a
-// and type t: CRC64NVME only as full object, SHA1 and SHA256 only as composite.
+// and type t: CRC64NVME only as full object, all but the CRCs only as composite.
 func (t Type) Allows(a Algorithm) bool {
 	switch t {
 	case FullObject:
 		return a.IsCRC()
 	case Composite:
-		return a == CRC32 || a == CRC32C || a == SHA1 || a == SHA256
+		return a != CRC64NVME && a.Size() > 0
 	}
 	return false
 }

@@ -26,7 +26,7 @@ func (t *transfer) sendParts(ctx context.Context) (err error) {
 	}
 	create := t.request(http.MethodPost, url.Values{"uploads": {""}}, t.carried)
 	t.describe(create.Header, t.Now())
-	if c := t.v.Checksum; t.to.cairn && own && c.Algorithm != checksum.None {
+	if c := t.v.Checksum; own && t.sendsChecksum(c.Algorithm) {
 		create.Header.Set("X-Amz-Checksum-Algorithm", c.Algorithm.String())
 		create.Header.Set("X-Amz-Checksum-Type", c.Type.String())
 	}
@@ -95,7 +95,7 @@ func (t *transfer) uploadParts(ctx context.Context, id string, parts []machine.P
 		list.Open("Part")
 		list.Int("PartNumber", int64(i+1))
 		list.Text("ETag", etag)
-		if t.to.cairn && p.Algorithm != checksum.None {
+		if t.sendsChecksum(p.Algorithm) {
 			list.Text(p.Algorithm.Element(), checksum.Encode(p.Sum))
 		}
 		list.Close()

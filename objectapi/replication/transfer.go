@@ -31,6 +31,8 @@ type transfer struct {
 	v    *machine.Record
 	// carried are the revisions of the attributes that went with the data. The others follow it.
 	carried machine.Revisions
+	// unknownChecksum is set once the destination has rejected the version's checksum algorithm.
+	unknownChecksum bool
 }
 
 // send sends the version if data is set, and then those attributes that the destination may lack.
@@ -54,6 +56,10 @@ func (t *transfer) send(ctx context.Context, data bool) error {
 	fresh := false
 	if data {
 		err := t.sendData(ctx)
+		if t.to.cairn && t.v.Checksum.Algorithm.NeedsV4() && rejectsAlgorithm(err) {
+			t.unknownChecksum = true
+			err = t.sendData(ctx)
+		}
 		if fresh = err == nil; !fresh && !(t.to.cairn && s3client.Status(err) == http.StatusPreconditionFailed) {
 			return judge("DstPutObjectNotPermitted", err)
 		}
@@ -125,9 +131,18 @@ func (t *transfer) vouch(h http.Header, md5 []byte, alg checksum.Algorithm, sum 
 	if encryptionOf(t.v) != sse.KMS { // whose ETags hide the MD5
 		h.Set("Content-Md5", base64.StdEncoding.EncodeToString(md5))
 	}
-	if t.to.cairn && alg != checksum.None {
+	if t.sendsChecksum(alg) {
 		h.Set(alg.Header(), checksum.Encode(sum))
 	}
+}
+
+func (t *transfer) sendsChecksum(alg checksum.Algorithm) bool {
+	return t.to.cairn && alg != checksum.None && !t.unknownChecksum
+}
+
+// rejectsAlgorithm reports whether err is how a cluster before version 4 rejects a newer checksum.
+func rejectsAlgorithm(err error) bool {
+	return s3client.Status(err) == http.StatusNotImplemented || codeOf(err) == "InvalidRequest"
 }
 
 // stream sends a request with n bytes of the version as its body.

@@ -91,7 +91,15 @@ func (s *subject) question(action string) *authz.Question {
 	}
 }
 
-func (s *subject) allows(question *authz.Question) (bool, error) {
+func (s *subject) allows(question *authz.Question) (ok bool, err error) {
+	question.WithoutPolicy, err = s.waivesPolicy()
+	if err != nil {
+		return false, err
+	}
+	return s.decide(question)
+}
+
+func (s *subject) decide(question *authz.Question) (bool, error) {
 	unasked := *question
 	answer, err := question.Decide()
 	if answer == authz.AllowedByACL {

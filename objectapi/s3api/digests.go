@@ -95,6 +95,21 @@ func badChecksum(a checksum.Algorithm) error {
 	return s3err.Msg(s3err.BadDigest, "Value for "+a.Header()+" header is invalid.")
 }
 
+func unknownAlgorithm() error {
+	return invalidRequest("Checksum algorithm provided is unsupported. Please try again with any of the valid types: " +
+		"[CRC32, CRC32C, CRC64NVME, MD5, SHA1, SHA256, SHA512, XXHASH128, XXHASH3, XXHASH64]")
+}
+
+// requireAlgorithms rejects an algorithm that not every node of the cluster can read yet.
+func (q *request) requireAlgorithms(algs ...checksum.Algorithm) error {
+	for _, a := range algs {
+		if a.NeedsV4() {
+			return q.requireV4("The checksum " + a.String())
+		}
+	}
+	return nil
+}
+
 func tooManyChecksums() error {
 	return invalidRequest("Expecting a single x-amz-checksum- header. Multiple checksum Types are not allowed.")
 }
@@ -106,7 +121,7 @@ func (d *digests) checkNamed(name string) error {
 		return nil
 	}
 	if a := checksum.Parse(name); a == checksum.None {
-		return invalidRequest("Checksum algorithm provided is unsupported. Please try again with any of the valid types: [CRC32, CRC32C, CRC64NVME, SHA1, SHA256]")
+		return unknownAlgorithm()
 	} else if d.algorithm != checksum.None && d.algorithm != a {
 		return invalidRequest("Value for x-amz-sdk-checksum-algorithm header is invalid.")
 	}

@@ -24,7 +24,7 @@ func (q *request) readImport() (err error) {
 		return nil
 	case who == nil || who.Principal != nil || who.Service != nil:
 		return s3err.Msg(s3err.AccessDenied, "Only `cairn migrate` can import objects.")
-	case q.op.name == "ListObjectVersions":
+	case q.op.name == "ListObjectVersions", q.op.name == "GetBucketMigration", q.op.name == "PutBucketMigration":
 		return nil
 	case !importOperations[q.op.name] || q.origin != nil || q.header(offsetHeader) != "":
 		return invalidRequest("This request cannot import an object.")

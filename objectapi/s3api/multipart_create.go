@@ -56,7 +56,7 @@ func (q *request) uploadChecksum() (checksum.Algorithm, checksum.Type, error) {
 	alg, typ := checksum.Parse(name), checksum.ParseType(typeName)
 	switch {
 	case name != "" && alg == checksum.None:
-		return 0, 0, invalidRequest("Checksum algorithm provided is unsupported. Please try again with any of the valid types: [CRC32, CRC32C, CRC64NVME, SHA1, SHA256]")
+		return 0, 0, unknownAlgorithm()
 	case typeName != "" && typ == checksum.NoType:
 		return 0, 0, invalidRequest("Value for x-amz-checksum-type header is invalid.")
 	case alg == checksum.None && typ != checksum.NoType:
@@ -69,7 +69,7 @@ func (q *request) uploadChecksum() (checksum.Algorithm, checksum.Type, error) {
 	if !typ.Allows(alg) {
 		return 0, 0, invalidRequest("The %s checksum type cannot be used with the %s checksum algorithm.", typ, alg)
 	}
-	return alg, typ, nil
+	return alg, typ, q.requireAlgorithms(alg)
 }
 
 // uploadID reads the uploadId parameter.

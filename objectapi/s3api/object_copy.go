@@ -106,7 +106,7 @@ func (c *copying) readDirectives() (err error) {
 	}
 	if v := q.header("X-Amz-Checksum-Algorithm"); v != "" {
 		if c.algorithm = checksum.Parse(v); c.algorithm == checksum.None {
-			return invalidRequest("Checksum algorithm provided is unsupported. Please try again with any of the valid types: [CRC32, CRC32C, CRC64NVME, SHA1, SHA256]")
+			return unknownAlgorithm()
 		}
 	}
 	c.meta, err = q.metadata(q.r.Header)

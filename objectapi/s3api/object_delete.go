@@ -178,9 +178,41 @@ func (q *request) deleteAll(entries []toDelete) {
 
 func (q *request) deleteEntry(e *toDelete) {
 	e.Owner = q.writer()
-	if e.done, e.err = q.objects.Delete(q.ctx(), q.ns, e.key, e.Removal); e.done.Drain {
+	if e.Cond.ETag != "" && !e.byID() {
+		e.done, e.err = q.deleteIfMatch(e.key, e.Removal)
+	} else {
+		e.done, e.err = q.objects.Delete(q.ctx(), q.ns, e.key, e.Removal)
+	}
+	if e.done.Drain {
 		q.g.drainLater(q.ns, e.key)
 	}
+}
+
+// deleteIfMatch deletes a key's current object if it has the ETag. Without one, also under a delete
+// marker, the result is NoSuchKey, as at AWS. The state machine takes a marker for a match of "*",
+// so it is given the ETag that was read.
+func (q *request) deleteIfMatch(key string, r machine.Removal) (machine.Deleted, error) {
+	cond := r.Cond
+	for range updateTries {
+		s := q.subjectAt(key, "")
+		current, err := s.Object()
+		if err != nil {
+			return machine.Deleted{}, err
+		}
+		if current == nil {
+			return machine.Deleted{}, s3err.New(s3err.NoSuchKey)
+		}
+		if err := cond.Check(key, current); err != nil {
+			return machine.Deleted{}, err
+		}
+		r.Cond.ETag = current.ETag()
+		done, err := q.objects.Delete(q.ctx(), q.ns, key, r)
+		changed := store.Is(err, store.KindPrecondition) || err == nil && !done.Existed && !done.Marker
+		if !changed {
+			return done, err
+		}
+	}
+	return machine.Deleted{}, s3err.New(s3err.ConditionalRequestConflict)
 }
 
 func (q *request) deleteElement(w *s3xml.Writer, e *toDelete, quiet bool) {

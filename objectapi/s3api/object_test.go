@@ -225,7 +225,7 @@ func TestWriteConditions(t *testing.T) {
 	_, err = c.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: &b, Key: aws.String("k")})
 	require.NoError(t, err, "deleting what is not there")
 	_, err = c.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: &b, Key: aws.String("k"), IfMatch: aws.String(`"abc"`)})
-	require.NoError(t, err, "what was to go is gone")
+	code(t, "NoSuchKey", err)
 }
 
 func TestChecksums(t *testing.T) {
@@ -235,6 +235,9 @@ func TestChecksums(t *testing.T) {
 	for _, n := range []int{3, 100_000} {
 		body := pattern(n)
 		for _, a := range checksum.All {
+			if a.NeedsV4() { // the SDK does not compute all of them; see TestEveryChecksumAlgorithm
+				continue
+			}
 			out, err := c.PutObject(t.Context(), &s3.PutObjectInput{Bucket: &b, Key: aws.String("k"), Body: bytes.NewReader(body), ChecksumAlgorithm: types.ChecksumAlgorithm(a.String())})
 			require.NoError(t, err, a)
 			require.Equal(t, types.ChecksumTypeFullObject, out.ChecksumType)
@@ -259,7 +262,7 @@ func TestChecksums(t *testing.T) {
 		_, body = e.raw("PUT", "/checksums/bad", strings.NewReader("hello"), h...)
 		require.Equal(t, "InvalidRequest", element(body, "Code"), h)
 	}
-	_, body = e.raw("PUT", "/checksums/bad", strings.NewReader("hello"), "X-Amz-Checksum-Xxhash64", "AAAA")
+	_, body = e.raw("PUT", "/checksums/bad", strings.NewReader("hello"), "X-Amz-Checksum-Sha3", "AAAA")
 	require.Equal(t, "NotImplemented", element(body, "Code"))
 	resp, _ = e.raw("HEAD", "/checksums/bad", nil)
 	require.Equal(t, http.StatusNotFound, resp.StatusCode, "a failed check stored nothing")

@@ -60,6 +60,8 @@ var operations = map[route]*operation{
 	{onBucket, get, "policy"}:               {"GetBucketPolicy", scopeRead, (*request).getPolicy},
 	{onBucket, put, "policy"}:               {"PutBucketPolicy", scopeWrite, (*request).putPolicy},
 	{onBucket, remove, "policy"}:            {"DeleteBucketPolicy", scopeWrite, (*request).deletePolicy},
+	{onBucket, get, "cairn-migration"}:      {"GetBucketMigration", scopeRead, (*request).getMigration},
+	{onBucket, put, "cairn-migration"}:      {"PutBucketMigration", scopeWrite, (*request).putMigration},
 	{onBucket, get, "policyStatus"}:         {"GetBucketPolicyStatus", scopeRead, (*request).getPolicyStatus},
 	{onBucket, get, "ownershipControls"}:    {"GetBucketOwnershipControls", scopeRead, (*request).getOwnership},
 	{onBucket, put, "ownershipControls"}:    {"PutBucketOwnershipControls", scopeWrite, (*request).putOwnership},
@@ -165,7 +167,7 @@ var subresources = map[string]bool{
 	"notification": true, "object-lock": true, "ownershipControls": true, "policy": true, "policyStatus": true,
 	"publicAccessBlock": true, "renameObject": true, "replication": true, "requestPayment": true, "restore": true,
 	"retention": true, "select": true, "session": true, "tagging": true, "torrent": true, "uploadId": true,
-	"uploads": true, "versioning": true, "versions": true, "website": true,
+	"uploads": true, "versioning": true, "versions": true, "website": true, "cairn-migration": true,
 }
 
 // unoffered stands for an operation that the table does not have.

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/cairn-storage/cairn/internal/uri"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
@@ -60,11 +59,11 @@ func checkTags(tags []machine.Pair, most int, what string) error {
 	seen := make(map[string]bool, len(tags))
 	for _, t := range tags {
 		switch {
-		case !validTagText(t.Name, 1, machine.MaxTagKey):
+		case !bucket.ValidTagText(t.Name, 1, machine.MaxTagKey):
 			return s3err.Msg(s3err.InvalidTag, "The TagKey you have provided is invalid").With("TagKey", t.Name)
 		case strings.HasPrefix(t.Name, "aws:"):
 			return s3err.Msg(s3err.InvalidTag, "System tags cannot be added/updated by requester").With("TagKey", t.Name)
-		case !validTagText(t.Value, 0, machine.MaxTagValue):
+		case !bucket.ValidTagText(t.Value, 0, machine.MaxTagValue):
 			return s3err.Msg(s3err.InvalidTag, "The TagValue you have provided is invalid").With("TagKey", t.Name).With("TagValue", t.Value)
 		case seen[t.Name]:
 			return s3err.Msg(s3err.InvalidTag, "Cannot provide multiple Tags with the same key").With("TagKey", t.Name)
@@ -73,20 +72,6 @@ func checkTags(tags []machine.Pair, most int, what string) error {
 	}
 	slices.SortFunc(tags, func(a, b machine.Pair) int { return strings.Compare(a.Name, b.Name) })
 	return nil
-}
-
-// validTagText reports whether s has least to most characters, all of them
-// letters, digits, spaces or one of + - = . _ : / @.
-func validTagText(s string, least, most int) bool {
-	if n := utf8.RuneCountInString(s); n < least || n > most || !utf8.ValidString(s) {
-		return false
-	}
-	for _, r := range s {
-		if !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.Is(unicode.Zs, r) && !strings.ContainsRune("+-=._:/@", r) {
-			return false
-		}
-	}
-	return true
 }
 
 func (q *request) replyTags(tags []machine.Pair) error {

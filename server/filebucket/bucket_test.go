@@ -126,7 +126,7 @@ func TestConditions(t *testing.T) {
 	_, err = e.s3.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: aws.String(name), Key: aws.String("dir/k"), IfMatch: aws.String(etagOf("new"))})
 	require.NoError(t, err)
 	_, err = e.s3.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: aws.String(name), Key: aws.String("dir/k"), IfMatch: aws.String(etagOf("new"))})
-	require.NoError(t, err, "what was to go is gone")
+	code(t, "NoSuchKey", err)
 }
 
 func TestKeysThatNoPathCanBe(t *testing.T) {
