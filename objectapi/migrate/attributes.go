@@ -31,6 +31,15 @@ func newRetention(mode, until string) retention {
 	return retention{strings.ToUpper(mode), t.UTC().Format("2006-01-02T15:04:05.000Z")}
 }
 
+// binds reports whether the retention has not ended.
+func (r retention) binds() bool {
+	until, err := time.Parse(time.RFC3339, r.until)
+	return err == nil && until.After(time.Now())
+}
+
+// protected reports whether the version may not be deleted or replaced.
+func (a attributes) protected() bool { return a.hold || a.retention.binds() }
+
 func sortedTags(tags string) string {
 	v, _ := url.ParseQuery(tags) // both stores write them encoded
 	return s3client.EncodeQuery(v)
@@ -56,9 +65,23 @@ const (
 	holdHeader  = "X-Amz-Object-Lock-Legal-Hold"
 )
 
-// attributesOf returns those of a source's version. Locks are asked for by name, because GetObject
-// silently omits them for a key that may not read them.
+// attributesOf returns those of a source's version, without the tags that Cairn does not allow.
 func (b *bucket) attributesOf(ctx context.Context, v *version, mayHaveTags bool) (attributes, error) {
+	a, err := b.readAttributes(ctx, v, mayHaveTags)
+	tags, _ := url.ParseQuery(a.tags)
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		if !validTag(key, tags.Get(key)) {
+			b.Report(b.about(pair{from: v}, "tagging", fmt.Sprintf(invalidTag, key)))
+			delete(tags, key)
+		}
+	}
+	a.tags = s3client.EncodeQuery(tags)
+	return a, err
+}
+
+// readAttributes returns those of a source's version. Locks are asked for by name, because GetObject
+// silently omits them for a key that may not read them.
+func (b *bucket) readAttributes(ctx context.Context, v *version, mayHaveTags bool) (attributes, error) {
 	if a, known := listedAttributes(v); known {
 		return a, nil
 	}
@@ -109,6 +132,10 @@ func (a attributes) setHeaders(h http.Header) attributes {
 func (b *bucket) update(ctx context.Context, x pair) error {
 	want, err := b.attributesOf(ctx, x.from, true)
 	have := importedAttributes(x.to)
+	if err == nil && have.retention.binds() && (want.retention.mode != have.retention.mode || want.retention.until < have.retention.until) {
+		b.Report(b.about(x, "lock", "its retention was shortened or changed its mode in the source; the copy keeps "+have.retention.mode+" until "+have.retention.until))
+		want.retention = have.retention
+	}
 	if err == nil {
 		err = b.setAttributes(ctx, x, have, want)
 	}

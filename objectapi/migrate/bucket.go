@@ -2,33 +2,37 @@ package migrate
 
 import (
 	"context"
+	"encoding/json"
 	"encoding/xml"
-	"errors"
 	"fmt"
 	"net/http"
 	"sync"
 	"sync/atomic"
 
 	"github.com/cairn-storage/cairn/internal/s3client"
-	"github.com/cairn-storage/cairn/objectapi/migrate/minio"
+	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
 // bucket is the migration of one bucket.
 type bucket struct {
 	*Migration
-	name          string
+	name, target  string // in the source, and in the cluster
 	exists        bool   // in the cluster
 	versioning    string // "", "Enabled" or "Suspended"
-	locked        bool   // it has Object Lock
+	lock          []byte // its configuration of Object Lock
+	locked        bool
 	defaultsToKMS bool
+
+	record     wire.Record
+	policy     string // the digest of the cluster's policy, if a run copied it
+	refused    error  // why the run leaves the bucket alone
+	adopted    bool   // see [Config.Adopt]
+	unrecorded bool   // runs that kept no record have copied versions, and perhaps settings
+	unproven   bool   // the copies may be from another source, so the run only adds versions
 
 	kms    sync.Once
 	failed atomic.Bool // a version has
-}
-
-func (b *bucket) note(format string, args ...any) {
-	b.Report(Finding{Bucket: b.name, Problem: fmt.Sprintf(format, args...)})
 }
 
 func (b *bucket) reportKMS() {
@@ -37,13 +41,14 @@ func (b *bucket) reportKMS() {
 	})
 }
 
+// request returns one for a setting of the cluster's bucket.
 func (b *bucket) request(method, subresource string, doc []byte) s3client.Request {
-	return s3client.Request{Method: method, Bucket: b.name, Query: query(subresource), Document: doc}
+	return s3client.Request{Method: method, Bucket: b.target, Query: query(subresource), Document: doc}
 }
 
 // sourceSetting returns a setting of the source's bucket; nil if it has none.
 func (b *bucket) sourceSetting(ctx context.Context, subresource string) ([]byte, error) {
-	doc, err := b.read(ctx, b.From, b.request(http.MethodGet, subresource, nil))
+	doc, err := b.read(ctx, b.From, s3client.Request{Bucket: b.name, Query: query(subresource)})
 	if unset(err) || err == nil && (len(doc) == 0 || isListing(doc)) { // some stores list the bucket for a query that they do not know
 		return nil, nil
 	} else if err != nil {
@@ -68,17 +73,23 @@ func (b *bucket) inspect(ctx context.Context) error {
 		b.versioning = status
 	}
 	if root.Child("ExcludedPrefixes") != nil || root.Trimmed("ExcludeFolders") == "true" {
-		b.note("versioning applies to all keys; Cairn cannot exclude prefixes or folders")
+		b.omit("versioning", "versioning applies to all keys; Cairn cannot exclude prefixes or folders")
 	}
-	return nil
+	if b.versioning == "" {
+		return nil
+	}
+	b.lock, err = b.sourceSetting(ctx, "object-lock")
+	root, _ = s3xml.Parse(b.lock)
+	b.locked = root.Trimmed("ObjectLockEnabled") == "Enabled"
+	return err
 }
 
 // run migrates the bucket. The policy of a MinIO bucket comes before the objects, so that none is
 // public that no longer should be. Another store's comes after them, because it may deny the writes.
 func (b *bucket) run(ctx context.Context) error {
-	steps := []func(context.Context) error{b.create, b.syncLock, b.syncSettings, b.syncObjects, b.syncLifecycle, b.syncPolicy, b.finish}
+	steps := []func(context.Context) error{b.create, b.syncVersioning, b.syncSettings, b.syncObjects, b.syncLifecycle, b.syncPolicy, b.finish}
 	if b.minio {
-		steps = []func(context.Context) error{b.create, b.syncLock, b.syncSettings, b.syncPolicy, b.syncObjects, b.syncLifecycle, b.finish}
+		steps = []func(context.Context) error{b.create, b.syncVersioning, b.syncSettings, b.syncPolicy, b.syncObjects, b.syncLifecycle, b.finish}
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -88,6 +99,8 @@ func (b *bucket) run(ctx context.Context) error {
 	return nil
 }
 
+// create makes the bucket, and records its source before anything is copied. A run that is killed in
+// between leaves an empty bucket, which the next one adopts.
 func (b *bucket) create(ctx context.Context) error {
 	if !b.exists {
 		if err := b.write(ctx, b.request(http.MethodPut, "", nil)); err != nil && codeOf(err) != "BucketAlreadyOwnedByYou" {
@@ -95,130 +108,61 @@ func (b *bucket) create(ctx context.Context) error {
 		}
 		b.exists = !b.DryRun
 	}
-	if b.versioning == "" {
+	if b.unproven {
 		return nil
 	}
-	w := s3xml.NewWriter("VersioningConfiguration")
-	w.Text("Status", b.versioning)
-	if err := b.write(ctx, b.request(http.MethodPut, "versioning", w.Bytes())); err != nil {
-		return fmt.Errorf("set versioning: %w", err)
-	}
-	return nil
-}
-
-// syncLock fails the bucket if it cannot be locked, since its versions would lose their protection.
-func (b *bucket) syncLock(ctx context.Context) error {
-	if b.versioning == "" {
-		return nil
-	}
-	doc, err := b.sourceSetting(ctx, "object-lock")
-	root, _ := s3xml.Parse(doc)
-	if b.locked = root.Trimmed("ObjectLockEnabled") == "Enabled"; err != nil || !b.locked {
-		return err
-	}
-	if err := b.write(ctx, b.request(http.MethodPut, "object-lock", doc)); err != nil {
-		return fmt.Errorf("enable Object Lock: %w", err)
-	}
-	return nil
-}
-
-// carry copies a setting through translate, which may return nil. A setting that the source lacks,
-// or that cannot be carried over, is removed from the cluster.
-func (b *bucket) carry(ctx context.Context, subresource string, translate func([]byte) ([]byte, error)) error {
-	doc, err := b.sourceSetting(ctx, subresource)
-	if err == nil && doc != nil {
-		if doc, err = translate(doc); err != nil && s3client.Status(err) == 0 && ctx.Err() == nil {
-			err = permanent{err}
-		}
-	}
-	if err == nil && doc != nil {
-		if err = b.write(ctx, b.request(http.MethodPut, subresource, doc)); err == nil {
-			return nil
-		}
-	}
-	if temporary(err) {
-		return err
-	} else if err != nil {
-		b.note("its %s setting is not copied: %v", subresource, err)
-	}
-	return b.write(ctx, b.request(http.MethodDelete, subresource, nil))
-}
-
-func (b *bucket) syncSettings(ctx context.Context) error {
-	unchanged := func(doc []byte) ([]byte, error) { return doc, nil }
-	for _, subresource := range []string{"tagging", "cors"} {
-		if err := b.carry(ctx, subresource, unchanged); err != nil {
-			return err
-		}
-	}
-	return b.carry(ctx, "encryption", func(doc []byte) ([]byte, error) {
-		root, err := s3xml.Parse(doc)
-		algorithm := root.Child("Rule").Child("ApplyServerSideEncryptionByDefault").Trimmed("SSEAlgorithm")
-		if algorithm == "" {
-			return nil, err
-		}
-		if b.defaultsToKMS = algorithm != "AES256"; b.defaultsToKMS {
-			algorithm = "aws:kms"
-			b.reportKMS()
-		}
-		w := s3xml.NewWriter("ServerSideEncryptionConfiguration")
-		w.Open("Rule")
-		w.Open("ApplyServerSideEncryptionByDefault")
-		w.Text("SSEAlgorithm", algorithm)
-		return w.Bytes(), nil
-	})
-}
-
-func (b *bucket) syncLifecycle(ctx context.Context) error {
-	return b.carry(ctx, "lifecycle", func(doc []byte) ([]byte, error) {
-		return translateLifecycle(doc, b.minio, func(problem string) { b.note("%s", problem) })
-	})
-}
-
-// syncPolicy lifts Block Public Access only for a bucket that is public in the source.
-func (b *bucket) syncPolicy(ctx context.Context) error {
-	return b.carry(ctx, "policy", func(doc []byte) ([]byte, error) {
-		doc, public, err := minio.BucketPolicy(doc, b.minio, func(problem string) { b.note("its policy: %s", problem) })
-		if !public || err != nil {
-			return doc, err
-		}
-		block, err := b.sourceSetting(ctx, "publicAccessBlock")
-		if err != nil {
-			return nil, err
-		}
-		if root, _ := s3xml.Parse(block); root.Trimmed("RestrictPublicBuckets") == "true" {
-			return nil, errors.New("it is public, but the source blocks public access")
-		}
-		w := s3xml.NewWriter("PublicAccessBlockConfiguration")
-		w.Bool("BlockPublicAcls", true)
-		w.Bool("IgnorePublicAcls", true)
-		w.Bool("BlockPublicPolicy", false)
-		w.Bool("RestrictPublicBuckets", false)
-		return doc, b.write(ctx, b.request(http.MethodPut, "publicAccessBlock", w.Bytes()))
-	})
+	return b.saveRecord(ctx)
 }
 
 // notCopied are the settings that name things outside the bucket, with what to do about each.
-var notCopied = []struct{ subresource, problem string }{
-	{"notification", "event notifications are not copied; add their targets with `cairn target add` and configure them again"},
-	{"replication", "replication is not copied; add its target with `cairn target add` and configure it again"},
-	{"website", "the website configuration is not copied; set it with `aws s3api put-bucket-website`"},
-	{"logging", "access logging is not copied; set it with `aws s3api put-bucket-logging`"},
+var notCopied = []struct {
+	subresource, problem string
+	usual                int // how many elements it has if nothing is set
+}{
+	{"notification", "event notifications are not copied; add their targets with `cairn target add` and configure them again", 0},
+	{"replication", "replication is not copied; add its target with `cairn target add` and configure it again", 0},
+	{"website", "the website configuration is not copied; set it with `aws s3api put-bucket-website`", 0},
+	{"logging", "access logging is not copied; set it with `aws s3api put-bucket-logging`", 0},
+	{"acl", "ACLs are not copied; grant the same access with a bucket policy", 1},
+}
+
+// reportLeftBehind reports the settings that no run copies.
+func (b *bucket) reportLeftBehind(ctx context.Context) error {
+	for _, s := range notCopied {
+		doc, err := b.sourceSetting(ctx, s.subresource)
+		root, _ := s3xml.Parse(doc)
+		if s.subresource == "acl" {
+			root = root.Child("AccessControlList")
+		}
+		switch {
+		case temporary(err):
+			return err
+		case s3client.Status(err) == http.StatusForbidden:
+			b.omit(s.subresource, "the source's key may not read its %s setting, so it is not known whether there is one", s.subresource)
+		case root != nil && len(root.Children) > s.usual:
+			b.omit(s.subresource, "%s", s.problem)
+		}
+	}
+	if !b.minio {
+		return nil
+	}
+	var quota struct{ Quota, Size int64 }
+	doc, err := b.readAdmin(ctx, "get-bucket-quota", "bucket", b.name)
+	if temporary(err) {
+		return err
+	}
+	if err == nil && json.Unmarshal(doc, &quota) == nil && max(quota.Quota, quota.Size) > 0 {
+		b.omit("quota", "its quota of %d bytes is not copied; Cairn has quotas for accounts", max(quota.Quota, quota.Size))
+	}
+	return nil
 }
 
 // finish reports the settings that stay behind, and aborts uploads that no run will continue.
 func (b *bucket) finish(ctx context.Context) error {
-	for _, s := range notCopied {
-		doc, _ := b.sourceSetting(ctx, s.subresource) // a key that may not read it loses only this note
-		if root, _ := s3xml.Parse(doc); root != nil && len(root.Children) > 0 {
-			b.note("%s", s.problem)
-		}
+	if err := b.reportLeftBehind(ctx); err != nil {
+		return err
 	}
-	doc, _ := b.sourceSetting(ctx, "acl")
-	if root, _ := s3xml.Parse(doc); root.Child("AccessControlList") != nil && len(root.Child("AccessControlList").Children) > 1 {
-		b.note("ACLs are not copied; grant the same access with a bucket policy")
-	}
-	if b.DryRun || b.failed.Load() {
+	if b.DryRun || b.unproven || b.failed.Load() {
 		return ctx.Err()
 	}
 	return b.eachUpload(ctx, "", func(key, id string, _ uint32) bool {

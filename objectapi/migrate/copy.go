@@ -21,6 +21,8 @@ import (
 // errETag says that the bytes that the source sent do not yield its ETag.
 var errETag = permanent{errors.New("its bytes do not match its ETag")}
 
+var errLength = errors.New("the source sends another length")
+
 // storedHeaders are kept with an object, beside its user metadata.
 var storedHeaders = []string{
 	"Content-Type", "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires", "X-Amz-Website-Redirect-Location",
@@ -44,22 +46,59 @@ func (b *bucket) copy(ctx context.Context, x pair) (err error) {
 	t := &transfer{bucket: b, pair: x}
 	defer func() { b.Progress.moving.Add(-t.counted.Load()) }()
 	switch {
-	case b.DryRun:
-		if usesKMS(x.from.listedHeaders()) {
-			b.reportKMS()
-		}
+	case x.replaces != nil && b.unproven:
+		return errConflict
+	case x.replaces != nil && importedAttributes(x.replaces).protected():
+		b.Progress.passed(x.from, &b.Progress.Unchanged)
+		b.Report(b.about(x, "lock", "it is replaced in the source, and its older copy is kept because of a retention or legal hold"))
+		return nil
+	case x.replaces != nil && !x.replaces.marker() && x.from.marker() && b.NoDelete:
+		b.Progress.passed(x.from, &b.Progress.Kept)
+		return nil
 	case x.from.marker():
 		err = b.write(ctx, b.clusterRequest(http.MethodDelete, x, ""))
+	case b.DryRun:
+		err = t.stream(ctx, func() error { return t.probe(ctx) })
 	default:
 		err = t.run(ctx)
 	}
-	// After a lost response, the cluster rejects the version that it already has.
-	if err != nil && s3client.Status(err) != http.StatusPreconditionFailed {
+	if s3client.Status(err) == http.StatusPreconditionFailed {
+		err = b.checkCopied(ctx, x)
+	}
+	if err != nil {
 		return err
 	}
 	b.Progress.passed(x.from, &b.Progress.Copied)
 	b.Progress.CopiedBytes.Add(x.from.Size)
 	return nil
+}
+
+// checkCopied tells why the cluster has rejected a version: it has it from a request whose response
+// was lost, or a client has written the key meanwhile.
+func (b *bucket) checkCopied(ctx context.Context, x pair) error {
+	versions, err := b.clusterListing().versionsOf(ctx, x.from.Key)
+	if err != nil {
+		return fmt.Errorf("list the cluster: %w", err)
+	}
+	if len(compare([]version{*x.from}, versions).present) == 0 {
+		return errConflict
+	}
+	return nil
+}
+
+// probe is the transfer of a dry run. It reads one byte, to meet the errors and findings of a run.
+func (t *transfer) probe(ctx context.Context) error {
+	resp, err := t.open(ctx, &span{0, 1})
+	if errors.Is(err, errLength) { // the source ignores ranges
+		resp, err = t.open(ctx, nil)
+	}
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	_, _ = io.CopyN(io.Discard, resp.Body, 2) // to its end, so that the connection is used again
+	_, err = t.describeObject(ctx, http.Header{}, resp.Header, true)
+	return err
 }
 
 func (t *transfer) run(ctx context.Context) error {
@@ -146,7 +185,7 @@ func (t *transfer) open(ctx context.Context, s *span) (*http.Response, error) {
 		return nil, sourceError(err)
 	}
 	if err = t.checkVersion(resp.Header); err == nil && resp.ContentLength >= 0 && resp.ContentLength != size {
-		err = permanent{fmt.Errorf("the source sends %d bytes in place of %d", resp.ContentLength, size)}
+		err = permanent{fmt.Errorf("%w: %d bytes in place of %d", errLength, resp.ContentLength, size)}
 	}
 	if err != nil {
 		resp.Body.Close()
@@ -196,7 +235,7 @@ func (t *transfer) upload(ctx context.Context, r s3client.Request, from *http.Re
 		r.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(sum))
 	}
 	r.Stream, r.Size = from.Body, from.ContentLength
-	h, err := t.To.Do(ctx, r, nil)
+	h, err := t.cluster().Do(ctx, r, nil)
 	if err != nil {
 		return "", fmt.Errorf("write it to the cluster: %w", err)
 	}

@@ -1,7 +1,9 @@
 package migrate
 
 import (
+	"bytes"
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -88,14 +90,6 @@ func (m *Migration) do(ctx context.Context, c s3client.Client, r s3client.Reques
 	return h, err
 }
 
-// write sends a request to the cluster, unless this is a dry run.
-func (m *Migration) write(ctx context.Context, r s3client.Request) (err error) {
-	if !m.DryRun {
-		_, err = m.do(ctx, m.To, r, nil)
-	}
-	return err
-}
-
 // maxDocument bounds a setting or a page of a listing, in bytes.
 const maxDocument = 64 << 20
 
@@ -109,9 +103,30 @@ func (m *Migration) read(ctx context.Context, c s3client.Client, r s3client.Requ
 		}
 		defer resp.Body.Close()
 		doc, err = io.ReadAll(io.LimitReader(resp.Body, maxDocument))
-		return err
+		if err != nil || resp.ContentLength >= 0 || !bytes.HasPrefix(doc, []byte("<")) {
+			return err
+		}
+		// Without a length, a closed connection looks like the end of the body.
+		if trimmed := bytes.TrimSpace(doc); !bytes.HasSuffix(trimmed, []byte(">")) || !closesRoot(trimmed) {
+			return io.ErrUnexpectedEOF
+		}
+		return nil
 	})
 	return doc, err
+}
+
+// closesRoot reports whether an XML document ends with the end of its root element.
+func closesRoot(doc []byte) bool {
+	d := xml.NewDecoder(bytes.NewReader(doc))
+	for {
+		token, err := d.RawToken()
+		if err != nil {
+			return err != io.EOF && !outbound.BrokeOff(err) // the caller's parser reports other faults
+		}
+		if root, ok := token.(xml.StartElement); ok {
+			return d.InputOffset() == int64(len(doc)) && bytes.HasSuffix(doc, []byte("/>")) || bytes.HasSuffix(doc, []byte(root.Name.Local+">"))
+		}
+	}
 }
 
 // query returns the query of a subresource, such as "tagging", and of further names and values.

@@ -18,21 +18,27 @@ func translateLifecycle(doc []byte, fromMinIO bool, note func(string)) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	w, rules := s3xml.NewWriter(lifecycle.Root), 0
-	for _, rule := range root.Children {
+	var kept []*s3xml.Node
+	for i, rule := range root.Children {
 		if rule.Name != "Rule" {
 			continue
 		}
-		translateRule(rule, fromMinIO, func(problem string) { note(fmt.Sprintf("lifecycle rule %q: %s", rule.Trimmed("ID"), problem)) })
-		if slices.ContainsFunc(rule.Children, func(n *s3xml.Node) bool { return slices.Contains(lifecycleActions, n.Name) }) {
-			writeNode(w, rule)
-			rules++
+		if rule.Trimmed("ID") == "" { // the cluster would make one up each time
+			drop(rule, "ID")
+			rule.Children = append(rule.Children, &s3xml.Node{Name: "ID", Text: fmt.Sprint("migrated-", i+1)})
 		}
+		noteRule := func(problem string) { note(fmt.Sprintf("lifecycle rule %q: %s", rule.Trimmed("ID"), problem)) }
+		translateRule(rule, fromMinIO, noteRule)
+		if !slices.ContainsFunc(rule.Children, func(n *s3xml.Node) bool { return slices.Contains(lifecycleActions, n.Name) }) {
+			continue
+		}
+		if _, err := lifecycle.Setting.Parse(document(lifecycle.Root, rule)); err != nil {
+			noteRule("it is not copied: " + err.Error())
+			continue
+		}
+		kept = append(kept, rule)
 	}
-	if rules == 0 {
-		return nil, nil
-	}
-	return w.Bytes(), nil
+	return document(lifecycle.Root, kept...), nil
 }
 
 func translateRule(rule *s3xml.Node, fromMinIO bool, note func(string)) {

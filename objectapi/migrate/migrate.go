@@ -1,9 +1,10 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -20,24 +21,24 @@ import (
 // MaxParallel bounds [Config.Parallel].
 const MaxParallel = 256
 
-// Config describes a run.
+// DefaultMaxDelete is the usual [Config.MaxDelete].
+const DefaultMaxDelete = 30
+
+// Config describes a run. Buckets are named as in the source.
 type Config struct {
-	From, To s3client.Client // see [Source] and [Destination]
-	Buckets  []string        // empty: all
-	Parallel int             // how many transfers run at once
+	From, To s3client.Client   // see [Source] and [Destination]
+	Host     string            // of the source, with its port
+	Buckets  []string          // empty: all
+	Rename   map[string]string // the names that buckets get in the cluster
+	// Adopt are buckets that the user declares to be copies of the source's, with all their settings.
+	Adopt    []string
+	Parallel int // how many transfers run at once
 	DryRun   bool
+	NoDelete bool
+	// MaxDelete is how many percent of a bucket's copies a run may remove; 0: [DefaultMaxDelete].
+	MaxDelete int
 	// Report is called, concurrently, for everything that is not carried over as it is.
 	Report func(Finding)
-}
-
-// Finding is something that was not carried over, or not exactly.
-type Finding struct {
-	Bucket  string `json:"bucket,omitempty"`
-	Key     string `json:"key,omitempty"`
-	Version string `json:"version,omitempty"` // in the source
-	Entity  string `json:"entity,omitempty"`  // such as "user ann"
-	Problem string `json:"problem"`
-	Failed  bool   `json:"failed"` // data is missing, and another run may bring it
 }
 
 // Migration is one run.
@@ -48,53 +49,38 @@ type Migration struct {
 	minio          bool // the source is
 	buckets        []*bucket
 	foreign        []string
+	renamed        map[string]string
+	otherSource    bool
 	streams        *semaphore.Weighted
 	failuresInARow atomic.Int64
 	firstRetry     time.Duration
 }
 
-// Prepare checks both sides and finds the buckets. It changes nothing.
+// Prepare checks both sides, and decides which of the cluster's buckets are copies of the source's.
+// It changes nothing.
 func Prepare(ctx context.Context, cfg Config) (*Migration, error) {
 	m := &Migration{Config: cfg, streams: semaphore.NewWeighted(int64(cfg.Parallel)), firstRetry: firstRetry}
+	m.MaxDelete = cmp.Or(m.MaxDelete, DefaultMaxDelete)
 	ours, _, err := listBuckets(ctx, m.To)
 	if err != nil {
 		return nil, err
 	}
-	theirs, owner, err := listBuckets(ctx, m.From)
-	switch {
-	case codeOf(err) == "AccessDenied" && len(cfg.Buckets) > 0: // the key is for these buckets only
-		theirs = cfg.Buckets
-		for _, name := range theirs {
-			if _, err := m.From.Do(ctx, s3client.Request{Method: http.MethodGet, Bucket: name, Query: query("", "max-keys", "1")}, nil); err != nil {
-				return nil, explainSource("list the source's bucket "+name, err)
-			}
-		}
-	case err != nil:
-		return nil, explainSource("list the source's buckets", err)
+	theirs, err := m.sourceBuckets(ctx)
+	if err != nil {
+		return nil, err
 	}
-	m.minio = owner == "minio"
-	if len(m.Buckets) == 0 {
-		m.Buckets = theirs
+	all := len(m.Buckets) == 0
+	if all {
+		m.Buckets = slices.Collect(maps.Keys(theirs))
 	}
 	m.Buckets = slices.Compact(slices.Sorted(slices.Values(m.Buckets)))
-	for _, name := range m.Buckets {
-		if !slices.Contains(theirs, name) {
+	for _, name := range slices.Concat(m.Buckets, m.Adopt, slices.Sorted(maps.Keys(m.Rename))) {
+		if _, found := theirs[name]; !found {
 			return nil, &store.Error{Op: "find bucket", Kind: store.KindNotFound, Resource: name, Hint: "the source has no such bucket; name none to migrate all"}
 		}
 	}
-	for _, name := range ours {
-		foreign := !slices.Contains(theirs, name)
-		if !foreign {
-			if foreign, err = m.occupied(ctx, name); err != nil {
-				return nil, fmt.Errorf("list the cluster's bucket %s: %w", name, err)
-			}
-		}
-		if foreign {
-			m.foreign = append(m.foreign, name)
-		}
-	}
-	for _, name := range m.Buckets {
-		m.buckets = append(m.buckets, &bucket{Migration: m, name: name, exists: slices.Contains(ours, name)})
+	if err := m.match(ctx, ours, theirs, all); err != nil {
+		return nil, err
 	}
 	return m, nil
 }
@@ -102,19 +88,56 @@ func Prepare(ctx context.Context, cfg Config) (*Migration, error) {
 // ForeignBuckets returns the account's buckets that are not from the source.
 func (m *Migration) ForeignBuckets() []string { return m.foreign }
 
-func listBuckets(ctx context.Context, c s3client.Client) (names []string, owner string, err error) {
-	for token := ""; ; {
-		var page struct {
-			XMLName struct{} `xml:"ListAllMyBucketsResult"`
-			Names   []string `xml:"Buckets>Bucket>Name"`
-			Owner   string   `xml:"Owner>DisplayName"`
-			Token   string   `xml:"ContinuationToken"`
+// Renamed returns the cluster's names of those buckets that have another in the source.
+func (m *Migration) Renamed() map[string]string { return m.renamed }
+
+// OtherSource reports that earlier runs found another store at the source's address.
+func (m *Migration) OtherSource() bool { return m.otherSource }
+
+// sourceBuckets returns the creation times of the source's buckets by their names.
+func (m *Migration) sourceBuckets(ctx context.Context) (map[string]string, error) {
+	theirs, owner, err := listBuckets(ctx, m.From)
+	m.minio = owner == "minio"
+	if err == nil {
+		return theirs, nil
+	}
+	if codeOf(err) != "AccessDenied" || len(m.Buckets) == 0 {
+		return nil, explainSource("list the source's buckets", err)
+	}
+	theirs = map[string]string{} // the key is for the named buckets only
+	for _, name := range m.Buckets {
+		_, err := m.do(ctx, m.From, s3client.Request{Method: http.MethodGet, Bucket: name, Query: query("", "max-keys", "1")}, nil)
+		if err != nil {
+			return nil, explainSource("list the source's bucket "+name, err)
 		}
-		if _, err := c.Do(ctx, s3client.Request{Method: http.MethodGet, Query: query("", "continuation-token", token)}, &page); err != nil {
+		theirs[name] = ""
+	}
+	return theirs, nil
+}
+
+// listBuckets repeats only a response that breaks off, so that a wrong address fails at once.
+func listBuckets(ctx context.Context, c s3client.Client) (created map[string]string, owner string, err error) {
+	created = map[string]string{}
+	for token, try := "", 1; ; {
+		var page struct {
+			XMLName struct{}                              `xml:"ListAllMyBucketsResult"`
+			Buckets []struct{ Name, CreationDate string } `xml:"Buckets>Bucket"`
+			Owner   string                                `xml:"Owner>DisplayName"`
+			Token   string                                `xml:"ContinuationToken"`
+		}
+		_, err := c.Do(ctx, s3client.Request{Method: http.MethodGet, Query: query("", "continuation-token", token)}, &page)
+		if outbound.BrokeOff(err) && try < attempts {
+			try++
+			continue
+		}
+		if err != nil {
 			return nil, "", err
 		}
-		if names = append(names, page.Names...); page.Token == "" || page.Token == token {
-			return names, page.Owner, nil
+		for _, b := range page.Buckets {
+			created[b.Name] = b.CreationDate
+		}
+		if page.Token == "" || page.Token == token {
+			return created, page.Owner, nil
 		}
 		token = page.Token
 	}
@@ -140,30 +163,14 @@ func explainSource(op string, err error) error {
 	return e
 }
 
-// occupied reports whether a bucket of the cluster has objects, and none from a migration on its first page.
-func (m *Migration) occupied(ctx context.Context, name string) (bool, error) {
-	p, err := m.clusterListing(name).fetch(ctx, &page{})
-	if temporary(err) {
-		return false, err
-	} else if err != nil { // its policy denies the listing, say
-		return true, nil
-	}
-	return len(p.Entries) > 0 && !slices.ContainsFunc(p.Entries, func(v version) bool { return v.Imported != nil }), nil
-}
-
 // Run migrates the buckets. It reports a bucket that fails and continues with the next, unless a
 // store no longer responds.
 func (m *Migration) Run(ctx context.Context) error {
 	var ready []*bucket
 	for _, b := range m.buckets {
-		err := b.inspect(ctx)
-		if err == nil && slices.Contains(m.foreign, b.name) {
-			// Its policy and lifecycle rules would apply to these objects.
-			err = permanent{errors.New("the cluster has a bucket of this name with other objects; empty it, or delete it")}
-		}
-		if err == nil {
+		if b.refused == nil {
 			ready = append(ready, b)
-		} else if err := m.bucketFailed(ctx, b, err); err != nil {
+		} else if err := m.bucketFailed(ctx, b, b.refused); err != nil {
 			return err
 		}
 	}
@@ -191,6 +198,6 @@ func (m *Migration) bucketFailed(ctx context.Context, b *bucket, err error) erro
 	case temporary(err):
 		return &store.Error{Op: "migrate", Kind: store.KindUnavailable, Resource: b.name, Err: err, Hint: "run the command again to continue"}
 	}
-	m.Report(Finding{Bucket: b.name, Problem: err.Error(), Failed: true})
+	m.Report(Finding{Bucket: b.name, Problem: err.Error(), Failed: true, Omission: "bucket"})
 	return nil
 }

@@ -128,7 +128,7 @@ func (t *transfer) beginUpload(ctx context.Context, create s3client.Request) (id
 	}
 	var created struct{ UploadId string }
 	create.Header.Set(wire.ImportHeader, wire.Format(i))
-	_, err = t.do(ctx, t.To, create, &created)
+	_, err = t.do(ctx, t.cluster(), create, &created)
 	return created.UploadId, err
 }
 
@@ -140,7 +140,7 @@ func (b *bucket) eachUpload(ctx context.Context, prefix string, visit func(key, 
 			IsTruncated bool
 		}
 		q := query("uploads", "prefix", prefix, "encoding-type", "url", "key-marker", keyMarker, "upload-id-marker", idMarker)
-		if _, err := b.do(ctx, b.To, s3client.Request{Method: http.MethodGet, Bucket: b.name, Query: q}, &page); err != nil {
+		if _, err := b.do(ctx, b.cluster(), s3client.Request{Method: http.MethodGet, Bucket: b.target, Query: q}, &page); err != nil {
 			return err
 		}
 		for _, u := range page.Upload {
@@ -159,7 +159,7 @@ func (b *bucket) eachUpload(ctx context.Context, prefix string, visit func(key, 
 
 // abort gives an upload up. If that fails, the end of a later run does it.
 func (b *bucket) abort(ctx context.Context, key, id string) {
-	_ = b.write(ctx, s3client.Request{Method: http.MethodDelete, Bucket: b.name, Key: key, Query: query("", "uploadId", id)})
+	_ = b.write(ctx, s3client.Request{Method: http.MethodDelete, Bucket: b.target, Key: key, Query: query("", "uploadId", id)})
 }
 
 // uploadParts sends the parts that the upload lacks, and returns the ETags of all.
@@ -198,8 +198,8 @@ func (t *transfer) uploadedParts(ctx context.Context, id string, spans []span) (
 			IsTruncated          bool
 			NextPartNumberMarker string
 		}
-		r := s3client.Request{Method: http.MethodGet, Bucket: t.name, Key: t.from.Key, Query: query("", "uploadId", id, "part-number-marker", marker)}
-		if _, err := t.do(ctx, t.To, r, &page); err != nil {
+		r := s3client.Request{Method: http.MethodGet, Bucket: t.target, Key: t.from.Key, Query: query("", "uploadId", id, "part-number-marker", marker)}
+		if _, err := t.do(ctx, t.cluster(), r, &page); err != nil {
 			return nil, err
 		}
 		for _, p := range page.Part {
@@ -226,7 +226,7 @@ func (t *transfer) uploadPart(ctx context.Context, id string, number int, s *spa
 		}
 	}
 	q := query("", "uploadId", id, "partNumber", strconv.Itoa(number))
-	return t.upload(ctx, s3client.Request{Method: http.MethodPut, Bucket: t.name, Key: t.from.Key, Query: q, Header: http.Header{}}, resp, sum)
+	return t.upload(ctx, s3client.Request{Method: http.MethodPut, Bucket: t.target, Key: t.from.Key, Query: q, Header: http.Header{}}, resp, sum)
 }
 
 func (t *transfer) complete(ctx context.Context, id string, etags []string) error {

@@ -13,6 +13,7 @@ import (
 type pair struct {
 	from, to *version
 	id       machine.VersionID // for a copy that is still to be made
+	replaces *version          // the earlier null version that such a copy takes the place of
 }
 
 // plan is what differs between the two sides in one key.
@@ -45,11 +46,13 @@ func compare(source, cluster []version) (p plan) {
 			continue
 		}
 		seen[v.ID] = true
-		var same *version
+		var same, replaced *version
 		for _, c := range imported[v.ID] {
 			if v.sameAs(c) && same == nil {
 				same = c
-			} else if v.ID != nullID { // a new null version replaces the old one by itself
+			} else if v.ID == nullID { // a new null version replaces the old one by itself
+				replaced = c
+			} else {
 				p.stale = append(p.stale, pair{from: v, to: c})
 			}
 		}
@@ -68,7 +71,7 @@ func compare(source, cluster []version) (p plan) {
 			p.kept = append(p.kept, pair{from: v, to: changed[j]})
 		default:
 			last = idAfter(last, v)
-			p.copy = append(p.copy, pair{from: v, id: last})
+			p.copy = append(p.copy, pair{from: v, id: last, replaces: replaced})
 		}
 	}
 	slices.Reverse(p.copy)

@@ -14,6 +14,7 @@ type Progress struct {
 	Unchanged atomic.Int64
 	Updated   atomic.Int64 // only tags or locks differed
 	Removed   atomic.Int64 // from the cluster, because the source no longer has them
+	Kept      atomic.Int64 // although the source no longer has them
 	Changed   atomic.Int64 // in the source between listing and reading; the next run copies them
 	Failed    atomic.Int64
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/outbound"
 	"github.com/cairn-storage/cairn/internal/s3client"
-	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 )
 
@@ -21,27 +20,40 @@ const maxFailuresInARow = 20
 // errChanged says that the source no longer has a version as it was listed.
 var errChanged = permanent{errors.New("it changed in the source")}
 
+// errConflict says that the cluster has another object in a version's place, which the run may not replace.
+var errConflict = permanent{errors.New("the cluster has another object in its place, which is not from this source and is kept")}
+
 func (b *bucket) sourceListing() *listing {
 	return &listing{Migration: b.Migration, store: b.From, bucket: b.name, versions: b.versioning != "", metadata: b.minio}
 }
 
-func (m *Migration) clusterListing(name string) *listing {
-	return &listing{Migration: m, store: m.To, bucket: name, versions: true, header: http.Header{wire.ImportHeader: {"list"}}}
+func (b *bucket) clusterListing() *listing {
+	return &listing{Migration: b.Migration, store: b.cluster(), bucket: b.target, versions: true, header: http.Header{wire.ImportHeader: {"list"}}}
 }
 
-// syncObjects makes the cluster's imported versions equal to the source's.
+// syncObjects makes the cluster's imported versions equal to the source's. It removes none until
+// both listings have ended and it knows how many that would be.
 func (b *bucket) syncObjects(ctx context.Context) error {
-	tasks, ctx := errgroup.WithContext(ctx)
+	stale := &removals{}
+	defer stale.close()
+	tasks, listing := errgroup.WithContext(ctx)
 	tasks.SetLimit(b.Parallel + 1)
 	tasks.Go(func() error {
-		return b.join(ctx, func(source, cluster []version) { b.start(ctx, tasks, compare(source, cluster)) })
+		return b.join(listing, func(source, cluster []version, again bool) {
+			p := compare(source, cluster)
+			stale.observe(p, again)
+			b.start(listing, tasks, p, stale)
+		})
 	})
-	return tasks.Wait()
+	if err := tasks.Wait(); err != nil {
+		return err
+	}
+	return b.removeAll(ctx, stale)
 }
 
-// join calls visit for each key of either side.
-func (b *bucket) join(ctx context.Context, visit func(source, cluster []version)) error {
-	cluster := b.clusterListing(b.name)
+// join calls visit for each key of either side. again says that it has already passed the cluster's versions of that key.
+func (b *bucket) join(ctx context.Context, visit func(source, cluster []version, again bool)) error {
+	cluster := b.clusterListing()
 	next := func() ([]version, error, bool) { return nil, nil, false }
 	if b.exists {
 		var stop func()
@@ -56,7 +68,7 @@ func (b *bucket) join(ctx context.Context, visit func(source, cluster []version)
 		}
 		key := source[0].Key
 		for ; ahead != nil && ahead[0].Key < key; ahead, err, _ = next() {
-			visit(nil, ahead)
+			visit(nil, ahead, false)
 		}
 		var same []version
 		switch {
@@ -70,11 +82,11 @@ func (b *bucket) join(ctx context.Context, visit func(source, cluster []version)
 		if err != nil {
 			break
 		}
-		visit(source, same)
+		visit(source, same, key <= last)
 		last = max(last, key)
 	}
 	for ; ahead != nil && err == nil; ahead, err, _ = next() {
-		visit(nil, ahead)
+		visit(nil, ahead, false)
 	}
 	if err != nil {
 		return fmt.Errorf("list the cluster: %w", err)
@@ -83,14 +95,14 @@ func (b *bucket) join(ctx context.Context, visit func(source, cluster []version)
 }
 
 // start begins the work on one key. It blocks while all tasks are busy.
-func (b *bucket) start(ctx context.Context, tasks *errgroup.Group, p plan) {
+func (b *bucket) start(ctx context.Context, tasks *errgroup.Group, p plan, stale *removals) {
 	if ctx.Err() != nil {
 		return
 	}
 	for _, x := range p.kept {
 		b.Progress.passed(x.from, &b.Progress.Unchanged)
 		if !x.from.sameAs(x.to) {
-			b.Report(Finding{Bucket: b.name, Key: x.from.Key, Problem: "it was written in the cluster too, and the cluster's object is kept"})
+			b.Report(b.about(x, "conflict", errConflict.Error()))
 		}
 	}
 	for _, x := range p.present {
@@ -115,12 +127,7 @@ func (b *bucket) start(ctx context.Context, tasks *errgroup.Group, p plan) {
 				}
 			}
 		}
-		for _, x := range p.stale {
-			if err := b.settle(ctx, pair{to: x.to}, b.remove(ctx, x)); err != nil {
-				return err
-			}
-		}
-		return nil
+		return stale.add(p.stale)
 	})
 }
 
@@ -134,50 +141,25 @@ func (b *bucket) settle(ctx context.Context, x pair, err error) error {
 		return ctx.Err()
 	case errors.Is(err, errChanged):
 		b.Progress.passed(x.from, &b.Progress.Changed)
+		b.Report(b.about(x, "changed", "the source does not serve it as it listed it; if it was written meanwhile, run the command again"))
+		return nil
+	case errors.Is(err, errConflict):
+		b.Progress.passed(x.from, &b.Progress.Unchanged)
+		b.Report(b.about(x, "conflict", err.Error()))
 		return nil
 	case s3client.Status(err) != 0 && outbound.Classify(s3client.Status(err), codeOf(err)) == outbound.Setup,
 		temporary(err) && b.failuresInARow.Add(1) >= maxFailuresInARow:
 		return err
 	}
 	b.failed.Store(true)
-	f := Finding{Bucket: b.name, Problem: err.Error(), Failed: true}
 	if x.from != nil {
-		f.Key, f.Version = x.from.Key, x.from.ID
 		b.Progress.passed(x.from, &b.Progress.Failed)
 	} else {
-		f.Key, f.Version = x.to.Key, x.to.Imported.Source
 		b.Progress.Failed.Add(1)
 	}
-	if f.Version == nullID {
-		f.Version = ""
-	}
+	f := b.about(x, "object", err.Error())
+	f.Failed = true
 	b.Report(f)
-	return nil
-}
-
-// remove deletes a version from the cluster that the source no longer has.
-func (b *bucket) remove(ctx context.Context, x pair) error {
-	if id := x.to.Imported.Source; x.from == nil && id != machine.ExpiredSource {
-		_, err := b.do(ctx, b.From, b.sourceRequest(http.MethodHead, &version{Key: x.to.Key, ID: id}, ""), nil)
-		switch status := s3client.Status(err); {
-		case err == nil, status == http.StatusMethodNotAllowed: // which is the response for a delete marker
-			return nil
-		case status != http.StatusNotFound:
-			return fmt.Errorf("ask the source whether it is deleted: %w", err)
-		}
-	}
-	// The source has lifted any hold or bypassed any retention in order to delete it.
-	have := importedAttributes(x.to)
-	want := have
-	want.hold = false
-	err := b.setAttributes(ctx, x, have, want)
-	if err == nil {
-		err = b.write(ctx, b.clusterRequest(http.MethodDelete, x, ""))
-	}
-	if err != nil {
-		return fmt.Errorf("it is deleted in the source, but not in the cluster: %w", err)
-	}
-	b.Progress.Removed.Add(1)
 	return nil
 }
 
@@ -192,7 +174,7 @@ func (b *bucket) sourceRequest(method string, v *version, subresource string) s3
 
 // clusterRequest returns a request for the pair's copy, or one that makes it.
 func (b *bucket) clusterRequest(method string, x pair, subresource string) s3client.Request {
-	r := s3client.Request{Method: method, Bucket: b.name, Query: query(subresource), Header: http.Header{}}
+	r := s3client.Request{Method: method, Bucket: b.target, Query: query(subresource), Header: http.Header{}}
 	r.Header.Set(wire.ImportHeader, wire.Format(x.describe()))
 	if x.to == nil {
 		r.Key = x.from.Key
@@ -200,8 +182,5 @@ func (b *bucket) clusterRequest(method string, x pair, subresource string) s3cli
 	}
 	r.Key = x.to.Key
 	r.Query.Set("versionId", x.to.ID)
-	if b.locked {
-		r.Header.Set("X-Amz-Bypass-Governance-Retention", "true")
-	}
 	return r
 }

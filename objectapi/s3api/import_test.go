@@ -31,6 +31,7 @@ type migration struct {
 	source   func(*http.Request, *http.Response)
 	cluster  func(*http.Request) error
 	dryRun   bool
+	options  migrate.Config // without the stores
 	findings []migrate.Finding
 	reads    atomic.Int64 // of objects' bytes
 }
@@ -54,8 +55,9 @@ func (m *migration) try(ctx context.Context) (*migrate.Progress, error) {
 	var mu sync.Mutex
 	m.findings = nil
 	m.reads.Store(0)
+	o := m.options
 	run, err := migrate.Prepare(ctx, migrate.Config{
-		Parallel: 4, DryRun: m.dryRun,
+		Parallel: 4, DryRun: m.dryRun, Host: o.Host, Rename: o.Rename, Adopt: o.Adopt, NoDelete: o.NoDelete, MaxDelete: o.MaxDelete,
 		From: s3client.Client{Transport: outbound.Doer(func(r *http.Request) (*http.Response, error) {
 			if r.Method != get && r.Method != head {
 				m.old.t.Errorf("the source got %s %s", r.Method, r.URL)
@@ -175,7 +177,13 @@ func TestMigrationCopiesVersionsAndThenOnlyChanges(t *testing.T) {
 	s.must(http.MethodDelete, "/plain/log", "")
 	s.setVersioning("mixed", "Suspended")
 	s.must(http.MethodDelete, "/mixed/k", "")
-	require.Equal(t, [3]int64{2, 1, 3}, m.run())
+	require.Equal(t, [3]int64{2, 1, 2}, m.run())
+	require.Equal(t, []string{"lock:locked/held"}, m.omissions())
+	h, _ := m.new.must(head, "/locked/held", "")
+	held = "/locked/held?versionId=" + h.Get(versionHeader)
+	m.new.must(put, held+"&legal-hold", "<LegalHold><Status>OFF</Status></LegalHold>")
+	m.new.must(http.MethodDelete, held, "", "X-Amz-Bypass-Governance-Retention", "true")
+	require.Equal(t, [3]int64{}, m.run())
 	require.Empty(t, m.findings)
 	m.requireSame("locked", "plain", "mixed")
 }
@@ -206,6 +214,7 @@ func TestMigrationKeepsWhatClientsWrote(t *testing.T) {
 		return nil
 	}
 	m.run()
+	require.Equal(t, []string{"bucket:taken", "conflict:bkt/overwritten", "conflict:bkt/raced"}, m.omissions())
 	for _, key := range []string{"new", "overwritten", "raced"} {
 		require.Equal(t, "ours", string(m.new.get("bkt", key)))
 	}

@@ -58,6 +58,17 @@ func TestForwardedS3(t *testing.T) {
 		}
 	})
 
+	t.Run("only a caller who may replace a policy can waive it", func(t *testing.T) {
+		path := newBucket(t, "root")
+		denial := deny("*", "s3:PutObject")
+		denial["Principal"] = "*"
+		w.root.send(t, "s3", "PUT "+path+"?policy", document(denial)).ok(t)
+		waived := append([]string{wire.PolicyHeader, wire.Digest([]byte(document(denial)))}, imported...)
+		limited := w.root.newUser(t, allow("cairn:*"), deny("*", "s3:PutBucketPolicy"))
+		require.True(t, limited.forward(t, "root", "PUT "+path+"/a", "x", waived...).denied(t))
+		administrator.forward(t, "root", "PUT "+path+"/a", "x", waived...).ok(t)
+	})
+
 	t.Run("each operation needs its own actions", func(t *testing.T) {
 		own, other := newBucket(t, "root"), newBucket(t, "acme")
 		replica := []string{replication.OriginHeader, machine.VersionID{5: 1}.String() + " 1 0 0 0 0"}

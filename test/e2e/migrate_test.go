@@ -88,6 +88,8 @@ func testMigrate(t *testing.T, c *testproc.Cluster) {
 		{m.with("CAIRN_SOURCE_SECRET_KEY="), nil, 2, "--profile"},
 		{m, []string{"--iam", notZip}, 2, "mc admin cluster iam export"},
 		{m, []string{"moved", "missing"}, 4, "no such bucket"},
+		{m, []string{"--accept", "everything"}, 2, "no kind of omission"},
+		{m, []string{"--rename", "moved"}, 2, "OLD=NEW"},
 		{m, []string{"--account", "nobody"}, 4, "nobody"},
 	} {
 		_, errw, err := bad.tool.try(t, bad.args...)
@@ -99,6 +101,13 @@ func testMigrate(t *testing.T, c *testproc.Cluster) {
 	require.Equal(t, 3, m.migrate(t).Copied)
 	require.Equal(t, old.history("moved"), root.history("moved"))
 	require.Equal(t, 3, m.migrate(t, "s3://moved").Unchanged)
+
+	old.s3(http.MethodPut, "/moved?website", "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>").ok()
+	out, errw, err := m.try(t)
+	require.EqualError(t, err, "exit status 1", errw)
+	require.Contains(t, out, `"complete": false`)
+	require.Contains(t, out, `"omission":"website"`)
+	m.migrate(t, "--accept", "website:moved")
 }
 
 // minioPolicies are those of the users ann and bob, and of a service account.
@@ -209,7 +218,11 @@ func TestMigrateFromMinIO(t *testing.T) {
 		old.s3(http.MethodPut, fmt.Sprintf("/bulk/%04d", i), string(random(byte(i), 20_000))).ok()
 	}
 	m := newMigrate(t, c, old)
-	m.args = append(m.args, "--iam", addMinIOUsers(t, mc))
+	archive := addMinIOUsers(t, mc)
+	out, _, err := m.try(t, "--dry-run")
+	require.EqualError(t, err, "exit status 1")
+	require.Contains(t, out, "MinIO has users")
+	m.args = append(m.args, "--iam", archive, "--accept", "iam:admin")
 
 	stop := old.churn()
 	defer stop()
@@ -222,7 +235,7 @@ func TestMigrateFromMinIO(t *testing.T) {
 		require.NoError(t, cmd.Process.Signal(signal))
 		require.Error(t, cmd.Wait())
 	}
-	resumed := m.migrate(t)
+	resumed := m.migrate(t, "--accept", "changed")
 	require.Greater(t, resumed.Unchanged, 300)
 	stop()
 	t.Logf("resumed: %+v\nfinal: %+v", resumed, m.migrate(t))

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
@@ -19,10 +20,7 @@ import (
 // maxImportedKeys is how many keys an imported user may have. All are saved in one commit.
 const maxImportedKeys = 250
 
-var (
-	importedName = regexp.MustCompile(`^[\w+=,.@-]+$`)
-	importedPath = regexp.MustCompile(`^/[!-~]{1,510}/$`)
-)
+var importedPath = regexp.MustCompile(`^/[!-~]{1,510}/$`)
 
 // notImported is why one entity is left out. The others are still imported.
 type notImported string
@@ -38,6 +36,15 @@ type importer struct {
 	// done has the entities that were imported by "kind/name", and the reference to each: the ARN
 	// of a policy, the ID of a group or user.
 	done map[string]string
+	// names has IAM's name of each entity of the request, by the same keys.
+	names map[string]string
+	// byTag says that a user has another name, so that policies must use [sourceNameTag].
+	byTag   bool
+	earlier []string        // the users that had imported keys
+	kept    map[string]bool // the keys that stay because of NoDelete
+	// A dry run commits nothing, so these remember the keys and entities that it would have added.
+	keys   map[string]bool
+	drafts map[*kind]int
 }
 
 // Import makes an account's users, groups and policies below req.Path equal to those of req. Each
@@ -45,23 +52,25 @@ type importer struct {
 //
 // Nobody gains a permission by what is left out: a group or user that names a skipped entity is
 // skipped too, because that may have denied something. A user below the path that is skipped or
-// not in req loses its keys. Entities outside the path are never changed.
+// not in req loses its imported keys. Entities outside the path are never changed, and the keys,
+// policies and groups that somebody gave an imported entity stay. See [importer.chooseNames] for names.
 func (a *API) Import(ctx context.Context, root *iam.Identity, req *admin.ImportIAMRequest) (*admin.IAMImport, error) {
 	if !importedPath.MatchString(req.Path) {
 		return nil, store.Errorf(store.KindInvalid, "import users", `the path %.80q must be printable ASCII between two "/"`, req.Path)
 	}
 	m := &importer{ImportIAMRequest: req, api: a, done: map[string]string{}, result: admin.IAMImport{Skipped: []admin.SkippedEntity{}}}
 	m.caller = &access.Request{Request: new(http.Request).WithContext(ctx), Who: root, Origin: &iam.Origin{Time: clustertime.Now()}}
+	m.keys, m.kept, m.drafts = map[string]bool{}, map[string]bool{}, map[*kind]int{}
+	if err := m.transact(m.chooseNames); err != nil {
+		return nil, err
+	}
 	for _, p := range req.Policies {
-		if err := m.put(policies, p.Name, &m.result.Policies, func(c *call, e *entity) error { return setDocument(c, e, p.Document) }); err != nil {
+		if err := m.put(policies, p.Name, &m.result.Policies, func(c *call, e *entity) error { return setDocument(c, e, m.document(p.Document)) }); err != nil {
 			return nil, err
 		}
 	}
 	for _, g := range req.Groups {
-		err := m.put(groups, g.Name, &m.result.Groups, func(_ *call, e *entity) (err error) {
-			e.Attached, err = m.references(policies, g.Policies)
-			return err
-		})
+		err := m.put(groups, g.Name, &m.result.Groups, func(_ *call, e *entity) error { return m.attach(e, g.Policies) })
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +100,7 @@ func (m *importer) transact(change func(*call) error) error {
 func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entity) error) error {
 	var e *entity
 	err := m.transact(func(c *call) (err error) {
-		if e, err = m.open(c, k, name); err != nil {
+		if e, err = m.open(c, k, m.names[k.word+"/"+name]); err != nil {
 			return err
 		}
 		if err := fill(c, e); err != nil {
@@ -110,6 +119,12 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 		return fmt.Errorf("import %s %q: %w", k.word, name, err)
 	}
 	*count++
+	if m.DryRun && e.stored.ID == 0 {
+		m.drafts[k]++
+	}
+	if e.Name != name {
+		m.result.Renamed = append(m.result.Renamed, admin.RenamedEntity{Kind: k.word, Name: name, As: e.Name})
+	}
 	if m.done[k.word+"/"+name] = e.ID; k == policies {
 		m.done[k.word+"/"+name] = e.arn
 	}
@@ -118,15 +133,8 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 
 // open returns the entity from an earlier import, or a draft.
 func (m *importer) open(c *call, k *kind, name string) (*entity, error) {
-	longest := 128
-	if k == users {
-		longest = 64
-	}
-	if !importedName.MatchString(name) || len(name) > longest {
-		return nil, notImported(fmt.Sprintf("a name has at most %d letters, digits and _+=,.@-", longest))
-	}
 	switch e := c.named(k, name); {
-	case e == nil && c.ledger.Counts[k.row] >= c.limit(k):
+	case e == nil && c.ledger.Counts[k.row]+m.drafts[k] >= c.limit(k):
 		return nil, notImported(fmt.Sprintf("the account has reached its limit of %d", c.limit(k)))
 	case e == nil:
 		return c.draft(k, m.Path, name), nil
@@ -164,12 +172,33 @@ func (m *importer) references(k *kind, names []string) (all []string, err error)
 	return all, nil
 }
 
-func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) (err error) {
-	if e.Attached, err = m.references(policies, u.Policies); err != nil {
+// attach replaces the imported policies of a user or group.
+func (m *importer) attach(e *entity, names []string) error {
+	arns, err := m.references(policies, names)
+	own := slices.DeleteFunc(e.Attached, func(arn string) bool { return strings.Contains(arn, ":policy"+m.Path) })
+	e.Attached = append(arns, own...)
+	return err
+}
+
+func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) error {
+	if err := m.attach(e, u.Policies); err != nil {
 		return err
 	}
-	if e.user.Groups, err = m.references(groups, u.Groups); err != nil {
+	groupIDs, err := m.references(groups, u.Groups)
+	if err != nil {
 		return err
+	}
+	for _, g := range c.groupsOf(e) {
+		if g.Path != m.Path {
+			groupIDs = append(groupIDs, g.ID)
+		}
+	}
+	e.user.Groups = groupIDs
+	if m.byTag {
+		if e.Tags == nil {
+			e.Tags = map[string]string{}
+		}
+		e.Tags[sourceNameTag] = u.Name
 	}
 	if len(u.Keys) > maxImportedKeys {
 		return notImported(fmt.Sprintf("it has more than %d access keys", maxImportedKeys))
@@ -178,10 +207,10 @@ func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) (err error
 	for _, k := range u.Keys {
 		row := c.row(store.NameAccessKey, k.ID)
 		own := c.decodeKey(row)
-		if row.ID != 0 && (own == nil || own.UserID != e.ID) || slices.Contains(ids, k.ID) {
+		if row.ID != 0 && (own == nil || own.UserID != e.ID) || slices.Contains(ids, k.ID) || m.keys[k.ID] {
 			return notImported("the access key " + k.ID + " already belongs to somebody else")
 		}
-		limits := iam.KeyRow{Inactive: k.Inactive, Expires: k.Expires, Policy: k.Policy}
+		limits := iam.KeyRow{Inactive: k.Inactive, Expires: k.Expires, Policy: m.document(k.Policy)}
 		if own != nil {
 			if err := c.api.iam.SwitchKey(c.Context(), &own.KeyRow, k.Inactive); err != nil {
 				return err
@@ -194,14 +223,29 @@ func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) (err error
 		row.Owner, ids = c.account.Name, append(ids, k.ID)
 		c.change(store.NamePut, row)
 	}
-	keepKeys(c, e, ids)
+	m.keepKeys(c, e, ids)
+	if m.DryRun {
+		for _, id := range ids {
+			m.keys[id] = true
+		}
+	}
 	return nil
 }
 
-// keepKeys deletes a user's keys except the given ones.
-func keepKeys(c *call, e *entity, ids []string) {
+// imported reports whether an import made a key. Those that IAM makes have a creation time of their own.
+func imported(k *accessKey) bool { return k.Created.IsZero() }
+
+// keepKeys deletes a user's imported keys except the given ones.
+func (m *importer) keepKeys(c *call, e *entity, ids []string) {
 	for _, k := range c.accessKeys(e) {
-		if !slices.Contains(ids, k.stored.Name) {
+		switch {
+		case slices.Contains(ids, k.stored.Name):
+		case !imported(k):
+			ids = append(ids, k.stored.Name)
+		case m.NoDelete:
+			ids = append(ids, k.stored.Name)
+			m.kept[k.stored.Name] = true
+		default:
 			c.change(store.NameDelete, k.stored)
 			if use := c.row(store.NameKeyUse, k.stored.Name); use.ID != 0 {
 				c.change(store.NameDelete, use)
@@ -211,27 +255,29 @@ func keepKeys(c *call, e *entity, ids []string) {
 	e.user.Keys = ids
 }
 
-// revokeOthers deletes the keys of the users that only an earlier import had.
+// revokeOthers deletes the imported keys of the users that only an earlier import had.
 func (m *importer) revokeOthers() error {
-	var names []string
-	err := m.transact(func(c *call) error {
-		names = nil
-		for u := range c.all(users) {
-			if u.Path == m.Path && len(u.user.Keys) > 0 && m.done["user/"+u.Name] == "" {
-				names = append(names, u.Name)
-			}
+	current := map[string]bool{}
+	for _, u := range m.Users {
+		current[m.names["user/"+u.Name]] = m.done["user/"+u.Name] != ""
+	}
+	var err error
+	for _, name := range m.earlier {
+		if current[name] {
+			continue
 		}
-		return nil
-	})
-	for _, name := range names {
 		err = errors.Join(err, m.transact(func(c *call) error {
 			if u := c.named(users, name); u != nil && u.Path == m.Path {
-				keepKeys(c, u, nil)
+				m.keepKeys(c, u, nil)
 				c.save(u)
 			}
 			return nil
 		}))
+		if !m.NoDelete {
+			m.result.Revoked++
+		}
 	}
-	m.result.Revoked = len(names)
+	m.result.Earlier = len(m.earlier)
+	m.result.Kept = len(m.kept)
 	return err
 }

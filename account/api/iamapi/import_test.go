@@ -58,8 +58,8 @@ func TestImportedKeysHaveTheirOwnLimits(t *testing.T) {
 	req.DryRun = true
 	require.Equal(t, 1, c.imports(req).Users)
 	require.Empty(t, c.do("ListUsers").all("UserName"))
-	for range 2 {
-		require.Equal(t, &admin.IAMImport{Users: 1, Groups: 1, Policies: 2, Skipped: []admin.SkippedEntity{}}, c.imports(importRequest()))
+	for earlier := range 2 {
+		require.Equal(t, &admin.IAMImport{Users: 1, Groups: 1, Policies: 2, Earlier: earlier, Skipped: []admin.SkippedEntity{}}, c.imports(importRequest()))
 		require.Equal(t, []string{"Get", "Put"}, c.rights("ann"))
 		require.Equal(t, []string{"Get"}, c.rights("reader"))
 		require.Empty(t, c.rights("expired"))
@@ -104,4 +104,51 @@ func TestNobodyGainsByWhatIsNotImported(t *testing.T) {
 			require.Empty(t, c.rights("ann"))
 		})
 	}
+}
+
+func TestNamesThatIAMDoesNotAllowAreMapped(t *testing.T) {
+	c := newClient(t)
+	user := func(name, key, policy string) admin.ImportedUser {
+		return admin.ImportedUser{Name: name, Policies: []string{policy}, Keys: []admin.ImportedKey{{ID: key, Secret: "secret-of-" + key}}}
+	}
+	const byName = `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"aws:username":"a:b"}}}}`
+	req := &admin.ImportIAMRequest{
+		Path: "/migrated/old/", DryRun: true,
+		Policies: []admin.ImportedPolicy{{Name: "App", Document: allow("s3:PutObject")}, {Name: "app", Document: allow("s3:DeleteObject")}, {Name: "by name", Document: byName}},
+		Users:    []admin.ImportedUser{user("Ann", "upper", "App"), user("ann", "lower", "app"), user("a:b", "colon", "by name"), user("twin", "lower", "by name")},
+	}
+	promised := c.imports(req)
+	req.DryRun = false
+	require.Equal(t, promised, c.imports(req))
+	require.Equal(t, 3, promised.Users)
+	require.Len(t, promised.Renamed, 4)
+	req.Users = req.Users[1:3]
+	require.Equal(t, []string{"Put"}, c.rights("upper"))
+	require.Equal(t, promised.Renamed, c.imports(req).Renamed)
+	require.Equal(t, []string{"Delete"}, c.rights("lower"))
+	require.Equal(t, []string{"Get"}, c.rights("colon"))
+
+	second := &admin.ImportIAMRequest{Path: "/migrated/other/", Policies: []admin.ImportedPolicy{{Name: "App", Document: allow("s3:*")}}, Users: []admin.ImportedUser{user("Ann", "second", "App")}}
+	require.Equal(t, 1, c.imports(second).Users)
+	require.Equal(t, []string{"Delete"}, c.rights("lower"))
+}
+
+func TestAnImportKeepsWhatOthersGaveAUser(t *testing.T) {
+	c, req := newClient(t), importRequest()
+	req.Users[0].Keys = req.Users[0].Keys[:1]
+	c.imports(req)
+	own := c.do("CreateAccessKey", "UserName=ann").get("AccessKeyId")
+	c.do("AttachUserPolicy", "UserName=ann", "PolicyArn="+readS3)
+	c.do("CreateGroup", "GroupName=ours")
+	c.do("AddUserToGroup", "GroupName=ours", "UserName=ann")
+	c.imports(req)
+	require.Contains(t, c.do("ListAttachedUserPolicies", "UserName=ann").all("PolicyArn"), readS3)
+	require.Equal(t, []string{"careful", "ours"}, c.do("ListGroupsForUser", "UserName=ann").all("GroupName"))
+
+	req.Users, req.NoDelete = nil, true
+	require.Equal(t, 1, c.imports(req).Kept)
+	require.NotEmpty(t, c.rights("ann"))
+	req.NoDelete = false
+	require.Equal(t, 1, c.imports(req).Revoked)
+	require.Equal(t, []string{own}, c.do("ListAccessKeys", "UserName=ann").all("AccessKeyId"))
 }

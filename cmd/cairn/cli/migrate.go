@@ -17,7 +17,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/awsconfig"
 	"github.com/cairn-storage/cairn/objectapi/migrate"
 	"github.com/cairn-storage/cairn/objectapi/migrate/minio"
@@ -25,8 +24,9 @@ import (
 
 type migrateOptions struct {
 	from, archive, profile, region, account string
-	parallel                                int
-	dryRun                                  bool
+	rename, adopt, accept                   []string
+	parallel, maxDelete                     int
+	dryRun, noDelete                        bool
 }
 
 func newMigrateCommand(g *global) *cobra.Command {
@@ -39,14 +39,16 @@ keys. The source is only read. Its key is in CAIRN_SOURCE_ACCESS_KEY and
 CAIRN_SOURCE_SECRET_KEY, or in the AWS profile that --profile names.
 
 Run the command again to resume, or to copy what has changed since. It then also removes
-the copies of objects that were deleted in the source. It never replaces or removes an
-object that a client wrote to the cluster.
+the copies of objects that were deleted in the source. It changes and removes only what
+an earlier run from the same source made, and never a locked version.
 
-The command ends with a list of what it could not carry over. It exits with 1 if an
-object or bucket failed.`,
+The command exits with 0 and says "complete" only if every object, setting and user of
+the source works in the cluster. Otherwise it lists the omissions and exits with 1.
+--accept takes those that you can do without.`,
 		Example: `  export CAIRN_SOURCE_ACCESS_KEY=minioadmin CAIRN_SOURCE_SECRET_KEY=minioadmin
   cairn migrate --from http://minio:9000 --iam minio-iam-info.zip --dry-run
-  cairn migrate --from https://s3.eu-west-1.amazonaws.com --profile old photos`,
+  cairn migrate --from https://s3.eu-west-1.amazonaws.com --profile old photos
+  cairn migrate --from http://minio2:9000 --rename backups=backups-2 --accept notification:photos`,
 		RunE: func(c *cobra.Command, args []string) error { return runMigrate(c.Context(), g, o, args) },
 	}
 	f := c.Flags()
@@ -57,7 +59,34 @@ object or bucket failed.`,
 	f.StringVar(&o.account, "account", "", "account that gets the buckets and users (default root)")
 	f.IntVar(&o.parallel, "parallel", 32, fmt.Sprintf("number of transfers at once, up to %d", migrate.MaxParallel))
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be copied, and change nothing")
+	f.StringArrayVar(&o.rename, "rename", nil, "copy a bucket under another name, as OLD=NEW; can be repeated (default none)")
+	f.StringArrayVar(&o.adopt, "adopt", nil, "treat the cluster's bucket and all its settings as a copy of this bucket of the source; can be repeated (default none)")
+	f.StringArrayVar(&o.accept, "accept", nil, "omission that does not make the run incomplete, as KIND or KIND:NAME; can be repeated (default none)")
+	f.BoolVar(&o.noDelete, "no-delete", false, "keep the versions, settings and access keys that the source no longer has")
+	f.IntVar(&o.maxDelete, "max-delete", migrate.DefaultMaxDelete, "percentage of a bucket's copies, or of the imported users, above which a run removes none")
 	return c
+}
+
+// check validates the options that need no store, and returns the new names of buckets.
+func (o migrateOptions) check() (map[string]string, error) {
+	if o.parallel < 1 || o.parallel > migrate.MaxParallel {
+		return nil, usagef("--parallel must be from 1 to %d", migrate.MaxParallel)
+	}
+	if o.maxDelete < 1 || o.maxDelete > 100 {
+		return nil, usagef("--max-delete must be from 1 to 100; to remove nothing, give --no-delete")
+	}
+	if err := migrate.Accept(o.accept).Validate(); err != nil {
+		return nil, usagef("--accept: %v", err)
+	}
+	renamed := map[string]string{}
+	for _, pair := range o.rename {
+		old, name, _ := strings.Cut(pair, "=")
+		if old == "" || name == "" || renamed[old] != "" {
+			return nil, usagef("--rename %s: give each bucket once, as OLD=NEW", pair)
+		}
+		renamed[old] = name
+	}
+	return renamed, nil
 }
 
 func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []string) error {
@@ -65,8 +94,9 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 	if err != nil {
 		return err
 	}
-	if o.parallel < 1 || o.parallel > migrate.MaxParallel {
-		return usagef("--parallel must be from 1 to %d", migrate.MaxParallel)
+	renamed, err := o.check()
+	if err != nil {
+		return err
 	}
 	source, key, err := sourceCredentials(ctx, o.profile)
 	if err != nil {
@@ -82,7 +112,7 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 	if err != nil {
 		return err
 	}
-	report, err := newMigrateReport(o.dryRun)
+	report, err := newMigrateReport(o.dryRun, o.accept)
 	if err != nil {
 		return err
 	}
@@ -93,16 +123,18 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 	m, err := migrate.Prepare(ctx, migrate.Config{
 		From: migrate.Source(from.String(), cmp.Or(o.region, regionOf(from), source.Region, "us-east-1"), source.Credentials),
 		To:   migrate.Destination(api.Client, o.account), Buckets: buckets, Parallel: o.parallel, DryRun: o.dryRun, Report: report.add,
+		Host: from.Host, Rename: renamed, Adopt: o.adopt, NoDelete: o.noDelete, MaxDelete: o.maxDelete,
 	})
 	if err != nil {
 		return err
 	}
 	if archive != nil {
-		req := archive.Translate(minio.Options{SourceKey: key, ForeignBuckets: m.ForeignBuckets(), Note: report.addEntity})
-		req.Account, req.Path, req.DryRun = o.account, "/migrated/"+from.Host+"/", o.dryRun
-		if err := importUsers(ctx, g, api, req, report); err != nil {
-			return err
-		}
+		err = importUsers(ctx, g, api, m, archive, o.account, key, report)
+	} else if len(buckets) == 0 {
+		m.ReportUsers(ctx)
+	}
+	if err != nil {
+		return err
 	}
 	began := time.Now()
 	var ended atomic.Bool
@@ -114,19 +146,6 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 		err = fmt.Errorf("the migration was interrupted; run the command again to continue: %w", err)
 	}
 	return report.write(g, m, time.Since(began), err)
-}
-
-func importUsers(ctx context.Context, g *global, api *cluster, req client.ImportIAMRequest, report *migrateReport) (err error) {
-	defer showProgress(g.err, func() string { return fmt.Sprintf("importing %d users", len(req.Users)) })()
-	result, err := api.ImportIAM(ctx, req)
-	if err != nil {
-		return err
-	}
-	for _, s := range result.Skipped {
-		report.addEntity(s.Kind+" "+s.Name, "it is not copied: "+s.Reason)
-	}
-	report.Users, report.Groups, report.Policies, report.Revoked = result.Users, result.Groups, result.Policies, result.Revoked
-	return nil
 }
 
 // sourceAddress does not quote the address in its errors, because it may contain a password.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
@@ -29,25 +28,30 @@ type migrateReport struct {
 	Unchanged   int64   `json:"unchanged"`
 	Updated     int64   `json:"updated"`
 	Removed     int64   `json:"removed"`
+	Kept        int64   `json:"kept"`
 	Changed     int64   `json:"changed"`
 	Failed      int64   `json:"failed"`
+	Omitted     int64   `json:"omitted"`
+	Accepted    int64   `json:"accepted"`
 	Users       int     `json:"users"`
 	Groups      int     `json:"groups"`
 	Policies    int     `json:"policies"`
 	Revoked     int     `json:"revoked"`
 
-	mu       sync.Mutex // for the following, and Failed
+	accept migrate.Accept
+
+	mu       sync.Mutex // for the following, and for Failed, Omitted and Accepted
 	file     *os.File
 	findings int
 	err      error
 }
 
-func newMigrateReport(dryRun bool) (*migrateReport, error) {
+func newMigrateReport(dryRun bool, accept migrate.Accept) (*migrateReport, error) {
 	f, err := os.CreateTemp("", "cairn-migrate-")
 	if err != nil {
 		return nil, fmt.Errorf("create a file for the report: %w; set TMPDIR to a writable directory", err)
 	}
-	return &migrateReport{DryRun: dryRun, file: f}, os.Remove(f.Name())
+	return &migrateReport{DryRun: dryRun, accept: accept, file: f}, os.Remove(f.Name())
 }
 
 func (r *migrateReport) close() { _ = r.file.Close() } // it has been read
@@ -55,22 +59,34 @@ func (r *migrateReport) close() { _ = r.file.Close() } // it has been read
 func (r *migrateReport) add(f migrate.Finding) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.findings++; f.Failed {
+	r.findings++
+	f.Accepted = r.accept.Covers(f)
+	if f.Accepted {
+		r.Accepted++
+	} else if f.Omission != "" {
+		r.Omitted++
+	}
+	if f.Failed {
 		r.Failed++
 	}
 	r.err = cmp.Or(r.err, json.NewEncoder(r.file).Encode(f))
 }
 
-func (r *migrateReport) addEntity(entity, problem string) {
+func (r *migrateReport) omitEntity(entity, problem string) {
+	r.add(migrate.Finding{Entity: entity, Problem: problem, Omission: "iam"})
+}
+
+func (r *migrateReport) noteEntity(entity, problem string) {
 	r.add(migrate.Finding{Entity: entity, Problem: problem})
 }
 
 // write prints the report, and returns the command's error. stopped is why the run ended early.
 func (r *migrateReport) write(g *global, m *migrate.Migration, took time.Duration, stopped error) error {
 	p := &m.Progress
-	r.Buckets, r.Seconds, r.Complete = len(m.Buckets), took.Round(time.Millisecond).Seconds(), stopped == nil && r.Failed == 0
+	r.Buckets, r.Seconds, r.Complete = len(m.Buckets), took.Round(time.Millisecond).Seconds(), stopped == nil && r.Omitted == 0
 	r.Copied, r.CopiedBytes, r.Unchanged = p.Copied.Load(), p.CopiedBytes.Load(), p.Unchanged.Load()
 	r.Updated, r.Removed, r.Changed = p.Updated.Load(), p.Removed.Load(), p.Changed.Load()
+	r.Kept = p.Kept.Load()
 	w, write := bufio.NewWriter(g.out), r.writeText
 	if g.json {
 		write = r.writeJSON
@@ -78,7 +94,7 @@ func (r *migrateReport) write(g *global, m *migrate.Migration, took time.Duratio
 	if err := errors.Join(stopped, write(w), w.Flush(), r.err); err != nil || r.Complete {
 		return err
 	}
-	return fmt.Errorf("%d of the objects and buckets above failed; remove the causes and run the command again", r.Failed)
+	return fmt.Errorf("the migration is incomplete (omissions: %d); remove the causes and run the command again, or accept them with --accept KIND:NAME", r.Omitted)
 }
 
 func (r *migrateReport) each(visit func(i int, f migrate.Finding)) error {
@@ -121,21 +137,44 @@ func (r *migrateReport) writeText(w *bufio.Writer) error {
 	if r.Revoked > 0 {
 		fmt.Fprintf(w, "revoked   the keys of %d users that only an earlier run had\n", r.Revoked)
 	}
-	if r.Changed > 0 {
-		fmt.Fprintf(w, "%d versions changed in the source during the run. Run the command again to copy them.\n", r.Changed)
+	if r.Kept > 0 {
+		fmt.Fprintf(w, "kept      %d versions that the source no longer has\n", r.Kept)
 	}
-	if r.findings > 0 {
-		fmt.Fprintln(w, "\nNot carried over:")
+	err := errors.Join(
+		r.writeFindings(w, "Notes:", func(f migrate.Finding) bool { return f.Omission == "" }),
+		r.writeFindings(w, "Accepted:", func(f migrate.Finding) bool { return f.Accepted }),
+		r.writeFindings(w, "Not carried over:", func(f migrate.Finding) bool { return f.Omission != "" && !f.Accepted }),
+	)
+	switch {
+	case !r.Complete:
+		fmt.Fprintln(w, "\nverdict   not safe to switch")
+	case r.Accepted > 0:
+		fmt.Fprintln(w, "\nverdict   complete, except for the accepted omissions")
+	default:
+		fmt.Fprintln(w, "\nverdict   complete")
 	}
+	return err
+}
+
+func (r *migrateReport) writeFindings(w *bufio.Writer, heading string, wanted func(migrate.Finding) bool) error {
+	writeHeading := sync.OnceFunc(func() { fmt.Fprintln(w, "\n"+heading) })
 	return r.each(func(_ int, f migrate.Finding) {
-		subject := cmp.Or(f.Entity, strings.TrimSuffix(f.Bucket+"/"+f.Key, "/"))
+		if !wanted(f) {
+			return
+		}
+		writeHeading()
+		subject := cmp.Or(f.Entity, f.Subject())
 		if f.Version != "" {
 			subject += ", version " + f.Version
 		}
 		if f.Failed {
 			subject = "FAILED " + subject
 		}
-		fmt.Fprintf(w, "  %s: %s\n", plain(subject), plain(f.Problem))
+		line := subject + ": " + f.Problem
+		if f.Omission != "" {
+			line += " [" + f.Omission + ":" + f.Subject() + "]"
+		}
+		fmt.Fprintf(w, "  %s\n", plain(line))
 	})
 }
 

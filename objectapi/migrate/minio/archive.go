@@ -2,6 +2,7 @@ package minio
 
 import (
 	"archive/zip"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -53,6 +54,24 @@ func ReadArchive(name string) (*Archive, error) {
 		return nil, err
 	}
 	defer z.Close()
+	return readArchive(&z.Reader)
+}
+
+// ParseArchive is [ReadArchive] for an archive in memory.
+func ParseArchive(zipped []byte) (*Archive, error) {
+	z, err := zip.NewReader(bytes.NewReader(zipped), int64(len(zipped)))
+	if err != nil {
+		return nil, err
+	}
+	return readArchive(z)
+}
+
+// HasUsers reports whether anybody but the root user has access.
+func (a *Archive) HasUsers() bool {
+	return len(a.users)+len(a.serviceAccounts)+len(a.externalPolicies) > 0
+}
+
+func readArchive(z *zip.Reader) (*Archive, error) {
 	a := &Archive{}
 	// A missing file could hide a Deny, so all but the last are required.
 	missing := map[string]any{

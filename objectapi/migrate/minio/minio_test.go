@@ -37,10 +37,12 @@ func TestTranslatedPoliciesDecideAsMinIODoes(t *testing.T) {
 		{allowAll + `,{"Effect":"Deny","Action":"s3:*","Resource":"*","Condition":{"StringEquals":{"aws:groups":"guests"}}}`, "", "s3:GetObject b/k", 1},
 		{allowAll + `,{"Effect":"Deny","Action":"s3:*","Resource":"arn:aws:s3:::b/*"}`, "s3:ListBucket c", "s3:ListBucket b s3:DeleteBucket b", 0},
 		{allowAll + `,{"Effect":"Deny","Action":["s3:GetObject","s3:DeleteObject"],"Resource":"*"}`, "s3:PutObject b/k", "s3:GetObjectVersion b/k s3:DeleteObjectVersion b/k", 0},
+		{`{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"},{"Effect":"Allow","Action":"s3:*","Resource":"*","New":1}`, "s3:GetObject b/k", "s3:PutObject b/k", 1},
+		{`{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"},{"Effect":"Allow","Action":"s3:*","Resource":"*","Condition":{"Odd":{"s3:prefix":"a"}}}`, "s3:GetObject b/k", "s3:PutObject b/k", 1},
 		{allowAll + `,{"Effect":"Deny","Action":"s3:PutBucketPolicy","Resource":"*"}`, "", "s3:PutBucketAcl b s3:PutObjectAcl b/k", 0},
 	} {
 		notes := 0
-		doc, err := identityPolicy([]byte(`{"Statement":[`+c.statements+`]}`), func(string) { notes++ })
+		doc, err := identityPolicy([]byte(`{"Statement":[`+c.statements+`]}`), nil, func(string) { notes++ })
 		require.NoError(t, err)
 		require.Equal(t, c.notes, notes, c.statements)
 		for want, pairs := range map[bool]string{true: c.allowed, false: c.denied} {
@@ -61,7 +63,7 @@ func TestABucketPolicyOfMinIOIsForTheAnonymous(t *testing.T) {
 	notes := 0
 	doc, public, err := BucketPolicy([]byte(`{"Statement":[
 		{"Effect":"Allow","Principal":{"AWS":["*"]},"Action":"s3:GetObject","Resource":"arn:aws:s3:::b/*"},
-		{"Effect":"Allow","Principal":{"AWS":["arn:aws:iam:::user/ann"]},"Action":"s3:*","Resource":"arn:aws:s3:::b/*"}]}`), true, func(string) { notes++ })
+		{"Effect":"Allow","Principal":{"AWS":["arn:aws:iam:::user/ann"]},"Action":"s3:*","Resource":"arn:aws:s3:::b/*"}]}`), Bucket{"b", "b", true}, func(string) { notes++ })
 	require.NoError(t, err)
 	require.True(t, public)
 	require.Equal(t, 1, notes)
@@ -105,7 +107,8 @@ func TestUsers(t *testing.T) {
 	a, err := read(t, zipped(t, exported))
 	require.NoError(t, err)
 	var noted []string
-	req := a.Translate(Options{SourceKey: "admin", ForeignBuckets: []string{"ours"}, Note: func(entity, _ string) { noted = append(noted, entity) }})
+	note := func(entity, _ string) { noted = append(noted, entity) }
+	req := a.Translate(Options{SourceKey: "admin", ForeignBuckets: []string{"ours"}, Note: note, Omit: note})
 	require.Equal(t, []client.ImportedGroup{{Name: "idle"}}, req.Groups)
 	require.Equal(t, []client.ImportedUser{
 		{Name: "ann", Policies: []string{"all", foreignPolicy}, Groups: []string{"idle"}, Keys: []client.ImportedKey{{ID: "ann", Secret: "secret-of-ann", Inactive: true}}},
@@ -127,5 +130,17 @@ func TestADamagedArchiveIsRejected(t *testing.T) {
 	} {
 		_, err := read(t, archive)
 		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestPoliciesFollowARenamedBucket(t *testing.T) {
+	doc, err := identityPolicy([]byte(`{"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::old/*"},
+		{"Effect":"Deny","Action":"s3:PutObject","Resource":"arn:aws:s3:::ol*"}]}`), map[string]string{"old": "new"}, func(problem string) { t.Error(problem) })
+	require.NoError(t, err)
+	p, err := policy.Parse(policy.OfIdentity, doc)
+	require.NoError(t, err)
+	for request, want := range map[string]policy.Decision{"s3:GetObject new/k": policy.Allow, "s3:PutObject new/k": policy.Deny, "s3:GetObject old/k": policy.Silent} {
+		action, resource, _ := strings.Cut(request, " ")
+		require.Equal(t, want, p.Evaluate(&policy.Request{Action: action, Resource: "arn:aws:s3:::" + resource, Context: iam.Keys{}}), request)
 	}
 }

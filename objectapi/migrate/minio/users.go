@@ -25,7 +25,13 @@ type Options struct {
 	SourceKey string
 	// ForeignBuckets are not from the source. All imported users are denied them.
 	ForeignBuckets []string
-	// Note is told what is not carried over for an entity, such as "user ann".
+	// Renamed are the cluster's names of buckets that have another in the source.
+	Renamed map[string]string
+	// HasSourceKey says that the account already has SourceKey.
+	HasSourceKey bool
+	// Omit is told what is not carried over for an entity, such as "user ann".
+	Omit func(entity, problem string)
+	// Note is told what differs without changing anybody's access.
 	Note func(entity, problem string)
 }
 
@@ -60,11 +66,11 @@ func (a *Archive) Translate(o Options) client.ImportIAMRequest {
 	t.addRoot(keysOf)
 	for _, parent := range sortedKeys(keysOf) {
 		for _, k := range keysOf[parent] {
-			t.Note("service account "+k.ID, fmt.Sprintf("its user %q is not in the archive; if that is MinIO's root user, migrate with its key", parent))
+			t.Omit("service account "+k.ID, fmt.Sprintf("its user %q is not in the archive; if that is MinIO's root user, migrate with its key", parent))
 		}
 	}
 	for _, name := range sortedKeys(a.externalPolicies) {
-		t.Note("user "+name, "users of LDAP and OpenID are not copied; give them roles")
+		t.Omit("user "+name, "users of LDAP and OpenID are not copied; give them roles")
 	}
 	return t.out
 }
@@ -81,10 +87,10 @@ func (t *translation) addPolicies() {
 	for _, name := range sortedKeys(t.policies) {
 		note := func(problem string) {
 			if used[name] || !slices.Contains(builtIn, name) {
-				t.Note("policy "+name, problem)
+				t.Omit("policy "+name, problem)
 			}
 		}
-		switch doc, err := identityPolicy(t.policies[name], note); {
+		switch doc, err := identityPolicy(t.policies[name], t.Renamed, note); {
 		case err != nil:
 			note(err.Error())
 		case doc == nil:
@@ -142,13 +148,13 @@ func (t *translation) addGroups() (groupsOf map[string][]string) {
 func (t *translation) serviceKeys() map[string][]client.ImportedKey {
 	keysOf := map[string][]client.ImportedKey{}
 	for _, id := range sortedKeys(t.serviceAccounts) {
-		s, note := t.serviceAccounts[id], func(problem string) { t.Note("service account "+id, problem) }
+		s, note := t.serviceAccounts[id], func(problem string) { t.Omit("service account "+id, problem) }
 		k := client.ImportedKey{ID: id, Secret: s.SecretKey, Inactive: s.Status != "on" && s.Status != "enabled"}
 		if s.Expiration.Unix() > 0 {
 			k.Expires = s.Expiration
 		}
 		if own := len(s.SessionPolicy) > 0 && string(s.SessionPolicy) != "null"; own || s.Claims.Policy == "embedded-policy" {
-			doc, err := identityPolicy(s.SessionPolicy, note)
+			doc, err := identityPolicy(s.SessionPolicy, t.Renamed, note)
 			if err != nil || doc == nil {
 				note("it is not copied, because its policy allows nothing in S3 or cannot be read")
 				continue
@@ -172,7 +178,9 @@ func (t *translation) addRoot(keysOf map[string][]client.ImportedKey) {
 	if _, isService := t.serviceAccounts[name]; isUser || isService {
 		return
 	}
-	t.Note("user "+name, "MinIO's root key is not in the archive; if applications use it, add it with `cairn iam key add --import`")
+	if !t.HasSourceKey {
+		t.Omit("user "+name, "MinIO's root key is not in the archive; if applications use it, add it with `cairn iam key add --import`")
+	}
 	if keys := keysOf[name]; len(keys) > 0 {
 		all := statement{Effect: "Allow", Action: list[string]{"s3:*"}, Resource: list[string]{authz.ARNPrefix + "*"}}
 		t.addUser(client.ImportedUser{Name: name, Policies: []string{t.addOwnPolicy(rootPolicy, all)}, Keys: keys})

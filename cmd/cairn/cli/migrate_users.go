@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/objectapi/migrate"
+	"github.com/cairn-storage/cairn/objectapi/migrate/minio"
+)
+
+// importUsers copies an archive's users into an account. key is the source's access key.
+func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migration, archive *minio.Archive, account, key string, report *migrateReport) error {
+	if m.OtherSource() {
+		report.omitEntity("users", "they are not copied, because earlier runs found another store at "+m.Host+
+			" and this one would replace its users; reach this one by another host name, or give --adopt if it is the same")
+		return nil
+	}
+	keys, _ := api.ListAccessKeys(ctx, cmp.Or(account, "root")) // without them, the root key is reported as missing
+	req := archive.Translate(minio.Options{
+		SourceKey: key, HasSourceKey: slices.ContainsFunc(keys, func(k client.AccessKey) bool { return k.ID == key && !k.Inactive }),
+		ForeignBuckets: m.ForeignBuckets(), Renamed: m.Renamed(), Omit: report.omitEntity, Note: report.noteEntity,
+	})
+	req.Account, req.Path, req.NoDelete = account, "/migrated/"+m.Host+"/", m.NoDelete
+	defer showProgress(g.err, func() string { return fmt.Sprintf("importing %d users", len(req.Users)) })()
+
+	req.DryRun = true
+	result, err := api.ImportIAM(ctx, req)
+	if err != nil {
+		return err
+	}
+	noneInCommon := result.Revoked > 0 && result.Revoked == result.Earlier && m.MaxDelete < 100
+	if noneInCommon || m.TooMany(int64(result.Revoked), int64(result.Earlier)) {
+		report.omitEntity("users", fmt.Sprintf("the archive lacks %d of the %d users of earlier runs, so no user is changed; if they were deleted on purpose, give --max-delete 100",
+			result.Revoked, result.Earlier))
+		return nil
+	}
+	if !m.DryRun {
+		req.DryRun = false
+		result, err = api.ImportIAM(ctx, req)
+	}
+	if err != nil {
+		return err
+	}
+	for _, s := range result.Skipped {
+		report.omitEntity(s.Kind+" "+s.Name, "it is not copied: "+s.Reason)
+	}
+	for _, r := range result.Renamed {
+		report.noteEntity(r.Kind+" "+r.Name, "its name in Cairn is "+r.As)
+	}
+	if result.Kept > 0 {
+		report.noteEntity("users", fmt.Sprintf("%d access keys that the archive lacks are kept because of --no-delete", result.Kept))
+	}
+	report.Users, report.Groups, report.Policies, report.Revoked = result.Users, result.Groups, result.Policies, result.Revoked
+	return nil
+}
