@@ -37,7 +37,9 @@ func generated(step int, extra string, listed func()) s3client.Client {
 		q := r.URL.Query()
 		switch {
 		case r.URL.Path == "/":
-			return 200, "<ListAllMyBucketsResult><Buckets><Bucket><Name>big</Name></Bucket></Buckets></ListAllMyBucketsResult>"
+			return 200, "<ListAllMyBucketsResult><Buckets><Bucket><Name>big</Name><CreationDate>then</CreationDate></Bucket></Buckets></ListAllMyBucketsResult>"
+		case q.Has(wire.RecordQuery):
+			return 200, "<Migration><Bucket>big</Bucket><Created>then</Created></Migration>"
 		case q.Has("uploads"):
 			return 200, "<ListMultipartUploadsResult/>"
 		case !q.Has("versions") && !q.Has("list-type"):
