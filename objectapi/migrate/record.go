@@ -74,9 +74,10 @@ func (b *bucket) recordSetting(ctx context.Context, name, digest string) error {
 
 // cluster returns a client of the cluster to which the bucket's policy does not apply, if a run copied it.
 func (b *bucket) cluster() s3client.Client {
+	policy := b.policy
 	return s3client.Client{Endpoint: b.To.Endpoint, Transport: outbound.Doer(func(r *http.Request) (*http.Response, error) {
-		if b.policy != "" {
-			r.Header.Set(wire.PolicyHeader, b.policy)
+		if policy != "" {
+			r.Header.Set(wire.PolicyHeader, policy)
 		}
 		return b.To.Transport.RoundTrip(r)
 	})}

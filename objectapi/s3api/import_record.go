@@ -33,7 +33,7 @@ func (q *request) putMigration() error {
 // checkRecordRequest relies on readImport, which admits the header only from a migration.
 func (q *request) checkRecordRequest() error {
 	if q.header(wire.ImportHeader) == "" {
-		return notImplemented("The operation ?" + wire.RecordQuery + " outside of `cairn migrate`")
+		return invalidRequest("Only `cairn migrate` can read or write the record of a migration.")
 	}
 	return q.requireV4("Recording the source of a bucket")
 }
