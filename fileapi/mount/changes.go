@@ -127,3 +127,25 @@ func (n *inode) told(a *machine.Attr) {
 	}
 	n.mu.size, n.mu.time = a.Size, a.Mtime
 }
+
+// versions are those of a file's data after one, up to another.
+type versions struct{ after, last uint64 }
+
+func (v *versions) add(next uint64) {
+	if next != v.last+1 {
+		v.after = next - 1
+	}
+	v.last = next
+}
+
+// OnlyWrittenHere reports whether nothing but this mount's writes has changed an open file between two
+// versions of its data. It may not know, and then reports false.
+func (fs *FS) OnlyWrittenHere(no machine.Ino, from, to uint64) bool {
+	n := fs.inodes.get(no)
+	if n == nil {
+		return false
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return from == to || n.mu.own.after <= from && from < to && to <= n.mu.own.last
+}

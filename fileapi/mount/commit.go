@@ -111,6 +111,7 @@ func (n *inode) finish(batch []*piece, w *machine.Written, err error) {
 		n.mu.errs++
 	} else {
 		n.mu.data = max(n.mu.data, w.Data)
+		n.mu.own.add(w.Data)
 	}
 	n.mu.commit = n.fs.commits.Add(1)
 	n.mu.pieces = append([]*piece(nil), n.mu.pieces[len(batch):]...)
@@ -184,11 +185,13 @@ func (n *inode) send(x *machine.Write, era int, a *along) (*machine.Written, err
 	x.Caller, x.Mtime = n.mu.who, n.mu.mtime
 	n.mu.Unlock()
 	c := n.fs.leases.change(n.no, data)
+	var began time.Time
 	w, err := do(n.fs.ctx, n.fs, !x.Append && len(x.Blobs) == 0, func(ctx context.Context, s machine.SessionID) (*machine.Written, error) {
 		if n.era() != era {
 			return nil, lostLocks(n.no)
 		}
 		x.Session = s
+		began = time.Now()
 		if a != nil {
 			return n.fs.rows.WriteAttr(ctx, &machine.WriteAttr{Write: *x, Then: a.set})
 		}
@@ -202,5 +205,7 @@ func (n *inode) send(x *machine.Write, era int, a *along) (*machine.Written, err
 		c.wrote = written(x, w)
 	}
 	c.end(&w.Attr)
+	n.fs.session.clock.observe(began, w.Ctime)
+	n.fs.session.clock.await(x.Mtime)
 	return w, nil
 }

@@ -8,8 +8,8 @@
 //     names and attributes is one command of the machine, or a part of one: see
 //     "Delegations". Questions are answered from memory only under a lease, which others recall
 //     before they change anything.
-//   - Written bytes are in memory until close(2), fsync(2), truncation, unlocking, 16 MiB, or
-//     3 to 4 seconds. Then they are committed in the order of writing, in as few commands as
+//   - Written bytes are in memory until close(2), fsync(2), truncation, unlocking, a new name,
+//     16 MiB, or 3 to 4 seconds. Then they are committed in the order of writing, in as few commands as
 //     that takes, and every reader sees them. This mount sees them at once. Attributes that
 //     are set behind them go with the last.
 //   - Flush, Sync and every change of names and attributes return when they are committed, or with

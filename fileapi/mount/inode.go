@@ -38,14 +38,15 @@ type inode struct {
 		along       *along        // goes with them; nil: nothing
 		moved       chan struct{} // closed when done grows
 
-		told   int    // so many of pieces are in the attributes already: see stage
-		commit uint64 // what fs.commits was after the last one
-		data   uint64 // the version of the file's data that is known
-		size   uint64 // what the kernel was told last, with time
-		time   int64  // of change; 0: nothing
-		err    error  // why written bytes were dropped
-		errs   int    // how often
-		era    int    // counts the sessions that ended and had locks here
+		told   int      // so many of pieces are in the attributes already: see stage
+		commit uint64   // what fs.commits was after the last one
+		data   uint64   // the version of the file's data that is known
+		own    versions // the latest in a row that this mount has made
+		size   uint64   // what the kernel was told last, with time
+		time   int64    // of change; 0: nothing
+		err    error    // why written bytes were dropped
+		errs   int      // how often
+		era    int      // counts the sessions that ended and had locks here
 
 		failing  bool     // the last commit of pieces failed
 		reported int      // of errs, those that some program was told
@@ -135,7 +136,7 @@ func (n *inode) write(ctx context.Context, who *machine.Caller, era int, p []byt
 	if len(n.mu.pieces) == 0 || n.mu.who.UID == 0 { // set-id bits go if anybody else wrote
 		n.mu.who = *who
 	}
-	n.mu.mtime = n.fs.session.groupTime()
+	n.mu.mtime = n.fs.session.clock.now()
 	if len(n.mu.pieces) == 0 {
 		defer n.recordLocked()
 	}

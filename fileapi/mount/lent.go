@@ -100,7 +100,7 @@ func kept(who machine.Caller) machine.Caller {
 }
 
 // now returns a time for a change that is behind that of the last one.
-func (l *leases) now(a *machine.Attr) int64 { return max(l.fs.session.groupTime(), a.Ctime) }
+func (l *leases) now(a *machine.Attr) int64 { return max(l.fs.session.clock.now(), a.Ctime) }
 
 // make reports dry if only a number for the inode is missing.
 func (l *leases) make(x *machine.Make) (_ *machine.Made, _ *promise, dry bool) {

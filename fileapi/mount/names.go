@@ -155,6 +155,9 @@ func (fs *FS) makeNow(ctx context.Context, x *machine.Make) (*machine.Made, erro
 
 // Link gives an inode a further name.
 func (fs *FS) Link(ctx context.Context, x *machine.Link) (*machine.Attr, error) {
+	if err := fs.flushBeforeNaming(ctx, x.Ino); err != nil {
+		return nil, err
+	}
 	link, err := fs.linker(ctx, x.Ino)
 	if err != nil {
 		return nil, err
@@ -221,6 +224,9 @@ func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, 
 
 // Rename moves a name. What it replaces stays while it is open here.
 func (fs *FS) Rename(ctx context.Context, x *machine.Rename) (*machine.Renamed, error) {
+	if err := fs.flushBeforeRename(ctx, x); err != nil {
+		return nil, err
+	}
 	if err := fs.prepare(ctx, x.Dir, x.ToDir); err != nil {
 		return nil, err
 	}

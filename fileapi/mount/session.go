@@ -21,6 +21,7 @@ type session struct {
 	replacing chan struct{} // holds one token while a session is opened
 	replaced  chan struct{} // tells run that it was, or that a rest is over
 	rest      resting
+	clock     clock
 	final     atomic.Bool // the mount is closing, so it is not replaced any more
 
 	mu      sync.Mutex
@@ -28,7 +29,6 @@ type session struct {
 	former  machine.SessionID // that it replaces, until the cluster has been told; see [machine.Protect]
 	until   time.Time         // when the lease runs out, by our own clock
 	said    store.Time        // the Now of the last reply
-	skew    time.Duration     // of group time to our own clock
 	renewed chan struct{}     // closed when until grows
 }
 
@@ -76,7 +76,8 @@ func (s *session) note(was, number machine.SessionID, began time.Time, now store
 	}
 	s.number, s.said = number, now
 	s.recordLocked()
-	s.until, s.skew = began.Add(s.fs.cfg.Lease), now.Std().Sub(time.Now())
+	s.until = began.Add(s.fs.cfg.Lease)
+	s.clock.observe(began, now.Std().UnixNano())
 	close(s.renewed)
 	s.renewed = make(chan struct{})
 }
@@ -85,13 +86,6 @@ func (s *session) id() machine.SessionID {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.number
-}
-
-// groupTime returns about what the group's clock says now, in nanoseconds.
-func (s *session) groupTime() int64 {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return time.Now().Add(s.skew).UnixNano()
 }
 
 // replace opens another session in the place of old, unless somebody did.

@@ -17,7 +17,7 @@ type State struct {
 	Session  machine.SessionID
 	Lease    time.Duration
 	Said     store.Time    // see session
-	Skew     time.Duration // see session
+	Skew     time.Duration // see clock.offset
 	Doubted  bool          // see leases.doubt
 	Unlisted bool          // see leases
 	Lost     []byte        // see writeBehind.lost, as [store.AppendError] has it
@@ -76,7 +76,7 @@ func (fs *FS) Pause(ctx context.Context, files []File) (*State, error) {
 	if until.Before(began.Add(fs.cfg.Lease)) {
 		return nil, &store.Error{Op: "pause mount", Kind: store.KindUnavailable, Hint: "the cluster does not respond; see `cairn status`"}
 	}
-	st := &State{Session: number, Lease: fs.cfg.Lease, Said: fs.session.said, Skew: fs.session.skew}
+	st := &State{Session: number, Lease: fs.cfg.Lease, Said: fs.session.said, Skew: fs.session.clock.offset()}
 	for _, f := range files {
 		st.Files = append(st.Files, f.(*handle).pass())
 	}
@@ -105,7 +105,8 @@ func Continue(cfg Config, st *State) (*FS, []File) {
 	fs.rest = func() <-chan struct{} { return ended }
 
 	s := &fs.session
-	s.number, s.said, s.skew = st.Session, st.Said, st.Skew
+	s.number, s.said = st.Session, st.Said
+	s.clock.assume(st.Skew)
 	s.replaced <- struct{}{} // the lease runs by the clock of the other process: renew it at once
 	for _, l := range st.Locks {
 		fs.locks.add(l.Ino, lockOwner{l.Owner, l.Flock})

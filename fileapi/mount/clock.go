@@ -1,0 +1,78 @@
+package mount
+
+import (
+	"sync"
+	"time"
+)
+
+const (
+	// groupTick is the resolution of group time.
+	groupTick = time.Millisecond
+	// driftDivisor bounds how fast the host's clock drifts from group time: 50 ppm.
+	driftDivisor = 20_000
+	// maxLead is how far a timestamp may be ahead of group time, and so the longest wait for it.
+	maxLead = 100 * time.Millisecond
+)
+
+// clock gives the timestamps of changes that are committed later, such as buffered writes. They must
+// keep the order of events between hosts, or make(1) misses a change.
+//
+// Each reply that carries group time bounds the offset to the host's clock from both sides. A
+// timestamp uses the upper bound, so it is not before anything that has already happened. A change
+// is acknowledged only when the lower bound has reached its timestamp, so it is not after anything
+// that happens next. The bounds are about one commit apart, which the commit itself uses up.
+type clock struct {
+	mu        sync.Mutex
+	low, high time.Duration // bounds of group time minus the host's time
+	measured  time.Time     // when they were last narrowed; zero: never
+	last      int64         // the latest timestamp given
+}
+
+// observe takes the group time, in nanoseconds, of a command that was sent at began and has just
+// been answered.
+func (c *clock) observe(began time.Time, group int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	low := time.Duration(group - now.UnixNano())
+	high := time.Duration(group-began.UnixNano()) + groupTick - 1
+	drift := now.Sub(c.measured) / driftDivisor
+	oldLow, oldHigh := c.low-drift, c.high+drift
+	if !c.measured.IsZero() && low <= oldHigh && oldLow <= high {
+		low, high = max(low, oldLow), min(high, oldHigh)
+	} else if c.last > now.UnixNano()+int64(high+maxLead) {
+		c.last = 0 // one of the clocks was set
+	}
+	c.low, c.high, c.measured = low, min(high, low+maxLead), now
+}
+
+// now returns the timestamp for a change, in nanoseconds. Like group time it has whole milliseconds
+// and does not decrease.
+func (c *clock) now() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.last = max(c.last, time.Now().Add(c.high).Truncate(groupTick).UnixNano())
+	return c.last
+}
+
+// await returns when group time has surely reached a timestamp. One that is too far ahead stems from
+// a clock that has been set back since, and is not waited for.
+func (c *clock) await(stamp int64) {
+	if lead := time.Duration(stamp - time.Now().Add(c.offset()).UnixNano()); lead > 0 && lead <= maxLead {
+		time.Sleep(lead)
+	}
+}
+
+// offset returns the lower bound.
+func (c *clock) offset() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.low
+}
+
+// assume sets the offset that holds until the first reply.
+func (c *clock) assume(offset time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.low, c.high = offset, offset
+}
