@@ -16,8 +16,13 @@ import (
 func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		fresh := b.fs.Fresh(b.inode(in.NodeId), in.Pid)
+		if b.node(b.inode(in.NodeId)) != in.NodeId {
+			fresh = 0 // notices do not reach an alias
+		}
+		began := b.pages.begin(in.Pid)
 		a, err := b.fs.Attr(ctx, b.inode(in.NodeId))
 		if err == nil {
+			b.pages.show(a, began)
 			fill(&out.Attr, a)
 			out.SetTimeout(max(fresh, time.Duration(valid(a))))
 		}
@@ -28,10 +33,12 @@ func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.A
 // Statx is stat for who wants to know when a file was made.
 func (b *bridge) Statx(cancel <-chan struct{}, in *fuse.StatxIn, out *fuse.StatxOut) fuse.Status {
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
+		began := b.pages.begin(in.Pid)
 		a, err := b.fs.Attr(ctx, b.inode(in.NodeId))
 		if err != nil {
 			return err
 		}
+		b.pages.show(a, began)
 		out.Statx = fuse.Statx{
 			Mask: unix.STATX_BASIC_STATS | unix.STATX_BTIME,
 			Ino:  uint64(a.Ino), Mode: uint16(types[a.Type]) | a.Mode, Nlink: a.Links, Uid: a.UID, Gid: a.GID,
@@ -55,11 +62,18 @@ func (b *bridge) SetAttr(cancel <-chan struct{}, in *fuse.SetAttrIn, out *fuse.A
 		Atime: nanoseconds(in.Atime, in.Atimensec), Mtime: nanoseconds(in.Mtime, in.Mtimensec),
 	}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
+		began := b.pages.begin(in.Pid)
 		a, err := b.fs.SetAttr(ctx, x)
-		if err == nil {
-			fill(&out.Attr, a)
+		if err != nil {
+			return err
 		}
-		return err
+		if x.Set&machine.SetSize != 0 {
+			b.pages.truncated(a.Ino, a.Size)
+		} else {
+			b.pages.show(a, began)
+		}
+		fill(&out.Attr, a)
+		return nil
 	})
 }
 
@@ -136,8 +150,10 @@ func seconds(ns int64) (uint64, uint32) {
 	return uint64(t.Unix()), uint32(t.Nanosecond())
 }
 
-// enter translates an entry. A number is never used twice, so there are no generations.
-func (b *bridge) enter(out *fuse.EntryOut, a *machine.Attr) {
+// enter translates an entry; began is for [pages.show]. A number is never used twice, so there are no
+// generations.
+func (b *bridge) enter(out *fuse.EntryOut, a *machine.Attr, began ticket) {
+	b.pages.show(a, began)
 	*out = fuse.EntryOut{NodeId: b.node(a.Ino), AttrValidNsec: valid(a)}
 	fill(&out.Attr, a)
 }

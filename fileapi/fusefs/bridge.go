@@ -19,6 +19,8 @@ type bridge struct {
 	root  machine.Ino
 	// grant is what the mount may do.
 	grant   guard.Grant
+	pages   pages
+	dirs    *follower // nil if the filesystem has [Numbering]
 	log     *slog.Logger
 	open    handles
 	running running
@@ -26,10 +28,13 @@ type bridge struct {
 }
 
 // inode returns the inode of a node id. They are the same but for the root, which has
-// a fixed one that no inode has.
+// a fixed one that no inode has, and for aliases: see directories.go.
 func (b *bridge) inode(node uint64) machine.Ino {
 	if node == fuse.FUSE_ROOT_ID {
 		return b.root
+	}
+	if b.dirs != nil && isAlias(node) {
+		return aliased(node)
 	}
 	return machine.Ino(node)
 }
@@ -41,8 +46,17 @@ func (b *bridge) node(n machine.Ino) uint64 {
 	return uint64(n)
 }
 
-// Forget is for filesystems that count.
+// movable reports whether an inode is a directory whose place is kept track of.
+func (b *bridge) movable(a *machine.Attr) bool {
+	return b.dirs != nil && a.Type == machine.TypeDir && a.Ino != b.root && !a.Ino.Past()
+}
+
+// Forget says that the kernel has let go of a node.
 func (b *bridge) Forget(node, times uint64) {
+	b.pages.forget(b.inode(node))
+	if b.dirs != nil {
+		b.dirs.forget(node, times)
+	}
 	if f, ok := b.fs.(Numbering); ok {
 		f.Forget(b.inode(node), times)
 	}

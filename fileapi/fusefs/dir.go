@@ -47,14 +47,20 @@ func (b *bridge) ReadDir(cancel <-chan struct{}, in *fuse.ReadIn, out *fuse.DirE
 // ReadDirPlus lists a directory with attributes. To the kernel each entry that has
 // them is looked up.
 func (b *bridge) ReadDirPlus(cancel <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
+	began := b.pages.begin(in.Pid)
 	page, status := b.page(cancel, in, int(in.Size)/plusEntrySize, true)
 	for i := range page {
 		e := out.AddDirLookupEntry(dirEntry(&page[i]))
 		if e == nil {
 			break
 		}
-		if a := page[i].Attr; a != nil {
-			b.enter(e, a)
+		a := page[i].Attr
+		if a == nil {
+			continue
+		}
+		b.enter(e, a, began)
+		if b.movable(a) {
+			e.NodeId = b.dirs.listed(a.Ino, place{in.NodeId, page[i].Name})
 		}
 	}
 	return status

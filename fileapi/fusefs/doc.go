@@ -1,7 +1,7 @@
 // Package fusefs puts a [Filesystem] before the Linux kernel through FUSE. It is
-// thin: it translates requests, errors and locks, and keeps nothing but which files
-// are open. Node ids are inode numbers, so there is no tree of paths to keep, and a
-// FORGET matters only to a filesystem with [Numbering].
+// thin: it translates requests, errors and locks, and keeps little more than which files
+// are open. Node ids are inode numbers, except for directories that another host has
+// moved: see directories.go and follow.go.
 //
 // # Promises
 //
@@ -15,10 +15,10 @@
 // that is on its way while the kernel is told so counts for nothing, which it sees to itself. Who
 // has asked goes on with the pages that are there, so the kernel is only ever told to forget what
 // it has surely taken before: see [mount.FS.Fresh].
-// Pages are dropped when the time or the size of a file has changed, and when it is opened,
+// Pages are dropped before attributes show another host's change (pages.go), and when a file is opened,
 // unless [mount.File.Kept] says that they are right. For what is mapped, the kernel is told
-// what has changed elsewhere. That is never done inside a request: the kernel takes the locks
-// of pages to forget them, and holds these for requests.
+// what has changed elsewhere. No read waits for that: the kernel takes the locks
+// of pages to forget them, and holds these for reads.
 //
 // The one exception is a directory's attributes, which are good for two ticks of the
 // kernel's clock. Whoever comes by a path asks for them anew all the same; but a process that

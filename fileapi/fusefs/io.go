@@ -14,6 +14,7 @@ const maxCopy = 1 << 31
 // Read reads into the buffer that goes to the kernel.
 func (b *bridge) Read(cancel <-chan struct{}, in *fuse.ReadIn, p []byte) (fuse.ReadResult, fuse.Status) {
 	h, n := b.open.get(in.Fh), 0
+	b.pages.read(h.ino)
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		n, err = h.Read(ctx, p, int64(in.Offset))
 		return err
@@ -29,16 +30,21 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	if in.Flags&syscall.O_APPEND != 0 {
 		off = -1
 	}
+	direct := in.WriteFlags&fuse.WRITE_LOCKOWNER != 0 // only a write that bypasses the page cache names its lock owner
+	if direct {
+		b.pages.bypass(h.ino)
+	}
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		if n, err = h.Write(ctx, p, off); n > 0 {
 			return nil
 		}
 		return err
 	})
-	// Only a write that bypasses the page cache names its lock owner. Any other keeps its page
-	// locked, and the notice would wait for that. With O_DIRECT, only a write that starts inside a
-	// page can follow a partial one.
-	if direct := in.WriteFlags&fuse.WRITE_LOCKOWNER != 0; direct && n > 0 && (off < 0 || off%int64(os.Getpagesize()) != 0) {
+	switch {
+	case n == 0, in.WriteFlags&fuse.WRITE_CACHE != 0:
+	case !direct:
+		b.pages.wrote(h.ino, int64(in.Offset), in.Pid)
+	case off < 0 || off%int64(os.Getpagesize()) != 0: // only a write that starts inside a page can follow a partial one
 		b.kernel.forgetTail(in.NodeId, int64(in.Offset))
 	}
 	return uint32(n), status

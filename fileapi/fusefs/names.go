@@ -10,14 +10,27 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// entry runs a request that answers with an entry.
-func (b *bridge) entry(h *fuse.InHeader, cancel <-chan struct{}, out *fuse.EntryOut, f func(context.Context) (*machine.Attr, error)) fuse.Status {
+// entry runs a request that answers with the entry of a name.
+func (b *bridge) entry(h *fuse.InHeader, cancel <-chan struct{}, name string, out *fuse.EntryOut, f func(context.Context) (*machine.Attr, error)) fuse.Status {
 	return b.do(h, cancel, func(ctx context.Context) error {
+		began := b.pages.begin(h.Pid)
 		a, err := f(ctx)
-		if err == nil {
-			b.enter(out, a)
+		if err != nil {
+			return err
 		}
-		return err
+		b.enter(out, a, began)
+		switch {
+		case b.dirs == nil:
+		case !b.movable(a):
+			b.dirs.vacate(place{h.NodeId, name})
+		case name == ".":
+			out.NodeId = b.dirs.again(h.NodeId)
+		case name == "..":
+			out.NodeId = b.dirs.again(b.dirs.latest(a.Ino))
+		default:
+			out.NodeId = b.dirs.found(a.Ino, place{h.NodeId, name}, h.Pid)
+		}
+		return nil
 	})
 }
 
@@ -41,7 +54,10 @@ func (b *bridge) handled(ctx context.Context, n machine.Ino, above bool) (*machi
 // Lookup finds the inode that has a name. For "." and ".." the kernel asks when it has forgotten what
 // a handle is of.
 func (b *bridge) Lookup(cancel <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
-	return b.entry(in, cancel, out, func(ctx context.Context) (*machine.Attr, error) {
+	if b.dirs != nil {
+		b.dirs.await(in.Pid)
+	}
+	return b.entry(in, cancel, name, out, func(ctx context.Context) (*machine.Attr, error) {
 		if name == "." || name == ".." {
 			return b.handled(ctx, b.inode(in.NodeId), name == "..")
 		}
@@ -58,7 +74,7 @@ func (b *bridge) Lookup(cancel <-chan struct{}, in *fuse.InHeader, name string, 
 
 func (b *bridge) make(in *fuse.InHeader, cancel <-chan struct{}, x *machine.Make, out *fuse.EntryOut) fuse.Status {
 	x.Caller, x.Dir, x.Exclusive = b.caller(in), b.inode(in.NodeId), true
-	return b.entry(in, cancel, out, func(ctx context.Context) (*machine.Attr, error) {
+	return b.entry(in, cancel, x.Name, out, func(ctx context.Context) (*machine.Attr, error) {
 		m, err := b.fs.Make(ctx, x)
 		if err != nil {
 			return nil, err
@@ -101,7 +117,7 @@ func (b *bridge) Readlink(cancel <-chan struct{}, in *fuse.InHeader) (target []b
 // Link gives an inode a further name.
 func (b *bridge) Link(cancel <-chan struct{}, in *fuse.LinkIn, name string, out *fuse.EntryOut) fuse.Status {
 	x := &machine.Link{Caller: b.caller(&in.InHeader), Ino: b.inode(in.Oldnodeid), Dir: b.inode(in.NodeId), Name: name}
-	return b.entry(&in.InHeader, cancel, out, func(ctx context.Context) (*machine.Attr, error) { return b.fs.Link(ctx, x) })
+	return b.entry(&in.InHeader, cancel, name, out, func(ctx context.Context) (*machine.Attr, error) { return b.fs.Link(ctx, x) })
 }
 
 func (b *bridge) remove(cancel <-chan struct{}, in *fuse.InHeader, name string, directory bool) fuse.Status {
@@ -133,6 +149,9 @@ func (b *bridge) Rename(cancel <-chan struct{}, in *fuse.RenameIn, name, to stri
 	}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		_, err := b.fs.Rename(ctx, x)
+		if err == nil && b.dirs != nil {
+			b.dirs.renamed(place{in.NodeId, name}, place{in.Newdir, to}, x.Exchange)
+		}
 		return err
 	})
 }

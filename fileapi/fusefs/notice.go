@@ -2,7 +2,6 @@ package fusefs
 
 import (
 	"encoding/binary"
-	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
@@ -29,25 +28,7 @@ func (c *connection) forget(b *bridge) func(mount.Change) {
 // and its answer moves the end of the file. Readers would then get the zeros that fill the cached
 // last page, so this must come before the answer.
 func (c *connection) forgetTail(node uint64, off int64) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		c.notify(fuse.NOTIFY_INVAL_INODE, &fuse.NotifyInvalInodeOut{Ino: node, Off: off}, "")
-	}()
-	// The notice waits for reads of those pages, which nobody answers during a pause.
-	for tick := time.Tick(drainStep); ; {
-		select {
-		case <-done:
-			return
-		case <-tick:
-		}
-		c.mu.Lock()
-		paused := c.paused
-		c.mu.Unlock()
-		if paused {
-			return
-		}
-	}
+	c.unlessPaused(func() { c.dropPages(node, off) })
 }
 
 // notify sends a notice: an answer to nothing, with its code where else an error is.

@@ -16,6 +16,10 @@ import (
 // that writes go on side by side.
 func (b *bridge) opened(f mount.File, n machine.Ino, flags uint32, out *fuse.OpenOut) {
 	out.Fh = b.open.add(&handle{File: f, ino: n, writable: flags&syscall.O_ACCMODE != syscall.O_RDONLY})
+	b.pages.opened(n)
+	if flags&syscall.O_TRUNC != 0 {
+		b.pages.truncated(n, 0)
+	}
 	if flags&(syscall.O_APPEND|syscall.O_DIRECT) != 0 {
 		out.OpenFlags = fuse.FOPEN_DIRECT_IO | fuse.FOPEN_PARALLEL_DIRECT_WRITES
 	} else if f.Kept() {
@@ -42,9 +46,10 @@ func (b *bridge) Create(cancel <-chan struct{}, in *fuse.CreateIn, name string, 
 		Mode: uint16(in.Mode & machine.ModeAll), Umask: umask(in.Umask), Exclusive: in.Flags&syscall.O_EXCL != 0,
 	}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
+		began := b.pages.begin(in.Pid)
 		m, f, err := b.fs.Create(ctx, x, in.Flags)
 		if err == nil {
-			b.enter(&out.EntryOut, &m.Attr)
+			b.enter(&out.EntryOut, &m.Attr, began)
 			b.opened(f, m.Ino, in.Flags, &out.OpenOut)
 		}
 		return err
@@ -73,6 +78,7 @@ func (b *bridge) end(h *handle) { h.ended.Do(func() { b.close(h) }) }
 func (b *bridge) close(h *handle) {
 	h.closing.Store(true)
 	h.record()
+	b.pages.closed(h.ino)
 	var err error
 	for _, o := range h.owners {
 		err = errors.Join(err, b.open.holders.release(h, o))

@@ -40,6 +40,7 @@ const (
 // do runs a request. The kernel reports the first signal only, so from then on we
 // look every step whether the caller is about to die.
 func (b *bridge) do(h *fuse.InHeader, cancel <-chan struct{}, f func(context.Context) error) fuse.Status {
+	b.dirs.stir()
 	b.running.begin(h)
 	defer b.running.end(h)
 	err := f(interrupt(cancel))

@@ -117,6 +117,11 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 		return nil, err
 	}
 	b.kernel = kernel
+	b.pages.shared, _ = fs.(Shared)
+	b.pages.kernel, b.pages.files = kernel, make(map[machine.Ino]*cachedFile)
+	if _, ok := fs.(Numbering); !ok {
+		b.dirs = newFollower(b, dir, newDirectories(o.Ledger))
+	}
 	fs.OnChange(kernel.forget(b))
 	s := &Server{dir: dir, bridge: b, kernel: kernel, left: make(chan struct{}), served: make(chan struct{})}
 	go s.end()
@@ -133,6 +138,7 @@ func (s *Server) end() {
 		return
 	case <-s.kernel.cut:
 	}
+	_ = s.bridge.dirs.stop(context.Background())                                  // it fails only with its context
 	_ = s.kernel.drain(context.Background(), func(*message) bool { return true }) // nobody waits for answers
 	for _, h := range s.bridge.open.takeAll() {
 		s.bridge.end(h)

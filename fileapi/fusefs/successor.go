@@ -18,6 +18,8 @@ type State struct {
 	// Waiting are requests of those who wait for a lock, as the kernel sent them. They get their
 	// answer from whoever goes on.
 	Waiting [][]byte
+	// Directories are those that the kernel has. Older releases do not pass them on.
+	Directories []Directory `json:",omitempty"`
 }
 
 // OpenFile is a file that a program has open.
@@ -33,11 +35,19 @@ type OpenFile struct {
 // programs ask, and they wait. The files are those of the state, in its order. If ctx ends before,
 // or it fails, the server goes on.
 func (s *Server) Pause(ctx context.Context) (*State, []mount.File, error) {
-	if err := s.kernel.pause(ctx); err != nil {
+	err := s.bridge.dirs.stop(ctx)
+	if err == nil {
+		err = s.kernel.pause(ctx)
+	}
+	if err != nil {
+		s.bridge.dirs.start()
 		return nil, nil, &store.Error{Op: "pause mount", Kind: store.KindTimeout, Resource: s.dir, Err: err, Hint: "a request is taking too long; see `cairn status`"}
 	}
 	s.releasing.Wait()
 	st, files := &State{Init: s.kernel.init, Waiting: s.kernel.back}, []mount.File(nil)
+	if s.bridge.dirs != nil {
+		st.Directories = s.bridge.dirs.pass()
+	}
 	for at, h := range s.bridge.open.list {
 		if h != nil && !h.closing.Load() {
 			st.Files = append(st.Files, OpenFile{Place: uint64(at), Ino: h.ino, Owners: h.owners})
@@ -51,6 +61,7 @@ func (s *Server) Pause(ctx context.Context) (*State, []mount.File, error) {
 func (s *Server) Resume() {
 	s.finishReleases()
 	s.kernel.resume()
+	s.bridge.dirs.start()
 }
 
 // Leave ends a server that has paused, and whose mount another process goes on with.
@@ -75,6 +86,9 @@ func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, 
 		s.Leave()
 		return nil, cannot(dir, err, "this release cannot take over the mount: unmount it, and mount it again")
 	}
+	if s.bridge.dirs != nil {
+		s.bridge.dirs.inherit(st.Directories)
+	}
 	for i, f := range st.Files {
 		h := &handle{File: files[i], ino: f.Ino, owners: f.Owners, writable: f.writable}
 		h.closing.Store(f.released)
@@ -83,6 +97,7 @@ func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, 
 		}
 		s.bridge.open.place(f.Place, h)
 		s.bridge.open.holders.inherit(h)
+		s.bridge.pages.opened(f.Ino)
 		if f.released {
 			s.released = append(s.released, h)
 		}

@@ -26,9 +26,10 @@ func (b *bridge) Tmpfile(cancel <-chan struct{}, in *fuse.CreateIn, out *fuse.Cr
 	}
 	x := &machine.MakeUnnamed{Caller: b.caller(&in.InHeader), Dir: b.inode(in.NodeId), Mode: uint16(in.Mode & machine.ModeAll), Umask: umask(in.Umask)}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
+		began := b.pages.begin(in.Pid)
 		a, f, err := fs.CreateUnnamed(ctx, x, in.Flags)
 		if err == nil {
-			b.enter(&out.EntryOut, a)
+			b.enter(&out.EntryOut, a, began)
 			b.opened(f, a.Ino, in.Flags, &out.OpenOut)
 		}
 		return err
