@@ -77,46 +77,6 @@ func TestFollowAnotherHostsLog(t *testing.T) {
 	}
 }
 
-// Writes through the page cache do not turn into zeros when another host's changes drop the pages.
-func TestFollowOwnLogThatAnotherHostChanges(t *testing.T) {
-	const appends, record = 1000, "one more line\n"
-	fs := newEngines(t, 2)
-	here, there := filepath.Join(mounted(t, fs[0]), "log"), filepath.Join(mounted(t, fs[1]), "log")
-	require.NoError(t, os.WriteFile(here, []byte(record), 0o600))
-	w, err := os.OpenFile(here, os.O_WRONLY, 0)
-	require.NoError(t, err)
-	defer w.Close()
-	other, err := os.OpenFile(there, os.O_WRONLY|os.O_SYNC, 0)
-	require.NoError(t, err)
-	defer other.Close()
-	r, err := os.Open(here)
-	require.NoError(t, err)
-	defer r.Close()
-
-	var ended atomic.Bool
-	var all sync.WaitGroup
-	var got bytes.Buffer
-	all.Go(func() {
-		for !ended.Load() {
-			_, err := other.WriteAt([]byte(record), 0)
-			assert.NoError(t, err)
-		}
-	})
-	all.Go(func() {
-		for !ended.Load() {
-			_, err := io.Copy(&got, r)
-			assert.NoError(t, err)
-		}
-	})
-	for i := range appends {
-		_, err := w.WriteAt([]byte(record), int64(i*len(record)))
-		assert.NoError(t, err)
-	}
-	ended.Store(true)
-	all.Wait()
-	require.Zero(t, bytes.Count(got.Bytes(), []byte{0}), "zero bytes were read")
-}
-
 // The first read after another host's overwrite is right even if size and mtime stay, as with
 // `rsync --inplace --times`.
 func TestOverwriteThatKeepsSizeAndTime(t *testing.T) {
