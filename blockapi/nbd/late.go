@@ -14,7 +14,7 @@ import (
 // another, and write over them. What it had sent lies here, or in its machine's buffers,
 // and would be carried out when the network is whole again, before the news that the client
 // has hung up. No server can tell that it is late, so it hangs up on who is silent: at once
-// if something waits here to be carried out late ([Late]), else after [Limits].Stall. A client
+// if something waits here to be carried out late ([Late]), else after [abandonTime]. A client
 // that does not write over anything before is safe.
 const (
 	// probeEvery is how often TCP asks a client that says nothing for a sign of life.
@@ -22,10 +22,13 @@ const (
 	maxProbes  = 120
 	// silentTime is longer than a client is ever silent that is there.
 	silentTime = 2500 * time.Millisecond
+	// abandonTime is shorter than the 30 seconds after which Linux, if it has several connections,
+	// sends a request again through another one.
+	abandonTime = 25 * time.Second
 )
 
 // errSilent ends the connection of a client that may have gone elsewhere.
-var errSilent = &store.Error{Op: "serve nbd", Kind: store.KindCanceled, Hint: "the client sent nothing while its requests were waiting"}
+var errSilent = &store.Error{Op: "serve nbd", Kind: store.KindCanceled, Hint: "the client was silent for so long that it may have sent its requests elsewhere"}
 
 type connectionKey struct{}
 
@@ -42,7 +45,11 @@ func Late(ctx context.Context) (done func()) {
 
 // leaveIfSilent is called at each beat, so it sees any silence that is long enough.
 func (c *connection) leaveIfSilent() {
-	if c.late.Load() > 0 && silence(c.raw) > silentTime {
+	limit := abandonTime
+	if c.late.Load() > 0 {
+		limit = silentTime
+	}
+	if silence(c.raw) > limit {
 		c.cut(errSilent)
 	}
 }
