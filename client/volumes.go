@@ -106,7 +106,7 @@ type Volume struct {
 	ServingNode   string     `json:"serving_node,omitempty"` // set while it is in use
 
 	// JournalNodes hold the replicas of its journal. Only GetVolume and UpdateVolume
-	// set JournalNodes, Connections, NBDHosts, NBDByZone and Probes.
+	// set JournalNodes, Connections, NBDHosts, NBDByZone, Probes and Unanswered.
 	JournalNodes []string           `json:"journal_nodes,omitempty"`
 	Connections  []VolumeConnection `json:"clients,omitempty"`
 	Attachments  []VolumeAttachment `json:"attachments"`
@@ -120,6 +120,9 @@ type Volume struct {
 	// Probes has, by host, the time since its `cairn volume map` was last heard from. A live one
 	// is heard every second. Hosts that have been silent for minutes are left out.
 	Probes map[string]Seconds `json:"probes_s,omitempty"`
+	// Unanswered names the nodes that may serve the volume, but did not report its clients. Unless
+	// it is empty, Connections and Probes do not prove that a host is gone.
+	Unanswered []string `json:"unanswered_nodes,omitempty"`
 }
 
 // VolumeConnection is an NBD connection to a volume.

@@ -29,13 +29,13 @@ type Presence struct {
 	Address string // where it serves volumes over NBD; empty: nowhere
 	Clients []Client
 	// Probes has, by host, the time since a client with failover last asked this process about
-	// the volume. Such a client asks every second for as long as it lives.
+	// the volume. Such a client asks every second for as long as it lives. The owner also counts
+	// the requests of registered hosts, whichever process they came through.
 	Probes map[string]time.Duration `json:",omitempty"`
 }
 
 // Presences asks all processes who uses a volume, in the order of their names. One
-// that does not answer is left out: it is down, or cut off, and carries out nothing
-// for its clients either.
+// that does not answer is left out, although it may still serve its clients.
 func (h *Host) Presences(ctx context.Context, id catalog.VolumeID) ([]Presence, error) {
 	var mu sync.Mutex
 	var all []Presence
@@ -88,6 +88,9 @@ func (p *place) presence() Presence {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out := Presence{Process: p.host.self, Address: p.host.cfg.Address, Probes: p.host.probes.ages(p.id)}
+	if s := p.site.Load(); s != nil && s.own != nil {
+		s.own.rights.Load().addAges(out.Probes)
+	}
 	for _, c := range p.mu.clients {
 		out.Clients = append(out.Clients, *c)
 	}

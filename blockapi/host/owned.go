@@ -40,7 +40,7 @@ func newOwned(v engine, limit *qos.Limiter) *owned {
 		volume: v, epoch: row.Epoch, user: row.User, limit: limit, proof: newProof(), gate: newGate(),
 		reloading: make(chan struct{}, 1), closed: make(chan struct{}),
 	}
-	o.rights.Store(newRights(&row))
+	o.rights.Store(newRights(&row, nil))
 	o.callers.last = make(map[string]*caller)
 	o.counts.quiet.Store(time.Now().UnixNano())
 	o.told = told{time.Now(), o.counted()}
@@ -57,6 +57,7 @@ func (o *owned) do(ctx context.Context, q *request) error {
 		return errElsewhere
 	}
 	defer o.gate.exit()
+	o.rights.Load().hear(q)
 	began := o.counts.begin(q)
 	err := o.wait(ctx, q)
 	if err == nil {

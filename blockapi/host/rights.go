@@ -1,9 +1,12 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"hash/fnv"
 	"reflect"
+	"sync/atomic"
+	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -19,7 +22,13 @@ type rights struct {
 	by       *machine.Reservations
 }
 
-type right struct{ read, write bool }
+type right struct {
+	read, write bool
+	heard       *atomic.Int64 // of a registered host: its last request, in time since [longAgo]; 0: none
+}
+
+// longAgo is the origin of times that must not follow the wall clock.
+var longAgo = time.Now().Add(-time.Hour)
 
 // hostID is a host's name as it goes with each request. Who wants to be taken for
 // another host can say that it is that one, so that the hash need not be a good one.
@@ -29,14 +38,38 @@ func hostID(name string) uint64 {
 	return h.Sum64()
 }
 
-func newRights(v *machine.Volume) *rights {
+// newRights goes on from what old, which may be nil, has heard.
+func newRights(v *machine.Volume, old *rights) *rights {
 	r := &v.Reservations
-	of := func(host string) right { return right{r.May(host, false), r.May(host, true)} }
+	of := func(host string) right { return right{read: r.May(host, false), write: r.May(host, true)} }
 	x := &rights{gate: newGate(), attached: attachmentsOf(v), hosts: make(map[uint64]right), others: of(""), by: r}
 	for _, h := range r.Hosts {
-		x.hosts[hostID(h.Host)] = of(h.Host)
+		id, may := hostID(h.Host), of(h.Host)
+		may.heard = new(atomic.Int64)
+		if old != nil {
+			may.heard = cmp.Or(old.hosts[id].heard, may.heard)
+		}
+		x.hosts[id] = may
 	}
 	return x
+}
+
+// hear notes that a request has arrived.
+func (x *rights) hear(q *request) {
+	if heard := x.hosts[q.host].heard; heard != nil && q.op.data() {
+		heard.Store(int64(time.Since(longAgo)))
+	}
+}
+
+// addAges adds the time since each registered host's last request, where that is the shorter one.
+func (x *rights) addAges(ages map[string]time.Duration) {
+	for _, h := range x.by.Hosts {
+		heard := time.Duration(x.hosts[hostID(h.Host)].heard.Load())
+		age := time.Since(longAgo) - heard
+		if known, ok := ages[h.Host]; heard != 0 && (!ok || age < known) {
+			ages[h.Host] = age
+		}
+	}
 }
 
 // allow reports whether a request may be carried out. A flush is refused to who may not
@@ -58,7 +91,8 @@ var errReserved = &store.Error{Op: "use volume", Kind: store.KindDenied, Reason:
 // heed changes the rights, and waits for what was let in under others: it may be what
 // the change is to prevent. REQUIRES reloading.
 func (o *owned) heed(ctx context.Context, v *machine.Volume) error {
-	now, old := newRights(v), o.rights.Load()
+	old := o.rights.Load()
+	now := newRights(v, old)
 	if !reflect.DeepEqual(now.by, old.by) || !reflect.DeepEqual(now.attached, old.attached) {
 		o.rights.Store(now)
 		old.close()

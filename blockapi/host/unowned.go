@@ -94,7 +94,7 @@ func (p *place) openUnowned(ctx context.Context) (err error) {
 }
 
 func serveUnowned(ctx context.Context, r *volume.Unowned, q *request) error {
-	switch rights := newRights(r.Info()); {
+	switch rights := newRights(r.Info(), nil); {
 	case rights.detached(q):
 		return errDetached
 	case !rights.allow(q):

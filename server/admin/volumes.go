@@ -100,6 +100,7 @@ func (s *Server) showVolume(r *http.Request) (any, error) {
 			x.Connections = append(x.Connections, client.VolumeConnection{Host: u.Host, Address: u.Address, User: u.Principal, Node: s.nodeOf(p.Process), Since: u.Since})
 		}
 	}
+	x.Unanswered = s.unanswered(v.Owner, all)
 	x.NBDHosts = s.nbdHosts(all)
 	return x, nil
 }

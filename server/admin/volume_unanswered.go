@@ -1,0 +1,32 @@
+package admin
+
+import (
+	"github.com/cairn-storage/cairn/blockapi/host"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/placement"
+)
+
+// unanswered names the nodes through which a volume may be used although they did not report its
+// clients: its owner, and all that still send heartbeats. A node that is down reaches a volume only
+// through the owner.
+func (s *Server) unanswered(owner string, answers []host.Presence) (names []string) {
+	nodes := s.cfg.Nodes()
+	if len(nodes) == 0 {
+		return nil
+	}
+	answered := map[string]bool{}
+	for _, p := range answers {
+		answered[s.nodeOf(p.Process)] = true
+	}
+	cluster := nodes[0].Root()
+	for _, n := range nodes[1:] { // in `cairn dev`, the first node serves volumes for all
+		answered[n.Name()] = true
+	}
+	for _, row := range cluster.View().Nodes() {
+		state, _ := cluster.Live().Node(placement.NodeID(row.Id))
+		if !answered[row.Name] && (state != root.Down || row.Name == s.nodeOf(owner)) {
+			names = append(names, row.Name)
+		}
+	}
+	return names
+}
