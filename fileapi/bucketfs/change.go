@@ -67,7 +67,7 @@ func (fs *FS) mark(d *node, part string, o *object) (err error) {
 func (fs *FS) made(n *node, existed bool) *machine.Made {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	return &machine.Made{Attr: *n.attrLocked(), Existed: existed}
+	return &machine.Made{Attr: *n.attrLocked(fs.cfg.Group), Existed: existed}
 }
 
 // Make makes a directory or an empty file.

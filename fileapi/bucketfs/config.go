@@ -28,6 +28,8 @@ type Config struct {
 	// files have it without the right to execute.
 	UID, GID uint32
 	Mode     uint16
+	// Group, if not nil, is shown as the group of everything, with the right to read and write.
+	Group *uint32
 	// Spool is the directory for what was written and is not in the bucket yet. The default
 	// is $TMPDIR, then /var/tmp.
 	Spool  string

@@ -26,7 +26,7 @@ func (fs *FS) Lookup(ctx context.Context, _ *machine.Caller, dir machine.Ino, na
 	}
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	return n.attrLocked(), nil
+	return n.attrLocked(fs.cfg.Group), nil
 }
 
 // Attr is stat. What is open stays what it was when it was opened.
@@ -40,7 +40,7 @@ func (fs *FS) Attr(ctx context.Context, no machine.Ino) (*machine.Attr, error) {
 	}
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	return n.attrLocked(), nil
+	return n.attrLocked(fs.cfg.Group), nil
 }
 
 // Fresh returns 0: nobody tells what others change, so the kernel has to ask.

@@ -180,13 +180,20 @@ func (fs *FS) Forget(no machine.Ino, times uint64) {
 }
 
 // attrLocked returns what stat tells. A bucket keeps one time.
-func (n *node) attrLocked() *machine.Attr {
+func (n *node) attrLocked(group *uint32) *machine.Attr {
 	a := &machine.Attr{
 		Ino: n.no, Type: machine.TypeFile, Mode: n.mode, UID: n.uid, GID: n.gid, Links: 1, Size: uint64(n.size), Mapped: uint64(n.size),
 		Mtime: n.mtime, Ctime: n.mtime, Atime: n.mtime, Btime: n.mtime, Parent: n.no, Plain: true,
 	}
 	if n.dir {
 		a.Type, a.Size, a.Mapped = machine.TypeDir, 0, 0
+	}
+	if group != nil {
+		a.GID = *group
+		a.Mode |= 0o060
+		if n.dir {
+			a.Mode |= 0o010
+		}
 	}
 	if n.parent != nil {
 		a.Parent = n.parent.no

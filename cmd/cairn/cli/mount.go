@@ -18,6 +18,7 @@ type mountFlags struct {
 	region      string
 	cacheDir    string
 	cacheSize   string
+	fsGroup     string
 	strict      bool
 	writeBehind bool
 	readOnly    bool
@@ -96,6 +97,7 @@ Every flag can be used as a mount option, and "cairn fs show" prints a complete 
 	c.Flags().StringVar(&f.region, "region", "", "region of the cluster, with --server (default $AWS_REGION, then "+devRegion+")")
 	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "local directory for a persistent read cache (default no disk cache)")
 	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "maximum size of the disk cache (default "+defaultCacheSize+")")
+	c.Flags().StringVar(&f.fsGroup, "fs-group", "", "group ID that may read and write all files of a bucket, without changing any object (default none)")
 	c.Flags().BoolVar(&f.strict, "strict", false, "make every write durable before it returns; slower")
 	c.Flags().BoolVar(&f.writeBehind, "write-behind", false, "return from close and directory operations before they commit; a crash or partition can lose them")
 	c.Flags().BoolVar(&f.readOnly, "read-only", false, "mount read-only")

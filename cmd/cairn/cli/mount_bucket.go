@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -45,6 +46,13 @@ func (g *global) mountBucket(ctx context.Context, f *mountFlags, source, dir str
 	m := &bucketMount{sup: sup, options: fusefs.Options{
 		Source: source, ReadOnly: f.readOnly, Flags: f.kernel, NotEmpty: f.nonempty, Logger: sup.log, Ledger: sup.ledger,
 	}}
+	if f.fsGroup != "" {
+		gid, err := strconv.ParseUint(f.fsGroup, 10, 32)
+		if err != nil {
+			return usagef("--fs-group must be a numeric group ID, not %q", f.fsGroup)
+		}
+		m.group = new(uint32(gid))
+	}
 	var err error
 	if sup.Inherited != nil {
 		err = m.recover(ctx, f)
@@ -75,13 +83,14 @@ type bucketMount struct {
 	bucketCheckpoint
 	sup     *supervision
 	options fusefs.Options
+	group   *uint32 // see bucketfs.Config
 	fs      *bucketfs.FS
 	server  *fusefs.Server
 }
 
 // open asks for the bucket.
 func (m *bucketMount) open(ctx context.Context, client *s3.Client) (err error) {
-	cfg := bucketfs.Config{Client: client, Logger: m.sup.log, Ledger: m.sup.ledger, UID: m.UID, GID: m.GID, Mode: m.Mode}
+	cfg := bucketfs.Config{Client: client, Logger: m.sup.log, Ledger: m.sup.ledger, UID: m.UID, GID: m.GID, Mode: m.Mode, Group: m.group}
 	cfg.Bucket, cfg.Prefix, _ = strings.Cut(strings.TrimPrefix(m.options.Source, bucketScheme), "/")
 	ctx, cancel := context.WithTimeout(ctx, signInTime)
 	defer cancel()

@@ -56,6 +56,9 @@ func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string, s
 	if strings.HasPrefix(source, bucketScheme) {
 		return g.mountBucket(ctx, f, source, dir, sup)
 	}
+	if f.fsGroup != "" {
+		return usagef("--fs-group applies only to buckets, but %s is a filesystem; use chgrp", source)
+	}
 	if strings.HasPrefix(source, "/") {
 		return usagef("%s is a path, not a filesystem; the filesystem comes first, and in /etc/fstab it is written NAME:/", source)
 	}
