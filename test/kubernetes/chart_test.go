@@ -46,6 +46,8 @@ func TestChartValues(t *testing.T) {
 		ownDefault:                           "its own volumes",
 		"networkPolicy.enabled=true":         "networkPolicy.nodeCIDRs",
 		"networkPolicy.nodeCIDRs={10.0.0.1}": "/networkPolicy/nodeCIDRs/0",
+		"services.s3.nodePort=30900":         "set its type",
+		"image.digest=latest":                "/image/digest",
 	} {
 		_, err := render(values)
 		require.ErrorContains(t, err, want, values)
@@ -60,6 +62,19 @@ func TestChartValues(t *testing.T) {
 		manifest, err := render(values)
 		require.NoError(t, err)
 		require.NotRegexp(t, absent, manifest, values)
+	}
+	digest := "sha256:" + strings.Repeat("0", 64)
+	for values, want := range map[string]string{
+		"podLabels.team=storage":                               `"team": "storage"`,
+		"podSecurityContext.runAsUser=1000":                    `"runAsUser":1000,`,
+		"services.s3.type=NodePort,services.s3.nodePort=30900": `"nodePort":30900`,
+		"image.digest=" + digest:                               "cairn@" + digest,
+		"csi.controller.priorityClassName=high":                `priorityClassName: "high"`,
+		"csi.forceSnapshots=true":                              "name: csi-snapshotter",
+	} {
+		manifest, err := render(values)
+		require.NoError(t, err)
+		require.Contains(t, manifest, want, values)
 	}
 }
 

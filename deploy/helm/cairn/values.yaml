@@ -3,8 +3,14 @@
 image:
   repository: cairn
   tag: "" # the chart's appVersion
+  digest: "" # such as sha256:…, instead of the tag
   pullPolicy: IfNotPresent
   pullSecrets: [] # such as [{name: registry}]
+
+# Further labels of the pods of Cairn, the operator and the driver.
+podLabels: {}
+# Fields that replace the chart's own, such as {runAsUser: 1000}, in all pods but the driver's node pods.
+podSecurityContext: {}
 
 # The label of Kubernetes nodes that names their zone. A Cairn node takes its zone at its first
 # start and keeps it. Without the label it is in the zone "default". If there are no zones and
@@ -67,7 +73,7 @@ tls:
   # All other ports always use TLS, with certificates from the cluster's own CA.
   s3Secret: ""
 
-# One Service for each protocol, so that each can be exposed by itself.
+# One Service for each protocol, so that each can be exposed by itself. An entry can also have a nodePort.
 services:
   s3: { type: ClusterIP, annotations: {} }
   console: { type: ClusterIP, annotations: {} } # and the admin API
@@ -106,6 +112,7 @@ operator:
     limits: { memory: 256Mi }
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
 
 csi:
   # Only one release in a Kubernetes cluster can have the driver.
@@ -124,6 +131,7 @@ csi:
       requests: { cpu: 10m, memory: 64Mi }
     nodeSelector: {}
     tolerations: []
+    priorityClassName: ""
   node:
     resources:
       requests: { cpu: 10m, memory: 64Mi }
@@ -143,7 +151,9 @@ csi:
     - name: cairn-files
       # Each claim is a directory with a quota. With {kind: filesystem}, it is a whole filesystem.
       parameters: { kind: access-point, filesystem: kubernetes }
-  # Created if the snapshot CRDs are installed and the name is not empty.
+  # Snapshots are on if their CRDs are installed. Set this where Helm cannot see them, as in `helm template`.
+  forceSnapshots: false
+  # Created if snapshots are on and the name is not empty.
   snapshotClass:
     name: cairn
     deletionPolicy: Delete

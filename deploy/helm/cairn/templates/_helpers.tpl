@@ -25,9 +25,9 @@ csi.cairn-storage.github.io
 {{ if and .Values.cluster.disruptionBudgets (ge (int .Values.cluster.replicas) 3) }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the snapshot CRDs are installed. */}}
+{{/* Not empty if the snapshot CRDs are installed, or the values say so. */}}
 {{- define "cairn.snapshots" -}}
-{{ if .Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1" }}true{{ end }}
+{{ if or .Values.csi.forceSnapshots (.Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1") }}true{{ end }}
 {{- end }}
 
 {{- define "cairn.admin" -}}
@@ -52,6 +52,14 @@ app.kubernetes.io/version: {{ (first .).Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
 {{- end }}
 
+{{/* The labels of a pod. The selector's win over podLabels. Takes (list $ COMPONENT). */}}
+{{- define "cairn.podLabels" -}}
+{{ include "cairn.selector" . }}
+{{- range $key, $value := omit ((first .).Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
+{{ quote $key }}: {{ quote $value }}
+{{- end }}
+{{- end }}
+
 {{/* The name, namespace and labels of an object. Takes (list $ NAME-SUFFIX COMPONENT). */}}
 {{- define "cairn.metadata" -}}
 name: {{ include "cairn.name" (first .) }}{{ index . 1 }}
@@ -61,12 +69,17 @@ labels:
 {{- end }}
 
 {{- define "cairn.image" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $version := printf ":%s" (.Values.image.tag | default .Chart.AppVersion) }}
+{{- with .Values.image.digest }}
+{{- $version = printf "@%s" . }}
+{{- end -}}
+image: {{ print .Values.image.repository $version | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- end }}
 
 {{/*
-The fields that all pods share. Takes (list $ VALUES), where VALUES may have a nodeSelector.
+The fields that all pods share. Takes (list $ VALUES), where VALUES may have a nodeSelector and a
+priorityClassName.
 Service links would set variables such as CAIRN_S3_PORT, in the namespace of Cairn's settings.
 */}}
 {{- define "cairn.pod" -}}
@@ -77,17 +90,19 @@ imagePullSecrets: {{ toJson . }}
 {{- with (last .).nodeSelector }}
 nodeSelector: {{ toJson . }}
 {{- end }}
+{{- with (last .).priorityClassName }}
+priorityClassName: {{ toJson . }}
+{{- end }}
 {{- end }}
 
-{{/* With cairn.restrictedContainer, this meets the Pod Security Standard "restricted". */}}
+{{/* With cairn.restrictedContainer, the defaults meet the Pod Security Standard "restricted". */}}
 {{- define "cairn.restrictedPod" -}}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+{{- $context := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532
+  "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- range $field, $value := .Values.podSecurityContext }}
+{{- $_ := set $context $field $value }}
+{{- end -}}
+securityContext: {{ toJson $context }}
 {{- end }}
 
 {{- define "cairn.restrictedContainer" -}}

@@ -20,6 +20,12 @@
 {{- fail "csi.external.admin has no effect while the chart runs Cairn; remove it, or set cluster.enabled=false" }}
 {{- end }}
 
+{{- range $protocol, $service := .Values.services }}
+{{- if and $service.nodePort (eq $service.type "ClusterIP") }}
+{{- fail (printf "services.%s has a nodePort; set its type to NodePort or LoadBalancer" $protocol) }}
+{{- end }}
+{{- end }}
+
 {{- /* The classes that the driver serves. "" stands for the default class. */}}
 {{- $own := list }}
 {{- if $csi.enabled }}

@@ -14,7 +14,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "cairn.selector" (list . "operator") | nindent 8 }}
+        {{- include "cairn.podLabels" (list . "operator") | nindent 8 }}
     spec:
       {{- include "cairn.pod" (list . .Values.operator) | nindent 6 }}
       {{- include "cairn.restrictedPod" . | nindent 6 }}

@@ -44,6 +44,6 @@ spec:
   selector:
     {{- include "cairn.selector" (list $ "server") | nindent 4 }}
   ports:
-    - {{ get $ports $protocol | toJson }}
+    - {{ merge (pick $service "nodePort") (get $ports $protocol) | toJson }}
 {{- end }}
 {{- end }}

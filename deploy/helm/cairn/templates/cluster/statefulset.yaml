@@ -28,7 +28,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "cairn.selector" (list . "server") | nindent 8 }}
+        {{- include "cairn.podLabels" (list . "server") | nindent 8 }}
       {{- with $cluster.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
@@ -37,7 +37,7 @@ spec:
       {{- include "cairn.restrictedPod" . | nindent 6 }}
       serviceAccountName: {{ $name }}-server
       terminationGracePeriodSeconds: 60
-      {{- range $field := list "tolerations" "affinity" "priorityClassName" }}
+      {{- range $field := list "tolerations" "affinity" }}
       {{- with get $cluster $field }}
       {{ $field }}: {{ toJson . }}
       {{- end }}

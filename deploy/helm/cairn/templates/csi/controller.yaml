@@ -18,7 +18,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "cairn.selector" (list . "csi-controller") | nindent 8 }}
+        {{- include "cairn.podLabels" (list . "csi-controller") | nindent 8 }}
     spec:
       {{- include "cairn.pod" (list . $controller) | nindent 6 }}
       {{- include "cairn.restrictedPod" . | nindent 6 }}

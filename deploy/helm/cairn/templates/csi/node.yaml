@@ -13,7 +13,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "cairn.selector" (list . "csi-node") | nindent 8 }}
+        {{- include "cairn.podLabels" (list . "csi-node") | nindent 8 }}
     spec:
       {{- include "cairn.pod" (list . .Values.csi.node) | nindent 6 }}
       serviceAccountName: {{ $name }}
