@@ -41,9 +41,10 @@ func (o *order) origin() string { return cmp.Or(o.snapshot, o.clone, "empty") }
 
 type volume struct {
 	handle
-	bytes  int64
-	origin string // empty if the driver did not create it
-	health []*spec.VolumeHealth_VolumeHealthEntry
+	bytes    int64
+	origin   string     // empty if the driver did not create it
+	settings parameters // only create returns them
+	health   []*spec.VolumeHealth_VolumeHealthEntry
 }
 
 type controller struct {
@@ -114,6 +115,9 @@ func (c *controller) CreateVolume(ctx context.Context, req *spec.CreateVolumeReq
 	}
 	if v.origin != o.origin() || !fits(v.bytes, o.capacity) {
 		return nil, status.Errorf(codes.AlreadyExists, "%s exists with %d bytes, which is another size or source than requested", v, v.bytes)
+	}
+	if name := o.mismatch(v.settings); name != "" {
+		return nil, status.Errorf(codes.AlreadyExists, "%s exists, but its parameter %s is not as requested", v, name)
 	}
 	return &spec.CreateVolumeResponse{Volume: &spec.Volume{VolumeId: v.String(), CapacityBytes: v.bytes, ContentSource: source}}, nil
 }

@@ -77,7 +77,9 @@ func (b blockBackend) create(ctx context.Context, o *order) (*volume, error) {
 	case v.State == "error" && v.Tags[originTag] == o.origin(): // the next attempt starts over
 		return nil, cmp.Or(b.api.DeleteVolume(ctx, v.ID, client.DeleteVolumeOptions{}), status.Errorf(codes.Internal, "copy the source of %s: %s", o.name, v.Problem))
 	}
-	return blockVolume(o.name, v), nil
+	created := blockVolume(o.name, v)
+	created.settings = parameters{volumeType: v.Type, iops: uint32(v.IOPS), throughput: uint32(v.ThroughputMiB), encrypted: v.Key != ""}
+	return created, nil
 }
 
 func (b blockBackend) createAnew(ctx context.Context, o *order) (*client.Volume, error) {

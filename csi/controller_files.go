@@ -98,6 +98,11 @@ func (b filesBackend) create(ctx context.Context, o *order) (*volume, error) {
 	if err != nil {
 		return nil, err
 	}
+	f, err := b.api.GetFilesystem(ctx, h.name)
+	if err != nil {
+		return nil, err
+	}
+	v.settings.encrypted = f.Key != ""
 	return v, b.dropCloneSnapshot(ctx, o)
 }
 

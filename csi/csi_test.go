@@ -39,7 +39,8 @@ func TestStoredFormsStay(t *testing.T) {
 	require.Equal(t, claim, cairnName(claim))
 	require.Equal(t, "csi-2e7336dc8eba87ef472df568c35482ab", cairnName("a.b"))
 	require.NotEqual(t, "vol-1", cairnName("vol-1"))
-	require.Equal(t, []string{"0xaf63dc4c8601ec8e", "0xaf63dc4c8601ec8f"}, []string{keyOf("a", false), keyOf("a", true)})
+	require.Equal(t, []string{"0xaf63dc4c8601ec8e", "0xaf63dc4c8601ec8f"}, []string{keyOf("a", keyIdle), keyOf("a", keyInUseByName)})
+	require.Equal(t, []string{"0xaf63dc4c8601ec8c", "0xaf63dc4c8601ec8d"}, []string{keyOf("a", keyFormatting), keyOf("a", keyInUse)})
 }
 
 func TestSizeWithin(t *testing.T) {
@@ -89,22 +90,25 @@ func nodeWith(t *testing.T, cfg NodeConfig, answer any) *node {
 }
 
 func TestWhenAHolderIsLost(t *testing.T) {
+	const old = "old" + incarnationMark + "1"
+	type probes = map[string]client.Seconds
 	for name, x := range map[string]struct {
-		probes   map[string]client.Seconds
-		notReady bool
-		code     codes.Code
-		after    time.Duration
+		volume       client.Volume
+		outOfService bool
+		code         codes.Code
+		after        time.Duration
 	}{
-		"it probes":             {map[string]client.Seconds{"old": 0.5}, false, codes.FailedPrecondition, firstLook},
-		"it fails over":         {map[string]client.Seconds{"old": 3}, false, codes.FailedPrecondition, lostAfter},
-		"it is silent":          {map[string]client.Seconds{"old": 20, "other": 0}, false, codes.OK, lostAfter},
-		"it was never heard":    {nil, false, codes.OK, lostAfter},
-		"Kubernetes gave it up": {map[string]client.Seconds{"old": 0.5}, true, codes.OK, 0},
+		"it probes":                    {client.Volume{Probes: probes{old: 0.5}}, false, codes.FailedPrecondition, firstLook},
+		"it fails over":                {client.Volume{Probes: probes{old: 3}}, false, codes.FailedPrecondition, lostAfter},
+		"it is silent":                 {client.Volume{Probes: probes{old: 20, "other": 0}}, false, codes.OK, lostAfter},
+		"it was never heard":           {client.Volume{}, false, codes.OK, lostAfter},
+		"a Cairn node does not answer": {client.Volume{Unanswered: []string{"b1"}}, false, codes.Unavailable, lostAfter + unansweredPatience},
+		"it is out of service":         {client.Volume{Probes: probes{old: 0.5}}, true, codes.OK, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			n := nodeWith(t, NodeConfig{Lost: func(context.Context, string) bool { return x.notReady }}, client.Volume{Probes: x.probes})
+			n := nodeWith(t, NodeConfig{Lost: func(_ context.Context, node string) bool { return x.outOfService && node == "old" }}, x.volume)
 			began := time.Now()
-			err := n.awaitLost(t.Context(), "db", []client.Registrant{{Host: "old", Key: keyOf("old", true), Holds: true}}, began)
+			err := n.awaitLost(t.Context(), "db", []string{old}, began)
 			require.Equal(t, x.code, status.Code(err), name)
 			require.Equal(t, x.after, time.Since(began), name)
 		})

@@ -9,5 +9,6 @@
 //     for the commands that an earlier driver process has left running.
 //   - Devices and mounts are served by processes outside the driver's pod; see host.go.
 //   - A node uses a block volume only under a reservation, which outlasts the use; see fence.go.
-//   - A device is formatted only if the cluster says that it is blank; see format.go.
+//   - A device is formatted only if the cluster says that it is blank, or that only mkfs has had access
+//     since it was; see format.go.
 package csi

@@ -21,9 +21,6 @@ import (
 // Name is the driver's name in StorageClasses and PersistentVolumes.
 const Name = "csi.cairn-storage.github.io"
 
-// zoneKey is the topology key of a node's zone.
-const zoneKey = Name + "/zone"
-
 // Config configures the driver.
 type Config struct {
 	Socket     string // the path to listen on
@@ -47,7 +44,7 @@ type NodeConfig struct {
 	Host bool
 	// RegistrationDir is where the kubelet looks for plugins. Empty: the driver does not register.
 	RegistrationDir string
-	// Lost reports whether the orchestrator has given up on a node. It may be nil.
+	// Lost reports whether an operator has declared that a node is out of service. It may be nil.
 	Lost func(ctx context.Context, node string) bool
 }
 
@@ -126,7 +123,6 @@ func (*identity) GetPluginCapabilities(context.Context, *spec.GetPluginCapabilit
 	online := &spec.PluginCapability_VolumeExpansion{Type: spec.PluginCapability_VolumeExpansion_ONLINE}
 	return &spec.GetPluginCapabilitiesResponse{Capabilities: []*spec.PluginCapability{
 		service(spec.PluginCapability_Service_CONTROLLER_SERVICE),
-		service(spec.PluginCapability_Service_VOLUME_ACCESSIBILITY_CONSTRAINTS),
 		{Type: &spec.PluginCapability_VolumeExpansion_{VolumeExpansion: online}},
 	}}, nil
 }

@@ -2,8 +2,6 @@ package csi
 
 import (
 	"context"
-	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 	"time"
@@ -17,8 +15,8 @@ import (
 // A node reserves a block volume before it maps it, and Cairn rejects the requests of all others.
 //
 // A reservation is never released, because a fenced node that still runs could then write again.
-// A node that is done changes its key to an idle one instead, which any node may preempt at once.
-// Preempting names the key, so it fails if the holder has changed since it was looked at.
+// A node that is done passes it to its plain name with an idle key, which any node may preempt
+// at once. Preempting names the key, so it fails if the holder has changed since it was looked at.
 const (
 	exclusive = "exclusive-access"
 	shared    = "exclusive-access-all-registrants"
@@ -28,104 +26,129 @@ const (
 const (
 	firstLook = 1500 * time.Millisecond
 	lostAfter = 5 * time.Second
+	// unansweredPatience is about as long as the cluster takes to declare a Cairn node down.
+	unansweredPatience = 10 * time.Second
 )
 
-// keyOf returns a node's reservation key.
-func keyOf(node string, active bool) string {
-	hash := fnv.New64a()
-	hash.Write([]byte(node))
-	key := hash.Sum64()&^3 | 2
-	if active {
-		key |= 1
-	}
-	return fmt.Sprintf("%#x", key)
+// steps changes a volume's reservations as one host. After a step has failed, the others do nothing.
+type steps struct {
+	api          *client.Client
+	volume, host string
+	kind         string // the type of reservation
+
+	state *client.Reservations // after the last step
+	err   error
 }
 
-func isIdle(r client.Registrant) bool { return r.Key == keyOf(r.Host, false) }
-
-func inUse(r client.Registrant) bool { return r.Holds && !isIdle(r) }
-
-// registrant returns this node's entry, or the zero value.
-func (n *node) registrant(r *client.Reservations) client.Registrant {
-	if i := slices.IndexFunc(r.Hosts, func(h client.Registrant) bool { return h.Host == n.ID }); i >= 0 {
-		return r.Hosts[i]
+func (s *steps) do(ctx context.Context, action, key, otherKey string) {
+	if s.err != nil {
+		return
 	}
-	return client.Registrant{}
-}
-
-// reserve makes this node a holder of a reservation of type want. It starts from the state r, which
-// was read after the time asked.
-func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reservations, asked time.Time) error {
-	var rivals []client.Registrant
-	for _, h := range r.Hosts {
-		if h.Host == n.ID || !inUse(h) || want == shared && r.Type == shared {
-			continue
-		}
-		if h.Key != keyOf(h.Host, true) {
-			return status.Errorf(codes.FailedPrecondition, "the host %s, which is no node of this driver, has reserved the volume; see `cairn volume reserve %s`", h.Host, volume)
-		}
-		rivals = append(rivals, h)
-	}
-	key, now := keyOf(n.ID, true), r
-	var err error
-	step := func(action, with, other string) {
-		if err == nil {
-			now, err = n.api.UpdateReservations(ctx, volume, client.ReservationRequest{Action: action, Host: n.ID, Key: with, OtherKey: other, Type: want})
-		}
-	}
-	// This comes before the wait. If a Cairn node was lost too, it takes the seconds of its failover.
-	if me := n.registrant(r); me.Key == "" {
-		step("register", key, "")
-	} else if me.Key != key {
-		step("replace", me.Key, key)
-	}
+	req := client.ReservationRequest{Action: action, Host: s.host, Key: key, OtherKey: otherKey, Type: s.kind}
+	state, err := s.api.UpdateReservations(ctx, s.volume, req)
+	s.err = err
 	if err == nil {
-		err = n.awaitLost(ctx, volume, rivals, asked)
+		s.state = state
+	}
+}
+
+// register gives the host a key, whether it has one or not. As with every step, the volume has
+// an owner that responds afterwards, or none.
+func (s *steps) register(ctx context.Context, key string) {
+	if old := registrant(s.state, s.host).Key; old != "" && old != key {
+		s.do(ctx, "replace", old, key)
+		return
+	}
+	s.do(ctx, "register", key, "")
+}
+
+// reserve makes this incarnation a holder of a reservation of type want. It starts from the state r,
+// which was read after the time asked. It inherits an unfinished mkfs from the holder.
+func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reservations, asked time.Time) (*client.Reservations, error) {
+	rivals, err := n.rivals(volume, want, r)
+	if err != nil {
+		return nil, err
+	}
+	key := keyOf(n.incarnation, keyInUse)
+	if want == exclusive && unfinished(r) {
+		key = keyOf(n.incarnation, keyFormatting)
+	}
+	s := &steps{api: n.api, volume: volume, host: n.incarnation, kind: want, state: r}
+	// This comes before the wait. If a Cairn node was lost too, it takes the seconds of its failover.
+	s.register(ctx, key)
+	if s.err == nil {
+		s.err = n.awaitLost(ctx, volume, rivals, asked)
 	}
 	holder := slices.IndexFunc(r.Hosts, func(h client.Registrant) bool { return h.Holds })
 	switch {
 	case r.Type == "":
-		step("acquire", key, "")
-	case r.Type == want && (want == shared || r.Hosts[holder].Host == n.ID):
+		s.do(ctx, "acquire", key, "")
+	case r.Type == want && (want == shared || r.Hosts[holder].Host == s.host):
 	case strings.HasSuffix(r.Type, "-all-registrants"):
-		step("preempt", key, "0")
-	case r.Hosts[holder].Host == n.ID:
-		step("preempt", key, key) // changes the type
+		s.do(ctx, "preempt", key, "0")
+	case r.Hosts[holder].Host == s.host:
+		s.do(ctx, "preempt", key, key) // changes the type
 	default:
-		step("preempt", key, r.Hosts[holder].Key)
+		s.do(ctx, "preempt", key, r.Hosts[holder].Key)
 	}
-	if client.IsKind(err, client.KindConflict) || err == nil && (now.Type != want || !inUse(n.registrant(now))) {
-		return status.Errorf(codes.Aborted, "another node has just reserved the volume %s", volume)
+	if client.IsKind(s.err, client.KindConflict) || s.err == nil && (s.state.Type != want || !inUse(registrant(s.state, s.host))) {
+		return nil, status.Errorf(codes.Aborted, "another node has just reserved the volume %s", volume)
 	}
-	if err != nil {
-		return err
+	if s.err != nil {
+		return nil, s.err
 	}
-	for _, h := range rivals {
-		n.log.Warn("fenced a lost node", "volume", volume, "node", h.Host)
+	for _, host := range rivals {
+		n.log.Warn("fenced a lost node", "volume", volume, "host", host)
 	}
-	for _, h := range now.Hosts { // there is room for only 64
-		if isIdle(h) || !h.Holds {
-			if step("preempt", key, h.Key); client.IsKind(err, client.KindConflict) {
-				err = nil
-			}
+	for _, h := range s.state.Hosts { // there is room for only 64
+		if !inUse(h) {
+			s.do(ctx, "preempt", key, h.Key)
+		}
+		if client.IsKind(s.err, client.KindConflict) {
+			s.err = nil
 		}
 	}
-	return err
+	return s.state, s.err
 }
 
-// awaitLost returns nil if all rivals are lost: the orchestrator says so, or they stay silent.
-func (n *node) awaitLost(ctx context.Context, volume string, rivals []client.Registrant, since time.Time) error {
-	var watched []string
-	for _, h := range rivals {
-		if n.Lost == nil || !n.Lost(ctx, h.Host) {
-			watched = append(watched, h.Host)
+// rivals returns the hosts that must be fenced before this incarnation gets a reservation.
+func (n *node) rivals(volume, want string, r *client.Reservations) (hosts []string, err error) {
+	for _, h := range r.Hosts {
+		if h.Host == n.incarnation || !inUse(h) || want == shared && r.Type == shared {
+			continue
+		}
+		if stateOf(h) == keyForeign {
+			return nil, status.Errorf(codes.FailedPrecondition, "the host %s, which is no node of this driver, has reserved the volume; see `cairn volume reserve %s`", h.Host, volume)
+		}
+		hosts = append(hosts, h.Host)
+	}
+	return hosts, nil
+}
+
+// checkNoOtherUser fails while somebody uses a volume without the driver. A reservation would cut them off.
+func checkNoOtherUser(v *client.Volume, r *client.Reservations) error {
+	for _, c := range v.Connections {
+		h := registrant(r, c.Host)
+		if c.Address != "" && (r.Type == "" || h.Holds && !inUse(h)) {
+			return status.Errorf(codes.FailedPrecondition, "the host %s uses the volume %s outside Kubernetes, from %s; unmap it there", c.Host, v.ID, c.Address)
 		}
 	}
+	return nil
+}
+
+// awaitLost returns nil if all rivals are lost: an operator has declared it, or the cluster has
+// not heard from them. That takes an answer from the volume's owner, which sees every write.
+func (n *node) awaitLost(ctx context.Context, volume string, rivals []string, since time.Time) error {
+	watched := slices.DeleteFunc(slices.Clone(rivals), func(host string) bool {
+		return n.Lost != nil && n.Lost(ctx, nodeOf(host))
+	})
 	if len(watched) == 0 {
 		return nil
 	}
-	for _, after := range []time.Duration{firstLook, lostAfter} {
-		if err := sleep(ctx, time.Until(since.Add(after))); err != nil {
+	// An owner that has just taken over needs a moment to hear from them.
+	wait := firstLook
+	for {
+		if err := sleep(ctx, wait); err != nil {
 			return err
 		}
 		elapsed := time.Since(since)
@@ -135,25 +158,56 @@ func (n *node) awaitLost(ctx context.Context, volume string, rivals []client.Reg
 		}
 		for _, host := range watched {
 			if age, heard := v.Probes[host]; heard && age.Duration() < elapsed {
-				return status.Errorf(codes.FailedPrecondition, "the node %s is using the volume %s; it can move when the pods there have stopped", host, volume)
+				return status.Errorf(codes.FailedPrecondition, "the node %s is using the volume %s; it can move when the pods there have stopped", nodeOf(host), volume)
 			}
 		}
+		switch {
+		case elapsed < lostAfter:
+			wait = time.Until(since.Add(lostAfter))
+		case len(v.Unanswered) == 0:
+			return nil
+		case elapsed < lostAfter+unansweredPatience:
+			wait = time.Second
+		default:
+			return status.Errorf(codes.Unavailable, "the node %s may be using the volume %s through the Cairn node %s, which does not answer; see `cairn status`",
+				nodeOf(watched[0]), volume, v.Unanswered[0])
+		}
 	}
-	return nil
 }
 
-// release marks a volume as unused by this node.
-func (n *node) release(ctx context.Context, volume string) error {
+// setKey changes the state of this incarnation's key.
+func (n *node) setKey(ctx context.Context, volume string, from, to keyState) error {
+	_, err := n.api.UpdateReservations(ctx, volume, client.ReservationRequest{
+		Action: "replace", Host: n.incarnation, Key: keyOf(n.incarnation, from), OtherKey: keyOf(n.incarnation, to),
+	})
+	return err
+}
+
+// release ends a host's use of a volume. The reservation of an unfinished mkfs stays: it is the
+// evidence that the volume holds nothing else.
+func (n *node) release(ctx context.Context, volume, host string) error {
 	r, err := n.api.GetReservations(ctx, volume)
 	if err != nil {
 		return ignoreNotFound(err)
 	}
-	me := n.registrant(r)
-	if me.Key != keyOf(n.ID, true) {
+	me := registrant(r, host)
+	if me.Key == "" || me.Holds && stateOf(me) != keyInUse && stateOf(me) != keyInUseByName {
 		return nil
 	}
-	_, err = n.api.UpdateReservations(ctx, volume, client.ReservationRequest{Action: "replace", Host: n.ID, Key: me.Key, OtherKey: keyOf(n.ID, false)})
-	return ignoreNotFound(err)
+	last := me.Holds && !slices.ContainsFunc(r.Hosts, func(h client.Registrant) bool { return h.Holds && h.Host != host })
+	idle := keyOf(n.ID, keyIdle)
+	s := &steps{api: n.api, volume: volume, host: n.ID, kind: r.Type, state: r}
+	switch {
+	case host == n.ID:
+		s.register(ctx, idle)
+	case last:
+		s.register(ctx, idle)
+		s.do(ctx, "preempt", idle, me.Key)
+	default:
+		s.host = host
+		s.do(ctx, "unregister", me.Key, "")
+	}
+	return ignoreNotFound(s.err)
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -6,9 +6,9 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -18,7 +18,7 @@ import (
 type format struct {
 	// size returns the filesystem's size from the start of its device, or 0 if it has another type.
 	size    func(head []byte) int64
-	mkfs    func(device string, bytes int64) []string
+	mkfs    []string // without the device
 	grow    func(device, dir string) []string
 	options []string // of mount
 }
@@ -32,9 +32,7 @@ var formats = map[string]*format{
 			}
 			return (int64(le.Uint32(super[0x150:]))<<32 | int64(le.Uint32(super[4:]))) << (10 + le.Uint32(super[0x18:]))
 		},
-		mkfs: func(device string, bytes int64) []string {
-			return []string{"mkfs.ext4", "-q", "-F", "-m", "0", "-b", "4096", "-E", "nodiscard,lazy_journal_init", device, fmt.Sprint(bytes / 4096)}
-		},
+		mkfs: []string{"mkfs.ext4", "-q", "-F", "-m", "0", "-b", "4096", "-E", "nodiscard,lazy_journal_init"},
 		grow: func(device, _ string) []string { return []string{"resize2fs", device} },
 	},
 	"xfs": {
@@ -44,30 +42,26 @@ var formats = map[string]*format{
 			}
 			return int64(binary.BigEndian.Uint32(head[4:])) * int64(binary.BigEndian.Uint64(head[8:]))
 		},
-		mkfs: func(device string, bytes int64) []string {
-			return []string{"mkfs.xfs", "-q", "-f", "-K", "-d", fmt.Sprint("size=", bytes), device}
-		},
+		mkfs:    []string{"mkfs.xfs", "-q", "-f", "-K"},
 		grow:    func(_, dir string) []string { return []string{"xfs_growfs", "-d", dir} },
 		options: []string{"nouuid"}, // a clone has the UUID of its source
 	},
 }
 
-// While mkfs runs, the device carries a marker behind the end of the new filesystem. It tells the
-// remains of an interrupted mkfs from a user's data, on any node. Being on the device, it is fenced
-// like every other write.
+// While mkfs runs, release 0.2.0 keeps a marker near the end of the device, and it formats every
+// device that has one. A marker proves nothing: data may have been written beside it since.
 const (
 	marker        = "cairn csi: this volume is being formatted and holds no data\n"
-	markerFromEnd = 512 << 10 // mkfs.xfs clears the last 128 KiB of a device
-	markerRoom    = 1 << 20
+	markerFromEnd = 512 << 10
 )
 
 // disk is what a device holds.
 type disk struct {
-	path       string
-	bytes      int64
-	fsType     string // empty: none that the driver knows
-	fsBytes    int64
-	unfinished bool // it has the marker
+	path    string
+	bytes   int64
+	fsType  string // empty: none that the driver knows
+	fsBytes int64
+	marked  bool // it has the marker
 }
 
 func inspect(path string) (*disk, error) {
@@ -85,7 +79,7 @@ func inspect(path string) (*disk, error) {
 	if _, err := f.ReadAt(tail, d.bytes-markerFromEnd); cmp.Or(headErr, err) != nil {
 		return nil, cmp.Or(headErr, err)
 	}
-	d.unfinished = bytes.Equal(tail, []byte(marker))
+	d.marked = bytes.Equal(tail, []byte(marker))
 	for _, name := range []string{"ext4", "xfs"} {
 		if size := formats[name].size(head); size > 0 {
 			d.fsType, d.fsBytes = name, size
@@ -94,50 +88,86 @@ func inspect(path string) (*disk, error) {
 	return d, nil
 }
 
-// mark writes or erases the marker. The first sync commits what mkfs has written.
-func (d *disk) mark(unfinished bool) error {
-	f, err := os.OpenFile(d.path, os.O_WRONLY|os.O_SYNC, 0)
+// change opens a device for writing, calls do, and makes all that was written to it durable.
+func (d *disk) change(do func(*os.File) error) error {
+	f, err := os.OpenFile(d.path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
-	text := make([]byte, len(marker))
-	if unfinished {
-		copy(text, marker)
-	}
-	if err = f.Sync(); err == nil {
-		_, err = f.WriteAt(text, d.bytes-markerFromEnd)
-	}
-	return errors.Join(err, f.Close())
+	return errors.Join(do(f), f.Sync(), f.Close())
+}
+
+func (d *disk) sync() error { return d.change(func(*os.File) error { return nil }) }
+
+func (d *disk) eraseMarker() error {
+	return d.change(func(f *os.File) error {
+		_, err := f.WriteAt(make([]byte, len(marker)), d.bytes-markerFromEnd)
+		return err
+	})
 }
 
 // prepare makes sure that an unmounted device has a filesystem that can be mounted, and returns its
 // type. One that exists is kept, whatever its type.
-func (n *node) prepare(ctx context.Context, t *turn, volume, device, want string) (fsType string, err error) {
+//
+// While mkfs runs, the reservation has the key [keyFormatting]. Cairn lets nobody else write under
+// it, so after a crash it proves, on any node, that the volume holds only what mkfs has left.
+func (n *node) prepare(ctx context.Context, t *turn, volume, device, want string, unfinished bool) (fsType string, err error) {
 	d, err := inspect(device)
 	if err != nil {
 		return "", err
 	}
-	if !d.unfinished && d.fsType != "" {
+	if !unfinished && d.fsType != "" {
+		if d.marked {
+			if err := d.eraseMarker(); err != nil {
+				return "", err
+			}
+		}
 		return d.fsType, t.check(ctx, d)
 	}
-	if !d.unfinished {
-		content, err := n.api.GetVolumeContent(ctx, volume, n.ID)
-		if err != nil {
-			return "", err
-		}
-		if !content.Blank {
-			return "", status.Errorf(codes.FailedPrecondition,
-				"the volume %s holds data, but neither ext4 nor xfs, and is never formatted; use volumeMode Block to look at it", volume)
-		}
-		if err := d.mark(true); err != nil {
+	if !unfinished {
+		if err := n.beginFormat(ctx, volume); err != nil {
 			return "", err
 		}
 	}
-	mkfs := formats[want].mkfs(device, d.bytes-markerRoom)
-	if _, err := t.run(ctx, nil, mkfs[0], mkfs[1:]...); err != nil {
+	mkfs := formats[want].mkfs
+	if _, err := t.run(ctx, nil, mkfs[0], append(slices.Clone(mkfs[1:]), device)...); err != nil {
+		if failed := n.undoFormat(ctx, t, volume, device); failed != nil {
+			n.log.Warn("cannot discard what mkfs has left; the volume stays reserved until it is formatted", "volume", volume, "err", failed)
+		}
 		return "", err
 	}
-	return want, d.mark(false)
+	if err := d.sync(); err != nil {
+		return "", err
+	}
+	return want, n.setKey(ctx, volume, keyFormatting, keyInUse)
+}
+
+// checkBlank fails if a volume holds any data.
+func (n *node) checkBlank(ctx context.Context, volume string) error {
+	content, err := n.api.GetVolumeContent(ctx, volume, n.incarnation)
+	if err != nil || content.Blank {
+		return err
+	}
+	return status.Errorf(codes.FailedPrecondition,
+		"the volume %s holds data, but neither ext4 nor xfs, and is never formatted; use volumeMode Block to look at it", volume)
+}
+
+func (n *node) beginFormat(ctx context.Context, volume string) error {
+	if err := n.checkBlank(ctx, volume); err != nil {
+		return err
+	}
+	return n.setKey(ctx, volume, keyInUse, keyFormatting)
+}
+
+// undoFormat makes a volume blank again, so that its reservation can be given up.
+func (n *node) undoFormat(ctx context.Context, t *turn, volume, device string) error {
+	if _, err := t.run(ctx, nil, "blkdiscard", "-f", device); err != nil {
+		return err
+	}
+	if err := n.checkBlank(ctx, volume); err != nil {
+		return err
+	}
+	return n.setKey(ctx, volume, keyFormatting, keyInUse)
 }
 
 // check repairs what is safe to repair. XFS does that when it is mounted.

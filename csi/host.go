@@ -151,7 +151,7 @@ func (t *turn) run(ctx context.Context, env []string, program string, args ...st
 	var stdout, stderr bytes.Buffer
 	cmd := &exec.Cmd{
 		Path: "/bin/sh", Args: append([]string{"sh", "-c", launcher, "sh", path}, args...), Dir: "/", Stdout: &stdout, Stderr: &stderr,
-		Env: append([]string{searchPath, "HOME=" + t.dir, "AWS_EC2_METADATA_DISABLED=true", "CGROUPS=" + strings.Join(t.cgroups, " ")}, env...),
+		Env: append([]string{searchPath, "HOME=" + t.dir, "AWS_EC2_METADATA_DISABLED=true", DriverVariable + "=1", "CGROUPS=" + strings.Join(t.cgroups, " ")}, env...),
 	}
 	if t.lock != nil {
 		cmd.ExtraFiles = []*os.File{t.lock}

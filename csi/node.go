@@ -26,6 +26,7 @@ type node struct {
 	log         *slog.Logger
 	host        *host
 	certificate *certificate
+	incarnation string // its name in reservations
 }
 
 func newNode(cfg Config) (n *node, err error) {
@@ -35,6 +36,10 @@ func newNode(cfg Config) (n *node, err error) {
 	dir := filepath.Dir(cfg.Socket)
 	n = &node{NodeConfig: *cfg.Node, api: cfg.API, log: cfg.Logger, certificate: &certificate{api: cfg.API, dir: dir}}
 	if n.host, err = newHost(dir, n.Host); err != nil {
+		return nil, err
+	}
+	n.incarnation, err = newIncarnation(n.ID, dir)
+	if err != nil {
 		return nil, err
 	}
 	// A node with a full disk evicts pods, and needs the driver to unmount their volumes.
@@ -50,9 +55,10 @@ func newNode(cfg Config) (n *node, err error) {
 
 func (n *node) keyFile() string { return filepath.Join(n.host.dir, "credentials") }
 
+// NodeGetInfo reports no topology. Every node reaches every volume, and the kubelet rejects a
+// driver whose zone has changed.
 func (n *node) NodeGetInfo(context.Context, *spec.NodeGetInfoRequest) (*spec.NodeGetInfoResponse, error) {
-	topology := &spec.Topology{Segments: map[string]string{zoneKey: cmp.Or(n.Zone, "default")}}
-	return &spec.NodeGetInfoResponse{NodeId: n.ID, AccessibleTopology: topology}, nil
+	return &spec.NodeGetInfoResponse{NodeId: n.ID}, nil
 }
 
 func (*node) NodeGetCapabilities(context.Context, *spec.NodeGetCapabilitiesRequest) (*spec.NodeGetCapabilitiesResponse, error) {
@@ -60,7 +66,7 @@ func (*node) NodeGetCapabilities(context.Context, *spec.NodeGetCapabilitiesReque
 	for _, t := range []spec.NodeServiceCapability_RPC_Type{
 		spec.NodeServiceCapability_RPC_STAGE_UNSTAGE_VOLUME, spec.NodeServiceCapability_RPC_EXPAND_VOLUME, spec.NodeServiceCapability_RPC_GET_VOLUME_STATS,
 		spec.NodeServiceCapability_RPC_SINGLE_NODE_MULTI_WRITER, spec.NodeServiceCapability_RPC_GET_VOLUME_HEALTH,
-		spec.NodeServiceCapability_RPC_GET_STORAGE_HEALTH,
+		spec.NodeServiceCapability_RPC_GET_STORAGE_HEALTH, spec.NodeServiceCapability_RPC_VOLUME_MOUNT_GROUP,
 	} {
 		rpc := &spec.NodeServiceCapability_Rpc{Rpc: &spec.NodeServiceCapability_RPC{Type: t}}
 		resp.Capabilities = append(resp.Capabilities, &spec.NodeServiceCapability{Type: rpc})
@@ -85,7 +91,7 @@ func (n *node) inTurn(id string, do func(*turn, handle) error) error {
 // stage makes a volume ready on this node, and returns the directory or device that pods get.
 func (n *node) stage(ctx context.Context, t *turn, h handle, dir string, c *spec.VolumeCapability, secrets map[string]string) (source string, err error) {
 	if err := checkCapabilities(h.prefix, c); err != nil {
-		return "", err
+		return "", status.Error(codes.FailedPrecondition, messageOf(err))
 	}
 	if h.prefix == blockPrefix {
 		return n.stageBlock(ctx, t, h.name, dir, c)
@@ -126,8 +132,8 @@ func (n *node) inUseHere(ctx context.Context, t *turn, h handle, dir string) (bo
 }
 
 func checkPresent(c *spec.VolumeCapability) error {
-	if c == nil {
-		return invalid("the request has no volume capability")
+	if c.GetAccessType() == nil || c.GetAccessMode().GetMode() == spec.VolumeCapability_AccessMode_UNKNOWN {
+		return invalid("the request has no volume capability with an access type and an access mode")
 	}
 	return nil
 }
@@ -136,10 +142,7 @@ func (n *node) unstage(ctx context.Context, t *turn, h handle, dir string) error
 	if h.prefix != blockPrefix {
 		return n.unstageFiles(ctx, t, dir)
 	}
-	if err := t.detach(ctx, h.name, dir); err != nil {
-		return err
-	}
-	return n.release(ctx, h.name)
+	return n.unstageBlock(ctx, t, h.name, dir)
 }
 
 func (n *node) NodeUnstageVolume(ctx context.Context, req *spec.NodeUnstageVolumeRequest) (*spec.NodeUnstageVolumeResponse, error) {
@@ -154,15 +157,28 @@ func (n *node) NodeUnstageVolume(ctx context.Context, req *spec.NodeUnstageVolum
 // was fenced, or a mount has died.
 func (n *node) NodePublishVolume(ctx context.Context, req *spec.NodePublishVolumeRequest) (*spec.NodePublishVolumeResponse, error) {
 	c := req.GetVolumeCapability()
-	if err := cmp.Or(required("target path", req.GetTargetPath(), "staging path", req.GetStagingTargetPath()), checkPresent(c)); err != nil {
+	if err := cmp.Or(required("volume ID", req.GetVolumeId(), "target path", req.GetTargetPath()), checkPresent(c)); err != nil {
 		return nil, err
 	}
+	if req.GetStagingTargetPath() == "" {
+		return nil, status.Error(codes.FailedPrecondition, "the request has no staging path")
+	}
+	gid, err := mountGroup(c)
+	if err != nil {
+		return nil, err
+	}
+	readOnly := req.GetReadonly() || readerOnly(c)
 	return &spec.NodePublishVolumeResponse{}, n.inTurn(req.GetVolumeId(), func(t *turn, h handle) error {
 		source, err := n.stage(ctx, t, h, req.GetStagingTargetPath(), c, nil)
 		if err != nil {
 			return err
 		}
-		return t.publish(ctx, source, req.GetTargetPath(), c, req.GetReadonly() || readerOnly(c))
+		if gid >= 0 && h.prefix != bucketPrefix && !readOnly {
+			if err := shareWithGroup(source, gid); err != nil {
+				return fmt.Errorf("give the volume to the group %d: %w", gid, err)
+			}
+		}
+		return t.publish(ctx, source, req.GetTargetPath(), c, readOnly)
 	})
 }
 

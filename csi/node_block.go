@@ -13,11 +13,14 @@ import (
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/cairn-storage/cairn/client"
 )
 
 // mapping is a device as `cairn volume mapped --json` prints it.
 type mapping struct {
 	Name   string `json:"name"`
+	Host   string `json:"host"`
 	Device string `json:"device"`
 	Driver string `json:"driver"`
 	State  string `json:"state"`
@@ -43,14 +46,13 @@ func (t *turn) mapping(ctx context.Context, volume string) (*mapping, error) {
 }
 
 func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *spec.VolumeCapability) (source string, err error) {
-	device, err := n.attach(ctx, t, volume, dir, c)
+	device, r, err := n.attach(ctx, t, volume, dir, c)
 	if err != nil {
 		return "", err
 	}
 	if c.GetBlock() != nil {
-		d, err := inspect(device)
-		if err == nil && d.unfinished && !readerOnly(c) { // it is about to get data
-			err = d.mark(false)
+		if unfinished(r) { // it is about to get data
+			err = n.setKey(ctx, volume, keyFormatting, keyInUse)
 		}
 		return device, err
 	}
@@ -59,7 +61,7 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 		return "", err
 	}
 	if m == nil {
-		fsType, err := n.prepare(ctx, t, volume, device, cmp.Or(c.GetMount().GetFsType(), n.FSType))
+		fsType, err := n.prepare(ctx, t, volume, device, cmp.Or(c.GetMount().GetFsType(), n.FSType), unfinished(r))
 		if err == nil {
 			err = os.MkdirAll(dir, 0o750)
 		}
@@ -77,58 +79,106 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 	return dir, t.grow(ctx, device, dir) // a restored volume may be larger than its source
 }
 
-// attach reserves and maps a volume, and returns its device.
-func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.VolumeCapability) (device string, err error) {
+// attach reserves and maps a volume. It returns its device and its reservations.
+func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.VolumeCapability) (device string, r *client.Reservations, err error) {
 	want := exclusive
 	if multiNode(c) {
 		want = shared
 	}
 	asked := time.Now()
-	r, err := n.api.GetReservations(ctx, volume)
+	r, err = n.api.GetReservations(ctx, volume)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	m, err := t.mapping(ctx, volume)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	held := r.Type == want && inUse(n.registrant(r))
+	host := n.incarnation
+	if m != nil {
+		host = m.Host // an earlier release has mapped it by the node's name
+	}
+	held := r.Type == want && inUse(registrant(r, host))
 	switch {
 	case m == nil:
+	case n.mappedByHand(m, r):
+		return "", nil, status.Errorf(codes.FailedPrecondition, "the volume %s was mapped by hand on this node, at %s; run `cairn volume unmap %[1]s` there", volume, m.Device)
 	case held && !m.stopped():
-		return m.Device, nil
+		return m.Device, r, nil
 	case !held || m.Driver != "nbd": // only an NBD device can be resumed
 		// The kernel's cache of the device is out of date, and must be gone before this node may write.
-		if err := t.detach(ctx, volume, dir); err != nil {
-			return "", status.Errorf(codes.FailedPrecondition, "this node has lost the volume %s, and its old device is still in use; delete the pods that use it here: %s", volume, messageOf(err))
+		if err := t.detach(ctx, volume, dir, m); err != nil {
+			return "", nil, status.Errorf(codes.FailedPrecondition, "this node has lost the volume %s, and its old device is still in use; delete the pods that use it here: %s", volume, messageOf(err))
 		}
 	}
-	flags, err := n.mapFlags(ctx, volume)
-	if err == nil && !held {
-		err = n.reserve(ctx, volume, want, r, asked)
-	}
+	v, err := blockBackend{n.api}.lookUp(ctx, volume)
 	if err != nil {
-		return "", err
+		return "", nil, err
+	}
+	flags, err := n.mapFlags(ctx, volume, v)
+	if err != nil {
+		return "", nil, err
+	}
+	if !held {
+		if err := checkNoOtherUser(v, r); err != nil {
+			return "", nil, err
+		}
+		host = n.incarnation
+		r, err = n.reserve(ctx, volume, want, r, asked)
+		if err != nil {
+			return "", nil, err
+		}
 	}
 	if c.GetBlock() != nil && readerOnly(c) {
 		flags = append(flags, "--read-only")
 	}
-	out, err := t.run(ctx, nil, "cairn", append([]string{"volume", "map", volume + ":" + n.ID, "--json"}, flags...)...)
+	out, err := t.run(ctx, nil, "cairn", append([]string{"volume", "map", volume + ":" + host, "--json"}, flags...)...)
 	if err == nil {
 		err = json.Unmarshal(out, &m)
 	}
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	return m.Device, nil
+	return m.Device, r, nil
+}
+
+// mappedByHand reports whether a device on this node is not the driver's. Release 0.2.0 maps by the
+// node's name as people do, but never while that name is idle.
+func (n *node) mappedByHand(m *mapping, r *client.Reservations) bool {
+	if IsIncarnation(m.Host) {
+		return false
+	}
+	h := registrant(r, m.Host)
+	return m.Host != n.ID || r.Type == "" || h.Holds && stateOf(h) != keyInUseByName
+}
+
+// unstageBlock unmaps a volume and gives it up. A device that is not the driver's stays.
+func (n *node) unstageBlock(ctx context.Context, t *turn, volume, dir string) error {
+	m, err := t.mapping(ctx, volume)
+	if err != nil {
+		return err
+	}
+	host := n.incarnation
+	if m != nil && !IsIncarnation(m.Host) {
+		r, err := n.api.GetReservations(ctx, volume)
+		if ignoreNotFound(err) != nil {
+			return err
+		}
+		if err == nil && n.mappedByHand(m, r) {
+			return n.release(ctx, volume, host)
+		}
+	}
+	if m != nil {
+		host = m.Host
+	}
+	if err := t.detach(ctx, volume, dir, m); err != nil {
+		return err
+	}
+	return n.release(ctx, volume, host)
 }
 
 // mapFlags returns how `cairn volume map` reaches a volume.
-func (n *node) mapFlags(ctx context.Context, volume string) (flags []string, err error) {
-	v, err := blockBackend{n.api}.lookUp(ctx, volume)
-	if err != nil {
-		return nil, err
-	}
+func (n *node) mapFlags(ctx context.Context, volume string, v *client.Volume) (flags []string, err error) {
 	u, err := url.Parse(v.NBD)
 	if err != nil || v.NBD == "" {
 		return nil, status.Errorf(codes.FailedPrecondition, "the volume %s is not served over NBD; its state is %s, and the nodes need the settings nbd and nbd_tls", volume, v.State)
@@ -144,12 +194,8 @@ func (n *node) mapFlags(ctx context.Context, volume string) (flags []string, err
 	return flags, nil
 }
 
-// detach unmounts and unmaps a volume. It fails while the device is in use.
-func (t *turn) detach(ctx context.Context, volume, dir string) error {
-	m, err := t.mapping(ctx, volume)
-	if err != nil {
-		return err
-	}
+// detach unmounts and unmaps a volume, whose device m may be nil. It fails while that is in use.
+func (t *turn) detach(ctx context.Context, volume, dir string, m *mapping) error {
 	if m != nil {
 		// The bind mount of a device's file does not keep it busy, and would lead to the next
 		// volume that gets its number.
@@ -168,7 +214,7 @@ func (t *turn) detach(ctx context.Context, volume, dir string) error {
 	if err := t.unmount(ctx, dir); err != nil {
 		return err
 	}
-	_, err = t.run(ctx, nil, "cairn", "volume", "unmap", volume)
+	_, err := t.run(ctx, nil, "cairn", "volume", "unmap", volume)
 	return ignoreNotFound(err)
 }
 

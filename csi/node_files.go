@@ -38,6 +38,9 @@ func (n *node) stageFiles(ctx context.Context, t *turn, h handle, dir string, c 
 	if err != nil {
 		return err
 	}
+	if group := c.GetMount().GetVolumeMountGroup(); group != "" && h.prefix == bucketPrefix {
+		args = append(args, "--fs-group", group)
+	}
 	if flags := c.GetMount().GetMountFlags(); len(flags) > 0 {
 		args = append(args, "-o", strings.Join(flags, ","))
 	}

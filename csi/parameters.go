@@ -126,9 +126,10 @@ func checkCapabilities(prefix string, all ...*spec.VolumeCapability) error {
 		return invalid("the request has no volume capability")
 	}
 	for _, c := range all {
+		if err := checkPresent(c); err != nil {
+			return err
+		}
 		switch fsType := c.GetMount().GetFsType(); {
-		case c.GetAccessType() == nil || c.GetAccessMode().GetMode() == spec.VolumeCapability_AccessMode_UNKNOWN:
-			return invalid("the request has no volume capability with an access type and an access mode")
 		case c.GetBlock() != nil && prefix != blockPrefix:
 			return invalid("volumeMode Block needs a StorageClass of kind block")
 		case c.GetBlock() != nil || prefix != blockPrefix:
@@ -139,4 +140,20 @@ func checkCapabilities(prefix string, all ...*spec.VolumeCapability) error {
 		}
 	}
 	return nil
+}
+
+// mismatch names a parameter that an existing volume does not satisfy, or returns "". Defaults
+// are not compared, and a copy of an encrypted source is encrypted without being asked to.
+func (p parameters) mismatch(has parameters) string {
+	switch {
+	case p.encrypted && !has.encrypted:
+		return "encrypted"
+	case p.volumeType != "" && p.volumeType != has.volumeType:
+		return "type"
+	case p.iops != 0 && p.iops != has.iops:
+		return "iops"
+	case p.kind == kindBlock && p.throughput != 0 && p.throughput != has.throughput:
+		return "throughput"
+	}
+	return ""
 }

@@ -26,9 +26,21 @@ type Node struct {
 	Metadata struct {
 		Labels map[string]string `json:"labels"`
 	} `json:"metadata"`
-	Status struct {
-		Conditions []Condition `json:"conditions"`
-	} `json:"status"`
+	Spec struct {
+		Taints []struct {
+			Key string `json:"key"`
+		} `json:"taints"`
+	} `json:"spec"`
+}
+
+// OutOfService reports whether an operator has declared that the node is shut down.
+func (n *Node) OutOfService() bool {
+	for _, taint := range n.Spec.Taints {
+		if taint.Key == "node.kubernetes.io/out-of-service" {
+			return true
+		}
+	}
+	return false
 }
 
 // Node returns the node with a name.

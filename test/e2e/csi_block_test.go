@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -50,6 +51,40 @@ func writeSector(ctx context.Context, device, text string) error {
 
 func readSector(t *testing.T, device string) string {
 	return strings.TrimRight(program(t, "dd", "if="+device, "bs=4096", "skip=230400", "count=1", "iflag=direct", "status=none"), "\x00")
+}
+
+// replaceProgram puts a shell script in the place of a program, which the script finds at $real.
+func replaceProgram(t *testing.T, path, script string) (restore func()) {
+	own, _ := os.Readlink("/proc/self/ns/mnt")
+	if parent, _ := os.Readlink("/proc/1/ns/mnt"); own == parent {
+		t.Skip("replacing a program needs a mount namespace; see test/isolate.sh")
+	}
+	dir := t.TempDir()
+	binary, err := os.ReadFile(path)
+	require.NoError(t, err)
+	moved := filepath.Join(dir, filepath.Base(path))
+	require.NoError(t, os.WriteFile(moved, binary, 0o700))
+	require.NoError(t, os.WriteFile(dir+"/script", []byte("#!/bin/sh\nreal="+moved+"\n"+script), 0o700))
+	require.NoError(t, syscall.Mount(dir+"/script", path, "", syscall.MS_BIND, ""))
+	return func() { require.NoError(t, syscall.Unmount(path, 0)) }
+}
+
+// failMkfs tries to start a pod with an mkfs that does all but write the superblock.
+func failMkfs(t *testing.T, u *use, fsType string) {
+	restore := replaceProgram(t, "/sbin/mkfs."+fsType, `$real "$@"; for a; do [ -b "$a" ] && dd if=/dev/zero of="$a" bs=4096 count=1 conv=fsync; done; kill -9 $$`)
+	err := u.begin(t.Context())
+	restore()
+	requireCode(t, err, codes.Internal, "mkfs."+fsType)
+}
+
+func requireGroupMayWrite(t *testing.T, gid uint32, paths ...string) {
+	t.Helper()
+	for _, path := range paths {
+		var st syscall.Stat_t
+		require.NoError(t, syscall.Stat(path, &st))
+		require.Equal(t, gid, st.Gid, path)
+		require.EqualValues(t, 0o060, st.Mode&0o060, path)
+	}
 }
 
 func TestCSITakeover(t *testing.T) {
@@ -133,6 +168,33 @@ func TestCSITakeover(t *testing.T) {
 		requireCode(t, x.on(t, one).begin(ctx), codes.FailedPrecondition, "the host vm")
 	})
 
+	t.Run("SameNodeName", func(t *testing.T) {
+		x := c.provision(t, newClaim("raw", readWriteOnce))
+		old, next := x.on(t, one).started(t), c.byID(t, x).on(t, c.startNode(t, "one"))
+		requireCode(t, next.begin(ctx), codes.FailedPrecondition, "the node one is using the volume")
+		stale := old.mapping(t)
+		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGSTOP))
+		defer func() { _ = syscall.Kill(stale.Worker, syscall.SIGCONT) }()
+		require.NoError(t, writeSector(ctx, next.started(t).path, "new machine"))
+		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGCONT))
+		require.Error(t, writeSector(ctx, stale.Device, "old machine"))
+		require.NoError(t, next.end(ctx))
+		require.Error(t, writeSector(ctx, stale.Device, "old machine"), "it stays fenced while nobody uses the volume")
+	})
+
+	t.Run("MappedByHand", func(t *testing.T) {
+		x := c.provision(t, newClaim("raw", readWriteOnce))
+		here, there := x.on(t, one).started(t), c.byID(t, x).on(t, two)
+		requireExit(t, c.with(), 2, "only the CSI driver", "volume", "map", x.name+":"+here.mapping(t).Host)
+		require.NoError(t, here.end(ctx))
+
+		m := (&mapHost{t: t}).mapVolume(x.name+":one", "--node", c.Node("a1").NBD, "--certificates", one.dir)
+		requireCode(t, here.begin(ctx), codes.FailedPrecondition, "was mapped by hand")
+		requireCode(t, there.begin(ctx), codes.FailedPrecondition, "outside Kubernetes")
+		require.NoError(t, here.end(ctx))
+		require.NoError(t, writeSector(ctx, m.Device, "by hand"))
+	})
+
 	t.Run("LostWithItsCairnNode", func(t *testing.T) {
 		x := c.provision(t, newClaim("xfs", readWriteOnce))
 		old, next := x.on(t, one).started(t), c.byID(t, x).on(t, two)
@@ -197,28 +259,49 @@ func TestCSIBlock(t *testing.T) {
 
 	for _, fsType := range []string{"ext4", "xfs"} {
 		t.Run("InterruptedMkfs/"+fsType, func(t *testing.T) {
-			own, _ := os.Readlink("/proc/self/ns/mnt")
-			if parent, _ := os.Readlink("/proc/1/ns/mnt"); own == parent {
-				t.Skip("replacing mkfs needs a mount namespace; see test/isolate.sh")
-			}
-			mkfs, dir := "/sbin/mkfs."+fsType, t.TempDir()
-			binary, err := os.ReadFile(mkfs)
-			require.NoError(t, err)
-			require.NoError(t, os.WriteFile(dir+mkfs[5:], binary, 0o700))
-			// It does all but write the superblock.
-			script := "#!/bin/sh\n" + dir + mkfs[5:] + ` "$@"; for a; do [ -b "$a" ] && dd if=/dev/zero of="$a" bs=4096 count=1 conv=fsync; done; kill -9 $$`
-			require.NoError(t, os.WriteFile(dir+"/script", []byte(script), 0o700))
-			require.NoError(t, syscall.Mount(dir+"/script", mkfs, "", syscall.MS_BIND, ""))
 			u := c.provision(t, newClaim(fsType, readWriteOnce)).on(t, node)
-			err = u.begin(ctx)
-			require.NoError(t, syscall.Unmount(mkfs, 0))
-			requireCode(t, err, codes.Internal, "mkfs."+fsType)
+			failMkfs(t, u, fsType)
+
+			// Without blkdiscard, the remains stay as after a crash.
+			restore := replaceProgram(t, "/sbin/blkdiscard", "exit 1")
+			failMkfs(t, u, fsType)
+			restore()
 
 			require.NoError(t, u.started(t).write("data", "kept"))
 			require.NoError(t, u.end(ctx))
 			u.started(t).requireFile(t, "data", "kept")
 		})
 	}
+
+	t.Run("FilledAfterAFailedMkfs", func(t *testing.T) {
+		u := c.provision(t, newClaim("ext4", readWriteOnce)).on(t, node)
+		failMkfs(t, u, "ext4")
+		m := (&mapHost{t: t}).mapVolume(u.name+":worker", "--node", c.Node("a1").NBD, "--certificates", node.dir)
+		require.NoError(t, writeSector(ctx, m.Device, "by hand"))
+		program(t, cairnBinary, "volume", "unmap", u.name)
+		require.Eventually(t, func() bool {
+			v, err := c.admin.GetVolume(ctx, u.name)
+			return err == nil && len(v.Connections) == 0
+		}, time.Minute, 50*time.Millisecond)
+		requireCode(t, u.begin(ctx), codes.FailedPrecondition, "is never formatted")
+	})
+
+	t.Run("FSGroup", func(t *testing.T) {
+		u := c.provision(t, newClaim("ext4", readWriteOnce)).on(t, node).started(t)
+		require.NoError(t, u.write("data", "text"))
+		require.NoError(t, u.unpublish(ctx))
+		u.capability.GetMount().VolumeMountGroup = "2000"
+		require.NoError(t, u.publish(ctx))
+		requireGroupMayWrite(t, 2000, u.path, u.path+"/data")
+	})
+
+	t.Run("SameNameOtherParameters", func(t *testing.T) {
+		for _, parameter := range [][]string{{"encrypted", "true"}, {"type", "gp2"}, {"iops", "3001"}, {"throughput", "126"}} {
+			x := newClaim("", readWriteOnce, parameter...)
+			x.name = c.provision(t, newClaim("", readWriteOnce)).name
+			requireCode(t, x.create(ctx, c.controller), codes.AlreadyExists, parameter[0])
+		}
+	})
 
 	t.Run("TranslatedAddress", func(t *testing.T) {
 		u := c.provision(t, newClaim("raw", readWriteOnce)).on(t, node).started(t)

@@ -48,7 +48,9 @@ func TestCSIFiles(t *testing.T) {
 			require.NoError(t, os.Mkdir(a.path+"/dir", 0o750))
 			require.NoError(t, a.write("dir/big", big))
 			b.requireFile(t, "dir/big", big)
-			require.NoError(t, os.Lchown(a.path, -1, 2000), "as the kubelet does for fsGroup")
+			a.capability.GetMount().VolumeMountGroup = "2000"
+			require.NoError(t, a.publish(ctx))
+			requireGroupMayWrite(t, 2000, a.path, a.path+"/dir/big")
 			snapshot := c.snapshot(t, x)
 
 			require.Equal(t, x.bytes, a.totalBytes(t))
@@ -124,7 +126,9 @@ func TestCSIFiles(t *testing.T) {
 		u.secrets = map[string]string{"AWS_ACCESS_KEY_ID": c.nodeKey.AccessKeyID, "AWS_SECRET_ACCESS_KEY": c.nodeKey.SecretAccessKey}
 		requireCode(t, u.begin(ctx), codes.PermissionDenied, "photos")
 		u.secrets = map[string]string{"AWS_ACCESS_KEY_ID": root.keys.AccessKeyID, "AWS_SECRET_ACCESS_KEY": root.keys.SecretAccessKey + "\n"}
+		u.capability.GetMount().VolumeMountGroup = "2000"
 		u.started(t).requireFile(t, "a", "from S3")
+		requireGroupMayWrite(t, 2000, u.path, u.path+"/a")
 		require.NoError(t, os.WriteFile(u.path+"/b", []byte("from a pod"), 0o644))
 		require.NoError(t, u.end(ctx))
 		root.s3("GET", "/photos/2026/b", "").ok()

@@ -25,6 +25,7 @@ import (
 // mapping is what `cairn volume map --json` prints.
 type mapping struct {
 	Name, Path, Device, Driver, State, Node string
+	Host                                    string
 	Nodes                                   []string
 	SizeBytes                               int64 `json:"size_bytes"`
 	ReadOnly                                bool  `json:"read_only"`

@@ -25,7 +25,7 @@ func TestSidecars(t *testing.T) {
 apiVersion: storage.k8s.io/v1
 kind: CSINode
 metadata: {name: %s}
-spec: {drivers: [{name: %s, nodeID: %[1]s, topologyKeys: [%[2]s/zone]}]}
+spec: {drivers: [{name: %[2]s, nodeID: %[1]s}]}
 `, controllerNode, driverName))
 
 	t.Run("block", func(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -107,7 +106,7 @@ func (o *csiOptions) askKubernetes(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second) // otherwise the node's silence decides
 		defer cancel()
 		n, err := api.Node(ctx, name)
-		return kube.HasCode(err, http.StatusNotFound) || err == nil && !kube.Ready(n.Status.Conditions)
+		return err == nil && n.OutOfService()
 	}
 	if o.node.Zone != "" {
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/blockapi/blockdev"
+	"github.com/cairn-storage/cairn/csi"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -25,6 +26,8 @@ type mapOptions struct {
 	server, profile, certificates, driver string
 	nodes                                 []string
 	readOnly, foreground, wait            bool
+
+	others []string // the hosts that were connected to the volume when it was looked up
 }
 
 func newVolumeMapCommand(g *global) *cobra.Command {
@@ -53,6 +56,9 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if o.name, o.host, err = parseMapName(args[0]); err != nil {
 				return err
+			}
+			if csi.IsIncarnation(o.host) && os.Getenv(csi.DriverVariable) == "" {
+				return usagef("only the CSI driver maps a volume as %s; stop the pods that use it, or see docs/operate/kubernetes.md if their node is lost", o.host)
 			}
 			if d := blockdev.Driver(o.driver); d != blockdev.Auto && d != blockdev.NBD && d != blockdev.Loop {
 				return usagef("--driver must be auto, nbd or loop, not %q", o.driver)
@@ -110,6 +116,9 @@ func (g *global) printMapping(m *mapping) error {
 		mode = ", read-only"
 	}
 	_, err := fmt.Fprintf(g.out, "%s is mapped at %s (%s, %d GiB%s)\n", m.Name, m.Path, m.Device, m.SizeBytes>>30, mode)
+	if len(m.OtherHosts) > 0 {
+		fmt.Fprintf(g.err, "cairn: %q is also connected to the volume; two hosts that mount ext4 or xfs at once destroy it\n", m.OtherHosts[0])
+	}
 	if len(m.Nodes) == 1 {
 		cause := ""
 		if !m.TLS {

@@ -51,6 +51,12 @@ func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState,
 				return nil, noNBD()
 			}
 			listed, cfg.Servers, secure = v, []string{u.Host}, u.Scheme == "nbds"
+			o.others = nil
+			for _, c := range v.Connections {
+				if !strings.Contains(o.name, "@") && !slices.Contains(o.others, c.Host) {
+					o.others = append(o.others, c.Host)
+				}
+			}
 			if secure && o.certificates == "" {
 				if state.Endpoints, err = certificateEndpoints(ctx, api); err != nil {
 					return nil, err

@@ -70,7 +70,9 @@ func (g *global) serveMapping(ctx context.Context, o *mapOptions, successor bool
 		return err
 	}
 	log.Info("mapped", "device", server.Path, "resumed", resume)
-	if err := writeJSON(g.out, mappingOf(server.Device)); err != nil {
+	m := mappingOf(server.Device)
+	m.OtherHosts = o.others
+	if err := writeJSON(g.out, m); err != nil {
 		return err
 	}
 	for {

@@ -33,6 +33,8 @@ type mapping struct {
 	ReadOnly  bool   `json:"read_only"`
 	State     string `json:"state"`
 	PID       int    `json:"pid,omitempty"` // of the supervisor
+	// OtherHosts were connected to the volume when it was mapped. Only `cairn volume map` reports them.
+	OtherHosts []string `json:"other_hosts,omitempty"`
 	mapState
 }
 
