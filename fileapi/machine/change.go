@@ -211,7 +211,9 @@ type fsRec struct {
 	sessions uint64
 	reaped   store.Time // see Status
 	ended    bool       // see End
-	changed  bool       // not stored
+	// lingering: a protected session has expired, and no census has found it gone since.
+	lingering bool
+	changed   bool // not stored
 }
 
 func (f *fsRec) wire(c *wire.Coder) {
@@ -219,7 +221,7 @@ func (f *fsRec) wire(c *wire.Coder) {
 	wire.Uvarint(c, &f.session)
 	wire.Uvarint(c, &f.sessions)
 	wire.Uvarint(c, &f.reaped)
-	c.Bool(&f.ended)
+	c.Bools(&f.ended, &f.lingering) // the second from cluster version 4
 }
 
 // filesystem returns the filesystem's record, unless it was ended; set changed to have it

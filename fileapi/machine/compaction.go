@@ -110,8 +110,8 @@ func (v view) sweepable(f *fsRec) (found bool, err error) {
 	if err != nil || found || f.sessions > 0 || s.replica {
 		return found, err
 	}
-	if found, err = v.anyExpired(); err != nil || found {
-		return found, err
+	if f.lingering {
+		return true, nil
 	}
 	err = v.eachIndexed(colOrphan, nil, func(suffix, _ []byte) (bool, error) {
 		r, err := v.inode(inoOf(suffix[8:]))

@@ -25,14 +25,8 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 		own = 0
 	}
 	// What a directory counts may be on its way still; see vacate.
-	if !open && !c.layout.Split && c.fs.sessions == own && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
-		expired, err := c.anyExpired()
-		if err != nil {
-			return err
-		}
-		if !expired {
-			return c.finish(x)
-		}
+	if !open && !c.layout.Split && c.fs.sessions == own && !c.fs.lingering && x.Size <= freeNow*ChunkSize && x.below == (Usage{}) {
+		return c.finish(x)
 	}
 	c.recharge(x, Root)
 	return c.orphan(x.Ino, c.at)
@@ -126,16 +120,28 @@ func (*reap) apply(c *change) (wirer, error) {
 // are pressed.
 func (c *change) census() (said store.Time, over SessionID, err error) {
 	said = c.at + 1
+	lingering := false
 	err = c.eachSession(0, func(id SessionID, r *sessionRec) (bool, error) {
 		ended, err := c.pressed(id, r)
-		ended = ended && !c.lingers(id, r)
+		if ended && c.lingers(id, r) {
+			ended = false
+			lingering = true
+		}
 		if ended {
 			over = id
 		}
 		said = min(said, r.announced)
 		return ended, err
 	})
-	return said, over, err
+	if err != nil || over != 0 || lingering {
+		return said, over, err
+	}
+	f, err := c.filesystem()
+	if err == nil && f.lingering {
+		f.lingering = false
+		f.changed = true
+	}
+	return said, 0, err
 }
 
 // eachOrphan calls f for the inodes that lost their name before a time.

@@ -77,15 +77,6 @@ func (c *change) lingers(id SessionID, r *sessionRec) bool {
 	return c.at < r.wanted+KeepOpen
 }
 
-// anyExpired reports whether there is a protected session that has expired and was not reaped yet.
-func (v view) anyExpired() (found bool, err error) {
-	err = v.eachSession(0, func(_ SessionID, r *sessionRec) (bool, error) {
-		found = r.over && r.protected
-		return found, nil
-	})
-	return found, err
-}
-
 // lapsed reports whether a lease is in nobody's way any more.
 func (c *change) lapsed(l lease) (bool, error) {
 	shared, err := loadShared[sessionRec](c.view, colSession, be64(uint64(l.session)), "session row")

@@ -196,6 +196,7 @@ func (c *change) end(id SessionID, r *sessionRec) error {
 		return err
 	}
 	f.sessions--
+	f.lingering = f.lingering || r.protected
 	f.changed = true
 	r.over = true
 	c.putSession(id, r)
