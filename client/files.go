@@ -36,9 +36,9 @@ func (c *Client) EmptyTrash(ctx context.Context, fs string) error {
 	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/trash", fs))
 }
 
-// RestoreFile restores a file or directory from the trash.
+// RestoreFile restores a file or directory from the trash. Config.Timeout does not apply.
 func (c *Client) RestoreFile(ctx context.Context, fs string, req RestoreFileRequest) (*RestoredFiles, error) {
-	return fetch[RestoredFiles](ctx, c, newRequest("POST /v1/files/{fs}/restore", fs).json(req))
+	return fetch[RestoredFiles](ctx, c, newRequest("POST /v1/files/{fs}/restore", fs).param("partial", req.Partial).json(req).unbounded())
 }
 
 // ListFilesystemSnapshots returns the snapshots of a filesystem.
@@ -119,11 +119,33 @@ type TrashEntry struct {
 // RestoreFileRequest selects what to restore from the trash.
 type RestoreFileRequest struct {
 	Path string `json:"path"`
+	// At restores everything that was deleted at or below Path since that time. Zero
+	// undoes the most recent removal of Path itself.
+	At     time.Time `json:"at,omitzero"`
+	To     string    `json:"to,omitempty"`      // a new path to restore to; empty means Path
+	DryRun bool      `json:"dry_run,omitempty"` // return the plan and change nothing
+	// Partial reports names that cannot be restored in [RestoredFiles.Skipped]. Without
+	// it they fail the call, after all others were restored.
+	Partial bool `json:"-"`
 }
 
-// RestoredFiles counts the files and directories that were restored.
+// RestoredFiles is the result of a restore.
 type RestoredFiles struct {
-	Inodes int `json:"inodes"`
+	Inodes  int            `json:"inodes"`            // names that were restored, or would be
+	At      time.Time      `json:"at,omitzero"`       // deletions from this time on were undone
+	Plan    []RestoredName `json:"plan,omitempty"`    // of a dry run: the names to restore
+	Skipped []RestoredName `json:"skipped,omitempty"` // names that cannot be restored
+	// Left counts other deletions below the path, which stay in the trash: earlier ones,
+	// other versions of a name, and temporary files.
+	Left int `json:"left,omitempty"`
+}
+
+// RestoredName is a name that a restore brings back or skips.
+type RestoredName struct {
+	Path   string `json:"path"`
+	Type   string `json:"type"`
+	Bytes  uint64 `json:"bytes"`
+	Reason string `json:"reason,omitempty"` // why it is skipped
 }
 
 // FilesystemSnapshot is a point-in-time copy of a filesystem. Bytes and Inodes are

@@ -24,7 +24,7 @@ func TestRoundTrip(t *testing.T) {
 			f.write(f.make(machine.Root, fmt.Sprint(i), machine.TypeFile), 0, i)
 		}
 		want := f.odd().snapshot().tree("/")
-		used := must(f.Space(ctx, machine.Root)).Used
+		used := must(f.rows.Space(ctx, machine.Root)).Used
 		f.write(f.made[1], 7, 100)
 		must(f.Remove(ctx, &machine.Remove{Dir: machine.Root, Name: "1"}))
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"os"
 	"path"
 	"strings"
 
@@ -36,23 +37,33 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 	if err != nil {
 		return err
 	}
-	name, staged := path.Base(dst), ".clone-"+rand.Text()[:10]
-	stage, err := fs.Make(ctx, &machine.Make{Dir: dir.Ino, Name: staged, Type: machine.TypeDir, Mode: private})
+	name := path.Base(dst)
+	return staged(ctx, fs, dir.Ino, path.Dir(dst), func(stage machine.Ino) error {
+		if err := copyTree(ctx, fs, fs, from, stage, name, p); err != nil {
+			return err
+		}
+		_, err := fs.Rename(ctx, &machine.Rename{Dir: stage, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
+		return err
+	})
+}
+
+// staged calls build with a new directory .clone-… in dir, whose path is at. build must leave it empty.
+func staged(ctx context.Context, fs *mount.FS, dir machine.Ino, at string, build func(stage machine.Ino) error) error {
+	name := ".clone-" + rand.Text()[:10]
+	stage, err := fs.Make(ctx, &machine.Make{Dir: dir, Name: name, Type: machine.TypeDir, Mode: private})
 	if err != nil {
 		return err
 	}
 	// The copy is to have the ACLs of its original, not those of its new place.
 	if _, err = fs.SetXattr(ctx, &machine.SetXattr{Ino: stage.Ino, Name: "system.posix_acl_default", Remove: true}); err == nil {
-		err = copyTree(ctx, fs, fs, from, stage.Ino, name, p)
+		err = build(stage.Ino)
 	}
 	if err == nil {
-		_, err = fs.Rename(ctx, &machine.Rename{Dir: stage.Ino, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
-	}
-	if err == nil {
-		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir.Ino, Name: staged, Directory: true})
+		temporary := machine.Remover{Process: uint32(os.Getpid()), Creates: true} // no restore is to bring it back
+		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir, Name: name, Directory: true, Remover: temporary})
 	}
 	if err != nil {
-		return fmt.Errorf("%w; remove the leftover %q", err, path.Join(path.Dir(dst), staged))
+		return fmt.Errorf("%w; remove the leftover %q", err, path.Join(at, name))
 	}
 	return fs.Sync(ctx)
 }
@@ -84,8 +95,17 @@ func resolve(ctx context.Context, fs *mount.FS, dir machine.Ino, at string) (*ma
 
 // copyTree copies into a directory, durably, and by reference within one filesystem.
 func copyTree(ctx context.Context, source, fs *mount.FS, from *machine.Attr, dir machine.Ino, name string, p *Progress) error {
-	to := newBuilder(fs, dir, &record{attr: machine.Attr{Type: machine.TypeDir}})
+	w, to := newCopier(source, fs, dir, p)
 	defer to.abandon()
+	if err := w.walk(ctx, nil, name, from); err != nil {
+		return err
+	}
+	return fs.Sync(ctx)
+}
+
+// newCopier returns a walker of source that feeds a builder in a directory of fs.
+func newCopier(source, fs *mount.FS, dir machine.Ino, p *Progress) (*walker, *builder) {
+	to := newBuilder(fs, dir, &record{attr: machine.Attr{Type: machine.TypeDir}})
 	w := newWalker(source, func(ctx context.Context, r *record) error {
 		p.count(r)
 		return to.apply(ctx, r)
@@ -101,10 +121,7 @@ func copyTree(ctx context.Context, source, fs *mount.FS, from *machine.Attr, dir
 		p.Bytes.Add(a.Mapped)
 		return err
 	}
-	if err := w.walk(ctx, nil, name, from); err != nil {
-		return err
-	}
-	return fs.Sync(ctx)
+	return w, to
 }
 
 // share has a new file refer to all data of another.

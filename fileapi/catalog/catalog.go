@@ -147,6 +147,9 @@ func (c *Catalog) format(ctx context.Context, f *Filesystem) error {
 	if err == nil {
 		err = c.divide(ctx, f)
 	}
+	if err == nil {
+		err = c.upgradeRemovals(ctx, f)
+	}
 	if store.ReasonOf(err) == machine.ReasonDeleted { // and its entry is not marked yet
 		return taken(f.Name, onItsWay)
 	}

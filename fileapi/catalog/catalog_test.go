@@ -221,6 +221,6 @@ func TestProcessesDie(t *testing.T) {
 		}
 		require.NoError(t, c.Tidy(ctx))
 		ever := create(t, c, "last", "alice").NS.ID() - 1
-		require.Equal(t, int(ever)+5, st.Stats().Rows, "a row of each that was ended, and those of an empty one")
+		require.Equal(t, int(ever)+6, st.Stats().Rows, "a row of each that was ended, and those of an empty one")
 	})
 }

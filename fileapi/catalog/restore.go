@@ -1,81 +1,189 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Restore puts back what was last removed at a path, with the directories above it that were
-// removed too. With a directory comes all that was removed from it, of each name the newest.
-// A name that has been taken since is [store.KindExists]. It returns how much was restored.
-func (c *Catalog) Restore(ctx context.Context, f *Filesystem, name string) (int, error) {
-	all, err := c.Trash(ctx, f)
+// restoreAtOnce is how many names are restored concurrently, so that they share Raft's disk writes.
+const restoreAtOnce = 16
+
+// Why a name is skipped.
+const (
+	reasonExists    = "the name is taken"
+	reasonDirectory = "its directory was not restored"
+	reasonGone      = "it has left the trash, or its directory was removed"
+)
+
+// RestoreOptions say what [Catalog.Restore] takes out of the trash.
+type RestoreOptions struct {
+	Path string
+	// At restores what was deleted at or below Path since then. Zero undoes the last removal of Path.
+	At     time.Time
+	To     string // a new path in an existing directory; empty: Path
+	DryRun bool
+}
+
+// Restored is the result of a restore, or its plan.
+type Restored struct {
+	At      store.Time // from when on deletions are undone
+	Names   []RestoredName
+	Skipped []RestoredName
+	Left    int // other deletions below the path, which stay in the trash
+}
+
+// RestoredName is a name at its destination.
+type RestoredName struct {
+	Path   string
+	Type   machine.Type
+	Bytes  uint64
+	Reason string // why it was skipped
+}
+
+// Restore moves names out of the trash, with the removed directories above them. It replaces nothing: a
+// destination that is taken is [store.KindExists], and other names that are taken are skipped.
+//
+// Each name is one command, and directories come first. So a restore that is interrupted leaves the rest
+// in the trash, from where a restore with At takes it. Once begun, it goes on after ctx has ended.
+func (c *Catalog) Restore(ctx context.Context, f *Filesystem, o RestoreOptions) (*Restored, error) {
+	o.Path = path.Join("/", o.Path)
+	o.To = path.Join("/", cmp.Or(o.To, o.Path))
+	p, err := planRestore(ctx, f, c.Rows(f), o)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	r := restoring{rows: c.Rows(f), below: map[machine.Ino][]*Removed{}, dirs: map[machine.Ino]*Removed{}}
-	var wanted *Removed
-	for i := len(all) - 1; i >= 0; i-- { // the newest first
-		x := &all[i]
-		r.below[x.Dir] = append(r.below[x.Dir], x)
-		if x.Attr.Type == machine.TypeDir {
-			r.dirs[x.Attr.Ino] = x
+	if o.DryRun {
+		for _, s := range p.steps {
+			p.Names = append(p.Names, s.name(""))
 		}
-		if wanted == nil && x.Path == path.Join("/", name) {
-			wanted = x
+		return &p.Restored, nil
+	}
+	upgraded, err := p.rows.RemovalsUpgraded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := &restoring{restorePlan: p, upgraded: upgraded, last: map[machine.Ino]store.Time{}}
+	for i := range p.trash {
+		if x := &p.trash[i]; !x.Link {
+			r.last[x.Attr.Ino] = x.Removed
 		}
 	}
-	if wanted == nil {
-		return 0, &store.Error{Op: "restore", Kind: store.KindNotFound, Resource: name, Hint: "`cairn fs trash " + f.Name + "` lists what can be restored"}
-	}
-	if err := r.above(ctx, wanted.Dir); err != nil {
-		return r.done, err
-	}
-	return r.done, r.tree(ctx, wanted)
+	return &p.Restored, r.run(context.WithoutCancel(ctx))
 }
 
-// restoring is what is in the trash, by the directory in which it was.
+// restoring carries out a plan.
 type restoring struct {
-	rows  *machine.Client
-	below map[machine.Ino][]*Removed
-	dirs  map[machine.Ino]*Removed
-	done  int
+	*restorePlan
+	upgraded bool
+	last     map[machine.Ino]store.Time // when inodes lost their last name
 }
 
-// above restores a directory if it was removed, and those above it.
-func (r *restoring) above(ctx context.Context, dir machine.Ino) error {
-	x := r.dirs[dir]
-	if x == nil {
-		return nil
+// run takes the steps in waves: level by level, and in each level those that set a directory's time last.
+func (r *restoring) run(ctx context.Context) error {
+	waves := map[int][]*step{}
+	for _, s := range r.steps {
+		wave := 2 * strings.Count(s.path, "/")
+		if s.mtime != 0 {
+			wave++
+		}
+		waves[wave] = append(waves[wave], s)
 	}
-	if err := r.above(ctx, x.Dir); err != nil {
-		return err
-	}
-	return r.one(ctx, x)
-}
-
-// tree restores something with all below it.
-func (r *restoring) tree(ctx context.Context, x *Removed) error {
-	if err := r.one(ctx, x); err != nil {
-		return err
-	}
-	for _, x := range r.below[x.Attr.Ino] {
-		if err := r.tree(ctx, x); err != nil && !store.Is(err, store.KindExists) {
+	for _, wave := range slices.Sorted(maps.Keys(waves)) {
+		err := r.wave(ctx, waves[wave])
+		if err != nil && len(r.Names) > 0 {
+			return &store.Error{
+				Op: "restore", Kind: store.KindOf(err), Resource: r.Path, Err: fmt.Errorf("stopped after %d names: %w", len(r.Names), err),
+				Hint: fmt.Sprintf("to restore the rest, run `cairn fs restore` on %q with --at %s", r.To, r.Restored.At.Std().Format(time.RFC3339Nano)),
+			}
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *restoring) one(ctx context.Context, x *Removed) error {
-	err := machine.Insist(ctx, func() error {
-		return r.rows.Restore(ctx, &machine.Restore{Removed: x.Removed, Ino: x.Attr.Ino})
-	})
-	if err == nil {
-		r.done++
+// wave takes steps whose directories are done.
+func (r *restoring) wave(ctx context.Context, steps []*step) error {
+	type outcome struct {
+		tried bool
+		made  machine.Ino
+		err   error
+	}
+	outcomes := make([]outcome, len(steps))
+	all, failed := errgroup.WithContext(ctx)
+	all.SetLimit(restoreAtOnce)
+	for i, s := range steps {
+		dir := r.dirs[path.Dir(s.path)]
+		if dir == 0 || failed.Err() != nil {
+			continue
+		}
+		all.Go(func() error {
+			made, err := r.take(ctx, s, dir)
+			outcomes[i] = outcome{true, made, err}
+			if r.reasonToSkip(s, err) != "" {
+				return nil
+			}
+			return err
+		})
+	}
+	err := all.Wait()
+	for i, s := range steps {
+		switch o := outcomes[i]; {
+		case !o.tried:
+			r.skip(s, reasonDirectory)
+		case o.err != nil:
+			r.skip(s, r.reasonToSkip(s, o.err))
+		default:
+			r.Names = append(r.Names, s.name(""))
+			r.dirs[s.path] = o.made
+		}
 	}
 	return err
+}
+
+// reasonToSkip describes an error that concerns one name only. It returns "" for those that end the restore.
+func (r *restoring) reasonToSkip(s *step, err error) string {
+	switch {
+	case err == nil || s.path == r.To:
+		return ""
+	case store.Is(err, store.KindExists):
+		return reasonExists
+	case store.Is(err, store.KindNotFound):
+		return reasonGone
+	case store.Is(err, store.KindNoSpace), store.Is(err, store.KindTooLarge), store.ReasonOf(err) == version.Reason:
+		return err.Error()
+	}
+	return ""
+}
+
+// take creates the name of a step in a directory, and returns its inode.
+func (r *restoring) take(ctx context.Context, s *step, dir machine.Ino) (made machine.Ino, err error) {
+	name := path.Base(s.path)
+	err = machine.Insist(ctx, func() error {
+		x := s.from
+		if x == nil {
+			a, err := r.rows.CopyDirectory(ctx, &machine.CopyDirectory{From: s.like, Dir: dir, Name: name})
+			made = a.Ino
+			return err
+		}
+		made = x.Attr.Ino
+		if !r.upgraded && !x.Link && dir == x.Dir && name == x.Name {
+			return r.rows.Restore(ctx, &machine.Restore{Removed: x.Removed, Ino: made})
+		}
+		return r.rows.RestoreName(ctx, &machine.RestoreName{TrashKey: x.Key(), Last: r.last[made], ToDir: dir, ToName: name, Mtime: s.mtime})
+	})
+	return made, err
 }

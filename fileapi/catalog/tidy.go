@@ -49,6 +49,9 @@ func (c *Catalog) tidy(ctx context.Context, f *Filesystem) error {
 	if err == nil && !s.Ended {
 		err = c.divide(ctx, f)
 	}
+	if err == nil && !s.Ended {
+		err = c.upgradeRemovals(ctx, f)
+	}
 	switch {
 	case store.ReasonOf(err) == machine.ReasonStale:
 		return c.format(ctx, f)

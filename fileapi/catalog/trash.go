@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Removed is something that was removed and can be restored.
@@ -17,7 +18,24 @@ type Removed struct {
 
 // SetTrash sets how long what is removed from a filesystem can be restored; 0: not at all.
 func (c *Catalog) SetTrash(ctx context.Context, f *Filesystem, keep time.Duration) error {
+	if err := c.upgradeRemovals(ctx, f); err != nil {
+		return err
+	}
 	return c.Rows(f).SetTrash(ctx, &machine.SetTrash{Keep: uint64(keep.Milliseconds())})
+}
+
+// upgradeRemovals switches a filesystem to the removals of cluster version 4, unless it has them, is a
+// replica, or the cluster's version is too old.
+func (c *Catalog) upgradeRemovals(ctx context.Context, f *Filesystem) error {
+	upgraded, err := c.Rows(f).RemovalsUpgraded(ctx)
+	if err != nil || upgraded {
+		return err
+	}
+	err = c.Rows(f).UpgradeRemovals(ctx)
+	if store.ReasonOf(err) == machine.ReasonReadOnly {
+		return nil
+	}
+	return unlessTooEarly(err)
 }
 
 // EmptyTrash gives the space of the trash back, soon.
@@ -26,13 +44,27 @@ func (c *Catalog) EmptyTrash(ctx context.Context, f *Filesystem) error {
 }
 
 // Trash lists what can be restored, the oldest first.
-func (c *Catalog) Trash(ctx context.Context, f *Filesystem) (all []Removed, err error) {
-	p := paths{rows: c.Rows(f), known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
-	after := &machine.Removal{}
-	for {
-		page, err := p.rows.Trash(ctx, after, machine.MaxPage)
-		if err != nil {
+func (c *Catalog) Trash(ctx context.Context, f *Filesystem) ([]Removed, error) {
+	all, p, err := listTrash(ctx, c.Rows(f))
+	if err != nil {
+		return nil, err
+	}
+	for i := range all {
+		if err := p.fill(ctx, &all[i]); err != nil {
 			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// listTrash returns the trash without paths, and what finds them.
+func listTrash(ctx context.Context, rows *machine.Client) ([]Removed, *paths, error) {
+	p := &paths{rows: rows, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
+	var all []Removed
+	for after := (&machine.Removal{}); ; {
+		page, err := rows.Trash(ctx, after, machine.MaxPage)
+		if err != nil {
+			return nil, nil, err
 		}
 		for i := range page.List {
 			after = &page.List[i]
@@ -42,17 +74,9 @@ func (c *Catalog) Trash(ctx context.Context, f *Filesystem) (all []Removed, err 
 			}
 		}
 		if page.End {
-			break
+			return all, p, nil
 		}
 	}
-	for i := range all {
-		dir, err := p.of(ctx, all[i].Dir)
-		if err != nil {
-			return nil, err
-		}
-		all[i].Path = path.Join(dir, all[i].Name)
-	}
-	return all, nil
 }
 
 // paths finds where directories are, or were.
@@ -62,10 +86,22 @@ type paths struct {
 	removed map[machine.Ino]*machine.Removal
 }
 
+func (p *paths) fill(ctx context.Context, x *Removed) error {
+	dir, err := p.of(ctx, x.Dir)
+	if store.ReasonOf(err) == machine.ReasonStale { // a directory above it was freed
+		dir = p.known[x.Dir]
+	} else if err != nil {
+		return err
+	}
+	x.Path = path.Join(dir, x.Name)
+	return nil
+}
+
 func (p *paths) of(ctx context.Context, dir machine.Ino) (string, error) {
 	if at, ok := p.known[dir]; ok {
 		return at, nil
 	}
+	p.known[dir] = fmt.Sprintf("/(%v)", dir) // for now; directories that move meanwhile can form a cycle
 	up, name := machine.Ino(0), ""
 	if r := p.removed[dir]; r != nil {
 		up, name = r.Dir, r.Name

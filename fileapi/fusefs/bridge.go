@@ -25,6 +25,8 @@ type bridge struct {
 	open    handles
 	running running
 	kernel  *connection
+
+	removers removers
 }
 
 // inode returns the inode of a node id. They are the same but for the root, which has

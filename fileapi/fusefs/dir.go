@@ -72,6 +72,9 @@ func dirEntry(e *machine.Entry) fuse.DirEntry {
 
 // page returns the entries behind a cookie, at least as many as there is room for.
 func (b *bridge) page(cancel <-chan struct{}, in *fuse.ReadIn, room int, attrs bool) (page []machine.Entry, _ fuse.Status) {
+	if in.Offset == 0 {
+		b.removers.list(threadGroup(in.Pid), b.inode(in.NodeId))
+	}
 	return page, b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		dots, err := b.dots(ctx, b.inode(in.NodeId), in.Offset)
 		if err != nil {

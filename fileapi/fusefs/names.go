@@ -122,6 +122,7 @@ func (b *bridge) Link(cancel <-chan struct{}, in *fuse.LinkIn, name string, out 
 
 func (b *bridge) remove(cancel <-chan struct{}, in *fuse.InHeader, name string, directory bool) fuse.Status {
 	x := &machine.Remove{Caller: b.caller(in), Dir: b.inode(in.NodeId), Name: name, Directory: directory}
+	x.Remover = b.removers.remove(threadGroup(in.Pid), x.Dir)
 	return b.do(in, cancel, func(ctx context.Context) error {
 		_, err := b.fs.Remove(ctx, x)
 		return err

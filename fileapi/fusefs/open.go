@@ -45,6 +45,7 @@ func (b *bridge) Create(cancel <-chan struct{}, in *fuse.CreateIn, name string, 
 		Caller: b.caller(&in.InHeader), Dir: b.inode(in.NodeId), Name: name, Type: machine.TypeFile,
 		Mode: uint16(in.Mode & machine.ModeAll), Umask: umask(in.Umask), Exclusive: in.Flags&syscall.O_EXCL != 0,
 	}
+	b.removers.create(threadGroup(in.Pid), x.Dir)
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		began := b.pages.begin(in.Pid)
 		m, f, err := b.fs.Create(ctx, x, in.Flags)

@@ -61,6 +61,10 @@ func (a *audit) read() {
 		a.decode(value, r)
 		r.Ino = n
 		a.inodes[n] = r
+		if !r.counted() {
+			require.Zero(a.t, r.Links, "%v has a name and is not counted", n)
+			return
+		}
 		u := a.users[r.UID]
 		a.users[r.UID] = Usage{u.Bytes + r.Mapped, u.Inodes + 1}
 	})
@@ -135,7 +139,7 @@ func (a *audit) inode(n Ino, x *inodeRec) {
 	}
 	waits := false
 	for _, col := range []store.Col{colOrphan, colTrash} {
-		a.each(col, func(_ Ino, suffix, _ []byte) { waits = waits || inoOf(suffix[8:]) == n })
+		a.each(col, func(_ Ino, suffix, _ []byte) { waits = waits || inoOf(suffix[8:]) == n && !isLinkRow(suffix) })
 	}
 	require.Equal(a.t, names == 0, waits || x.flags&flagOpen != 0, "%v without a name waits for its end", n)
 }
@@ -233,7 +237,7 @@ func (a *audit) snapshots() {
 func (a *audit) totals() {
 	below := map[Ino]Usage{}
 	for n, x := range a.inodes {
-		for at := x; n != Root; at = a.inodes[at.Parent] {
+		for at := x; n != Root && x.counted(); at = a.inodes[at.Parent] {
 			u := below[at.Parent]
 			below[at.Parent] = Usage{u.Bytes + x.Mapped, u.Inodes + 1}
 			if at.Parent == Root {

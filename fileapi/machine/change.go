@@ -19,6 +19,7 @@ type change struct {
 	at  store.Time
 	now int64 // at, in nanoseconds
 	who *Caller
+	cmd command // nil: a step before the command
 
 	inodes  []*inode
 	rows    []row

@@ -64,11 +64,11 @@ const (
 	// colNewest has one row, under the root, if there ever was a snapshot: no suffix, a
 	// newestRec. Every command looks at it, so it is pinned.
 	colNewest store.Col = 0x1B
-	// colTrash has removed inodes that can be restored, under the root: suffix time u64, ino
-	// u64, a trashRec.
+	// colTrash has removed names that can be restored, under the root: suffix time u64, ino
+	// u64, and unless it was the inode's last name, directory u64 and name; a trashRec.
 	colTrash store.Col = 0x1C
-	// colTrashTime has one row, under the root, if there ever was a trash: no suffix, a
-	// trashTimeRec. It is pinned.
+	// colTrashTime has one row, under the root, if there ever was a trash or removals were
+	// upgraded: no suffix, a trashTimeRec. It is pinned.
 	colTrashTime store.Col = 0x1D
 	// colReplica has one row, under the root of a replica: no suffix, a [Replica].
 	colReplica store.Col = 0x1E

@@ -96,6 +96,10 @@ const (
 	opSurvey    opcode = 88
 	opTidy      opcode = 89
 	opConclude  opcode = 90
+
+	opUpgradeRemovals opcode = 100
+	opRestoreName     opcode = 101
+	opCopyDirectory   opcode = 102
 )
 
 // The queries.
@@ -141,6 +145,10 @@ const (
 	queryBlobUse    opcode = 172
 
 	queryLayout opcode = 180
+
+	queryUpgraded opcode = 190
+	queryRemovals opcode = 191
+	queryLent     opcode = 192
 )
 
 // commands are all commands by their number. Those that only let go of something
@@ -160,6 +168,10 @@ var commands = wire.Table[opcode, command]{
 		opSetTrash:   {Name: "set trash", Frees: true, Make: func() command { return &SetTrash{} }},
 		opEmptyTrash: {Name: "empty trash", Frees: true, Make: func() command { return &EmptyTrash{} }},
 		opRestore:    {Name: "restore", Make: func() command { return &Restore{} }},
+
+		opUpgradeRemovals: {Name: "upgrade removals", Frees: true, Make: func() command { return &upgradeRemovals{} }},
+		opRestoreName:     {Name: "restore name", Make: func() command { return &RestoreName{} }},
+		opCopyDirectory:   {Name: "copy directory", Make: func() command { return &CopyDirectory{} }},
 
 		opSpend:     {Name: "spend throughput", Frees: true, Make: func() command { return &Spend{} }},
 		opSetRules:  {Name: "set lifecycle", Make: func() command { return &SetRules{} }},
@@ -263,6 +275,10 @@ var queries = wire.Table[opcode, query]{
 		querySnapshots: {Name: "list snapshots", Make: func() query { return &askSnapshots{} }},
 		queryTrash:     {Name: "list trash", Make: func() query { return &askTrash{} }},
 
+		queryUpgraded: {Name: "read whether removals are upgraded", Make: func() query { return &askUpgraded{} }},
+		queryRemovals: {Name: "list removed names", Make: func() query { return &askRemovals{} }},
+		queryLent:     {Name: "list delegated directories", Make: func() query { return &askLent{} }},
+
 		queryFile:   {Name: "open path", Make: func() query { return &askFile{} }},
 		queryPaths:  {Name: "list paths", Make: func() query { return &askPaths{} }},
 		queryStages: {Name: "list stages", Make: func() query { return &askStages{} }},
@@ -287,7 +303,7 @@ var queries = wire.Table[opcode, query]{
 // much of that moves, and say what is kept of its past; and those by paths, which need no session.
 var administrative = []opcode{
 	opFormat, opSetLimit, opSetUserLimit, opEnd, opErase,
-	opTakeSnapshot, opDeleteSnapshot, opSetTrash, opEmptyTrash, opRestore,
+	opTakeSnapshot, opDeleteSnapshot, opSetTrash, opEmptyTrash, opRestore, opUpgradeRemovals, opRestoreName, opCopyDirectory,
 	opPut, opDrop, opStage, opUnstage, opGather,
 	opFollow, opNext, opMakeReplica, opAttend, opReceive, opReveal, opRelease, opSpend,
 	opSetRules, opPass, opMoveChunk, opSettle,
@@ -313,6 +329,9 @@ var _ version.Gated = (*Machine)(nil)
 
 // Requires implements [version.Gated].
 func (*Machine) Requires(cmd []byte) version.Cluster {
+	if needsUpgradedRemovals(cmd) {
+		return version.V4
+	}
 	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive || op >= opDivide || intent.Owns(cmd) {
 		return version.V3
 	}

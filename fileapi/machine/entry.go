@@ -67,6 +67,11 @@ type place struct {
 	dir  *inode
 	name string
 	*entryRec
+
+	// For the trash:
+	dirMtime int64   // before the command
+	remover  Remover // of the entry
+	replaced bool    // another inode takes the name
 }
 
 // place looks a name up for a caller who is to change the directory. The entry is
@@ -86,7 +91,7 @@ func (c *change) place(dir Ino, name string) (*place, error) {
 		return nil, err
 	}
 	e, err := c.entry(dir, name)
-	return &place{d, name, e}, err
+	return &place{dir: d, name: name, entryRec: e, dirMtime: d.Mtime}, err
 }
 
 // existing is place for a name that must be there; it returns its inode too.

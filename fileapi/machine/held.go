@@ -205,6 +205,9 @@ func (c *change) closed(n Ino, s SessionID) error {
 	if store.ReasonOf(err) == ReasonStale {
 		return nil
 	}
+	if err == nil && x.Links == 0 {
+		err = c.uncount(x)
+	}
 	if err != nil || x.flags&flagOpen == 0 {
 		return err
 	}

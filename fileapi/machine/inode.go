@@ -111,17 +111,18 @@ func (a *Attr) fields(c *wire.Coder) {
 type inodeFlag uint16
 
 const (
-	flagACL     inodeFlag = 1 << 0 // an access ACL that says more than the mode
-	flagDefault inodeFlag = 1 << 1 // a default ACL
-	flagXattr   inodeFlag = 1 << 2 // extended attributes, ACLs among them
-	flagLease   inodeFlag = 1 << 3 // a lease row
-	flagWriter  inodeFlag = 1 << 4 // one of the leases is to write
-	flagOpen    inodeFlag = 1 << 5 // it has no name, and sessions have it open
-	flagTag     inodeFlag = 1 << 6 // a tag
-	flagStage   inodeFlag = 1 << 7 // it never had a name; see [Stage]
-	flagImplied inodeFlag = 1 << 8 // a directory that was made for what is in it; see [Path]
-	flagTier    inodeFlag = 1 << 9 // a tierRec
-	flagsAll    inodeFlag = 1<<10 - 1
+	flagACL       inodeFlag = 1 << 0  // an access ACL that says more than the mode
+	flagDefault   inodeFlag = 1 << 1  // a default ACL
+	flagXattr     inodeFlag = 1 << 2  // extended attributes, ACLs among them
+	flagLease     inodeFlag = 1 << 3  // a lease row
+	flagWriter    inodeFlag = 1 << 4  // one of the leases is to write
+	flagOpen      inodeFlag = 1 << 5  // it has no name, and sessions have it open
+	flagTag       inodeFlag = 1 << 6  // a tag
+	flagStage     inodeFlag = 1 << 7  // it never had a name; see [Stage]
+	flagImplied   inodeFlag = 1 << 8  // a directory that was made for what is in it; see [Path]
+	flagTier      inodeFlag = 1 << 9  // a tierRec
+	flagUncounted inodeFlag = 1 << 10 // it has no name, and is in no total; see uncount
+	flagsAll      inodeFlag = 1<<11 - 1
 )
 
 // inodeRec is an inode row.

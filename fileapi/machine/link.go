@@ -58,6 +58,8 @@ type Remove struct {
 	// Open says that the session has the inode open. If it has no name then, it
 	// stays until that is over.
 	Open bool
+	// Remover may be set only if [Client.RemovalsUpgraded] says so.
+	Remover Remover
 }
 
 func (x *Remove) wire(c *wire.Coder) {
@@ -65,7 +67,12 @@ func (x *Remove) wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.Dir)
 	c.Str(&x.Name, maxText)
 	c.Bool(&x.Directory)
-	c.Bool(&x.Open)
+	known := x.Remover.Process != 0
+	c.Bools(&x.Open, &known)
+	if known {
+		x.Remover.wire(c)
+		c.Require(x.Remover.Process != 0)
+	}
 }
 
 // Removed is what lost a name.
@@ -93,6 +100,7 @@ func (x *Remove) apply(c *change) (wirer, error) {
 	if err := c.leave(p); err != nil {
 		return nil, err
 	}
+	p.remover = x.Remover
 	if err := c.unname(n, p, x.Open); err != nil {
 		return nil, err
 	}

@@ -91,6 +91,7 @@ func (c *change) reply(name string, x command) ([]byte, error) {
 // run applies a command. Every command of a session that is over is refused, so
 // what a client still sends that has lost its locks changes nothing.
 func run(c *change, x command) (*answer, error) {
+	c.cmd = x
 	if err := c.admit(x); err != nil {
 		return nil, err
 	}

@@ -38,6 +38,9 @@ func TestSessionModel(t *testing.T) {
 	setRapid(t, "150", "60")
 	rapid.Check(t, func(t *rapid.T) {
 		e := newEnvInAnyLayout(t)
+		if rapid.Bool().Draw(t, "upgraded") {
+			require.NoError(t, e.c.UpgradeRemovals(ctx))
+		}
 		m := &sessionModel{env: e, locks: map[Ino]*mount{}}
 		m.mounts = []*mount{{id: e.first, renewed: e.now}}
 		t.Repeat(map[string]func(*rapid.T){

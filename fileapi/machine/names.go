@@ -128,7 +128,11 @@ func (c *change) unname(x *inode, p *place, open bool) error {
 		return err
 	}
 	if x.Type != TypeDir && x.Links > 1 {
-		return c.dropName(x, p.dir.Ino)
+		if err := c.dropName(x, p.dir.Ino); err != nil {
+			return err
+		}
+		_, err := c.discard(x, p)
+		return err
 	}
 	x.Links = 0
 	return c.abandon(x, p, open)

@@ -15,6 +15,9 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 	if open {
 		c.opened(x.Ino, c.who.Session)
 	}
+	if err := c.uncount(x); err != nil {
+		return err
+	}
 	if p.dir.flags&flagStage == 0 {
 		if kept, err := c.discard(x, p); kept || err != nil {
 			return err
@@ -53,8 +56,10 @@ func (c *change) finish(x *inode) error {
 		}
 	}
 	c.dropLeases(x)
-	c.charge(x.Parent, 0, -1)
-	c.chargeUser(x.UID, 0, -1)
+	if x.counted() {
+		c.charge(x.Parent, 0, -1)
+		c.chargeUser(x.UID, 0, -1)
+	}
 	x.ended = true
 	return nil
 }

@@ -200,5 +200,6 @@ func (c *change) succeed(n, old *inode, p *place) error {
 	if err := c.leave(p); err != nil {
 		return err
 	}
+	p.replaced = true
 	return c.unname(old, p, false)
 }

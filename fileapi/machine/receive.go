@@ -150,13 +150,17 @@ func (c *change) replace(n Ino, now *inodeRec) error {
 	}
 	orphan := be64(0, uint64(n))
 	if err == nil {
-		c.chargeUser(was.UID, -int64(was.Mapped), -1)
+		if was.counted() {
+			c.chargeUser(was.UID, -int64(was.Mapped), -1)
+		}
 		if was.Links == 0 {
 			c.delete(colOrphan, Root, orphan)
 		}
 	}
 	if now != nil {
-		c.chargeUser(now.UID, int64(now.Mapped), 1)
+		if now.counted() {
+			c.chargeUser(now.UID, int64(now.Mapped), 1)
+		}
 		if now.Links == 0 {
 			c.put(colOrphan, Root, orphan, &mark{})
 		}

@@ -151,6 +151,7 @@ func (c *change) movable(x, from, to *inode) error {
 func (c *change) move(from, to *place, moved, other *inode, open bool) (wirer, error) {
 	reply := &Renamed{Moved: moved.Ino}
 	if other != nil {
+		to.replaced = true
 		if err := c.leave(to); err != nil {
 			return nil, err
 		}

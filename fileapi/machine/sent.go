@@ -142,7 +142,7 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		return uses
 	}
 	switch x := s.body.(type) {
-	case *OpenSession, *Renew, *KeepAlive, *Protect, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *awaitLong, *askStatus:
+	case *OpenSession, *Renew, *KeepAlive, *Protect, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *awaitLong, *askStatus, *askUpgraded:
 		return nil, false, nil
 	case *Announce:
 		return of(0, x.Open...), false, nil

@@ -141,7 +141,7 @@ func (x *SetAttr) allowed(a *Attr) (ask bool, err error) {
 // chown changes owner and group, and for whom the inode counts.
 func (x *SetAttr) chown(c *change, n *inode) {
 	was := n.UID
-	if x.owners(&n.Attr); n.UID != was {
+	if x.owners(&n.Attr); n.UID != was && n.counted() {
 		bytes := int64(n.Mapped)
 		c.chargeUser(was, -bytes, -1)
 		c.chargeUser(n.UID, bytes, 1)

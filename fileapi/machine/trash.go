@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"bytes"
 	"context"
 
 	"github.com/cairn-storage/cairn/internal/wire"
@@ -9,14 +10,25 @@ import (
 
 // trashTimeRec says for how long what has lost its last name is kept.
 //
-// Format 1: u8 format | uvarint ms, 0: it is not | uvarint when the trash was emptied, ms.
+// Format 1: u8 format | uvarint ms, 0: it is not; with bit 40 set if upgraded | uvarint when the
+// trash was emptied, ms.
 type trashTimeRec struct {
-	keep    uint64
-	emptied store.Time
+	keep     uint64
+	emptied  store.Time
+	upgraded bool // see [Client.UpgradeRemovals]
 }
 
+const upgradedBit = 1 << 40
+
 func (r *trashTimeRec) wire(c *wire.Coder) {
-	wire.Upto(c, &r.keep, MaxTrash)
+	keep := r.keep
+	if r.upgraded {
+		keep |= upgradedBit
+	}
+	wire.Uvarint(c, &keep)
+	r.keep = keep &^ upgradedBit
+	r.upgraded = keep&upgradedBit != 0
+	c.Require(r.keep <= MaxTrash)
 	wire.Uvarint(c, &r.emptied)
 }
 
@@ -40,23 +52,48 @@ func (v view) trashTime() (*trashTimeRec, error) {
 	return r, err
 }
 
-// trashRec is the last name that a removed inode had.
+// trashRec is a name that was removed. The row of an inode's last name keeps the inode, and has
+// the suffix of lastNameRow. The rows of its other names keep nothing; see linkRow.
 //
-// Format 1: u8 format | uvarint directory | name.
+// Format 1: u8 format | uvarint directory | name; or in an upgraded filesystem
+// u8 format | u8 0 | uvarint directory | name | [Circumstances].
 type trashRec struct {
 	dir  Ino
 	name string
+	how  *Circumstances // nil: the filesystem was not upgraded
 }
 
 func (r *trashRec) wire(c *wire.Coder) {
+	first := r.dir
+	if r.how != nil {
+		first = 0
+	}
+	wire.Uvarint(c, &first)
+	if first != 0 {
+		r.dir = first
+		c.Str(&r.name, MaxName)
+		return
+	}
+	if r.how == nil {
+		r.how = &Circumstances{}
+	}
 	wire.Uvarint(c, &r.dir)
 	c.Str(&r.name, MaxName)
+	r.how.wire(c)
 }
 
-// discard keeps an inode that has lost its last name, the place p, if there is a trash.
+func lastNameRow(at store.Time, n Ino) []byte { return be64(uint64(at), uint64(n)) }
+
+func linkRow(at store.Time, n, dir Ino, name string) []byte {
+	return append(be64(uint64(at), uint64(n), uint64(dir)), name...)
+}
+
+func isLinkRow(suffix []byte) bool { return len(suffix) > 16 }
+
+// discard records in the trash, if there is one, that x has lost the name p. It keeps an inode that has no other.
 func (c *change) discard(x *inode, p *place) (kept bool, err error) {
 	t, err := c.trashTime()
-	if err != nil || t.keep == 0 {
+	if err != nil || t.keep == 0 || x.Links > 0 && !t.upgraded {
 		return false, err
 	}
 	at := c.at
@@ -66,8 +103,16 @@ func (c *change) discard(x *inode, p *place) (kept bool, err error) {
 		t.emptied = c.at
 		c.put(colTrashTime, Root, nil, t)
 	}
-	c.recharge(x, Root)
-	c.put(colTrash, c.layout.Region(x.Ino), be64(uint64(at), uint64(x.Ino)), &trashRec{p.dir.Ino, p.name})
+	r := &trashRec{dir: p.dir.Ino, name: p.name}
+	if t.upgraded {
+		r.how = c.circumstances(p, at)
+	}
+	row := linkRow(at, x.Ino, r.dir, r.name)
+	if x.Links == 0 {
+		c.recharge(x, Root)
+		row = lastNameRow(at, x.Ino)
+	}
+	c.put(colTrash, c.layout.Region(x.Ino), row, r)
 	return true, nil
 }
 
@@ -84,8 +129,11 @@ func (c *change) emptyTrash() (some bool, err error) {
 		if work++; at >= over || work > stepHeld {
 			return true, nil
 		}
-		c.delete(colTrash, c.layout.Region(n), be64(uint64(at), uint64(n)))
+		c.delete(colTrash, c.layout.Region(n), bytes.Clone(suffix))
 		some = true
+		if isLinkRow(suffix) {
+			return false, nil
+		}
 		return false, c.orphan(n, at)
 	})
 	return some, err
@@ -126,125 +174,6 @@ func (c *change) setTrash(f func(*trashTimeRec)) error {
 	return nil
 }
 
-// Restore gives an inode in the trash the name back that it had last. The directory must be
-// there: if it is in the trash too, it comes first.
-type Restore struct {
-	Removed store.Time
-	Ino     Ino
-}
-
-func (x *Restore) wire(c *wire.Coder) {
-	wire.Uvarint(c, &x.Removed)
-	wire.Uvarint(c, &x.Ino)
-}
-
-func (x *Restore) apply(c *change) (wirer, error) {
-	row := be64(uint64(x.Removed), uint64(x.Ino))
-	r, err := load[trashRec](c.view, colTrash, c.layout.Region(x.Ino), row, "trash row")
-	if err != nil {
-		return nil, err
-	}
-	t, err := c.trashTime()
-	if err != nil {
-		return nil, err
-	}
-	if r == nil || t.over(x.Removed) {
-		return nil, refuse(store.KindNotFound, ReasonName, "%v in the trash", x.Ino)
-	}
-	if c.ranges != nil && x.Ino == x.Ino.Home() {
-		if err := c.postBeforeMove(Root, r.dir); err != nil {
-			return nil, err
-		}
-	}
-	p, err := c.place(r.dir, r.name)
-	if err != nil {
-		return nil, err
-	}
-	if p.entryRec != nil {
-		return nil, hinted(refuse(store.KindExists, ReasonExists, "%q", r.name), "rename what has the name now")
-	}
-	n, err := c.inode(x.Ino)
-	if err != nil {
-		return nil, err
-	}
-	if n.Links = 1; n.Type == TypeDir {
-		n.Links = 2
-	}
-	c.recharge(n, r.dir)
-	if err := c.enter(p, n); err != nil {
-		return nil, err
-	}
-	c.delete(colTrash, c.layout.Region(x.Ino), row)
-	return nil, c.alter(n)
-}
-
-// Removal is an inode in the trash.
-type Removal struct {
-	Removed store.Time
-	Dir     Ino // in which it had its last name
-	Name    string
-	Attr    Attr
-}
-
-// Trash is a page of what is in the trash, the oldest first.
-type Trash struct {
-	Keep uint64 // see [SetTrash]
-	List []Removal
-	End  bool // there is no more
-}
-
-func (t *Trash) wire(c *wire.Coder) {
-	wire.Uvarint(c, &t.Keep)
-	wire.List(c, &t.List, MaxPage, func(r *Removal) {
-		wire.Uvarint(c, &r.Removed)
-		wire.Uvarint(c, &r.Dir)
-		c.Str(&r.Name, MaxName)
-		r.Attr.wire(c)
-	})
-	c.Bool(&t.End)
-}
-
-// askTrash lists the trash behind an inode in it.
-type askTrash struct {
-	After store.Time
-	Ino   Ino
-	Max   uint32
-}
-
-func (x *askTrash) wire(c *wire.Coder) {
-	wire.Uvarint(c, &x.After)
-	wire.Uvarint(c, &x.Ino)
-	wire.Upto(c, &x.Max, MaxPage)
-}
-
-func (x *askTrash) read(v view) (wirer, error) {
-	t, err := v.trashTime()
-	if err != nil {
-		return nil, err
-	}
-	out := &Trash{Keep: t.keep, End: true}
-	return out, v.eachIndexed(colTrash, be64(uint64(x.After), uint64(x.Ino+1)), func(suffix, value []byte) (bool, error) {
-		if len(out.List) == int(x.Max) {
-			out.End = false
-			return true, nil
-		}
-		var r trashRec
-		if err := decodeRow(value, &r, "trash row"); err != nil {
-			return true, err
-		}
-		at := store.Time(suffix64(suffix, 0))
-		if t.over(at) {
-			return false, nil
-		}
-		n, err := v.inode(inoOf(suffix[8:]))
-		if err != nil {
-			return true, err
-		}
-		out.List = append(out.List, Removal{at, r.dir, r.name, n.Attr})
-		return false, nil
-	})
-}
-
 // SetTrash sets how long removed inodes are kept.
 func (c *Client) SetTrash(ctx context.Context, x *SetTrash) error {
 	return c.do(ctx, Root, opSetTrash, x, nil)
@@ -253,18 +182,4 @@ func (c *Client) SetTrash(ctx context.Context, x *SetTrash) error {
 // EmptyTrash empties the trash.
 func (c *Client) EmptyTrash(ctx context.Context) error {
 	return c.do(ctx, Root, opEmptyTrash, &EmptyTrash{}, nil)
-}
-
-// Restore takes an inode out of the trash.
-func (c *Client) Restore(ctx context.Context, x *Restore) error {
-	return c.do(ctx, Root, opRestore, x, nil)
-}
-
-// Trash returns up to max inodes in the trash, behind one.
-func (c *Client) Trash(ctx context.Context, after *Removal, max int) (*Trash, error) {
-	if err := checkPage(max); err != nil {
-		return nil, err
-	}
-	var t Trash
-	return &t, c.ask(ctx, Root, queryTrash, &askTrash{after.Removed, after.Attr.Ino, uint32(max)}, &t)
 }

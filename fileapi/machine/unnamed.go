@@ -78,6 +78,7 @@ func (x *LinkUnnamed) apply(c *change) (wirer, error) {
 	}
 	n.Links = 1
 	c.recharge(n, x.Dir)
+	c.recount(n)
 	if err := c.alter(n); err != nil {
 		return nil, err
 	}

@@ -29,6 +29,7 @@ func (c *change) charge(dir Ino, bytes, inodes int64) {
 // totals that have grown against their limits. Leases on these directories stay:
 // totals are no part of what they cover.
 func (c *change) settle() error {
+	c.recountGrown()
 	for x := range growthFirst(c.charges) {
 		if x.bytes == 0 && x.inodes == 0 {
 			continue
@@ -130,7 +131,7 @@ func (c *change) checkLimits() error {
 	}
 	for _, x := range all {
 		if err == nil && exceeds(x.was, *x.now, x.limit) {
-			err = x.err
+			err = c.unlessRemoving(x.err)
 		}
 	}
 	return err
@@ -226,12 +227,17 @@ func (c *change) grow(x *inode, bytes int64) {
 	}
 	x.Mapped += uint64(bytes)
 	x.changed = true
-	c.charge(x.Parent, bytes, 0)
-	c.chargeUser(x.UID, bytes, 0)
+	if x.counted() {
+		c.charge(x.Parent, bytes, 0)
+		c.chargeUser(x.UID, bytes, 0)
+	}
 }
 
 // weight is what an inode counts above it, with all below.
 func (x *inode) weight() (bytes, inodes int64) {
+	if !x.counted() {
+		return int64(x.below.Bytes), int64(x.below.Inodes)
+	}
 	return int64(x.Mapped + x.below.Bytes), int64(x.below.Inodes) + 1
 }
 

@@ -1,10 +1,12 @@
 package admin
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -85,6 +87,46 @@ func (s *Server) restoreFile(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, err := c.Restore(r.Context(), f, q.Path)
-	return client.RestoredFiles{Inodes: n}, err
+	done, err := c.Restore(r.Context(), f, catalog.RestoreOptions{Path: q.Path, To: q.To, At: q.At, DryRun: q.DryRun})
+	if err != nil {
+		return nil, err
+	}
+	out := client.RestoredFiles{Inodes: len(done.Names), At: done.At.Std(), Skipped: restoredNames(done.Skipped), Left: done.Left}
+	if q.DryRun {
+		out.Plan = restoredNames(done.Names)
+	}
+	if len(out.Skipped) > 0 && !q.DryRun && r.URL.Query().Get("partial") != "true" {
+		first := out.Skipped[0]
+		return nil, &store.Error{
+			Op: "restore", Kind: store.KindPrecondition, Resource: q.Path,
+			Err:  fmt.Errorf("%d names were restored and %d were not, such as %q: %s", out.Inodes, len(out.Skipped), first.Path, first.Reason),
+			Hint: "`cairn fs trash " + f.Name + "` lists what is still in the trash",
+		}
+	}
+	return out, nil
+}
+
+func restoredNames(all []catalog.RestoredName) []client.RestoredName {
+	var out []client.RestoredName
+	for _, x := range all {
+		out = append(out, client.RestoredName{Path: x.Path, Type: x.Type.String(), Bytes: x.Bytes, Reason: x.Reason})
+	}
+	return out
+}
+
+// onRestoredFiles adds what the options need. A plan lists names. Another destination takes files out
+// of the directories that protected them, and puts them where their owners may not write.
+func onRestoredFiles(c *check) error {
+	var body client.RestoreFileRequest
+	if err := c.body(&body); err != nil {
+		return err
+	}
+	actions := []string{efs + "Restore", efs + "ClientWrite"}
+	if body.DryRun || !body.At.IsZero() {
+		actions = append(actions, efs+"ClientMount")
+	}
+	if body.To != "" {
+		actions = append(actions, efs+"ClientRootAccess")
+	}
+	return onFilesystem(actions...)(c)
 }

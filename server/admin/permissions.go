@@ -232,7 +232,7 @@ var permissions = map[string]permission{
 	"PATCH /v1/files/{fs}/limits":                change("", onFilesystem(efs+"UpdateFileSystem")).or(provision),
 	"GET /v1/files/{fs}/trash":                   read("", onFilesystem(efs+"ClientMount")),
 	"DELETE /v1/files/{fs}/trash":                change("", onFilesystem(efs+"ClientWrite")),
-	"POST /v1/files/{fs}/restore":                change("", onFilesystem(efs+"Restore", efs+"ClientWrite")),
+	"POST /v1/files/{fs}/restore":                change("", onRestoredFiles),
 	"GET /v1/files/{fs}/buckets":                 read(efs+"DescribeFileSystems", onFilesystem()),
 	"POST /v1/files/{fs}/buckets":                change("s3:CreateBucket", onExposedDirectory),
 	"DELETE /v1/files/{fs}/buckets/{bucket}":     change("s3:DeleteBucket", onBucket()),

@@ -122,7 +122,7 @@ func deleteFilesystemSnapshot(v *visit) (*action, error) {
 func restoreFile(v *visit) (*action, error) {
 	req := client.RestoreFileRequest{Path: v.query("path")}
 	return v.onFilesystem("/trash", func(f *client.Filesystem) *action {
-		return &action{title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns to its place, with all that was removed below it."), plan: fixed(step{
+		return &action{title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns to its place, as it was just before its removal began."), plan: fixed(step{
 			command: sh("cairn fs restore", f.Name, req.Path), done: "Restored " + req.Path + ".", run: func() error { return failure(v.Admin.RestoreFile(v.ctx, f.ID, req)) },
 		})}
 	})

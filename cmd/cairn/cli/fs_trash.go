@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -27,30 +26,4 @@ func newFSTrashCommand(g *global) *cobra.Command {
 	}
 	c.Flags().BoolVar(&empty, "empty", false, "empty the trash permanently and release its space")
 	return c
-}
-
-func newFSRestoreCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "restore NAME PATH", Short: "Restore a deleted file or directory from the trash",
-		Long: `Restore the file or directory that was most recently deleted at PATH, together with
-any missing parent directories. A directory is restored with everything that was
-deleted from it, using the newest version of each name. Existing files are never
-replaced.`,
-		Example: "  cairn fs restore home /alice/photos", Args: cobra.ExactArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
-			r, err := api.RestoreFile(c.Context(), args[0], client.RestoreFileRequest{Path: args[1]})
-			if err != nil {
-				return err
-			}
-			if g.json {
-				return writeJSON(g.out, r)
-			}
-			_, err = fmt.Fprintf(g.out, "restored %d files and directories\n", r.Inodes)
-			return err
-		},
-	}
 }

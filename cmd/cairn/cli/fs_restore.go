@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+)
+
+type fsRestoreOptions struct {
+	treeWork
+	at, snapshot, to string
+	dryRun           bool
+}
+
+func newFSRestoreCommand(g *global) *cobra.Command {
+	o := &fsRestoreOptions{treeWork: treeWork{global: g}}
+	c := &cobra.Command{
+		Use: "restore NAME PATH", Short: "Restore a deleted file or directory from the trash or a snapshot",
+		Long: `Restore the file or directory that was most recently deleted at PATH, together with
+any missing parent directories. A directory comes back as it was just before its
+removal began, without the files that were deleted earlier.
+
+--at restores everything that was deleted at or below PATH since TIME, also into a
+directory that still exists. --snapshot restores the names that are missing at or
+below PATH from a snapshot, and shares their data with it.
+
+Existing files are never replaced. Names that cannot be restored are listed, and the
+exit code is then 1.`,
+		Example: `  cairn fs restore home /alice/photos
+  cairn fs restore home /alice --at 15m --dry-run
+  cairn fs restore home /alice/thesis --snapshot nightly --to /alice/thesis.old`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			for _, flag := range []string{"at", "snapshot", "to"} {
+				if f := c.Flags().Lookup(flag); f.Changed && f.Value.String() == "" {
+					return usagef("--%s is empty; give a value or leave the flag out", flag)
+				}
+			}
+			return o.run(c.Context(), args[0], args[1])
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&o.at, "at", "", "restore what was deleted since this time: an age such as 15m, a date or an RFC 3339 time")
+	f.StringVar(&o.snapshot, "snapshot", "", "restore from this snapshot instead of the trash")
+	f.StringVar(&o.to, "to", "", "restore to this new path in the same filesystem (default PATH)")
+	f.BoolVar(&o.dryRun, "dry-run", false, "list what would be restored and change nothing")
+	o.add(c)
+	return c
+}
+
+func (o *fsRestoreOptions) run(ctx context.Context, name, path string) error {
+	if o.at != "" && o.snapshot != "" {
+		return usagef("--at selects from the trash and --snapshot from a snapshot; give only one of them")
+	}
+	restore := o.fromTrash
+	if o.snapshot != "" {
+		restore = o.fromSnapshot
+	}
+	r, err := restore(ctx, name, path)
+	if err != nil {
+		return err
+	}
+	if o.json {
+		err = writeJSON(o.out, r)
+	} else {
+		o.print(r)
+	}
+	if err == nil && len(r.Skipped) > 0 {
+		fmt.Fprintf(o.err, "%d names cannot be restored; if a name is taken, rename what has it or restore it with --to\n", len(r.Skipped))
+		return silentError{exitFailed}
+	}
+	return err
+}
+
+func (o *fsRestoreOptions) fromTrash(ctx context.Context, name, path string) (*client.RestoredFiles, error) {
+	req := client.RestoreFileRequest{Path: path, To: o.to, DryRun: o.dryRun, Partial: true}
+	if o.at != "" {
+		at, err := moment(o.at, time.Now())
+		if err != nil {
+			return nil, err
+		}
+		req.At = at
+	}
+	api, err := o.client()
+	if err != nil {
+		return nil, err
+	}
+	return api.RestoreFile(ctx, name, req)
+}
+
+func (o *fsRestoreOptions) fromSnapshot(ctx context.Context, name, path string) (*client.RestoredFiles, error) {
+	f, err := o.getFilesystem(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.connect(ctx); err != nil {
+		return nil, err
+	}
+	out := &client.RestoredFiles{}
+	return out, o.atSnapshot(ctx, f, o.snapshot, "", func(s *client.FilesystemSnapshot) error {
+		return o.session(ctx, f, func(fs *mount.FS) error {
+			plan, err := backup.PlanRestore(ctx, fs, s.Name, path, cmp.Or(o.to, path))
+			if err != nil {
+				return err
+			}
+			*out = client.RestoredFiles{Inodes: len(plan.Names), At: s.Created, Skipped: snapshotNames(plan.Taken, "the name is taken, and differs from the snapshot")}
+			if o.dryRun {
+				out.Plan = snapshotNames(plan.Names, "")
+				return nil
+			}
+			defer o.follow("restore")()
+			return plan.Run(ctx, &o.progress)
+		})
+	})
+}
+
+func snapshotNames(all []backup.Name, reason string) []client.RestoredName {
+	var out []client.RestoredName
+	for _, x := range all {
+		out = append(out, client.RestoredName{Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Reason: reason})
+	}
+	return out
+}
+
+func (o *fsRestoreOptions) print(r *client.RestoredFiles) {
+	if len(r.Plan)+len(r.Skipped) > 0 {
+		printTable(o.out, func(w *tabwriter.Writer) {
+			fmt.Fprintln(w, "ACTION\tTYPE\tDATA\tPATH")
+			for _, x := range r.Plan {
+				fmt.Fprintf(w, "restore\t%s\t%s\t%s\n", x.Type, size(x.Bytes), plain(x.Path))
+			}
+			for _, x := range r.Skipped {
+				fmt.Fprintf(w, "skip\t%s\t%s\t%s (%s)\n", x.Type, size(x.Bytes), plain(x.Path), plain(x.Reason))
+			}
+		})
+	}
+	verb := "restored"
+	if o.dryRun {
+		verb = "would restore"
+	}
+	fmt.Fprintf(o.out, "%s %d files and directories\n", verb, r.Inodes)
+	switch {
+	case r.Left > 0 && o.at != "":
+		fmt.Fprintf(o.err, "%d temporary files and other versions stay in the trash; restore one by its own path\n", r.Left)
+	case r.Left > 0:
+		fmt.Fprintf(o.err, "the removal began at %s; %d other deletions stay in the trash, and --at with an earlier time restores them\n", r.At.Format(time.RFC3339Nano), r.Left)
+	}
+}

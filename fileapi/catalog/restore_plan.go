@@ -1,0 +1,306 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// step creates one name.
+type step struct {
+	path string
+	// from is the name in the trash. If it is nil, a directory like the existing one in like is made.
+	from  *machine.Removal
+	like  machine.Ino
+	mtime int64 // that the step's directory gets; 0: the current time
+}
+
+func (s *step) name(reason string) RestoredName {
+	if s.from == nil {
+		return RestoredName{Path: s.path, Type: machine.TypeDir, Reason: reason}
+	}
+	return RestoredName{Path: s.path, Type: s.from.Attr.Type, Bytes: s.from.Attr.Mapped, Reason: reason}
+}
+
+// restorePlan is what a restore will do.
+type restorePlan struct {
+	RestoreOptions
+	Restored
+	fs    *Filesystem
+	rows  *machine.Client
+	trash []Removed
+	paths *paths
+
+	steps   []*step                // directories before what is in them
+	dirs    map[string]machine.Ino // by destination; 0: a step creates it
+	blocked map[string]bool        // destinations of directories that cannot be restored
+}
+
+// planRestore reads the filesystem and changes nothing.
+func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o RestoreOptions) (*restorePlan, error) {
+	p := &restorePlan{RestoreOptions: o, fs: f, rows: rows, dirs: map[string]machine.Ino{"/": machine.Root}, blocked: map[string]bool{}}
+	// The lookups recall delegations, so that the trash has what mounts have acknowledged as removed.
+	present, err := p.find(ctx, o.Path)
+	if err == nil && present != nil && present.Type == machine.TypeDir && p.sinceTime() {
+		err = rows.Flush(ctx, present.Ino)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.trash, p.paths, err = listTrash(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	choose := p.lastRemoval
+	if p.sinceTime() {
+		choose = p.deletedSince
+	}
+	chosen, err := choose(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(chosen)+p.Left == 0 {
+		return nil, p.nothingFound(present)
+	}
+	if err := p.checkDestination(ctx); err != nil {
+		return nil, err
+	}
+	return p, p.place(ctx, chosen)
+}
+
+func (p *restorePlan) sinceTime() bool { return !p.RestoreOptions.At.IsZero() }
+
+// find returns what is at a path now, or nil.
+func (p *restorePlan) find(ctx context.Context, at string) (*machine.Attr, error) {
+	a, err := locate(ctx, p.rows, at)
+	if store.Is(err, store.KindNotFound) || store.ReasonOf(err) == machine.ReasonNotDir {
+		return nil, nil
+	}
+	return a, err
+}
+
+func (p *restorePlan) nothingFound(present *machine.Attr) error {
+	hint := "`cairn fs trash " + p.fs.Name + "` lists what can be restored"
+	if present != nil && present.Type == machine.TypeDir && !p.sinceTime() {
+		hint = "the directory still exists, so give --at TIME to restore what was deleted from it; " + hint
+	}
+	return &store.Error{Op: "restore", Kind: store.KindNotFound, Resource: p.Path, Hint: hint}
+}
+
+// checkDestination rejects a destination that is taken, unless a restore by time fills it in place.
+func (p *restorePlan) checkDestination(ctx context.Context) error {
+	if p.To == p.Path && p.sinceTime() {
+		return nil
+	}
+	taken, err := p.find(ctx, p.To)
+	if err != nil {
+		return err
+	}
+	if taken != nil {
+		return &store.Error{Op: "restore to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", p.To), Hint: "rename what has the name now, or give --to with a path that does not exist"}
+	}
+	if p.To == p.Path {
+		return nil
+	}
+	parent, err := p.find(ctx, path.Dir(p.To))
+	if err == nil && (parent == nil || parent.Type != machine.TypeDir) {
+		return &store.Error{Op: "find directory", Kind: store.KindNotFound, Resource: fmt.Sprintf("%q", path.Dir(p.To)), Hint: "give --to with a path in an existing directory"}
+	}
+	return err
+}
+
+// lastRemoval chooses the deletions that make up the most recent removal of the path.
+func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
+	var top *Removed
+	children := map[machine.Ino][]*Removed{}
+	for i := range p.trash {
+		x := &p.trash[i]
+		children[x.Dir] = append(children[x.Dir], x)
+		if x.Name != path.Base(p.Path) {
+			continue
+		}
+		if err := p.paths.fill(ctx, x); err != nil {
+			return nil, err
+		}
+		if x.Path == p.Path && (top == nil || compareRemovals(x, top) >= 0) {
+			top = x
+		}
+	}
+	if top == nil {
+		return nil, nil
+	}
+	tree := []*Removed{top}
+	for i := 0; i < len(tree); i++ {
+		dir := tree[i]
+		for _, x := range children[dir.Attr.Ino] {
+			x.Path = path.Join(dir.Path, x.Name)
+			tree = append(tree, x)
+		}
+		delete(children, dir.Attr.Ino) // a listing of a busy trash can have a directory twice
+	}
+	chosen, began := removalOf(top, tree)
+	p.Restored.At = began
+	p.Left = len(tree) - len(chosen)
+	return chosen, nil
+}
+
+// deletedSince chooses the deletions at and below the path since the time, except those of temporary files.
+func (p *restorePlan) deletedSince(ctx context.Context) (chosen []*Removed, err error) {
+	since := store.Time(max(p.RestoreOptions.At.UnixMilli(), 0))
+	p.Restored.At = since
+	hadEntries := map[machine.Ino]bool{}
+	for i := range p.trash {
+		hadEntries[p.trash[i].Dir] = true
+	}
+	for i := range p.trash {
+		x := &p.trash[i]
+		if x.When() < since {
+			continue
+		}
+		if err := p.paths.fill(ctx, x); err != nil {
+			return nil, err
+		}
+		switch {
+		case x.Path == p.Path:
+			chosen = append(chosen, x)
+		case !strings.HasPrefix(x.Path, strings.TrimSuffix(p.Path, "/")+"/"):
+		case bornAfter(x, since) && (x.Creates || x.Replaced) && !hadEntries[x.Attr.Ino]:
+			p.Left++ // such as a database's journal, which would undo a transaction
+		default:
+			chosen = append(chosen, x)
+		}
+	}
+	return chosen, nil
+}
+
+// place makes the steps for one version of each path.
+func (p *restorePlan) place(ctx context.Context, chosen []*Removed) error {
+	byPath := map[string][]*Removed{}
+	for _, x := range chosen {
+		byPath[x.Path] = append(byPath[x.Path], x)
+	}
+	at := store.Time(0) // the newest version
+	if p.sinceTime() {
+		at = p.Restored.At
+	}
+	passedOver := map[machine.Ino]bool{} // other versions of directories, and those below them
+	for _, from := range slices.Sorted(maps.Keys(byPath)) {
+		all := byPath[from]
+		versions := slices.DeleteFunc(slices.Clone(all), func(x *Removed) bool { return passedOver[x.Dir] })
+		for _, x := range all {
+			passedOver[x.Attr.Ino] = true
+		}
+		p.Left += len(all)
+		if len(versions) == 0 {
+			continue
+		}
+		x := versionAt(versions, at)
+		delete(passedOver, x.Attr.Ino)
+		p.Left--
+		if err := p.add(ctx, &step{path: path.Join(p.To, strings.TrimPrefix(from, p.Path)), from: &x.Removal}); err != nil {
+			return err
+		}
+	}
+	p.keepMtimes(chosen)
+	return nil
+}
+
+// add plans a step after those for its missing directories, or skips it.
+func (p *restorePlan) add(ctx context.Context, s *step) error {
+	dir := path.Dir(s.path)
+	if err := p.addDirectoryOf(ctx, s); err != nil {
+		return err
+	}
+	if p.blocked[dir] {
+		p.skip(s, reasonDirectory)
+		return nil
+	}
+	isDir := s.name("").Type == machine.TypeDir
+	taken, err := p.lookup(ctx, s.path)
+	switch {
+	case err != nil:
+		return err
+	case taken == nil:
+		p.steps = append(p.steps, s)
+		if isDir {
+			p.dirs[s.path] = 0
+		}
+	case isDir && taken.Type == machine.TypeDir: // its contents go into the one that exists
+		p.dirs[s.path] = taken.Ino
+	case s.from == nil || taken.Ino != s.from.Attr.Ino:
+		p.skip(s, reasonExists)
+	}
+	return nil
+}
+
+// addDirectoryOf finds or plans the directory into which a step goes.
+func (p *restorePlan) addDirectoryOf(ctx context.Context, s *step) error {
+	dir := path.Dir(s.path)
+	if _, known := p.dirs[dir]; known || p.blocked[dir] {
+		return nil
+	}
+	present, err := p.find(ctx, dir)
+	if err != nil {
+		return err
+	}
+	if present != nil && present.Type == machine.TypeDir {
+		p.dirs[dir] = present.Ino
+		return nil
+	}
+	var original machine.Ino
+	if s.from != nil {
+		original = s.from.Dir
+	} else {
+		a, err := p.rows.Attr(ctx, s.like)
+		if err != nil {
+			return err
+		}
+		original = a.Parent
+	}
+	return p.add(ctx, &step{path: dir, from: p.paths.removed[original], like: original})
+}
+
+// lookup returns what is at a path whose directory is in p.dirs, or nil.
+func (p *restorePlan) lookup(ctx context.Context, at string) (*machine.Attr, error) {
+	dir := p.dirs[path.Dir(at)]
+	if dir == 0 {
+		return nil, nil
+	}
+	a, err := p.rows.Lookup(ctx, &machine.Caller{}, dir, path.Base(at))
+	if store.Is(err, store.KindNotFound) {
+		return nil, nil
+	}
+	return a, err
+}
+
+func (p *restorePlan) skip(s *step, reason string) {
+	p.Skipped = append(p.Skipped, s.name(reason))
+	p.blocked[s.path] = true
+}
+
+// keepMtimes has the last step in each restored directory set the time that it had before its first deletion.
+func (p *restorePlan) keepMtimes(chosen []*Removed) {
+	first := map[machine.Ino]*Removed{}
+	for _, x := range chosen {
+		other := first[x.Dir]
+		if other == nil || cmp.Or(compareRemovals(x, other), cmp.Compare(x.DirMtime, other.DirMtime)) < 0 {
+			first[x.Dir] = x
+		}
+	}
+	done := map[string]bool{}
+	for _, s := range slices.Backward(p.steps) {
+		dir := path.Dir(s.path)
+		if s.from == nil || first[s.from.Dir] == nil || p.dirs[dir] != 0 || done[dir] {
+			continue
+		}
+		s.mtime = first[s.from.Dir].DirMtime
+		done[dir] = true
+	}
+}
