@@ -68,7 +68,7 @@ func TestCost(t *testing.T) {
 		}, []int{7, 8, 0}},
 		{"first small write", func() error { return e.write(e.first, n, "x") }, []int{7, 8, 0}},
 		{"small write over it", func() error { return e.write(e.first, n, "y") }, []int{3, 4, 0}},
-		{"remove", func() error { return e.remove(d, "f", false) }, []int{10, 10, 1}}, // freed at once, after a look for expired sessions
+		{"remove", func() error { return e.remove(d, "f", false) }, []int{10, 10, 0}},
 	} {
 		require.Equal(t, x.want, cost(x.f), x.name)
 	}
