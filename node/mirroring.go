@@ -87,9 +87,34 @@ func (n *Node) openMirror() error {
 		return conflict("open metadata", fmt.Errorf("%s is out of date: the node has since run from a copy of its metadata mirror", n.cfg.Dir),
 			"start the node with the directory that it last ran from; if that is lost, keep this one and start it with a new, empty directory, into which it restores the mirror")
 	}
+	if err := n.checkMirrorIsNotNewer(disks); err != nil {
+		return err
+	}
 	n.mirror = mirror.New(n.cfg.Dir, n.log)
 	n.onClose(n.mirror.Close)
 	return nil
+}
+
+// checkMirrorIsNotNewer refuses a directory that was put back from a backup. Starting from it would
+// replace the mirror, which has the only copy of all later changes.
+func (n *Node) checkMirrorIsNotNewer(disks []mirror.Disk) error {
+	found, err := mirror.Find(disks)
+	if diskfs.Exhausted(err) {
+		return err
+	}
+	if found == nil {
+		return nil
+	}
+	id, err := parseIdentity(found.Identity, "the metadata mirror")
+	if err != nil || id.Incarnation != n.id.Incarnation {
+		return nil
+	}
+	ahead, err := raftgroup.MirrorIsAhead(metaDir(n.cfg), filepath.Join(found.Dir(), filepath.Base(metaDir(n.cfg))))
+	if err != nil || !ahead {
+		return err
+	}
+	return conflict("open metadata", fmt.Errorf("%s is out of date: its metadata mirror has later changes", n.cfg.Dir),
+		"start the node with the directory that it last ran from; if that is lost, move "+filepath.Join(n.cfg.Dir, identityFile)+" away to start from the metadata mirror")
 }
 
 // adoptRestores keeps a disk that comes from another node from making this directory seem out of

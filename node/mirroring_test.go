@@ -69,6 +69,36 @@ func TestSecondStartChangesNothing(t *testing.T) {
 	c.settle()
 }
 
+func TestAnOldCopyOfTheDirectoryLeavesTheMirrorAlone(t *testing.T) {
+	c := startOnDrives(t, 2, "a1")
+	cfg, backup := c.cfgs[0], filepath.Join(t.TempDir(), "backup")
+	awaitMirror(t, c.nodes[0], true)
+	c.stops[0]()
+	require.NoError(t, os.CopyFS(backup, os.DirFS(cfg.Dir)))
+	for range 2 {
+		c.start(0)
+		c.settle()
+		awaitMirror(t, c.nodes[0], true)
+		c.stops[0]()
+	}
+	require.NoError(t, os.RemoveAll(cfg.Dir))
+	require.NoError(t, os.CopyFS(cfg.Dir, os.DirFS(backup)))
+
+	id, err := LoadIdentity(cfg.Dir)
+	require.NoError(t, err)
+	disks, err := disksOf(cfg.Disks, nil)
+	require.NoError(t, err)
+	old := &Node{cfg: cfg, id: id}
+	require.ErrorContains(t, old.checkMirrorIsNotNewer(disks), "has later changes")
+
+	require.NoError(t, os.Remove(filepath.Join(cfg.Dir, identityFile)))
+	restored, err := RestoreFromMirror(cfg)
+	require.NoError(t, err)
+	require.True(t, restored)
+	c.start(0)
+	c.settle()
+}
+
 func TestReservationCoversEmptyDirectories(t *testing.T) {
 	empty := config.Disk{Path: t.TempDir()}
 	first, err := Reserve(&config.Config{Dir: t.TempDir(), Disks: []config.Disk{empty, empty}})

@@ -51,6 +51,9 @@ func Find(disks []Disk) (*Found, error) {
 	}
 }
 
+// Dir returns the directory that holds the mirrored files.
+func (f *Found) Dir() string { return filepath.Join(f.disk.Path, folder, f.pointer.Generation) }
+
 // Restore copies the named files and folders into dir, and returns the new count of restores. The
 // caller then writes the identity. Until it has, the restore can be repeated.
 func (f *Found) Restore(dir string, names []string) (restores uint64, err error) {
@@ -59,7 +62,7 @@ func (f *Found) Restore(dir string, names []string) (restores uint64, err error)
 		return 0, err
 	}
 	defer to.Close()
-	if err := (treeCopy{from: filepath.Join(f.disk.Path, folder, f.pointer.Generation), to: to, names: names}).all(); err != nil {
+	if err := (treeCopy{from: f.Dir(), to: to, names: names}).all(); err != nil {
 		return 0, err
 	}
 	f.pointer.Restores++
