@@ -159,3 +159,16 @@ func TestSecretsAreToldOnceAndStoredSealed(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysOfAdminTokensAreNeitherListedNorCounted(t *testing.T) {
+	c := newClient(t)
+	root := c.as(c.Root(iam.RootAccount))
+	before := root.pages("AccessKeyId", "ListAccessKeys")
+	for _, id := range []string{"NBDTOKEN_a1_X", "NBDTOKEN_a2_X"} {
+		_, err := c.IAM.AddKey(t.Context(), iam.RootAccount, id, "its secret")
+		require.NoError(t, err)
+	}
+	require.Equal(t, before, root.pages("AccessKeyId", "ListAccessKeys"))
+	root.do("CreateAccessKey")
+	root.fails("LimitExceeded", "CreateAccessKey")
+}

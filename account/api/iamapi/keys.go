@@ -3,11 +3,16 @@ package iamapi
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/store"
 )
+
+// TokenKeyPrefix begins the ids of the root keys that stand for the nodes' admin tokens. Nobody has
+// their secrets, so IAM neither lists nor counts them.
+const TokenKeyPrefix = "NBDTOKEN"
 
 // accessKey is one, as it was read.
 type accessKey struct {
@@ -37,7 +42,9 @@ func (c *call) accessKeys(owner *entity) (keys []*accessKey) {
 	}
 	if owner == nil {
 		for n := range c.scan(store.NameAccessKey, c.account.Name, "", "") {
-			add(n)
+			if n.Owner != iam.RootAccount || !strings.HasPrefix(n.Name, TokenKeyPrefix) {
+				add(n)
+			}
 		}
 		return keys
 	}
