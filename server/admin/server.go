@@ -127,14 +127,17 @@ func Start(cfg Config) (*Server, error) {
 	s.signatures, s.plainLog.Interval = sigv4.NewAuthenticator(cfg.IAM, cfg.Region, audit.Admin), time.Hour
 	s.signatures.Global = true
 	s.open = cfg.Cell != nil && isLoopback(l.Addr())
-	s.token, err = ensureToken(filepath.Join(cfg.Dir, "admin-token"))
+	name, err := tokenOwner(cfg.Dir)
+	if err == nil {
+		s.token, err = ensureToken(filepath.Join(cfg.Dir, "admin-token"))
+	}
 	if err == nil {
 		err = s.Announce("")
 	}
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	s.tokenKeys = startTokenKeys(filepath.Join(cfg.Dir, "admin-token-keys.json"), s.token, cfg.IAM, cfg.Logger)
+	s.tokenKeys = startTokenKeys(name, s.token, cfg.IAM, cfg.Logger)
 	s.server = &http.Server{
 		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
 		Handler:     s.withConsole(cfg.Proxies.Handler(s.audited(s.routes()))), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"log/slog"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -16,10 +15,9 @@ import (
 func TestANewTokenRevokesTheCertificatesOfTheFormer(t *testing.T) {
 	users := iam.New(memstore.New(), [32]byte{1})
 	require.NoError(t, users.EnsureRoot(t.Context(), "first", "its secret"))
-	path := filepath.Join(t.TempDir(), "keys.json")
 	// issue starts a node with a token, and returns what a certificate has.
-	issue := func(token string) iam.Reference {
-		k := startTokenKeys(path, token, users, slog.New(slog.DiscardHandler))
+	issue := func(node, token string) iam.Reference {
+		k := startTokenKeys(node, token, users, slog.New(slog.DiscardHandler))
 		defer k.close()
 		k.revoking.Wait()
 		who, err := k.subject(t.Context())
@@ -33,15 +31,19 @@ func TestANewTokenRevokesTheCertificatesOfTheFormer(t *testing.T) {
 		return err == nil
 	}
 
-	first := issue("one")
-	require.Equal(t, first, issue("one"))
+	other := issue("a2", "another")
+	first := issue("a1", "one")
+	require.Equal(t, first, issue("a1", "one"))
 	require.True(t, valid(first), "a restart revokes nothing")
 
-	second := issue("two")
+	second := issue("a1", "two")
 	require.False(t, valid(first))
 	require.True(t, valid(second))
+	require.True(t, valid(other), "another node keeps its key")
+	_, err := users.Authenticate(t.Context(), "first")
+	require.NoError(t, err)
 
 	require.NoError(t, users.RemoveKey(t.Context(), second.Key))
-	require.True(t, valid(issue("two")))
+	require.True(t, valid(issue("a1", "two")))
 	require.False(t, valid(second), "a new key does not bring back older certificates")
 }
