@@ -200,13 +200,15 @@ func runServer(ctx context.Context, g *global, cfg *config.Config, o *serverOpti
 		}
 	}
 	defer o.reserved.Release()
-	if restored, err := node.RestoreFromMirror(cfg); err != nil {
+	restored, err := node.RestoreFromMirror(cfg)
+	if err != nil {
 		return err
-	} else if restored {
+	}
+	if restored {
 		fmt.Fprintf(g.err, "%s was empty; restored it from the metadata mirror on the data disks\n", cfg.Dir)
 		node.CompleteConfig(cfg)
 	}
-	if err := o.applyNBDDefault(ctx, cfg); err != nil {
+	if err := o.applyNBDDefault(ctx, cfg, restored); err != nil {
 		return err
 	}
 	if err := o.adoptZone(ctx, cfg, log); err != nil {

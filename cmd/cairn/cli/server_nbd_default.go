@@ -10,19 +10,25 @@ import (
 	"path/filepath"
 
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // nbdTLSMarker is an empty file in the directory of a node that nbd_tls_if_new applies to, and in the
 // token directory of its cluster. It is written before the node's identity and before any token.
 const nbdTLSMarker = "nbd-tls"
 
+// nbdOpenMarker is an empty file in the directory of a node that was found to predate nbd_tls_if_new.
+const nbdOpenMarker = "nbd-open"
+
 // applyNBDDefault changes cfg as the setting nbd_tls_if_new says. The node's directory must exist.
-func (o *serverOptions) applyNBDDefault(ctx context.Context, cfg *config.Config) error {
+func (o *serverOptions) applyNBDDefault(ctx context.Context, cfg *config.Config, justRestored bool) error {
 	if !cfg.NBDTLSIfNew {
 		return nil
 	}
-	secure, err := markIfNew(ctx, cfg.Dir, tokenDir(o.tokenDir))
+	secure, err := markIfNew(ctx, cfg.Dir, tokenDir(o.tokenDir), justRestored)
 	if err != nil {
 		return fmt.Errorf("nbd_tls_if_new: %w", err)
 	}
@@ -41,10 +47,13 @@ func (o *serverOptions) applyNBDDefault(ctx context.Context, cfg *config.Config)
 
 // markIfNew reports whether the node in dir has the marker, after giving it to a new node of a new or
 // marked cluster. shared may be empty.
-func markIfNew(ctx context.Context, dir string, shared tokenDir) (bool, error) {
-	secure, err := deservesMarker(ctx, dir, shared)
-	if err != nil || !secure {
+func markIfNew(ctx context.Context, dir string, shared tokenDir, justRestored bool) (bool, error) {
+	secure, err := deservesMarker(ctx, dir, shared, justRestored)
+	if err != nil {
 		return false, err
+	}
+	if !secure {
+		return false, durable.WriteFile(filepath.Join(dir, nbdOpenMarker), nil, 0o644)
 	}
 	for _, d := range []string{string(shared), dir} {
 		if d == "" {
@@ -62,13 +71,13 @@ func markIfNew(ctx context.Context, dir string, shared tokenDir) (bool, error) {
 	return true, nil
 }
 
-func deservesMarker(ctx context.Context, dir string, shared tokenDir) (bool, error) {
+func deservesMarker(ctx context.Context, dir string, shared tokenDir, justRestored bool) (bool, error) {
 	marked, err := hasFile(dir, nbdTLSMarker)
 	if err != nil || marked {
 		return marked, err
 	}
-	created, err := hasFile(dir, "node.json")
-	if err != nil || created {
+	older, err := predatesSetting(dir, justRestored)
+	if err != nil || older {
 		return false, err
 	}
 	if shared == "" {
@@ -82,6 +91,32 @@ func deservesMarker(ctx context.Context, dir string, shared tokenDir) (bool, err
 		return true, nil
 	}
 	return hasFile(string(shared), nbdTLSMarker)
+}
+
+// predatesSetting reports whether there is evidence that the node in dir, which lacks nbdTLSMarker, was
+// created without the setting. A restore brings back no marker, so after one its absence proves nothing.
+func predatesSetting(dir string, justRestored bool) (bool, error) {
+	id, err := node.LoadIdentity(dir)
+	if store.Is(err, store.KindNotFound) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	if justRestored || id.Era > 0 && id.NewDir {
+		return hasFile(dir, nbdOpenMarker)
+	}
+	// An earlier release may have restored it long ago.
+	restored := id.MirrorRestores > 0 || id.Era > 0
+	if !restored || olderCluster(id) {
+		return true, nil
+	}
+	return hasFile(dir, nbdOpenMarker)
+}
+
+// olderCluster reports whether id is of a cluster at a version from before the setting.
+func olderCluster(id *node.Identity) bool {
+	return id.Format == 1 || id.ClusterVersion > 0 && id.ClusterVersion < uint32(version.V4)
 }
 
 func hasFile(dir, name string) (bool, error) {
