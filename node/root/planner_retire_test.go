@@ -69,3 +69,14 @@ func TestDiskIsNotRetiredWhileAJournalMayNeedIt(t *testing.T) {
 		})
 	}
 }
+
+func TestDiskThatAnOperatorMarkedOutCanBeGivenUp(t *testing.T) {
+	c := startPlanned(t, 6)
+	c.finalize()
+	out := &pb.SetDisk{Disk: 1, Admin: uint32(placement.DiskOut), Reason: "it rattles"}
+	require.NoError(t, c.Propose(t.Context(), &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{SetDisk: out}}, nil))
+	require.NoError(t, c.Sync(t.Context()))
+	require.NoError(t, c.MarkReplaced(t.Context(), 1))
+	require.NoError(t, c.Sync(t.Context()))
+	require.Equal(t, replacedReason, c.view.Disk(1).Reason)
+}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/placement"
@@ -15,7 +14,7 @@ import (
 // MarkReplaced marks a disk out whose path has a new disk, so that its rebuild begins at once.
 // The planner takes it in again if it returns.
 func (c *Client) MarkReplaced(ctx context.Context, id placement.DiskID) error {
-	if d := c.view.Disk(id); !placement.AdminState(d.GetAdmin()).Counted() && !outByPlanner(d) {
+	if d := c.view.Disk(id); !placement.AdminState(d.GetAdmin()).Counted() && !replaceable(d) {
 		return nil
 	}
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{
@@ -23,15 +22,15 @@ func (c *Client) MarkReplaced(ctx context.Context, id placement.DiskID) error {
 	}}, nil)
 }
 
-// outByPlanner reports whether the planner has marked a disk out, because it was silent or had failed.
-func outByPlanner(d *pb.DiskRow) bool {
-	return placement.AdminState(d.GetAdmin()) == placement.DiskOut && (strings.HasPrefix(d.Reason, silentReason) || strings.HasPrefix(d.Reason, failedReason))
+// replaceable reports whether a disk is marked out, by the planner or an operator, and not yet given up.
+func replaceable(d *pb.DiskRow) bool {
+	return placement.AdminState(d.GetAdmin()) == placement.DiskOut && d.Reason != replacedReason && d.Reason != removedReason
 }
 
-// recordsReplacement reports whether a command turns a disk that the planner has marked out into one
+// recordsReplacement reports whether a command turns a disk that is marked out into one
 // that an operator has replaced. Nodes of 0.2.0 ignore such a command.
 func (ch *change) recordsReplacement(d *pb.DiskRow, s *pb.SetDisk) (bool, error) {
-	if s.Reason != replacedReason || !outByPlanner(d) {
+	if s.Reason != replacedReason || !replaceable(d) {
 		return false, nil
 	}
 	var cluster pb.ClusterRow

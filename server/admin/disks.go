@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/health"
@@ -37,6 +38,9 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 	if number, err := strconv.ParseUint(body.Path, 10, 32); err == nil {
 		facts := health.Collect(ctx, n.Fabric(), n.Root())
 		if slices.Contains(facts.UnplacedDisks(row.Id), uint32(number)) {
+			if n.Root().View().Version() < version.V4 {
+				return nil, &store.Error{Op: "give up disk", Kind: store.KindConflict, Resource: "disk " + body.Path, Hint: "finalize the upgrade first"}
+			}
 			done.Replaces = uint32(number)
 			if done.GroupsUnreadable, err = s.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body); err != nil {
 				return nil, err
