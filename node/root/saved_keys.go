@@ -14,7 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -84,7 +86,23 @@ func (k *SavedKeys) AddTo(ctx context.Context, newer *pb.MapChanges) (*pb.MapCha
 	if err != nil {
 		return nil, err
 	}
-	return withSavedKeys(replica, newer, &saved)
+	all, err := withSavedKeys(replica, newer, &saved)
+	if errors.Is(err, errTooManyKeys) {
+		return nil, fmt.Errorf("%w: bring back a voter, or move %s aside and keep it; "+
+			"recovering without that file undoes rotations, rewraps and erasures of keys, and needs the old root keys", err, k.path)
+	}
+	return all, err
+}
+
+var errTooManyKeys = errors.New("more keys have changed since this node was a voter than a recovery can apply")
+
+// MayMissKeys reports whether a recovery could start from a former voter that [Client.WaitReplicated]
+// cannot reach: before cluster version 4, any node that is no voter may be one.
+func (v *View) MayMissKeys() bool {
+	voters := v.GroupNodes(uint32(Group))
+	return v.Version() < version.V4 && slices.ContainsFunc(v.Nodes(), func(n *pb.NodeRow) bool {
+		return !slices.Contains(voters, placement.NodeID(n.Id))
+	})
 }
 
 func withSavedKeys(replica *View, newer, saved *pb.MapChanges) (*pb.MapChanges, error) {
@@ -115,11 +133,8 @@ func withSavedKeys(replica *View, newer, saved *pb.MapChanges) (*pb.MapChanges, 
 			all.Rows = append(all.Rows, r)
 		}
 	}
-	// As in [Client.ChangesSince], rows that do not fit into the command are lost with the log.
-	for size := proto.Size(all); size > maxChanges; {
-		last := len(all.Rows) - 1
-		size -= proto.Size(all.Rows[last])
-		all.Rows = all.Rows[:last]
+	if proto.Size(all) > maxChanges {
+		return nil, errTooManyKeys
 	}
 	return all, nil
 }

@@ -39,6 +39,13 @@ func TestSavedKeysReplaceOnlyEarlierStatesOfTheSameEntry(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, proto.Equal(&pb.MapChanges{Epoch: 30, Rows: []*pb.Row{seen, deleted, row(name("rotated", 1, 2))}}, got), "%v", got)
 
+	large := name("rotated", 1, 2)
+	large.Attrs = make([]byte, maxChanges)
+	tooMany := saved(replica.cluster)
+	tooMany.Rows[1] = row(large)
+	_, err = withSavedKeys(replica, newer, tooMany)
+	require.ErrorIs(t, err, errTooManyKeys)
+
 	for _, other := range []*pb.ClusterRow{{ClusterId: []byte{2}, Era: 1}, {ClusterId: []byte{1}}} {
 		got, err := withSavedKeys(replica, newer, saved(other))
 		require.NoError(t, err)
@@ -51,4 +58,16 @@ func TestDamagedSavedKeysStopARecovery(t *testing.T) {
 	require.NoError(t, os.WriteFile(k.path, []byte("damaged"), 0o600))
 	_, err := k.AddTo(t.Context(), &pb.MapChanges{})
 	require.ErrorContains(t, err, k.path)
+}
+
+func TestFormerVotersMayMissKeysUntilFinalization(t *testing.T) {
+	v := NewView()
+	v.cluster = &pb.ClusterRow{FeatureLevel: 3}
+	v.groups[uint32(Group)] = &pb.GroupRow{Members: []*pb.GroupMember{{Node: 1}}}
+	v.nodes[1] = &pb.NodeRow{Id: 1}
+	require.False(t, v.MayMissKeys())
+	v.nodes[2] = &pb.NodeRow{Id: 2}
+	require.True(t, v.MayMissKeys())
+	v.cluster.FeatureLevel = 4
+	require.False(t, v.MayMissKeys())
 }

@@ -35,7 +35,31 @@ func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
 	if err := errors.Join(err, s.cfg.Keys.Rewrap(r.Context())); err != nil {
 		return all, err
 	}
-	return all, s.waitRewrapSafe(r.Context())
+	if err := s.waitRewrapSafe(r.Context()); err != nil {
+		return all, err
+	}
+	if n, err := s.first(); err == nil && n.Root().View().MayMissKeys() {
+		return all, &store.Error{
+			Op: "rewrap keys", Kind: store.KindConflict,
+			Err:  errors.New("the keys are rewrapped, but until the upgrade is finalized a recovery can undo that"),
+			Hint: "keep the old root keys until you have finalized the upgrade and repeated this command",
+		}
+	}
+	return all, nil
+}
+
+// eraseBucketKey also replaces the copies of the key that a recovery could bring back.
+func (s *Server) eraseBucketKey(ctx context.Context, b *bucket.Bucket) (*bucket.Bucket, error) {
+	erased, err := s.cfg.BucketKeys.Erase(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.cfg.BucketKeys.WaitReplicated(ctx); err != nil {
+		// Not KindUnavailable: a client that tried again would also erase what was written since.
+		return nil, store.Errorf(store.KindConflict, "erase bucket key",
+			"the key is erased, but a recovery could bring it back until `cairn bucket key rewrap` succeeds: %s", err.Error())
+	}
+	return erased, nil
 }
 
 func (s *Server) waitRewrapSafe(ctx context.Context) error {
@@ -78,7 +102,7 @@ func (s *Server) bucketKeyAction(r *http.Request) (any, error) {
 	case "rotate":
 		return bucketKeyOf(keys.Rotate(r.Context(), b))
 	case "erase":
-		return bucketKeyOf(keys.Erase(r.Context(), b))
+		return bucketKeyOf(s.eraseBucketKey(r.Context(), b))
 	default:
 		return nil, store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use rotate or erase", action)
 	}
