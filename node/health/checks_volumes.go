@@ -17,6 +17,7 @@ type VolumeLosses struct {
 	Unowned    []string       // the volumes with such segments whose owner is gone or silent
 	Waiting    VolumeJournals // the journals of the Unowned
 	Blocked    []string       // those of the Unowned whose journals name a blob that cannot be read
+	Unchecked  []string       // those of the Unowned whose journals could not be read to the end
 	Unknown    bool           // the metadata has not been read since nodes or disks came or went
 }
 
@@ -37,6 +38,13 @@ func findWeakJournals(v *view) (out []Condition) {
 			Name: "journals-unknown", Severity: Warning, Affected: []string{},
 			What: "the metadata of the volumes has not been read yet, so it is not known what their journals survive",
 			Next: "wait a few seconds; bring back the nodes that are down",
+		})
+	}
+	if names := v.Volumes.Unchecked; len(names) > 0 && !v.Volumes.Unknown {
+		out = append(out, Condition{
+			Name: "journals-unknown", Severity: Warning, Affected: names,
+			What: fmt.Sprintf("it is not known whether the newest writes to %s can be read", list(names)),
+			Next: "run `cairn restore check`, which waits longer and says why",
 		})
 	}
 	if names := v.Volumes.Unowned; len(names) > 0 {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/volume"
@@ -21,6 +23,7 @@ const (
 	journalReadTime = 30 * time.Second
 	// statusReadTime bounds reading those of all volumes for a status.
 	statusReadTime = 5 * time.Second
+	journalsAtOnce = 8
 )
 
 // lastCopyOf describes the acknowledged data that may be unreadable without nodes or disks that are
@@ -103,20 +106,47 @@ func checkJournal(ctx context.Context, volumes *control.Service, journals store.
 	return volumes.CheckJournal(ctx, journals, id, disks)
 }
 
-// unreadableWrites returns those of the named volumes whose journals name a blob that cannot be read
-// now. It reads nothing while every acknowledged blob is known to have enough shards.
-func unreadableWrites(ctx context.Context, volumes *control.Service, journals store.Journals, f *health.Facts, names []string) (found []string) {
+// unreadableWrites reads the unflushed writes of the named volumes.
+// It reads nothing while every acknowledged blob is known to have enough shards.
+func unreadableWrites(ctx context.Context, volumes *control.Service, journals store.Journals, f *health.Facts, names []string) journalChecks {
 	if len(names) == 0 || f.UnflushedBlobsSurvive(health.Loss{}) {
-		return nil
+		return journalChecks{}
 	}
 	disks := f.JournalDisks(health.Loss{})
-	for _, name := range names {
+	return checkEach(names, func(name string) error {
 		id, err := catalog.ParseVolumeID(name)
-		if err == nil {
-			err = checkJournal(ctx, volumes, journals, id, disks)
+		if err != nil {
+			return err
 		}
-		if errors.Is(err, volume.ErrBlobUnreadable) {
-			found = append(found, name)
+		return checkJournal(ctx, volumes, journals, id, disks)
+	})
+}
+
+// journalChecks names the volumes whose checks did not pass.
+type journalChecks struct {
+	blocked   []string         // their journals name a blob that cannot be read
+	unchecked map[string]error // the check did not finish, which proves nothing either way
+}
+
+// checkEach checks several volumes at once, so that a slow one does not use up the time of the others.
+func checkEach(names []string, check func(name string) error) journalChecks {
+	errs := make([]error, len(names))
+	var checks errgroup.Group
+	checks.SetLimit(journalsAtOnce)
+	for i, name := range names {
+		checks.Go(func() error {
+			errs[i] = check(name)
+			return nil
+		})
+	}
+	_ = checks.Wait() // the errors are in errs
+	found := journalChecks{unchecked: map[string]error{}}
+	for i, err := range errs {
+		switch {
+		case errors.Is(err, volume.ErrBlobUnreadable):
+			found.blocked = append(found.blocked, names[i])
+		case err != nil:
+			found.unchecked[names[i]] = err
 		}
 	}
 	return found

@@ -40,15 +40,22 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 		return err
 	}
 	var line CheckLine
-	for _, volume := range f.UnreadableJournals(journals) {
+	unreadable := f.UnreadableJournals(journals)
+	for _, volume := range unreadable {
 		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: "too few replicas of its journal respond"})
 	}
-	blocked, err := s.blockedVolumes(ctx, n, f, journals)
+	checks, err := s.checkUnserved(ctx, n, f, journals)
 	if err != nil {
 		return err
 	}
-	for _, volume := range blocked {
+	for _, volume := range checks.blocked {
 		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its latest large writes", Error: "too few of their shards are on disks that respond"})
+	}
+	for _, volume := range slices.Sorted(maps.Keys(checks.unchecked)) {
+		if !slices.Contains(unreadable, volume) {
+			why := fmt.Sprintf("they could not be checked: %v", checks.unchecked[volume])
+			line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: why})
+		}
 	}
 	_, line.Impaired, err = s.block.Load().UnreportedJournals(ctx, func(*control.Volume) bool { return true })
 	if err != nil || len(line.Dangling)+len(line.Impaired) == 0 {
@@ -57,11 +64,11 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 	return send(line)
 }
 
-// blockedVolumes names the volumes that no node has open and whose journals name a blob that cannot be read.
-func (s *Server) blockedVolumes(ctx context.Context, n *node.Node, f *health.Facts, journals health.VolumeJournals) ([]string, error) {
+// checkUnserved reads the unflushed writes of the volumes that no node has open.
+func (s *Server) checkUnserved(ctx context.Context, n *node.Node, f *health.Facts, journals health.VolumeJournals) (journalChecks, error) {
 	unserved, err := s.unservedVolumes(ctx, n, slices.Sorted(maps.Keys(journals)))
 	if err != nil {
-		return nil, err
+		return journalChecks{}, err
 	}
 	var names []string
 	for _, id := range unserved {

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -93,7 +94,9 @@ func scanVolumes(ctx context.Context, volumes *control.Service, logs store.Journ
 	}
 	reading, cancel := context.WithTimeout(ctx, statusReadTime)
 	defer cancel()
-	l.Blocked = unreadableWrites(reading, volumes, logs, f, l.Unowned)
+	checks := unreadableWrites(reading, volumes, logs, f, l.Unowned)
+	l.Blocked = checks.blocked
+	l.Unchecked = slices.Sorted(maps.Keys(checks.unchecked))
 	l.Unreported = distinctSets(l.Unreported)
 	l.Standalone = distinctSets(l.Standalone)
 	if lost := f.LostDisks(); len(lost) > 0 {
