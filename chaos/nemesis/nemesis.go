@@ -63,6 +63,7 @@ var all = []Nemesis{
 	{Name: "membership", Inject: (*Fault).membership},
 	{Name: "mount-kill", Needs: Mounts, Inject: (*Fault).mountKill},
 	{Name: "mount-cut", Needs: MountNetwork, Inject: (*Fault).mountCut},
+	{Name: "contention", Needs: Mounts, Inject: (*Fault).contention, Seamless: true},
 	{Name: "quota", Inject: (*Fault).quota},
 	{Name: "cluster-full", Needs: Disks, Inject: (*Fault).clusterFull},
 	{Name: "missing-disk", Inject: (*Fault).missingDisk},

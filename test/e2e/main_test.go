@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/chaos/contention"
 	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
@@ -23,6 +24,7 @@ var cairnBinary string
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	contention.RunIfWorker()
 	flag.Parse()
 	dir, err := os.MkdirTemp("", "cairn-e2e-")
 	if err == nil {
