@@ -23,6 +23,9 @@ var (
 
 // Programs on three mounts compete for locks, logs and jobs, and remove and restore trees.
 func TestContention(t *testing.T) {
+	if !*long {
+		t.Skip("it takes more than a minute of CPU; pass -long")
+	}
 	needFUSE(t)
 	c := startCluster(t, testproc.Options{Zones: 3, Nodes: 1})
 	for _, layout := range []string{"Whole", "Split"} {
