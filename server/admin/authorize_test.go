@@ -91,6 +91,17 @@ func TestPolicies(t *testing.T) {
 		}
 	})
 
+	t.Run("ranges show only what may be listed", func(t *testing.T) {
+		w.userWith(t, "CairnAdministratorAccess").admin(t, "POST /v1/ranges/split", object{"name": "of-root", "key": "secret.pdf"}).ok(t)
+		ranges := func(statements ...object) string {
+			return w.root.newUser(t, append(statements, allow("cairn:Read"))...).admin(t, "GET /v1/ranges").ok(t).body
+		}
+		require.Contains(t, ranges(), "secret.pdf")
+		require.Contains(t, ranges(deny("*", "s3:ListBucket")), "of-root")
+		require.NotContains(t, ranges(deny("*", "s3:ListBucket")), "secret.pdf")
+		require.NotContains(t, ranges(deny("*", "s3:*", "elasticfilesystem:*")), "of-root")
+	})
+
 	t.Run("AWS's policies reach only their account", func(t *testing.T) {
 		for _, policy := range []string{"ReadOnlyAccess", "PowerUserAccess", "AdministratorAccess"} {
 			u := w.userWith(t, policy)

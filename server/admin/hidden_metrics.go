@@ -12,8 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 )
 
-// serveMetrics leaves out the series of other accounts' volumes and filesystems for a caller who
-// reaches only its own account.
+// serveMetrics leaves out the series of other accounts' buckets, volumes and filesystems for a caller
+// who reaches only its own account.
 func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		visible := all
@@ -31,18 +31,18 @@ func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
 func (s *Server) ownSeries(ctx context.Context, owner string, families []*dto.MetricFamily) []*dto.MetricFamily {
 	ctx, cancel := context.WithTimeout(ctx, fileTime)
 	defer cancel()
-	owns := map[string]func(context.Context, string, string) bool{"volume": s.ownsVolume, "filesystem": s.ownsFilesystem}
+	owns := map[string]func(context.Context, string, string) bool{"bucket": s.ownsBucket, "volume": s.ownsVolume, "filesystem": s.ownsFilesystem}
 	owned := map[string]bool{}
 	foreign := func(label *dto.LabelPair) bool {
 		lookUp := owns[label.GetName()]
 		if lookUp == nil {
 			return false
 		}
-		id := label.GetValue()
-		if _, known := owned[id]; !known {
-			owned[id] = lookUp(ctx, owner, id)
+		key := label.GetName() + "=" + label.GetValue()
+		if _, known := owned[key]; !known {
+			owned[key] = lookUp(ctx, owner, label.GetValue())
 		}
-		return !owned[id]
+		return !owned[key]
 	}
 	for _, family := range families {
 		family.Metric = slices.DeleteFunc(family.Metric, func(m *dto.Metric) bool { return slices.ContainsFunc(m.Label, foreign) })
@@ -57,4 +57,13 @@ func (s *Server) ownsFilesystem(ctx context.Context, owner, id string) bool {
 	}
 	f, err := files.Find(ctx, id)
 	return err == nil && f.Owner == owner
+}
+
+func (s *Server) ownsBucket(ctx context.Context, owner, name string) bool {
+	registry, err := s.bucketRegistry()
+	if err != nil {
+		return false
+	}
+	b, err := registry.Read(ctx, name)
+	return err == nil && b.Owner == owner
 }

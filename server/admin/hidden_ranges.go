@@ -3,34 +3,82 @@ package admin
 import (
 	"net/http"
 	"slices"
+	"strings"
 
-	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// listRangesInScope leaves out the ranges of accounts that the caller does not reach.
+// listRangesInScope leaves out the ranges of accounts that the caller does not reach, and what its
+// policies do not let it list.
 func (s *Server) listRangesInScope(r *http.Request) (any, error) {
-	owner := scopeOf(r)
-	if owner == control.Operator {
+	c := recordingOf(r).check
+	if c == nil || c.who == nil {
 		return s.listRanges(r)
 	}
 	n, err := s.firstReady()
 	if err != nil {
 		return nil, err
 	}
-	own := map[string]bool{}
+	listable := map[store.Kind]bool{
+		store.KindObject: onBucketList(c) == nil,
+		store.KindBlock:  mayList(r, "ec2:DescribeVolumes"),
+		store.KindFile:   c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(s.cfg.Region, c.who.CanonicalID, "file-system/*")}) == nil,
+		store.KindTable:  true,
+	}
+	visible := map[string]store.Kind{}
 	for ns, entry := range n.Root().View().Namespaces() {
-		own[namespaceName(ns, entry)] = entry.Owner == owner
+		if listable[ns.Kind()] && inScope(r, entry.Owner) {
+			visible[namespaceName(ns, entry)] = ns.Kind()
+		}
 	}
 	all, err := s.listRanges(r)
 	if err != nil && !store.Is(err, store.KindNotFound) {
 		return nil, err
 	}
 	list, _ := all.(client.RangeList)
-	list.Ranges = slices.DeleteFunc(list.Ranges, func(x client.Range) bool { return !own[x.Name] })
+	list.Ranges = slices.DeleteFunc(list.Ranges, func(x client.Range) bool {
+		_, ok := visible[x.Name]
+		return !ok
+	})
 	if name := r.URL.Query().Get("name"); name != "" && len(list.Ranges) == 0 {
-		return nil, &store.Error{Op: "find ranges", Kind: store.KindNotFound, Resource: name, Hint: "name a bucket, fs:NAME or volume:NAME of the root account"}
+		return nil, &store.Error{Op: "find ranges", Kind: store.KindNotFound, Resource: name, Hint: "name a bucket, fs:NAME or volume:NAME that you may list"}
+	}
+	for i := range list.Ranges {
+		x := &list.Ranges[i]
+		hasNames := x.Start != "" || x.End != "" || len(x.Directories) > 0
+		if hasNames && !c.maySeeNames(visible[x.Name], x.Name) {
+			x.Start = hideKey(x.Start)
+			x.End = hideKey(x.End)
+			x.Directories = nil
+		}
 	}
 	return list, nil
+}
+
+// hideKey keeps the empty key, which marks the first and the last range.
+func hideKey(key string) string {
+	if key == "" {
+		return ""
+	}
+	return "(hidden)"
+}
+
+// maySeeNames reports whether the caller may list the objects or directories in a namespace.
+func (c *check) maySeeNames(kind store.Kind, name string) bool {
+	switch kind {
+	case store.KindObject:
+		b, err := c.bucket(name)
+		return err == nil && c.mayOnBucket(b, "s3:ListBucket")
+	case store.KindFile:
+		files, err := c.s.filesystems()
+		if err != nil {
+			return false
+		}
+		f, err := files.Find(c.ctx, strings.TrimPrefix(name, rangePrefixes[kind]))
+		return err == nil && c.askEFS(f, "", efs+"ClientMount") == nil
+	}
+	return true
 }
