@@ -38,14 +38,27 @@ func aboutCluster(route string) bool {
 	return slices.ContainsFunc(clusterPaths, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
 }
 
-// Confine removes what a record of the admin API may tell about other accounts than its recipient,
-// except their numbers, and reports whether all its resources are the recipient's. Without resources,
-// a record does not say whose names its parameters and its message have. Copies of r do not change.
-func (r *Record) Confine() bool {
-	route := r.AdminRoute()
-	if route == "" {
+// connectionEvents are those of mounts and NBD clients, which may use other accounts' resources.
+var connectionEvents = []string{"NewClientConnection", "ConnectVolume", "DisconnectVolume"}
+
+// MayNameOthers reports whether a record is of a kind that [Record.Confine] changes.
+func (r *Record) MayNameOthers() bool {
+	if r.AdminRoute() != "" {
 		return true
 	}
+	foreign := func(res Resource) bool { return res.Account != r.Recipient }
+	return slices.Contains(connectionEvents, r.Name) && slices.ContainsFunc(r.Resources, foreign)
+}
+
+// Confine removes what a record of the admin API or of a connection may tell about other accounts
+// than its recipient, except their numbers, and reports whether all its resources are the recipient's.
+// Without resources, a record does not say whose names its parameters and its message have. Copies
+// of r do not change.
+func (r *Record) Confine() bool {
+	if !r.MayNameOthers() {
+		return true
+	}
+	route := r.AdminRoute()
 	own := true
 	r.Resources = slices.Clone(r.Resources)
 	for i, res := range r.Resources {

@@ -91,6 +91,13 @@ func TestPolicies(t *testing.T) {
 		}
 	})
 
+	t.Run("a filesystem's settings have their own actions", func(t *testing.T) {
+		w.userWith(t, "CairnAdministratorAccess").admin(t, "PATCH /v1/files/of-root", object{"backup": true}).ok(t)
+		require.Contains(t, w.userWith(t, "CairnReadOnlyAccess").admin(t, "GET /v1/files/of-root").ok(t).body, `"backup"`)
+		u := w.root.newUser(t, allow("cairn:Read"), deny("*", "elasticfilesystem:DescribeBackupPolicy"))
+		require.NotContains(t, u.admin(t, "GET /v1/files/of-root").ok(t).body, `"backup"`)
+	})
+
 	t.Run("ranges show only what may be listed", func(t *testing.T) {
 		w.userWith(t, "CairnAdministratorAccess").admin(t, "POST /v1/ranges/split", object{"name": "of-root", "key": "secret.pdf"}).ok(t)
 		ranges := func(statements ...object) string {

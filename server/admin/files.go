@@ -86,7 +86,24 @@ func (s *Server) showFilesystem(r *http.Request) (any, error) {
 	if err == nil && !f.Deleting {
 		x.Replication, err = replicationOf(r.Context(), c, f)
 	}
-	return x, err
+	if err != nil {
+		return nil, err
+	}
+	// EFS has an action of its own for each of these settings.
+	denied := func(action string) bool {
+		caller := recordingOf(r).check
+		return caller != nil && caller.who != nil && caller.askEFS(f, "", efs+action) != nil
+	}
+	if denied("DescribeLifecycleConfiguration") {
+		x.Lifecycle = nil
+	}
+	if denied("DescribeBackupPolicy") {
+		x.Backup = nil
+	}
+	if denied("DescribeReplicationConfigurations") {
+		x.Replication = nil
+	}
+	return x, nil
 }
 
 // describeFilesystem tells all of a filesystem but its mounts.

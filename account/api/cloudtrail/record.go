@@ -109,7 +109,7 @@ func (s *Service) rowsOf(ctx context.Context, r *audit.Record, now time.Time, in
 // forTrails takes other accounts' names out of the root account's records of the admin API, because
 // reading a trail's bucket needs only the actions of S3.
 func (s *Service) forTrails(ctx context.Context, r audit.Record) *audit.Record {
-	if r.AdminRoute() == "" {
+	if !r.MayNameOthers() {
 		return &r
 	}
 	if root := s.clusterAccount(ctx); root == "" || root == r.Recipient {
