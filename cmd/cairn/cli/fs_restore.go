@@ -48,8 +48,8 @@ exit code is then 1.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.at, "at", "", "restore what was deleted since this time: an age such as 15m, a date or an RFC 3339 time")
-	f.StringVar(&o.snapshot, "snapshot", "", "restore from this snapshot instead of the trash")
+	f.StringVar(&o.at, "at", "", "restore what was deleted since this time: an age such as 15m, a date or an RFC 3339 time (default none)")
+	f.StringVar(&o.snapshot, "snapshot", "", "restore from this snapshot instead of the trash (default none)")
 	f.StringVar(&o.to, "to", "", "restore to this new path in the same filesystem (default PATH)")
 	f.BoolVar(&o.dryRun, "dry-run", false, "list what would be restored and change nothing")
 	o.add(c)
