@@ -19,7 +19,7 @@ const refColumn store.Col = 0x11
 const (
 	opSet  = 's' // key, suffix, value
 	opAdd  = 'a' // key: counts up, replies with the new value
-	opFail = 'f' // key, suffix, value: writes and then fails
+	opFail = 'w' // key, suffix, value: writes and then fails
 	opPeek = 'p' // key, suffix, value: writes; replies what Get and Iter see of it
 	opBind = 'b' // key, refs: the row refers to them instead of what it referred to
 	opTime = 't' // replies with the group time
