@@ -19,8 +19,10 @@ func (s *Server) unanswered(owner string, answers []host.Presence) (names []stri
 		answered[s.nodeOf(p.Process)] = true
 	}
 	cluster := nodes[0].Root()
-	for _, n := range nodes[1:] { // in `cairn dev`, the first node serves volumes for all
-		answered[n.Name()] = true
+	if len(nodes) > 1 { // in `cairn dev`, one service answers for all nodes of the process
+		for _, n := range nodes {
+			answered[n.Name()] = true
+		}
 	}
 	for _, row := range cluster.View().Nodes() {
 		state, _ := cluster.Live().Node(placement.NodeID(row.Id))
