@@ -237,6 +237,10 @@ func (ch *change) setDisk(s *pb.SetDisk) error {
 	if !ok {
 		return &store.Error{Op: "set disk", Kind: store.KindNotFound, Resource: fmt.Sprintf("disk %d", s.Disk)}
 	}
+	late, err := ch.retiresReturnedDisk(&d, s)
+	if err != nil || late {
+		return err
+	}
 	replaced, err := ch.recordsReplacement(&d, s)
 	if err != nil || d.Admin == s.Admin && !replaced {
 		return err

@@ -80,3 +80,20 @@ func TestDiskThatAnOperatorMarkedOutCanBeGivenUp(t *testing.T) {
 	require.NoError(t, c.Sync(t.Context()))
 	require.Equal(t, replacedReason, c.view.Disk(1).Reason)
 }
+
+func TestDiskThatReturnedIsNotRetiredByAnEarlierDecision(t *testing.T) {
+	c := startPlanned(t, 6)
+	c.finalize()
+	set := func(state placement.AdminState) {
+		require.NoError(t, c.p.setDisk(t.Context(), c.view.Disk(1), state, removedReason))
+		require.NoError(t, c.Sync(t.Context()))
+	}
+	set(placement.DiskOut)
+	set(placement.DiskIn)
+	set(placement.DiskRetired)
+	require.Empty(t, c.disks(placement.DiskRetired))
+
+	set(placement.DiskOut)
+	set(placement.DiskRetired)
+	require.Equal(t, []uint32{1}, c.disks(placement.DiskRetired))
+}

@@ -33,9 +33,22 @@ func (ch *change) recordsReplacement(d *pb.DiskRow, s *pb.SetDisk) (bool, error)
 	if s.Reason != replacedReason || !replaceable(d) {
 		return false, nil
 	}
+	return ch.atVersion(version.V4)
+}
+
+// retiresReturnedDisk reports whether a command would retire a disk that was marked in after the
+// planner had decided. Nodes of 0.2.0 apply such a command.
+func (ch *change) retiresReturnedDisk(d *pb.DiskRow, s *pb.SetDisk) (bool, error) {
+	if placement.AdminState(s.Admin) != placement.DiskRetired || !placement.AdminState(d.Admin).Counted() {
+		return false, nil
+	}
+	return ch.atVersion(version.V4)
+}
+
+func (ch *change) atVersion(v version.Cluster) (bool, error) {
 	var cluster pb.ClusterRow
 	_, err := ch.get(keyCluster, &cluster)
-	return cluster.FeatureLevel >= uint32(version.V4), err
+	return cluster.FeatureLevel >= uint32(v), err
 }
 
 // stillReplaced reports whether a replaced disk is open at none of its node's paths. A heartbeat

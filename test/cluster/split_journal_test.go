@@ -107,9 +107,9 @@ func TestJournalOfTheSameHistoryOpensOnANewNode(t *testing.T) {
 	l.Kill("a2")
 	require.NoError(t, l.Node("c1").Root().RemoveNodes(ctx, []uint32{removed}))
 	l.rejoin("a2")
-	require.Eventually(t, func() bool {
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		_, err := l.Node("c1").Journals().Logs(ctx, uint32(id), store.Log{}, 1)
-		return err == nil
+		require.NoError(c, err)
 	}, patience, 100*time.Millisecond)
 }
 
