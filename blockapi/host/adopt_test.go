@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume"
 )
 
 // withListedVolume is like inBubble, with a volume that the catalog lists and that p[0] keeps open.
@@ -79,6 +80,21 @@ func TestJournalOfADeadOwnerIsFlushed(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A read without a quorum fences the journal at an epoch that no owner has.
+func TestJournalThatWasReadWithoutAnOwnerIsFlushed(t *testing.T) {
+	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+		p[0].kill()
+		reader, err := volume.OpenUnowned(t.Context(), p[1].volumes, id.Family, id.Branch)
+		require.NoError(t, err)
+		reader.Close()
+		w.start("a")
+		time.Sleep(20 * time.Second)
+		require.Empty(t, holdersOf(t, w, id))
+		require.Empty(t, rowOf(t, w, id).Owner)
+		requireWritten(t, p[1], id)
+	})
 }
 
 func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {

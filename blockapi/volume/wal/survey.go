@@ -46,7 +46,15 @@ func newSurvey(cfg *Config, t *machine.Takeover) *survey {
 // Reach returns without an error if the log could be recovered now. With the epoch of its
 // owner it takes nothing from that one.
 func Reach(ctx context.Context, cfg *Config, t *machine.Takeover) error {
-	return newSurvey(cfg, t).run(ctx)
+	err := newSurvey(cfg, t).run(ctx)
+	if store.ReasonOf(err) != machine.ReasonEpoch {
+		return err
+	}
+	// [Peek] fences the owner without changing the rows, so there may be no newer owner. The next
+	// epoch takes nothing from one.
+	next := *cfg
+	next.Epoch++
+	return newSurvey(&next, t).run(ctx)
 }
 
 type reply struct {
