@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -67,7 +68,11 @@ func awaitLeader(ctx context.Context, g *raftgroup.Group) {
 // cutOff reports whether others cannot reach this node. The root's leader does
 // not hear their accusations, nor their beats. Every other node hears of it with
 // the answer to its beat: one that spoke just now is suspect only if accused.
+// A node without descriptors keeps its connections, but no node that restarts reaches it.
 func (n *Node) cutOff(g *raftgroup.Group) bool {
+	if fabric.Starved(n.fabric) {
+		return true
+	}
 	if g.ID() == root.Group && n.rootServer.Deaf(n.id.Node) {
 		return true
 	}

@@ -33,6 +33,7 @@ type peerConns struct {
 	tls  *tls.Config
 	next atomic.Uint32
 
+	reserve    *reserve
 	streams    *streamPool
 	endStreams context.CancelFunc
 
@@ -40,9 +41,9 @@ type peerConns struct {
 	conns [1 + bulkConns]*grpc.ClientConn
 }
 
-func newPeerConns(addr string, cfg *tls.Config) *peerConns {
+func newPeerConns(addr string, cfg *tls.Config, r *reserve) *peerConns {
 	life, end := context.WithCancel(context.Background())
-	return &peerConns{addr: addr, tls: cfg, streams: &streamPool{addr: addr, tls: cfg, life: life}, endStreams: end}
+	return &peerConns{addr: addr, tls: cfg, reserve: r, streams: &streamPool{addr: addr, tls: cfg, life: life}, endStreams: end}
 }
 
 // call uses a stream if the request allows it and one is idle. gRPC takes all other calls, and
@@ -91,7 +92,7 @@ func (p *peerConns) conn(m Method) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.conns[i] == nil {
-		c, err := dial(p.addr, p.tls)
+		c, err := dial(p.addr, p.tls, p.reserve)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +115,7 @@ func (p *peerConns) close() {
 
 // dial makes a connection that reconnects by itself, at least once a second: a
 // node that comes back must be usable at once.
-func dial(addr string, cfg *tls.Config) (*grpc.ClientConn, error) {
+func dial(addr string, cfg *tls.Config, r *reserve) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(newPackedTLS(cfg)), experimental.WithBufferPool(received),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec{}),
@@ -126,7 +127,7 @@ func dial(addr string, cfg *tls.Config) (*grpc.ClientConn, error) {
 			MinConnectTimeout: 2 * time.Second,
 		}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}),
-		grpc.WithDisableServiceConfig(), grpc.WithNoProxy(),
+		grpc.WithDisableServiceConfig(), grpc.WithNoProxy(), grpc.WithContextDialer(r.dial),
 	)
 }
 
@@ -166,7 +167,7 @@ func clientTLS(base *tls.Config, id placement.NodeID) *tls.Config {
 // CallOpen calls an open method of the node at addr, whose identity is checked
 // by cfg alone. A node that has no certificate yet joins this way.
 func CallOpen(ctx context.Context, addr string, cfg *tls.Config, m Method, req *Message) (*Message, error) {
-	conn, err := dial(addr, cfg)
+	conn, err := dial(addr, cfg, &reserve{})
 	if err != nil {
 		return nil, unreachable(0, err.Error())
 	}

@@ -9,6 +9,7 @@
 //
 // Between processes, calls that are [Message.Idempotent] use a plain TLS stream when
 // one is idle (stream.go). gRPC carries the rest, and all calls to a release without streams.
+// Its connections draw on a reserve of descriptors when the process has no others (reserve.go).
 //
 // Errors: what a handler returns arrives as a [store.Error] of the same kind.
 // A peer that cannot be reached gives [store.KindUnavailable], and the call was

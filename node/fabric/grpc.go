@@ -26,6 +26,8 @@ type GRPC struct {
 	life   context.Context // ends with Close
 	end    context.CancelFunc
 
+	reserve *reserve
+
 	mu       sync.RWMutex
 	handlers map[Method]Handler
 	open     map[Method]bool
@@ -56,7 +58,7 @@ const streamWorkers = 16
 // directions. Call [GRPC.Serve] to accept calls.
 func NewGRPC(self placement.NodeID, cfg *tls.Config) *GRPC {
 	f := &GRPC{
-		self: self, tls: cfg,
+		self: self, tls: cfg, reserve: newReserve(),
 		handlers: map[Method]Handler{}, open: map[Method]bool{},
 		peers: map[placement.NodeID]*peerConns{},
 	}
@@ -79,7 +81,7 @@ func NewGRPC(self placement.NodeID, cfg *tls.Config) *GRPC {
 }
 
 // Serve accepts calls on l until Close.
-func (f *GRPC) Serve(l net.Listener) error { return f.server.Serve(l) }
+func (f *GRPC) Serve(l net.Listener) error { return f.server.Serve(reservedListener{l, f.reserve}) }
 
 // Self returns this node's id.
 func (f *GRPC) Self() placement.NodeID { return f.self }
@@ -106,6 +108,7 @@ func (f *GRPC) HandleOpen(m Method, h Handler) {
 // Close stops serving and drops all connections; calls under way fail.
 func (f *GRPC) Close() {
 	f.end()
+	f.reserve.close()
 	f.server.Stop()
 	f.mu.Lock()
 	peers := f.peers
@@ -125,7 +128,7 @@ func (f *GRPC) SetPeer(id placement.NodeID, addr string) {
 		f.mu.Unlock()
 		return
 	}
-	f.peers[id] = newPeerConns(addr, clientTLS(f.tls, id))
+	f.peers[id] = newPeerConns(addr, clientTLS(f.tls, id), f.reserve)
 	f.mu.Unlock()
 	if old != nil {
 		old.close()

@@ -44,11 +44,16 @@ func (c packedTLS) Clone() credentials.TransportCredentials {
 
 // pack puts a packer below a handshake's connection.
 func pack(raw net.Conn, handshake func(*packer) (net.Conn, credentials.AuthInfo, error)) (net.Conn, credentials.AuthInfo, error) {
+	giveBack := func() {}
+	if borrowed, ok := raw.(*borrowedConn); ok {
+		raw = borrowed.Conn
+		giveBack = borrowed.giveBack
+	}
 	tcp, ok := sockio.Wrap(raw).(*sockio.Conn)
 	if !ok {
 		return nil, nil, fmt.Errorf("fabric: a connection of %T is not TCP", raw)
 	}
-	p := &packer{Corker: sockio.Corker{Conn: tcp, Pool: ioBuffers}, in: inbound{conn: tcp}}
+	p := &packer{Corker: sockio.Corker{Conn: tcp, Pool: ioBuffers}, in: inbound{conn: tcp}, giveBack: giveBack}
 	conn, info, err := handshake(p)
 	if err != nil {
 		return nil, nil, err
@@ -145,7 +150,13 @@ func (c *packedConn) Write(b []byte) (int, error) {
 // it and crypto/tls's own answers, such as alerts.
 type packer struct {
 	sockio.Corker
-	in inbound
+	in       inbound
+	giveBack func() // returns the descriptor to the reserve, if it came from there
+}
+
+func (p *packer) Close() error {
+	defer p.giveBack()
+	return p.Corker.Close()
 }
 
 func (p *packer) Read(b []byte) (int, error) { return p.in.Read(b) }

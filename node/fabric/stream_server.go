@@ -14,7 +14,8 @@ import (
 // dispatcher is the server's handshake. It takes streams away from gRPC.
 type dispatcher struct {
 	credentials.TransportCredentials
-	fabric *GRPC
+	noStreams credentials.TransportCredentials
+	fabric    *GRPC
 }
 
 func newDispatcher(f *GRPC) dispatcher {
@@ -28,7 +29,7 @@ func newDispatcher(f *GRPC) dispatcher {
 			return offerStreams(c), err
 		}
 	}
-	return dispatcher{newPackedTLS(cfg), f}
+	return dispatcher{newPackedTLS(cfg), newPackedTLS(f.tls), f}
 }
 
 // offerStreams returns a copy of cfg that prefers a stream to HTTP/2.
@@ -39,6 +40,9 @@ func offerStreams(cfg *tls.Config) *tls.Config {
 }
 
 func (d dispatcher) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	if _, borrowed := raw.(*borrowedConn); borrowed {
+		return d.noStreams.ServerHandshake(raw)
+	}
 	conn, info, err := d.TransportCredentials.ServerHandshake(raw)
 	if err != nil || info.(connInfo).State.NegotiatedProtocol != streamProtocol {
 		return conn, info, err
@@ -48,7 +52,7 @@ func (d dispatcher) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInf
 }
 
 func (d dispatcher) Clone() credentials.TransportCredentials {
-	return dispatcher{d.TransportCredentials.Clone(), d.fabric}
+	return dispatcher{d.TransportCredentials.Clone(), d.noStreams.Clone(), d.fabric}
 }
 
 // serveStream answers a member's calls until the stream breaks or the fabric is closed.

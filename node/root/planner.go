@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -31,6 +32,7 @@ const (
 type Planner struct {
 	client  *Client
 	server  *Server
+	fabric  fabric.Fabric
 	log     *slog.Logger
 	downOut time.Duration
 	oneZone string
@@ -53,7 +55,7 @@ type Planner struct {
 // [DownOut]. oneZone, if not empty, is where a cluster that forms keeps the one-zone class.
 func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, journals JournalCheck, log *slog.Logger) *Planner {
 	ctx, cancel := context.WithCancel(context.Background())
-	p := &Planner{client: c, server: s, log: log, downOut: downOut, oneZone: oneZone, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
+	p := &Planner{client: c, server: s, fabric: c.fabric, log: log, downOut: downOut, oneZone: oneZone, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
 	p.silentSince = map[uint32]time.Time{}
 	p.life = ctx
 	p.journals.check = journals
@@ -95,6 +97,10 @@ func (p *Planner) step(ctx context.Context) error {
 	view := p.client.view
 	if !view.Cluster().Formed {
 		return p.form(ctx)
+	}
+	if fabric.Starved(p.fabric) { // the silent nodes may be calling
+		clear(p.lostSince)
+		clear(p.silentSince)
 	}
 	if p.client.live.Age(time.Now()) > 3*BeatInterval {
 		return nil // a stale picture is no ground to give anything up

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -40,6 +41,28 @@ func TestShortageOfDescriptorsMarksNoOpenDiskOut(t *testing.T) {
 	}
 	c.pass(15)
 	require.Empty(t, c.disks(placement.DiskOut))
+}
+
+type starvedFabric struct {
+	fabric.Fabric
+	starved bool
+}
+
+func (f *starvedFabric) Starved() bool { return f.starved }
+
+func TestLeaderThatCannotAcceptConnectionsMarksNobodyOut(t *testing.T) {
+	c := startPlanned(t, 6)
+	network := &starvedFabric{starved: true}
+	c.p.fabric = network
+	c.down = []uint32{2}
+	c.pass(15)
+	require.Empty(t, c.disks(placement.DiskOut))
+
+	network.starved = false
+	c.pass(9)
+	require.Empty(t, c.disks(placement.DiskOut), "the delay begins anew")
+	c.pass(3)
+	require.NotEmpty(t, c.disks(placement.DiskOut))
 }
 
 // Disks that are unplugged are marked out without limits. Those that a shortage or a permission
