@@ -223,6 +223,11 @@ func (r *run) awaitWrite(ctx context.Context, name string, acknowledged func() i
 }
 
 func (r *run) awaitClean(ctx context.Context) error {
+	var explaining sync.WaitGroup
+	defer explaining.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	explaining.Go(func() { r.explainWait(ctx) })
 	if _, err := r.cluster.Nodes()[0].WaitClean(ctx); err != nil {
 		return fmt.Errorf("the cluster is not clean %w", err)
 	}

@@ -46,10 +46,12 @@ type run struct {
 	clients   nemesis.Clients
 	workloads []*workload.Workload
 	reshaper  *workload.Reshaper
+	progress  chan struct{} // see progressed
 }
 
 // Run carries out a run. What the cluster did wrong is in the report; an error means that
-// the run could not begin, or that ctx has ended. Nothing runs or is mounted afterwards.
+// the run could not begin, that ctx has ended, or that the run itself is stalled. Except after a
+// stall, nothing runs or is mounted afterwards.
 // Logs, history and report stay in Options.Dir, the nodes' data only after a failure.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	host, err := probe(ctx, o)
@@ -65,6 +67,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		}
 	}
 	r := &run{Options: o, host: host, log: history.NewLog(), report: Report{Seed: o.Seed, Dir: o.Dir}}
+	r.progress = make(chan struct{}, 1)
 	r.Nemeses, r.report.LeftOut = host.sift(o.Nemeses)
 	for _, l := range r.report.LeftOut {
 		r.say("%v", l)
@@ -81,7 +84,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.exercise(ctx); err != nil {
+	err = r.exerciseBounded(ctx)
+	if errors.Is(err, errStalled) {
+		return nil, err
+	}
+	if err != nil {
 		return nil, errors.Join(err, r.removeData())
 	}
 	r.say("checking %d operations", len(r.log.Ops()))
@@ -93,6 +100,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 }
 
 func (r *run) say(format string, args ...any) {
+	r.progressed()
 	fmt.Fprintf(r.Progress, "%7.1fs  %s\n", r.log.Now().Seconds(), fmt.Sprintf(format, args...))
 }
 
@@ -119,18 +127,18 @@ func (r *run) exercise(outer context.Context) error {
 	}
 	reshaped := make(chan error, 1)
 	go func() { reshaped <- r.reshaper.Run(load, r.Seed) }()
-	r.report.fail(r.injectAll(ctx))
+	r.fail(r.injectAll(ctx))
 	if r.clients.Oracle != nil && len(r.report.Failures) == 0 {
-		r.report.fail(r.checkLastPromise(ctx))
+		r.fail(r.checkLastPromise(ctx))
 	}
 	stop()
-	r.report.fail(<-reshaped)
+	r.fail(<-reshaped)
 	r.report.Ranges = r.reshaper.Counts
 	if ctx.Err() == nil {
-		r.report.fail(r.readBack(ctx, &clients))
+		r.fail(r.readBack(ctx, &clients))
 	}
 	if len(r.report.Failures) == 0 {
-		r.report.fail(r.collectAndReread(ctx, &clients))
+		r.fail(r.collectAndReread(ctx, &clients))
 	}
 	return outer.Err()
 }
@@ -260,6 +268,7 @@ func (r *run) watch(ctx context.Context, wait func()) error {
 	go func() { defer close(done); wait() }()
 	for before := -1; before != len(r.log.Ops()); {
 		before = len(r.log.Ops())
+		r.progressed()
 		select {
 		case <-done:
 			return nil

@@ -114,9 +114,17 @@ func (f *Fault) causeLoss(ctx context.Context, p *promise.Promise, covered workl
 	if err := errors.Join(lost.start(), verdict); err != nil {
 		return err
 	}
-	for _, n := range lost {
+	return f.awaitReturn(ctx, lost)
+}
+
+// awaitReturn requires nodes that were started to serve again, while the fault lasts.
+func (f *Fault) awaitReturn(ctx context.Context, started nodes) error {
+	ctx, cancel := context.WithTimeout(ctx, expectTime)
+	defer cancel()
+	for _, n := range started {
 		if err := n.WaitReady(ctx); err != nil {
-			return err
+			f.Cluster.SaveStacks()
+			return fmt.Errorf("a restarted node must serve within %v: %w", expectTime, err)
 		}
 	}
 	return nil
@@ -150,6 +158,7 @@ func (f *Fault) judge(ctx context.Context, p *promise.Promise, covered workload.
 	}
 	if err != nil {
 		counts.Broken++
+		f.Cluster.SaveStacks()
 		return fmt.Errorf("broken promise: %v, but: %w", p, err)
 	}
 	f.Say("kept: %d objects and %d blocks were read within %v",

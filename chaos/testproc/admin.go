@@ -13,7 +13,10 @@ func (n *Node) AdminClient() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	// No proxy, and no connection that outlives a restart of the node.
-	direct := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	return client.New(client.Config{Address: info.URL, Token: info.Token, HTTPClient: direct, Timeout: -1})
+	return client.New(client.Config{Address: info.URL, Token: info.Token, HTTPClient: directClient(), Timeout: -1})
+}
+
+// directClient uses no proxy, and no connection that outlives a restart of the node.
+func directClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 }

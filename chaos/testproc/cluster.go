@@ -40,6 +40,8 @@ type Cluster struct {
 	opts  Options
 	nodes []*Node
 
+	stacksSaved sync.Once
+
 	mu    sync.Mutex
 	links map[string]link // by the directory of a node or mount
 	keys  Keys

@@ -104,8 +104,8 @@ func (n *Node) Stop() error {
 	select {
 	case <-n.proc.exited:
 	case <-time.After(stopTime):
-		n.Kill()
-		return n.failed("stop", fmt.Errorf("it did not exit within %v", stopTime))
+		n.quit()
+		return n.failed("stop", fmt.Errorf("it did not exit within %v; its log has its stacks", stopTime))
 	}
 	if n.proc.err != nil {
 		return n.failed("stop", fmt.Errorf("%w\n%s", n.proc.err, lastLines(n.Log, 5)))
