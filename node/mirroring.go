@@ -90,9 +90,14 @@ func (n *Node) openMirror() error {
 	if err := n.checkMirrorIsNotNewer(disks); err != nil {
 		return err
 	}
-	n.mirror = mirror.New(n.cfg.Dir, n.log)
+	n.mirror = mirror.New(n.cfg.Dir, n.log, n.diskHangs)
 	n.onClose(n.mirror.Close)
 	return nil
+}
+
+// diskHangs reports whether the probe of the disk at a path has stalled.
+func (n *Node) diskHangs(path string) bool {
+	return n.writeProbes.Load() != nil && n.data.Hung(path) // the probes start after n.data is set
 }
 
 // checkMirrorIsNotNewer refuses a directory that was put back from a backup. Starting from it would
@@ -223,17 +228,17 @@ func (n *Node) attachMirror(disks []mirror.Disk) error {
 	return err
 }
 
-// stayingDisks leaves out the disks that are draining or marked out.
+// stayingDisks leaves out the disks that hang, are draining or are marked out.
 func (n *Node) stayingDisks(disks []mirror.Disk) []mirror.Disk {
 	view := n.root.View()
-	return slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool {
+	return slices.DeleteFunc(mirror.Responding(disks), func(d mirror.Disk) bool {
 		id, _ := disk.Identify(d.Path) // one that cannot be read has no row
 		row := view.Disk(id.Disk)
 		return row != nil && (placement.AdminState(row.Admin) != placement.DiskIn || root.Leaves(view.Plan(), n.id.Node, id.Disk))
 	})
 }
 
-// mirrorShouldMove reports whether the mirror is on a disk that is leaving, and others can take it.
+// mirrorShouldMove reports whether the mirror is on a disk that hangs or is leaving, and others can take it.
 func (n *Node) mirrorShouldMove(at string, disks []mirror.Disk) bool {
 	staying := n.stayingDisks(disks)
 	if slices.ContainsFunc(staying, func(d mirror.Disk) bool { return d.Path == at }) {
@@ -276,11 +281,11 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	if sole == w.sole && leaving == w.leaving && maps.Equal(open, w.open) && !(sole && due) {
 		return nil
 	}
-	disks, err := disksOf(n.Disks(), n.id.Cluster)
+	disks, err := n.listDisks(w.disks)
 	if err != nil {
 		return err
 	}
-	changed := sole != w.sole || !slices.Equal(disks, w.disks)
+	changed := sole != w.sole || !slices.EqualFunc(disks, w.disks, unchangedOrHung)
 	w.sole, w.leaving, w.open, w.disks, w.listAt = sole, leaving, open, disks, now.Add(mirrorDisksInterval)
 	if !sole {
 		n.mirror.End()
@@ -311,6 +316,30 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 		w.attemptAt = time.Now().Add(remirrorAfter)
 	}
 	return w.repeatAfter(mirror.Invalidate(disks))
+}
+
+// listDisks is disksOf for a running node. It reads no disk that hangs, and takes those from known.
+func (n *Node) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
+	for _, configured := range n.Disks() {
+		i := slices.IndexFunc(known, func(d mirror.Disk) bool { return d.Path == configured.Path })
+		if i >= 0 && n.mirror.Hung(configured.Path) {
+			disks = append(disks, known[i])
+			continue
+		}
+		found, err := disksOf([]config.Disk{configured}, n.id.Cluster)
+		if err != nil {
+			return nil, err
+		}
+		disks = append(disks, found...)
+	}
+	return n.mirror.MarkHung(disks), nil
+}
+
+// unchangedOrHung is false for a disk that has returned from a hang. One that begins to hang needs
+// no new pointer.
+func unchangedOrHung(now, before mirror.Disk) bool {
+	before.Hung = before.Hung || now.Hung
+	return now == before
 }
 
 // repeatAfter has the next round look at the disks again if err is a lack of resources.

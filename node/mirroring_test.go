@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/recovery"
@@ -131,6 +133,40 @@ func TestMirrorLeavesADrainingDisk(t *testing.T) {
 	require.NoError(t, err)
 	drain := &pb.SetDisk{Disk: uint32(id.Disk), Admin: uint32(placement.DiskDraining), Reason: "it is old"}
 	require.NoError(t, n.Root().Propose(t.Context(), &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{SetDisk: drain}}, nil))
+	require.Eventually(t, func() bool {
+		at, _ := n.mirror.Disk()
+		return at != "" && at != before
+	}, time.Minute, 20*time.Millisecond)
+}
+
+func TestMirrorLeavesAHungDisk(t *testing.T) {
+	n := startOnDrives(t, 3, "a1").nodes[0]
+	await(t, n.Ready())
+	awaitMirror(t, n, true)
+	before, _ := n.mirror.Disk()
+	disks, err := disksOf(n.Disks(), nil)
+	require.NoError(t, err)
+	found, err := mirror.Find(disks)
+	require.NoError(t, err)
+	pipe := filepath.Join(found.Dir(), "identity.new") // opening it waits for a reader
+	n.amending.Lock()
+	err = syscall.Mkfifo(pipe, 0o600)
+	n.amending.Unlock()
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		if reader, err := os.OpenFile(pipe, os.O_RDWR, 0); err == nil {
+			defer reader.Close()
+			require.NoError(t, os.Remove(pipe))
+		}
+	})
+	amended := make(chan error, 1)
+	go func() { amended <- n.amend(func(*Identity) {}) }()
+
+	require.Eventually(t, func() bool {
+		stalls := n.writeProbes.Load().stalls()
+		return len(stalls) > 0 && stalls[0].Error == health.WaitsForMirror+before
+	}, time.Minute, 20*time.Millisecond)
+	require.NoError(t, <-amended)
 	require.Eventually(t, func() bool {
 		at, _ := n.mirror.Disk()
 		return at != "" && at != before

@@ -11,6 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/writeprobe"
 	"github.com/cairn-storage/cairn/placement"
@@ -19,7 +21,8 @@ import (
 
 // writeProbes watches the metadata disk and the open data disks of a node.
 type writeProbes struct {
-	meta *writeprobe.Probe
+	meta   *writeprobe.Probe
+	mirror *mirror.FS // may be nil
 
 	mu    sync.Mutex
 	disks map[*disk.Disk]diskProbe
@@ -33,7 +36,7 @@ type diskProbe struct {
 
 // startWriteProbes starts probes that run until ctx ends.
 func (n *Node) startWriteProbes(ctx context.Context) *writeProbes {
-	p := &writeProbes{meta: writeprobe.ForMetadata(n.metaFS(), metaDir(n.cfg)), disks: map[*disk.Disk]diskProbe{}}
+	p := &writeProbes{meta: writeprobe.ForMetadata(n.metaFS(), metaDir(n.cfg)), mirror: n.mirror, disks: map[*disk.Disk]diskProbe{}}
 	n.running.Go(func() { p.meta.Run(ctx) })
 	n.running.Go(func() {
 		for retry.Sleep(ctx, writeprobe.Interval) == nil {
@@ -86,6 +89,18 @@ func (p *writeProbes) noteReadOnly(beats []*pb.DiskBeat) {
 	}
 }
 
+// mirrorStall returns a report for the metadata disk while its writes wait for the mirror, or nil.
+func (p *writeProbes) mirrorStall() *pb.StallReport {
+	if p.mirror == nil {
+		return nil
+	}
+	stalled, path := p.mirror.Stall()
+	if stalled == 0 {
+		return nil
+	}
+	return &pb.StallReport{ForMs: stalled.Milliseconds(), Error: health.WaitsForMirror + path}
+}
+
 // stalls returns the disks that complete no writes. It waits for no I/O.
 func (p *writeProbes) stalls() (reports []*pb.StallReport) {
 	add := func(id placement.DiskID, probe *writeprobe.Probe) {
@@ -99,7 +114,11 @@ func (p *writeProbes) stalls() (reports []*pb.StallReport) {
 		}
 		reports = append(reports, r)
 	}
-	add(0, p.meta)
+	if waiting := p.mirrorStall(); waiting != nil {
+		reports = append(reports, waiting)
+	} else {
+		add(0, p.meta)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, probe := range p.disks {

@@ -37,6 +37,18 @@ func (s *Server) Watch(d *disk.Disk, hung func() bool) {
 	}
 }
 
+// Hung reports whether the open disk at a path hangs.
+func (s *Server) Hung(path string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, m := range s.disks {
+		if m.path == path {
+			return m.hung()
+		}
+	}
+	return false
+}
+
 func (m *member) hung() bool {
 	test := m.hang.test.Load()
 	return test != nil && (*test)()

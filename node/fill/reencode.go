@@ -167,5 +167,5 @@ func (f *Filler) reencodeBlob(ctx context.Context, pg *placement.PG, id store.Bl
 	if used, err := f.cfg.Used(ctx, owner, id); err != nil || !used {
 		return 0, err
 	}
-	return 0, fmt.Errorf("key %q of %s cannot be re-encoded; bring its disks back, or delete it: %w", owner.Key, f.cfg.Root.View().Describe(owner.NS), lost)
+	return 0, fmt.Errorf("key %q of %s cannot be re-encoded; bring its disks back or reopen them, and delete it only if they are lost for good: %w", owner.Key, f.cfg.Root.View().Describe(owner.NS), lost)
 }

@@ -29,7 +29,7 @@ func (f *Filler) checkNotJournaled(ctx context.Context, owner store.Owner, blob 
 		return err
 	}
 	return store.Errorf(store.KindUnavailable, "check journals",
-		"the journal of a volume in %s may name data on disks that are marked out; bring them back, or delete the volume; "+
+		"the journal of a volume in %s may name data on disks that are marked out; bring them back or reopen them, and delete the volume only if they are lost for good; "+
 			"if the volume is intact, attach it for an hour or detach it", f.cfg.Root.View().Describe(owner.NS))
 }
 

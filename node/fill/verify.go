@@ -111,7 +111,7 @@ func (f *Filler) scan(ctx context.Context, checks map[placement.PGID][]*slotChec
 			c.of.err = err
 			if c.lacking > 0 {
 				c.of.err = fmt.Errorf("data cannot be read, because too few of its shards are left: %s (references in this group: %d); "+
-					"bring its disks back, or delete it: `cairn restore check` lists it", c.first, c.lacking)
+					"bring its disks back or reopen them, and delete it only if they are lost for good: `cairn restore check` lists it", c.first, c.lacking)
 			}
 			if p := f.jobs[slotKey{pg, c.slot}]; p != nil && c.of.err == nil {
 				p.retryAt = time.Time{}

@@ -21,7 +21,7 @@ func findRedundancy(v *view) (out []Condition) {
 			out = append(out, Condition{
 				Name: "data-unreadable", Severity: Critical, Affected: []string{p.Code}, Stops: true,
 				What: fmt.Sprintf("%s of %s cannot be read: too few of their disks respond", counted(p.Unreadable, "placement group"), p.Code),
-				Next: "bring back the missing nodes and disks; no data is lost as long as the disks are intact. `cairn restore check` lists the affected data",
+				Next: v.reopenFirst() + "bring back the missing nodes and disks; no data is lost as long as the disks are intact. `cairn restore check` lists the affected data",
 			})
 		case lost[p.ID] > 0:
 			out = append(out, Condition{

@@ -36,6 +36,20 @@ func failedDiskAdvice(node, path string) string {
 		"if the device is broken, mount an empty disk in its place and run `cairn disk replace`", node, cmp.Or(path, "PATH"))
 }
 
+// reopenFirst begins the advice for data that cannot be read or written while disks have failed.
+func (s *Status) reopenFirst() string {
+	var failed []string
+	s.eachDisk(func(n Node, d Disk) {
+		if d.Health == data.Failed.String() {
+			failed = append(failed, diskName(n, d))
+		}
+	})
+	if len(failed) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("first try `cairn disk reopen` for %s, whose data may be intact; ", list(failed))
+}
+
 func okDisks(v *view) string { return counted(len(v.Facts.Disks), "disk") + ", none failed" }
 
 func findDisks(v *view) (out []Condition) {
@@ -90,7 +104,7 @@ func okSpace(v *view) string {
 }
 
 func findSpace(v *view) (out []Condition) {
-	writable, in := 0, 0
+	writable, full, in := 0, 0, 0
 	v.eachDisk(func(n Node, d Disk) {
 		if d.State != placement.DiskIn.String() || d.Health == "unknown" || d.Bytes == 0 {
 			return
@@ -99,6 +113,9 @@ func findSpace(v *view) (out []Condition) {
 			in++
 			if d.Health == data.Healthy.String() {
 				writable++
+			}
+			if d.Health == data.Full.String() && !v.Beats[d.ID].GetStarved() {
+				full++
 			}
 		}
 		used := 1 - float64(d.Free)/float64(d.Bytes)
@@ -119,7 +136,8 @@ func findSpace(v *view) (out []Condition) {
 		}
 		out = append(out, c)
 	})
-	if in > 0 && writable == 0 {
+	// Beside disks that have failed or lack descriptors, the cluster is full only if room would help.
+	if full > 0 && writable == 0 && (full == in || v.outlook.TakesDataGivenRoom()) {
 		out = append(out, Condition{
 			Name: "cluster-full", Severity: Critical, Affected: []string{}, Stops: true,
 			What: "every disk is full or has failed: nothing can be written", Next: "delete data, or add disks or nodes",

@@ -29,9 +29,27 @@ func findRoot(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "root-silent", Severity: Critical, Since: timeOf(since), Affected: []string{"root"},
-		What: fmt.Sprintf("the root Raft group has not responded %s: buckets, accounts and topology cannot change and repairs are paused; reads and writes of data continue", silence),
+		What: fmt.Sprintf("the root Raft group has not responded %s: buckets, accounts and topology cannot change and repairs are paused%s", silence, dataContinues(v)),
 		Next: "bring back a majority of the root Raft group's nodes; `cairn status` lists them",
 	}}
+}
+
+// dataContinues says that reads and writes of data continue, unless something else stops them.
+func dataContinues(v *view) string {
+	stopped := func(g Group) bool { return g.ID != 0 && (g.Leader == "" || g.rejectsWrites()) }
+	unreadable := func(p Policy) bool { return p.Unreadable > 0 }
+	if slices.ContainsFunc(v.Metadata.Groups, stopped) || slices.ContainsFunc(v.Data.Policies, unreadable) || v.outlook.rejectsData() {
+		return ""
+	}
+	return "; reads and writes of data continue"
+}
+
+// quorumAdvice says what to do about a group that has no quorum.
+func quorumAdvice(g Group) string {
+	if len(g.Replicas) == 1 && g.Replicas[0].State == hungWord {
+		return "see the condition metadata-disk-hung of " + g.Replicas[0].Node
+	}
+	return fmt.Sprintf("bring back its nodes: %s; if they are lost, see `cairn recover --help`", list(silent(g)))
 }
 
 func okMetadata(v *view) string {
@@ -54,14 +72,14 @@ func findMetadata(v *view) (out []Condition) {
 		case !g.Quorum && g.ID == 0:
 			out = append(out, Condition{
 				Name: "no-root-quorum", Severity: Critical, Affected: []string{g.Name},
-				What: "the root Raft group has no quorum: buckets, accounts and topology cannot change; reads and writes of data continue",
-				Next: fmt.Sprintf("bring back its nodes: %s; if they are lost, see `cairn recover --help`", list(silent(g))),
+				What: "the root Raft group has no quorum: buckets, accounts and topology cannot change" + dataContinues(v),
+				Next: quorumAdvice(g),
 			})
 		case !g.Quorum:
 			out = append(out, Condition{
 				Name: "no-quorum", Severity: Critical, Affected: []string{g.Name}, Stops: true,
 				What: fmt.Sprintf("%s has no quorum: its metadata cannot be read or changed", g.Name),
-				Next: fmt.Sprintf("bring back its nodes: %s; if they are lost, see `cairn recover --help`", list(silent(g))),
+				Next: quorumAdvice(g),
 			})
 		case g.Leader == "":
 			out = append(out, Condition{

@@ -59,7 +59,7 @@ func findLosses(all []Scrub) []Condition {
 	return []Condition{{
 		Name: "data-lost", Severity: Critical, Stops: true, Affected: disks,
 		What: "too few intact shards remain to read some blobs, including " + list(slices.Compact(blobs)),
-		Next: "first bring back any missing disk and reopen any failed one; otherwise restore the affected data from a backup, or delete it; `cairn scrub` lists the blobs",
+		Next: "keep the data and the disks: bring back any missing disk, and run `cairn disk reopen` for any that had I/O errors, which verifies its shards again; restore from a backup what then stays unreadable; `cairn scrub` lists the blobs",
 	}}
 }
 

@@ -92,21 +92,21 @@ func findVolumeLosses(v *view) (out []Condition) {
 		out = append(out, Condition{
 			Name: "journal-lost", Severity: Critical, Stops: true, Affected: names,
 			What: fmt.Sprintf("the most recent writes to %s exist only on lost disks", list(names)),
-			Next: "bring one of the disks back; or attach the volume, which discards those writes once the disks are replaced (see `cairn disk replace --help`) or their nodes removed; or delete the volume",
+			Next: v.reopenFirst() + "bring one of the disks back; or attach the volume, which discards those writes once the disks are replaced (see `cairn disk replace --help`) or their nodes removed",
 		})
 	}
 	if names := v.strandedVolumes(); len(names) > 0 {
 		out = append(out, Condition{
 			Name: "journal-unavailable", Severity: Critical, Stops: true, Affected: names,
 			What: fmt.Sprintf("%s cannot be read or written: too few journal replicas respond", list(names)),
-			Next: "bring back the nodes and disks that are down; if they are lost for good, see `cairn node remove --help` and `cairn disk replace --help`",
+			Next: v.reopenFirst() + "bring back the nodes and disks that are down; if they are lost for good, see `cairn node remove --help` and `cairn disk replace --help`",
 		})
 	}
 	if names := v.Volumes.Blocked; len(names) > 0 && !v.Volumes.Unknown {
 		out = append(out, Condition{
 			Name: "data-unreadable", Severity: Critical, Stops: true, Affected: names,
 			What: fmt.Sprintf("%s cannot be read or written: too few disks respond that have the latest large writes", list(names)),
-			Next: "bring back the missing nodes and disks, including any that were removed or replaced; if they are lost for good, delete the volume",
+			Next: v.reopenFirst() + "bring back the missing nodes and disks, including any that were removed or replaced; if they are lost for good, create a new volume from a snapshot",
 		})
 	}
 	if names := v.Volumes.Impaired; len(names) > 0 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/placement"
@@ -13,6 +14,10 @@ import (
 
 // hungWord is the health of a disk that completes no writes.
 const hungWord = "hung"
+
+// WaitsForMirror, followed by a path, is the error in the stall report of a metadata disk that is
+// held up by the disk with its mirror.
+const WaitsForMirror = "it waits for its mirror on "
 
 func stallWords(s *pb.StallReport) string {
 	words := fmt.Sprintf("has completed no write for %s", (time.Duration(s.ForMs) * time.Millisecond).Round(time.Second))
@@ -31,11 +36,15 @@ func findHungDisks(v *view) (out []Condition) {
 		if s == nil {
 			return
 		}
+		next := "check the kernel log of that host, and whether the filesystem is frozen, read-only or denies writes; if the device does not recover, power the host off and replace the device"
+		if strings.HasPrefix(s.Error, WaitsForMirror) {
+			next = "wait a few seconds, until the node goes on without that mirror; then check the disk that has it"
+		}
 		out = append(out, Condition{
 			Name: name, Severity: Critical, Affected: []string{affected},
 			Since: timeOf(v.Now.Add(-time.Duration(s.ForMs) * time.Millisecond)),
 			What:  subject + " " + stallWords(s),
-			Next:  "check the kernel log of that host, and whether the filesystem is frozen, read-only or denies writes; if the device does not recover, power the host off and replace the device",
+			Next:  next,
 		})
 	}
 	for _, n := range v.Nodes {
@@ -63,6 +72,7 @@ func findRejectedWrites(v *view) []Condition {
 		c.What = "new data cannot be written: too few nodes and disks are left for the erasure code"
 		c.Next = "bring back the disks that are marked out, or add new nodes; to go on with those that are left, run `cairn plan`, then `cairn apply`"
 	}
+	c.Next = v.reopenFirst() + c.Next
 	return []Condition{c}
 }
 

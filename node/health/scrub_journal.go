@@ -73,6 +73,6 @@ func findJournalDamage(all []Scrub, now time.Time) (out []Condition) {
 	return append(out, Condition{
 		Name: "journal-lost", Severity: Critical, Stops: true, Affected: lostOn,
 		What: "no journal has an intact copy of recent writes to " + list(slices.Compact(volumes)),
-		Next: "do not restart a gateway that serves such a volume, because it can flush those writes from memory; if no gateway serves it and no missing or failed disk can return, restore the volume from a snapshot or delete it",
+		Next: "do not restart a gateway that serves such a volume, because it can flush those writes from memory; if no gateway serves it and no missing or failed disk can return, create a new volume from a snapshot",
 	})
 }

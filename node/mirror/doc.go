@@ -18,4 +18,12 @@
 // sequence number counts. Before the first change that the mirror misses is acknowledged, the
 // pointers say that no generation is exact, or the generation has lost its identity. So [Find] never
 // returns an old state. A pointer that cannot be read for lack of descriptors is an error, not absent.
+//
+// # Disks that hang
+//
+// A change waits ten seconds for the mirror, which is then revoked by the pointers of the other
+// disks. That also replaces its key. A disk that hangs is not waited for again, and gets no mirror.
+// The operations that it holds up may complete at any later time: they change a generation that no
+// pointer names, or write a pointer, which never replaces a newer one. If it returns after a crash
+// with its old generation and pointer, that pointer has a lower number than the others, and no key.
 package mirror

@@ -15,9 +15,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/diskfs"
 )
 
-// hangTimeout is how long an operation waits for the mirror before it goes on without it.
-const hangTimeout = 10 * time.Second
-
 // FS is the operating system's file system, with the changes below one directory mirrored while a
 // mirror is attached. A failure of the mirror detaches it and is not reported to the caller.
 type FS struct {
@@ -25,18 +22,27 @@ type FS struct {
 	dir string
 	log *slog.Logger
 
+	probe                   func(path string) (hung bool)
+	stallAfter, hangTimeout time.Duration // shorter in tests
+
 	// changes is held shared by each change, and exclusively while a mirror is attached.
 	changes sync.RWMutex
 	current atomic.Pointer[generation] // nil: there is no mirror
+	stall   atomic.Pointer[stall]
 
-	mu      sync.Mutex
+	mu      sync.Mutex     // never held during I/O
+	overdue map[string]int // by disk path: operations that were given up and have not returned
 	open    map[*file]bool // for writing
 	problem error          // why the last mirror ended
 }
 
 // New returns a file system without a mirror. All files that it changes must be below dir.
-func New(dir string, log *slog.Logger) *FS {
-	return &FS{FS: vfs.Default, dir: dir, log: log, open: map[*file]bool{}}
+// hung reports whether the disk at a path is known to complete no writes, and must not wait for it.
+func New(dir string, log *slog.Logger, hung func(path string) bool) *FS {
+	return &FS{
+		FS: vfs.Default, dir: dir, log: log, probe: hung, stallAfter: stallAfter, hangTimeout: hangTimeout,
+		overdue: map[string]int{}, open: map[*file]bool{},
+	}
 }
 
 // Unwrap implements vfs.FS.
@@ -83,20 +89,6 @@ func begin(g *generation, copy func(*generation) error) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- diskfs.Retry(descriptorTimeout, func() error { return copy(g) }) }()
 	return done
-}
-
-// await returns when the mirror has the change, or the pointers no longer name the mirror.
-func (m *FS) await(g *generation, done <-chan error) {
-	hung := time.NewTimer(hangTimeout)
-	defer hung.Stop()
-	select {
-	case err := <-done:
-		if err != nil {
-			m.abandon(g, err)
-		}
-	case <-hung.C:
-		m.abandon(g, errors.New("the disk does not respond"))
-	}
 }
 
 // Create implements vfs.FS.

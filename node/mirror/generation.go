@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -17,6 +18,7 @@ import (
 type Disk struct {
 	Path  string
 	Drive uint64 // equal for paths on one physical device
+	Hung  bool   // it is given pointers, but not waited for; see [FS.MarkHung]
 }
 
 // Contents says what a mirror holds.
@@ -42,11 +44,14 @@ type generation struct {
 	lock   *os.File // see LockPath
 	copies sync.Map // *file → *os.File
 	ending sync.Once
+
+	building sync.WaitGroup // steps of Attach
 }
 
 // Choose returns the disks that can hold the mirror of a directory on a drive: those on another
-// drive, if a third one can hold the key.
+// drive, if a third one can hold the key. Disks that hang hold neither.
 func Choose(disks []Disk, dirDrive uint64) (able []Disk) {
+	disks = Responding(disks)
 	for _, d := range disks {
 		for _, other := range disks {
 			if d.Drive != dirDrive && other.Drive != dirDrive && other.Drive != d.Drive {
@@ -61,40 +66,46 @@ func Choose(disks []Disk, dirDrive uint64) (able []Disk) {
 // Attach copies the directory to a disk and mirrors it from then on. Changes wait while the files
 // other than tables are copied. all are the disks for the pointers. Calls of Attach, Repoint,
 // SetIdentity, Detach and End must not overlap.
-func (m *FS) Attach(to Disk, all []Disk, c Contents) (err error) {
-	previous, err := newestPointer(all)
+func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
+	previous, err := newestPointer(m.MarkHung(all))
 	if err != nil {
 		return m.failed(to, err)
 	}
 	g := &generation{disk: to, all: all, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
 	path := filepath.Join(to.Path, folder, g.pointer.Generation)
-	if err := errors.Join(ignoreExisting(os.Mkdir(filepath.Dir(path), 0o700)), os.Mkdir(path, 0o700)); err != nil {
-		return m.failed(to, err)
-	}
-	defer func() {
-		if err != nil {
-			err = m.failed(to, errors.Join(err, g.close(), os.RemoveAll(path)))
-		}
-	}()
-	if err := g.open(path); err != nil {
-		return err
-	}
-	tree := treeCopy{from: m.dir, to: g.root, names: c.Names}
+	tree := treeCopy{from: m.dir, names: c.Names}
 	if previous.Generation != "" {
 		tree.earlier = filepath.Join(to.Path, folder, previous.Generation)
 	}
-	if err := tree.tables(); err != nil {
-		return err
+	err = m.unlessHung(g, func() error {
+		if err := g.open(path); err != nil {
+			return err
+		}
+		tree.to = g.root
+		return tree.tables()
+	})
+	if err == nil {
+		err = m.switchTo(g, tree, c.Identity)
 	}
-	if err := m.switchTo(g, tree, c.Identity); err != nil {
-		return err
+	if err != nil {
+		discarded := m.unlessHung(&generation{disk: to}, func() error {
+			g.building.Wait()
+			return errors.Join(g.close(), os.RemoveAll(path))
+		})
+		if errors.Is(discarded, errHung) {
+			discarded = nil // it follows when the disk returns
+		}
+		return m.failed(to, errors.Join(err, discarded))
 	}
 	m.log.Info("the metadata is mirrored", "disk", to.Path)
-	removeOthers(all, g.pointer.Generation)
+	removeOthers(m.MarkHung(all), g.pointer.Generation)
 	return nil
 }
 
 func (g *generation) open(path string) (err error) {
+	if err := errors.Join(ignoreExisting(os.Mkdir(filepath.Dir(path), 0o700)), os.Mkdir(path, 0o700)); err != nil {
+		return err
+	}
 	if g.lock, err = os.Open(LockPath(g.disk.Path)); err != nil {
 		return err
 	}
@@ -110,8 +121,8 @@ func (g *generation) open(path string) (err error) {
 
 // revoke makes sure that the generation is never restored. If no disk takes a pointer, it removes
 // the generation's identity, which works without descriptors and on a full or unmounted disk.
-func (g *generation) revoke() error {
-	err := writePointers(g.all, pointer{Restores: g.pointer.Restores}, Disk{})
+func (m *FS) revoke(g *generation) error {
+	err := writePointers(m.MarkHung(g.all), pointer{Restores: g.pointer.Restores}, Disk{})
 	if err == nil {
 		return nil
 	}
@@ -130,25 +141,42 @@ func (g *generation) revoke() error {
 func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
 	m.changes.Lock()
 	defer m.changes.Unlock()
-	if err := errors.Join(tree.all(), g.setIdentity(identity), syncParents(g.root.Name())); err != nil {
+	open := m.namedFiles()
+	err := m.unlessHung(g, func() error {
+		if err := errors.Join(tree.all(), g.setIdentity(identity), syncParents(g.root.Name())); err != nil {
+			return err
+		}
+		for f, name := range open {
+			if err := g.openCopy(f, name); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
 		return err
+	}
+	if err := writePointers(m.MarkHung(g.all), g.pointer, g.disk); err != nil {
+		return errors.Join(err, m.revoke(g))
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for f := range m.open {
-		if f.name == "" {
-			continue
-		}
-		if err := g.openCopy(f, f.name); err != nil {
-			return err
-		}
-	}
-	if err := writePointers(g.all, g.pointer, g.disk); err != nil {
-		return errors.Join(err, g.revoke())
-	}
 	m.current.Store(g)
 	m.problem = nil
 	return nil
+}
+
+// namedFiles returns the files that are open for writing and have a name.
+func (m *FS) namedFiles() map[*file]string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	names := map[*file]string{}
+	for f := range m.open {
+		if f.name != "" {
+			names[f] = f.name
+		}
+	}
+	return names
 }
 
 // Repoint writes the pointers to another set of disks.
@@ -158,11 +186,13 @@ func (m *FS) Repoint(all []Disk) {
 	var err error
 	if g != nil {
 		g.all = all
-		err = writePointers(all, g.pointer, g.disk)
+		err = writePointers(m.MarkHung(all), g.pointer, g.disk)
 	}
 	m.changes.Unlock()
 	if err != nil {
 		m.Detach(err)
+	} else if g != nil {
+		removeOthers(m.MarkHung(all), g.pointer.Generation) // a disk may have returned with one
 	}
 }
 
@@ -184,7 +214,7 @@ func (m *FS) Detach(why error) {
 func (m *FS) End() {
 	m.changes.Lock()
 	g := m.current.Load()
-	revoked := g != nil && g.revoke() == nil
+	revoked := g != nil && m.revoke(g) == nil
 	if revoked {
 		m.current.Store(nil)
 	}
@@ -195,7 +225,7 @@ func (m *FS) End() {
 	if revoked {
 		m.log.Info("the metadata mirror is no longer needed there", "disk", g.disk.Path)
 		_ = g.close() // nothing in it counts
-		removeOthers(g.all, "")
+		removeOthers(m.MarkHung(g.all), "")
 	}
 }
 
@@ -210,7 +240,7 @@ func (m *FS) Close() error {
 // abandon ends a mirror. No caller returns before the pointers say so.
 func (m *FS) abandon(g *generation, why error) {
 	g.ending.Do(func() {
-		why = m.failed(g.disk, errors.Join(why, g.revoke()))
+		why = m.failed(g.disk, errors.Join(why, m.revoke(g)))
 		m.log.Error("the metadata is no longer mirrored", "err", why)
 		m.current.CompareAndSwap(g, nil)
 		go g.close() // it may hang
@@ -273,14 +303,30 @@ func ignoreExisting(err error) error {
 	return err
 }
 
-// removeOthers deletes all generations but one. What fails is left for the next time.
+// removeOthers deletes all generations but one. What fails is left for the next time. Only those
+// that are listed before it returns are deleted: a disk that answers later may have a newer one.
 func removeOthers(disks []Disk, keep string) {
-	for _, d := range disks {
-		entries, _ := os.ReadDir(filepath.Join(d.Path, folder))
-		for _, e := range entries {
-			if e.IsDir() && e.Name() != keep {
-				_ = os.RemoveAll(filepath.Join(d.Path, folder, e.Name()))
-			}
+	old := map[string][]string{}
+	for _, dirs := range eachDisk(Responding(disks), func(d Disk) map[string][]string {
+		return map[string][]string{d.Path: generationsOn(d, keep)}
+	}) {
+		maps.Copy(old, dirs)
+	}
+	eachDisk(Responding(disks), func(d Disk) (err error) {
+		for _, dir := range old[d.Path] {
+			err = errors.Join(err, os.RemoveAll(dir))
+		}
+		return err
+	})
+}
+
+// generationsOn returns the folders of a disk's generations, except one.
+func generationsOn(d Disk, except string) (dirs []string) {
+	entries, _ := os.ReadDir(filepath.Join(d.Path, folder))
+	for _, e := range entries {
+		if e.IsDir() && e.Name() != except {
+			dirs = append(dirs, filepath.Join(d.Path, folder, e.Name()))
 		}
 	}
+	return dirs
 }

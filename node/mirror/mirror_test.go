@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -22,6 +23,8 @@ type host struct {
 	fs    *FS
 	db    *pebble.DB
 	keys  int
+
+	probed sync.Map // the paths that the node knows to hang
 }
 
 func newHost(t *testing.T) *host {
@@ -29,7 +32,10 @@ func newHost(t *testing.T) *host {
 	for i := range uint64(3) {
 		h.disks = append(h.disks, Disk{Path: t.TempDir(), Drive: i + 1})
 	}
-	h.fs = New(h.dir, slog.New(slog.DiscardHandler))
+	h.fs = New(h.dir, slog.New(slog.DiscardHandler), func(path string) bool {
+		_, hung := h.probed.Load(path)
+		return hung
+	})
 	h.db = h.open(h.dir, h.fs)
 	t.Cleanup(func() { require.NoError(t, h.fs.Close()) })
 	return h
@@ -115,7 +121,9 @@ func TestOneDiskAloneRevealsNoIdentity(t *testing.T) {
 }
 
 func TestChooseNeedsTwoOtherDrives(t *testing.T) {
-	a, b, c := Disk{"a", 1}, Disk{"b", 2}, Disk{"c", 3}
+	a, b, c := Disk{Path: "a", Drive: 1}, Disk{Path: "b", Drive: 2}, Disk{Path: "c", Drive: 3}
 	require.Equal(t, []Disk{b, c}, Choose([]Disk{a, b, c}, 1))
-	require.Empty(t, Choose([]Disk{a, b, {"b2", 2}}, 1))
+	require.Empty(t, Choose([]Disk{a, b, {Path: "b2", Drive: 2}}, 1))
+	c.Hung = true
+	require.Empty(t, Choose([]Disk{a, b, c}, 1))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
@@ -32,14 +33,22 @@ type pointer struct {
 	unread error // a lack of resources kept it from being read
 }
 
-// eachDisk runs f for all disks at once, and returns the results that come in time.
+// eachDisk runs f for all disks at once, and returns the results that come in time. It waits for
+// disks that hang only if there are no others.
 func eachDisk[T any](disks []Disk, f func(Disk) T) (results []T) {
+	allHung := len(Responding(disks)) == 0
 	done := make(chan T, len(disks))
+	awaited := 0
 	for _, d := range disks {
+		if d.Hung && !allHung {
+			go f(d)
+			continue
+		}
+		awaited++
 		go func() { done <- f(d) }()
 	}
 	late := time.After(pointerTimeout)
-	for range disks {
+	for range awaited {
 		select {
 		case r := <-done:
 			results = append(results, r)
@@ -103,8 +112,9 @@ func writePointers(disks []Disk, p pointer, mirror Disk) error {
 	err = errors.New("no other disk has stored the mirror's pointer")
 	for _, result := range eachDisk(others, p.write) {
 		if result == nil {
-			p.Key = nil
-			eachDisk(same, p.write)
+			keyless := p
+			keyless.Key = nil
+			eachDisk(same, keyless.write)
 			return nil
 		}
 		err = errors.Join(err, result)
@@ -112,7 +122,26 @@ func writePointers(disks []Disk, p pointer, mirror Disk) error {
 	return err
 }
 
+// pointerLocks has a *sync.Mutex for each disk. A write that was not waited for may still be running.
+var pointerLocks sync.Map
+
+func pointerLock(d Disk) *sync.Mutex {
+	lock, _ := pointerLocks.LoadOrStore(Disk{Path: d.Path, Drive: d.Drive}, new(sync.Mutex))
+	return lock.(*sync.Mutex)
+}
+
+// write never replaces a newer pointer, however long the disk has held it up.
 func (p pointer) write(d Disk) error {
+	lock := pointerLock(d)
+	lock.Lock()
+	defer lock.Unlock()
+	stored := readPointer(d)
+	if stored.unread != nil {
+		return stored.unread
+	}
+	if stored.Sequence > p.Sequence {
+		return errors.New("the disk has a newer pointer")
+	}
 	b, err := json.Marshal(p)
 	if err != nil {
 		return err
