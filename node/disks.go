@@ -83,11 +83,22 @@ func (n *Node) attach(p *diskPath) error { return n.attachWith(p, false) }
 
 // attachWith is attach; with ignoreMark it also opens a disk that is marked as failed.
 func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
+	uuid, path := p.found.UUID, p.Path
+	marked, err := n.hasFailed(uuid)
+	if err != nil {
+		return p.failedToOpen(err)
+	}
 	d, err := n.opts.Volume(p.Path).Open(disk.Options{
 		Capacity: p.Bytes, VerifyOneIn: verifyOneIn, Tables: n.paths.tables, IgnoreMark: ignoreMark, Killpoint: n.opts.Killpoint,
+		Marked: marked, OnMark: func() { n.recordFailure(uuid, path) },
 	})
 	if err != nil {
 		return p.failedToOpen(err)
+	}
+	if marked { // the superblock has the mark now, until the disk is verified
+		if err := n.forgetFailure(uuid); err != nil {
+			return p.failedToOpen(errors.Join(err, d.Close()))
+		}
 	}
 	if st, err := d.Stats(); err == nil && st.Rebuilt {
 		n.log.Warn("a disk's index was damaged and has been rebuilt from its segments", "disk", p.Path, "shards", st.Shards)

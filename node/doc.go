@@ -52,6 +52,7 @@
 // of another cluster is never opened. One of another node is taken over only at a new path, and
 // only if that node does not use it. A disk that is marked as failed is opened only by
 // [Node.ReopenDisk]; one that was short of a resource is reopened as soon as that has passed.
+// The mark is in the superblock and, because a failed device may refuse that, in the node's identity.
 //
 // A process calls [Reserve] before it changes a node's directory or disks.
 //

@@ -76,6 +76,8 @@ type Identity struct {
 
 	// AddedDisks are those of `cairn disk add`.
 	AddedDisks []config.Disk `json:"added_disks,omitempty"`
+	// FailedDisks are the UUIDs of the disks that have failed and were not reopened since.
+	FailedDisks []hexBytes `json:"failed_disks,omitempty"`
 
 	// CAGeneration is that of the cluster when CACert and Cert were saved. During a rotation CACert
 	// also has the former CA, and after one Cert also has the links.

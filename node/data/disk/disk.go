@@ -37,6 +37,11 @@ type Options struct {
 	Tables *pebble.FileCache
 	// IgnoreMark opens a disk that is marked as failed. The mark stays until [Disk.Verify].
 	IgnoreMark bool
+	// OnMark is called when an I/O error fails the disk, so that its owner can keep a mark that
+	// the device may not take. Marked says that the owner has one.
+	// With IgnoreMark, Open stores that mark on the disk.
+	OnMark func()
+	Marked bool
 
 	Killpoint killpoint.Hook // nil but in tests
 }
@@ -170,6 +175,9 @@ func (d *Disk) start() error {
 	super, err := readSuperblock(d.vol.fs)
 	if err != nil {
 		return err
+	}
+	if d.opts.Marked {
+		super.flags |= flagFailed
 	}
 	d.marked = super.flags&flagFailed != 0
 	if d.marked && !d.opts.IgnoreMark {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/cockroachdb/pebble/v2"
+	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/store"
@@ -48,8 +49,8 @@ func (d *Disk) Denied() error {
 }
 
 // fail stops all writing and returns the error that callers get. Only a fault of the device
-// leaves the mark that keeps the disk from being opened again, and that is an attempt: the device
-// may refuse it as well. A lack of space or of another resource loses nothing that was synced,
+// leaves the mark that keeps the disk from being opened again, and tells the owner, because the device
+// may refuse the mark as well. A lack of space or of another resource loses nothing that was synced,
 // and a damaged index is rebuilt when the disk is opened.
 func (d *Disk) fail(cause error) error {
 	e := &store.Error{Op: "write to disk", Kind: store.KindUnavailable, Reason: ReasonFailed, Err: cause, Hint: reopenHint}
@@ -63,11 +64,25 @@ func (d *Disk) fail(cause error) error {
 	if blameless || damaged(cause) {
 		return e
 	}
+	if d.opts.OnMark != nil && ofDevice(cause) {
+		d.opts.OnMark()
+	}
 	d.super.Lock()
 	defer d.super.Unlock()
 	d.super.flags |= flagFailed
 	_ = diskfs.Retry(descriptorTimeout, func() error { return writeSuperblock(d.vol.fs, &d.super.superblock) })
 	return e
+}
+
+// ofDevice reports whether the kernel blames the device or its filesystem. Other errors, such as a
+// missing file, also come from a disk that was unmounted and must open again when it returns.
+func ofDevice(err error) bool {
+	errno, _ := errors.AsType[unix.Errno](err)
+	switch errno {
+	case unix.EIO, unix.EBADMSG, unix.ENXIO, unix.ENODEV:
+		return true
+	}
+	return false
 }
 
 // unavailable is the error of a call that met a [diskfs.Transient] error and changed nothing.
