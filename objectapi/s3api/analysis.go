@@ -71,7 +71,7 @@ func (a analysis) Explain(ctx context.Context, asked *analyzer.Question) (*analy
 	q.query = uri.Query{{Name: "x-amz-request-payer", Value: "requester"}}
 	if id := asked.Keys["s3:versionid"]; len(id) > 0 {
 		q.query = append(q.query, uri.Param{Name: "versionId", Value: id[0]})
-	} else if how.Versioned {
+	} else if how.Versioned && !asked.Every {
 		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Resource: asked.Action, Hint: "name the version by the key s3:VersionId"}
 	}
 	if asked.Who != nil {
@@ -84,6 +84,10 @@ func (a analysis) Explain(ctx context.Context, asked *analyzer.Question) (*analy
 	s := q.subject()
 	question := s.question(how.Action)
 	question.Facts, question.Origin, question.Given = bare{&s}, asked.Origin, maps.Clone(asked.Keys)
+	question.Every = asked.Every
+	if asked.Every && how.Versioned {
+		question.Version = "*"
+	}
 	e, notes, err := question.Explain()
 	if authz.Pays(q.who, q.b) && q.who != nil {
 		notes = append(notes, "The requester pays: a request for data must have x-amz-request-payer.")

@@ -22,7 +22,21 @@ func (s *Server) ofAnalyzer(f func(*http.Request, *analyzer.Analyzer) (any, erro
 }
 
 func findings(r *http.Request, a *analyzer.Analyzer) (any, error) {
-	return a.Analyze(r.Context(), r.URL.Query().Get("account"), r.URL.Query().Get("arn"))
+	arn := r.URL.Query().Get("arn")
+	report, err := a.Analyze(r.Context(), r.URL.Query().Get("account"), arn)
+	if err != nil {
+		return nil, err
+	}
+	c := recordingOf(r).check
+	if c.who == nil {
+		return report, nil
+	}
+	if arn != "" {
+		if err := c.mayReadPolicy(arn); err != nil {
+			return nil, err
+		}
+	}
+	return report, c.hideFindings(report)
 }
 
 func explain(r *http.Request, a *analyzer.Analyzer) (any, error) {
@@ -34,5 +48,9 @@ func explain(r *http.Request, a *analyzer.Analyzer) (any, error) {
 	if c.who == nil {
 		return a.Explain(r.Context(), q, clustertime.Now())
 	}
-	return a.ExplainTo(r.Context(), analyzer.Asker{Who: c.who, Origin: c.origin, Access: c.AdminAccess}, q)
+	x, err := a.ExplainTo(r.Context(), analyzer.Asker{Who: c.who, Origin: c.origin, Access: c.AdminAccess}, q)
+	if err != nil {
+		return nil, err
+	}
+	return x, c.hideResourcePolicy(x, q.Resource)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
@@ -132,7 +133,7 @@ func (c *check) mayHave(p power) error {
 		v := c.Acting.Decide(q)
 		barred := v.Decision == policy.Deny || v.By == iam.LayerCredentials
 		if barred || p == powerRoot && !v.Allowed() {
-			return denied(errors.New(c.who.Sentence(q, v)), "this call controls the whole cluster, so it is only for those who may create access keys")
+			return denied(refusal(q.Every, c.who.Sentence(q, v)), "this call controls the whole cluster, so it is only for those who may create access keys")
 		}
 	}
 	return nil
@@ -163,9 +164,18 @@ func (c *check) decide(q iam.Request) error {
 	}
 	v := c.Acting.Decide(&q)
 	if !v.Allowed() {
-		return denied(errors.New(c.who.Sentence(&q, v)), "")
+		return denied(refusal(q.Every, c.who.Sentence(&q, v)), "")
 	}
 	return nil
+}
+
+// refusal is the cause of a denial. That of a call which acts on many resources says so, because an
+// explanation needs to know it.
+func refusal(every bool, sentence string) error {
+	if every {
+		sentence += " (decided with " + analyzer.KeyEvery + "=true, for every resource that matches)"
+	}
+	return errors.New(sentence)
 }
 
 // foreign reports whether a canonical id is that of another account than the signed caller's.

@@ -71,3 +71,29 @@ func TestConsoleExplainsDenials(t *testing.T) {
 		require.NotContains(t, page, "Allowed")
 	})
 }
+
+func TestDenialsOfManyResourcesAreExplained(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.root.send(t, "s3", "PUT /photos", "").ok(t)
+	u := w.root.newUser(t, allow("*"), deny("arn:aws:iam::*:user/boss", "iam:CreateAccessKey"))
+	require.Contains(t, u.reasons(t, u.console(t, "/accounts/root/keys/new", "confirm", "")), "with an explicit deny")
+	denied, page := u.explain(t, "iam:CreateAccessKey", "arn:aws:iam::"+w.account+":root")
+	require.True(t, denied, page)
+	denied, page = w.userWith(t, "AdministratorAccess").explain(t, "iam:CreateAccessKey", "arn:aws:iam::"+w.account+":root")
+	require.False(t, denied, page)
+
+	for _, c := range []struct{ route, action, resource string }{
+		{"POST /v1/retentions", "ec2:DeleteVolume", "arn:aws:ec2:*:*:volume/vol-1"},
+		{"POST /v1/schedules", "ec2:DeleteSnapshot", "arn:aws:ec2:*::snapshot/snap-1"},
+		{"POST /v1/bucket-keys/photos/erase", "s3:DeleteObject", "arn:aws:s3:::photos/secret/*"},
+		{"POST /v1/bucket-keys/photos/erase", "s3:DeleteObjectVersion", "arn:aws:s3:::photos/a"},
+	} {
+		u := w.root.newUser(t, allow("*"), deny(c.resource, c.action))
+		body := u.admin(t, c.route).body
+		m := regexp.MustCompile(`on resource: \\?"?([^\s\\]+).*decided with (\S+),`).FindStringSubmatch(body)
+		require.NotNil(t, m, body)
+		page := u.console(t, "/explain?"+form("action", c.action, "resource", m[1], "key1", m[2])).ok(t).body
+		require.Contains(t, page, "with an explicit deny", c.action)
+	}
+}

@@ -149,6 +149,9 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 		return nil, err
 	}
 	force := r.URL.Query().Get("force") == "true"
+	if len(buckets) > 0 && !force && recordingOf(r).check.blindTo(f.Owner) {
+		return nil, &store.Error{Op: "delete filesystem", Kind: store.KindConflict, Resource: r.PathValue("fs"), Hint: "it is exposed as a bucket; --force deletes that too"}
+	}
 	if len(buckets) > 0 && !force {
 		return nil, &store.Error{
 			Op: "delete filesystem", Kind: store.KindConflict, Resource: f.Name,
@@ -205,9 +208,12 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, _, err := c.Create(r.Context(), q.Name, u.CanonicalID, settings)
+	f, fresh, err := c.Create(r.Context(), q.Name, u.CanonicalID, settings)
 	if err != nil {
 		return nil, err
+	}
+	if !fresh && recordingOf(r).check.blindTo(f.Owner) {
+		return nil, &store.Error{Op: "create filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "choose another name"}
 	}
 	return s.describeFilesystem(r.Context(), c, f)
 }

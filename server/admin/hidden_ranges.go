@@ -48,14 +48,19 @@ func (s *Server) listRangesInScope(r *http.Request) (any, error) {
 	}
 	for i := range list.Ranges {
 		x := &list.Ranges[i]
-		hasNames := x.Start != "" || x.End != "" || len(x.Directories) > 0
-		if hasNames && !c.maySeeNames(visible[x.Name], x.Name) {
-			x.Start = hideKey(x.Start)
-			x.End = hideKey(x.End)
-			x.Directories = nil
-		}
+		c.hideBounds(visible[x.Name], x)
 	}
 	return list, nil
+}
+
+// hideBounds takes the keys and directories out of a range if the caller may not list them.
+func (c *check) hideBounds(kind store.Kind, x *client.Range) {
+	hasNames := x.Start != "" || x.End != "" || len(x.Directories) > 0
+	if c.who != nil && hasNames && !c.maySeeNames(kind, x.Name) {
+		x.Start = hideKey(x.Start)
+		x.End = hideKey(x.End)
+		x.Directories = nil
+	}
 }
 
 // hideKey keeps the empty key, which marks the first and the last range.

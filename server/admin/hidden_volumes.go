@@ -14,10 +14,10 @@ const ownerWait = time.Second
 
 var volumeIDs = regexp.MustCompile(`\bvol-[0-9a-f]{17}\b`)
 
-// hideVolumes returns a response, or an error, as the caller may see it. On the routes about the
-// cluster, one who reaches only its own account gets the ids of the volumes that are known to be
-// that account's. c may be nil.
-func (c *check) hideVolumes(response any) any {
+// hideInReport returns a response, or an error, as the caller may see it. On the routes about the
+// cluster, one who reaches only its own account gets the volumes, buckets and filesystems that are
+// known to be that account's. c may be nil.
+func (c *check) hideInReport(response any) any {
 	if c == nil || !c.report || !c.confined() && !c.blind {
 		return response
 	}
@@ -28,7 +28,7 @@ func (c *check) hideVolumes(response any) any {
 	ctx, cancel := context.WithTimeout(c.ctx, ownerWait)
 	defer cancel()
 	shown := map[string]string{}
-	return json.RawMessage(volumeIDs.ReplaceAllStringFunc(string(text), func(id string) string {
+	return json.RawMessage(volumeIDs.ReplaceAllStringFunc(c.hideNames(ctx, string(text)), func(id string) string {
 		if shown[id] == "" {
 			shown[id] = "vol-hidden"
 			if c.s.ownsVolume(ctx, c.who.CanonicalID, id) {

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"errors"
 	"net/http"
 	"strings"
 
@@ -44,7 +43,7 @@ func (c *check) decideS3(q authz.Question, abroad func(iam.Request) error) error
 	case c.foreign(q.Bucket.Owner) && e.Decision != policy.Deny:
 		return abroad(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner, Every: q.Every})
 	}
-	return denied(errors.New(e.Sentence), "")
+	return denied(refusal(q.Every, e.Sentence), "")
 }
 
 // noFacts are the facts of a request that is about no existing object.

@@ -199,7 +199,7 @@ func onNewReplica(c *check) error {
 	}
 	replica, err := findInScope(c.r, files, body.To)
 	if err == nil {
-		return c.onOverwrittenFilesystem(files, replica)
+		return cmp.Or(c.mayCopy(f.Owner, replica.Owner), c.onOverwrittenFilesystem(files, replica))
 	}
 	if !store.Is(err, store.KindNotFound) {
 		return err
@@ -245,7 +245,7 @@ func onNewShare(c *check) error {
 	}
 	body.From.Filesystem = source.ID()
 	c.pinBody(&body)
-	return cmp.Or(c.askEFS(source, "", guard.ActionMount), c.askEFS(f, "", guard.ActionWrite))
+	return cmp.Or(c.mayCopy(source.Owner, f.Owner), c.askEFS(source, "", guard.ActionMount), c.askEFS(f, "", guard.ActionWrite))
 }
 
 // onDeletedShare needs the deletion of the access point, and of the files under it.

@@ -19,14 +19,16 @@ func onForwardedRequest(c *check) error {
 	return c.reach(owner)
 }
 
-// forwardsRead reports whether a request carries an S3 request that may return data or names.
+// forwardsRead reports whether a request carries an S3 request that may return or copy data or names.
 func forwardsRead(r *http.Request) bool {
 	if r.Pattern != "POST /v1/s3" {
 		return false
 	}
 	query := r.URL.Query()
 	switch query.Get("method") {
-	case http.MethodPut, http.MethodDelete:
+	case http.MethodPut:
+		return r.Header.Get("X-Amz-Copy-Source") != ""
+	case http.MethodDelete:
 		return false
 	case http.MethodPost:
 		target, err := url.ParseRequestURI(query.Get("target"))

@@ -19,8 +19,8 @@ type permission struct {
 	power        power
 	everyAccount bool // it shows or changes all accounts at once
 	console      bool // the console may call it for any user; the handler limits the response
-	report       bool // its response is about the cluster, and may name any account's volumes
-	reveals      bool // it returns users' data or names, although its opener is that of changes
+	report       bool // its response is about the cluster, and may name any account's resources
+	reveals      bool // it returns or copies users' data or names, although its opener is that of changes
 }
 
 // power is how much control of the cluster a route gives.
@@ -69,6 +69,11 @@ func (p permission) ofEveryAccount() permission {
 
 func (p permission) revealing() permission {
 	p.reveals = true
+	return p
+}
+
+func (p permission) reporting() permission {
+	p.report = true
 	return p
 }
 
@@ -134,10 +139,10 @@ var permissions = map[string]permission{
 	"POST /v1/disks/replace":           operate,
 	"POST /v1/disks/reopen":            operate,
 	"POST /v1/upgrade/finalize":        operate,
-	"POST /v1/recover":                 asRoot,
+	"POST /v1/recover":                 asRoot.reporting(),
 	"POST /v1/backup":                  asRoot,
 	"POST /v1/backup/stored":           asRoot,
-	"POST /v1/restore/check":           asRoot,
+	"POST /v1/restore/check":           asRoot.ofEveryAccount().revealing(),
 	"POST /v1/restore/accept":          asRoot,
 	"POST /v1/token":                   asRoot,
 	"POST /v1/token/revoke":            asRoot,
@@ -182,18 +187,18 @@ var permissions = map[string]permission{
 	"POST /v1/buckets/{bucket}/lifecycle/preview": read("", onBucket("s3:GetLifecycleConfiguration", "s3:ListBucket", "s3:ListBucketVersions")),
 	"POST /v1/buckets/{bucket}/lifecycle/run":     change("", onBucket("s3:PutLifecycleConfiguration")),
 	"GET /v1/buckets/{bucket}/replication":        read("", onBucket("s3:GetReplicationConfiguration")),
-	"POST /v1/buckets/{bucket}/replication/retry": change("", onBucket("s3:PutReplicationConfiguration")),
+	"POST /v1/buckets/{bucket}/replication/retry": change("", onBucket("s3:PutReplicationConfiguration")).revealing(), // its cursor is a key
 	"GET /v1/bucket-keys":                         read("", onBucketList),
 	"POST /v1/bucket-keys/rewrap":                 asRoot.ofEveryAccount(),
 	"POST /v1/bucket-keys/{bucket}/{action}":      change("", onBucketKey),
 	"GET /v1/bucket-signers/{bucket}":             read("", onBucket("s3:GetBucketPolicy")),
-	"POST /v1/bucket-signers/{bucket}":            change("", onNewSigner).with(powerRoot), // its URLs act as the root user
+	"POST /v1/bucket-signers/{bucket}":            change("", onNewSigner).with(powerRoot).revealing(), // its URLs act as the root user
 	"DELETE /v1/bucket-signers/{bucket}/{id}":     change("", onBucket("s3:PutBucketPolicy")),
 	"POST /v1/s3":                                 change("", onForwardedRequest).with(powerRoot),
 
 	// Volumes and snapshots.
 	"GET /v1/volumes":                        read("ec2:DescribeVolumes", onEC2Account).or(provision),
-	"POST /v1/volumes":                       change("ec2:CreateVolume", onNewVolume).or(provision),
+	"POST /v1/volumes":                       change("ec2:CreateVolume", onNewVolume).or(provision).revealing(), // its source may be any account's
 	"GET /v1/volumes/{volume}":               read("ec2:DescribeVolumes", onEC2Account).or(provision, attach),
 	"PATCH /v1/volumes/{volume}":             change("ec2:ModifyVolume", onModifiedVolume).or(provision),
 	"DELETE /v1/volumes/{volume}":            change("ec2:DeleteVolume", onDeletedVolume).or(provision),
@@ -201,7 +206,7 @@ var permissions = map[string]permission{
 	"POST /v1/volumes/{volume}/disconnect":   change("", onDisconnectedVolume),
 	"POST /v1/volumes/{volume}/snapshots":    change("ec2:CreateSnapshot", onNewSnapshot).or(provision),
 	"GET /v1/volumes/{volume}/reservations":  read("ec2:DescribeVolumes", onEC2Account).or(provision, attach),
-	"POST /v1/volumes/{volume}/reservations": change("", onVolume("ec2:ClientWrite")).or(attach),
+	"POST /v1/volumes/{volume}/reservations": change("", onVolume("ec2:ClientWrite")).or(attach).revealing(),
 	"GET /v1/volumes/{volume}/content":       read("ec2:DescribeVolumes", onEC2Account).or(attach),
 	"POST /v1/volume-certificates":           change(actionCertificate, onCertificate).or(actionCertificate),
 	"GET /v1/snapshots":                      read("ec2:DescribeSnapshots", onEC2Account).or(provision),
@@ -232,7 +237,7 @@ var permissions = map[string]permission{
 	"PATCH /v1/files/{fs}/limits":                change("", onFilesystem(efs+"UpdateFileSystem")).or(provision),
 	"GET /v1/files/{fs}/trash":                   read("", onFilesystem(efs+"ClientMount")),
 	"DELETE /v1/files/{fs}/trash":                change("", onFilesystem(efs+"ClientWrite")),
-	"POST /v1/files/{fs}/restore":                change("", onRestoredFiles),
+	"POST /v1/files/{fs}/restore":                change("", onRestoredFiles).revealing(),
 	"GET /v1/files/{fs}/buckets":                 read(efs+"DescribeFileSystems", onFilesystem()),
 	"POST /v1/files/{fs}/buckets":                change("s3:CreateBucket", onExposedDirectory),
 	"DELETE /v1/files/{fs}/buckets/{bucket}":     change("s3:DeleteBucket", onBucket()),

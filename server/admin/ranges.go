@@ -95,6 +95,10 @@ func (s *Server) changeRange(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	c := recordingOf(r).check
+	if c.blindTo(n.Root().View().Namespaces()[ns].Owner) { // a range is named by the keys in it
+		return nil, otherAccounts("the ranges belong to another account")
+	}
 	change := ranges.Cluster.Split
 	switch path.Base(r.URL.Path) {
 	case "merge":
@@ -117,5 +121,8 @@ func (s *Server) changeRange(r *http.Request) (any, error) {
 	}
 	list := describeRanges(r.Context(), n, ns)
 	list.Key = showKey(ns, keys[0])
+	for i := range list.Ranges {
+		c.hideBounds(ns.Kind(), &list.Ranges[i])
+	}
 	return list, nil
 }

@@ -67,7 +67,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("GET /v1/ca", answer(s.showCA))
 	m.HandleFunc("POST /v1/ca/rotate", answer(s.rotateCA))
 	m.HandleFunc("GET /v1/bucket-keys", answer(s.bucketKeys))
-	m.HandleFunc("POST /v1/bucket-keys/rewrap", answer(s.rewrapBucketKeys))
+	m.HandleFunc("POST /v1/bucket-keys/rewrap", answer(s.rewrapInScope))
 	m.HandleFunc("POST /v1/bucket-keys/{bucket}/{action}", answer(s.bucketKeyAction))
 	m.HandleFunc("GET /v1/bucket-signers/{bucket}", answer(s.signers))
 	m.HandleFunc("POST /v1/bucket-signers/{bucket}", answer(s.addSigner))
@@ -184,7 +184,8 @@ func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
 
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	if rec, ok := w.(*recording); ok {
-		v = rec.check.hideVolumes(v)
+		v = rec.check.hideDescription(v)
+		v = rec.check.hideInReport(v)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam/analyzer"
 )
 
 // failedCall is an error with what the console knows about the request that caused it.
@@ -52,6 +55,9 @@ func (v *visit) denialURL(err error) string {
 		call.resource = m[2]
 	case call.action == "" || !hasCode(err, "AccessDenied"):
 		return ""
+	}
+	if every := analyzer.KeyEvery + "=true"; strings.Contains(message, every) {
+		call.keys = append(call.keys, every)
 	}
 	pairs := []string{"as", v.who.ARN(), "action", call.action, "resource", call.resource, "denied", "on"}
 	n := 0

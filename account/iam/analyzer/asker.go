@@ -97,3 +97,25 @@ func (q *Question) addAdminRules(x *Explanation) {
 		x.Notes = append(x.Notes, "No identity-based policy names this action, so it reaches only the caller's account, as far as the caller has each route's AWS actions.")
 	}
 }
+
+// askForRootKey returns x, unless it allows an access key of a root user that the admin API would
+// refuse. Only that API makes one for another principal, who must be able to make every user's keys.
+func (q *Question) askForRootKey(x *Explanation) *Explanation {
+	forRoot := strings.EqualFold(q.Action, "iam:CreateAccessKey") && strings.HasSuffix(q.Resource, ":root")
+	if !forRoot || !x.Allowed || q.Who == nil || q.Who.Principal == nil {
+		return x
+	}
+	access, err := q.Who.AdminAccess(q.Origin, iam.ActionAdminister)
+	if err != nil {
+		return x
+	}
+	r := iam.Request{
+		Action: q.Action, Resource: "arn:aws:iam::" + q.Who.AccountID() + ":user/*", Owner: q.Who.CanonicalID, Every: true, Origin: q.Origin,
+	}
+	acting := *q
+	acting.Who = access.Acting
+	if acting.Ask(r).Allowed {
+		return x
+	}
+	return q.Ask(r, "A root user's key gives control of all users, so it needs iam:CreateAccessKey on every user too.")
+}

@@ -3,6 +3,7 @@ package analyzer
 import (
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,12 +24,17 @@ type Query struct {
 	Keys map[string][]string `json:"keys,omitempty"`
 }
 
+// KeyEvery is a key of a [Query]. With the value "true" the query is about every resource that its ARN
+// matches, as are the checks of an admin call that acts on many; see [iam.Request.Every].
+const KeyEvery = "cairn:EveryResource"
+
 // Question is a [Query] as a [Service] gets it.
 type Question struct {
 	Who              *iam.Identity // nil: anonymous
 	Origin           *iam.Origin
 	Action, Resource string
 	Keys             iam.Keys
+	Every            bool // see [KeyEvery]
 	// Changed are keys of the resource that the request may set to other values.
 	Changed []string
 }
@@ -81,6 +87,7 @@ func NewExplanation(e iam.Explanation, notes ...string) *Explanation {
 func (q *Question) Ask(r iam.Request, notes ...string) *Explanation {
 	tested := iam.Keys{}
 	r.Keys, r.Origin = overlay{q.Keys, r.Keys, tested}, q.Origin
+	r.Every = r.Every || q.Every
 	if r.Granted != policy.Silent {
 		notes = append(notes, "The resource is granted to, or shared with, the caller or its account.")
 	}
@@ -131,6 +138,7 @@ func newQuestion(who *iam.Identity, from *iam.Origin, query Query) *Question {
 	for key, values := range query.Keys {
 		q.Keys[strings.ToLower(key)] = append(q.Keys[strings.ToLower(key)], values...)
 	}
+	q.Every = slices.Contains(q.Keys[strings.ToLower(KeyEvery)], "true") && strings.HasSuffix(q.Resource, "*")
 	return q
 }
 
@@ -143,6 +151,7 @@ func (a *Analyzer) explain(ctx context.Context, who *iam.Identity, from *iam.Ori
 	if err != nil {
 		return nil, err
 	}
+	x = q.askForRootKey(x)
 	q.addAdminRules(x)
 	return x, nil
 }
@@ -154,7 +163,7 @@ func (a *Analyzer) decide(ctx context.Context, q *Question) (*Explanation, error
 		}
 	}
 	r := iam.Request{Action: q.Action, Resource: q.Resource}
-	if number := field(q.Resource, accountField); number != "" && number != "aws" {
+	if number := field(q.Resource, accountField); number != "" && number != "aws" && !(q.Every && number == "*") {
 		owner, err := a.IAM.AccountByID(ctx, number)
 		if err != nil {
 			return nil, err
