@@ -29,10 +29,7 @@ type Credentials struct {
 func RootKeys(ctx context.Context, users *iam.Service, path string) (c Credentials, fresh bool, err error) {
 	c, err = ReadCredentials(path)
 	if fresh = errors.Is(err, os.ErrNotExist); fresh {
-		c = Credentials{
-			AccessKey: "AKIA" + base32.StdEncoding.EncodeToString(random(10)),
-			Secret:    base64.StdEncoding.EncodeToString(random(30)),
-		}
+		c = newCredentials()
 		if err = users.EnsureRoot(ctx, c.AccessKey, c.Secret); err == nil {
 			err = c.write(path)
 		}
@@ -94,6 +91,13 @@ func parseCredentials(path, text string) (c Credentials, err error) {
 		}
 	}
 	return c, nil
+}
+
+func newCredentials() Credentials {
+	return Credentials{
+		AccessKey: "AKIA" + base32.StdEncoding.EncodeToString(random(10)),
+		Secret:    base64.StdEncoding.EncodeToString(random(30)),
+	}
 }
 
 func random(n int) []byte {

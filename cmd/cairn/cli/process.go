@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/bootid"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/obs"
@@ -36,11 +37,12 @@ type process struct {
 
 	options *serverOptions
 
-	node    *node.Node
-	fabric  *fabric.GRPC
-	stops   []func() error // in the order of starting
-	running sync.WaitGroup
-	founder bool // this node bootstrapped the cluster, now or earlier
+	node           *node.Node
+	fabric         *fabric.GRPC
+	stops          []func() error // in the order of starting
+	running        sync.WaitGroup
+	founder        bool // this node bootstrapped the cluster, now or earlier
+	mirrorRestores uint64
 }
 
 // inviteLife is how long the invitation lives that a new cluster prints.
@@ -105,6 +107,7 @@ func (p *process) startNode(ctx context.Context) error {
 		return err
 	}
 	p.founder = id.Founder
+	p.mirrorRestores = id.MirrorRestores
 	tracing, err := obs.StartTracing(ctx, p.cfg.OTLP, p.cfg.Name, node.Version)
 	if err != nil {
 		return err
@@ -155,10 +158,18 @@ func (p *process) startServices(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	waitReady := func(ctx context.Context) error {
+		if err := p.waitReady(ctx); err != nil || !p.founder {
+			return err
+		}
+		// The server would take a credentials file that was lost for a request for a new key.
+		users := iam.New(p.node.Root(), p.node.ClusterKey())
+		return gateway.RestoreCredentials(ctx, users, filepath.Join(p.cfg.Dir, server.CredentialsFile), p.mirrorRestores, rootAccess)
+	}
 	s, err := server.Start(ctx, server.Config{
 		Settings: *p.cfg, RootKeys: rootKeys, RootAccess: rootAccess, Founder: p.founder,
 		Engine: p.node, Names: p.node.Root(), Nodes: func() []*node.Node { return []*node.Node{p.node} },
-		WaitReady: p.waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log, RecentLog: &recentLog,
+		WaitReady: waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log, RecentLog: &recentLog,
 	})
 	if err != nil {
 		return err

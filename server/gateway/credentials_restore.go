@@ -1,0 +1,69 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/cairn-storage/cairn/account/api/iamapi"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/durable"
+)
+
+// RestoreCredentials writes the file of [RootKeys] again if it was lost with the node's directory,
+// which has been restored so many times. It changes no key in the cluster. The file gets the configured
+// key, unless that is empty, or else the root user's oldest active one.
+//
+// A second file, written last, records the restore that was handled. After that, a missing file was
+// deleted by an operator who wants a new key.
+func RestoreCredentials(ctx context.Context, users *iam.Service, path string, restores uint64, configured Credentials) error {
+	if restores == 0 {
+		return nil
+	}
+	marker := path + ".restored"
+	count := strconv.FormatUint(restores, 10) + "\n"
+	handled, err := os.ReadFile(marker)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if string(handled) == count {
+		return nil
+	}
+	_, err = os.Stat(path)
+	if errors.Is(err, os.ErrNotExist) {
+		err = rewriteCredentials(ctx, users, path, configured)
+	}
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(marker, []byte(count), 0o600)
+}
+
+func rewriteCredentials(ctx context.Context, users *iam.Service, path string, configured Credentials) error {
+	if configured != (Credentials{}) {
+		return configured.write(path)
+	}
+	keys, err := users.Keys(ctx, iam.RootAccount)
+	if err != nil {
+		return err
+	}
+	var oldest *iam.Key
+	for i, k := range keys {
+		usable := k.User == "" && !k.Inactive && !strings.HasPrefix(k.ID, iamapi.TokenKeyPrefix)
+		if usable && (oldest == nil || k.Created < oldest.Created) {
+			oldest = &keys[i]
+		}
+	}
+	if oldest == nil { // the lost file had a revoked key, and gets one that the cluster does not know either
+		revoked := newCredentials()
+		return revoked.write(path)
+	}
+	who, err := users.Authenticate(ctx, oldest.ID)
+	if err != nil {
+		return err
+	}
+	c := Credentials{AccessKey: oldest.ID, Secret: who.Secret}
+	return c.write(path)
+}
