@@ -90,6 +90,9 @@ func (h *Host) adoptAll(ctx context.Context, t *trouble) error {
 			if _, abandoned := t.abandoned[id]; v.Owner == "" && !abandoned {
 				return nil
 			}
+			if v.Owner != h.self || h.serves(id, v.Epoch) {
+				h.forgetAbandoned(id, v.Epoch)
+			}
 			err := h.adopt(ctx, id, t.leaving)
 			if errors.Is(err, errJournalsKept) {
 				return err
@@ -142,6 +145,13 @@ func (h *Host) adopt(ctx context.Context, id catalog.VolumeID, overdue []uint32)
 		return fmt.Errorf("flush the journal of %s: %w", id, err)
 	}
 	return nil
+}
+
+// serves reports whether this process has a volume open at an epoch.
+func (h *Host) serves(id catalog.VolumeID, epoch uint64) bool {
+	p := h.use(id)
+	defer h.unuse(p)
+	return p.state().Epoch == epoch
 }
 
 // servedBy reports whether the owner in a volume's row says that it serves, opens or closes it.

@@ -97,6 +97,33 @@ func TestJournalThatWasReadWithoutAnOwnerIsFlushed(t *testing.T) {
 	})
 }
 
+func TestOwnerThatAReadHasFencedReportsItsJournal(t *testing.T) {
+	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+		owned := p[0].known(id).site.Load().own
+		reader, err := volume.OpenUnowned(t.Context(), p[1].volumes, id.Family, id.Branch)
+		require.NoError(t, err)
+		reader.Close()
+		require.Error(t, owned.volume.Confirm(t.Context()))
+		synctest.Wait()
+		require.Equal(t, map[string]uint64{id.String(): rowOf(t, w, id).Epoch}, p[0].Journals().Abandoned)
+		time.Sleep(30 * time.Second)
+		require.Empty(t, p[0].Journals().Abandoned)
+		require.NotZero(t, p[0].known(id).state().Epoch, "it serves the volume again")
+		requireWritten(t, p[1], id)
+	})
+}
+
+func TestFormerOwnerForgetsAVolumeThatWasTakenOver(t *testing.T) {
+	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+		d := open(t, p[1], id)
+		defer d.Close()
+		require.NoError(t, p[1].adopt(t.Context(), id, holdersOf(t, w, id)[:1]))
+		time.Sleep(time.Minute)
+		require.Equal(t, p[1].self, rowOf(t, w, id).Owner)
+		require.Empty(t, p[0].Journals().Abandoned)
+	})
+}
+
 func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
 		before, holders := rowOf(t, w, id), holdersOf(t, w, id)

@@ -25,6 +25,7 @@ func (o *owned) close(limit time.Duration) error {
 	drained := o.gate.drain(ctx)
 	err := o.volume.Close(ctx)
 	if isLost(err) {
+		o.lost = true
 		err = nil // it is the next owner's affair
 	}
 	o.err = errors.Join(drained, err)
@@ -36,6 +37,8 @@ func (p *place) guard(s *site) {
 	<-s.own.volume.Lost()
 	if p.site.CompareAndSwap(s, nil); !s.own.gate.closed.Load() {
 		p.host.log.Warn("another process has taken the volume over", "volume", p.id, "epoch", s.own.epoch)
+		// A read without a quorum fences the journal too, and leaves this process the owner on record.
+		p.host.setAbandoned(p.id, s.own.epoch, true)
 	}
 	_ = s.own.close(closeTime) // there is nothing left to flush
 	p.host.activities.note(p.id, s.own)
@@ -65,7 +68,7 @@ func (p *place) beginGiveUp(s *site, forGood bool, limit time.Duration, result c
 	}
 	began := p.beginLocked(func(t *task) {
 		err := s.own.close(limit)
-		p.host.setAbandoned(p.id, s.own.epoch, err != nil)
+		p.host.setAbandoned(p.id, s.own.epoch, err != nil || s.own.lost)
 		p.end(t, nil, nil)
 		result <- err
 	})

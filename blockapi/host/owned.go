@@ -32,6 +32,7 @@ type owned struct {
 
 	closed chan struct{} // closed when close has ended, with err
 	err    error
+	lost   bool // it was fenced before it was flushed; set like err
 }
 
 func newOwned(v engine, limit *qos.Limiter) *owned {

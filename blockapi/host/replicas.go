@@ -47,6 +47,15 @@ func (h *Host) setAbandoned(id catalog.VolumeID, epoch uint64, abandoned bool) {
 	h.mu.abandoned[id] = epoch
 }
 
+// forgetAbandoned drops the record of an abandoned volume if it is older than the given epoch.
+func (h *Host) forgetAbandoned(id catalog.VolumeID, epoch uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.mu.abandoned[id] < epoch {
+		delete(h.mu.abandoned, id)
+	}
+}
+
 func distinctSets(sets [][]uint32) [][]uint32 {
 	for i, disks := range sets {
 		sets[i] = slices.Sorted(slices.Values(disks))
