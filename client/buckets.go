@@ -169,6 +169,8 @@ type BucketKey struct {
 	RootKeys   []string `json:"root_keys"`  // the root keys that wrap its versions
 	// Hidden says that the caller may not read the bucket's encryption settings. Only Bucket and RootKeys are set.
 	Hidden bool `json:"hidden,omitempty"`
+	// Warning is set after an erasure or a rewrap that a recovery could still undo, and says what to do.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Signer is a public key that may sign URLs for the objects of a bucket.

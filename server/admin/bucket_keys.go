@@ -5,10 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/sse"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -25,46 +30,90 @@ func (s *Server) bucketKeys(r *http.Request) (any, error) {
 }
 
 // rewrapBucketKeys brings all that root keys wrap under the first: the keys of KMS too.
-// Its success lets the operator destroy the other root keys, so no recovery may undo it.
+// Its success lets the operator destroy the other root keys. If there may be any, it therefore
+// fails while a recovery could undo it.
 func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
-	// Waiting first keeps the lists of keys from showing a rewrap that is known to be unsafe.
-	if err := s.waitRewrapSafe(r.Context()); err != nil {
-		return nil, err
-	}
-	all, err := s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(r.Context(), b) })
-	if err := errors.Join(err, s.cfg.Keys.Rewrap(r.Context())); err != nil {
-		return all, err
-	}
-	if err := s.waitRewrapSafe(r.Context()); err != nil {
-		return all, err
-	}
-	if n, err := s.first(); err == nil && n.Root().View().MayMissKeys() {
-		return all, &store.Error{
-			Op: "rewrap keys", Kind: store.KindConflict,
-			Err:  errors.New("the keys are rewrapped, but until the upgrade is finalized a recovery can undo that"),
-			Hint: "keep the old root keys until you have finalized the upgrade and repeated this command",
+	const keep = "keep the old root keys until this command succeeds: %w"
+	ctx := r.Context()
+	replaces := mayReplaceRootKey(s.cfg.RootKeys)
+	if replaces {
+		// Checking first keeps the lists of keys from showing a rewrap that is known to be unsafe.
+		if err := s.keysSurviveRecovery(ctx); err != nil {
+			return nil, fmt.Errorf(keep, err)
 		}
+	}
+	all, err := s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(ctx, b) })
+	if err := errors.Join(err, s.cfg.Keys.Rewrap(ctx)); err != nil {
+		return all, err
+	}
+	err = s.keysSurviveRecovery(ctx)
+	if err == nil {
+		return all, nil
+	}
+	if replaces {
+		return all, fmt.Errorf(keep, err)
+	}
+	for i := range all {
+		all[i].Warning = fmt.Sprintf("a recovery could undo the rewrap; keep any earlier root key, and repeat the command later: %v", err)
 	}
 	return all, nil
 }
 
-// eraseBucketKey also replaces the copies of the key that a recovery could bring back.
-func (s *Server) eraseBucketKey(ctx context.Context, b *bucket.Bucket) (*bucket.Bucket, error) {
-	erased, err := s.cfg.BucketKeys.Erase(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.cfg.BucketKeys.WaitReplicated(ctx); err != nil {
-		// Not KindUnavailable: a client that tried again would also erase what was written since.
-		return nil, store.Errorf(store.KindConflict, "erase bucket key",
-			"the key is erased, but a recovery could bring it back until `cairn bucket key rewrap` succeeds: %s", err.Error())
-	}
-	return erased, nil
+// mayReplaceRootKey reports whether a rewrap may free a root key that can be destroyed: a second
+// configured key, or an older version of one in a service. The derived key cannot be destroyed.
+func mayReplaceRootKey(configured []rootkey.Key) bool {
+	return len(configured) > 1 || slices.ContainsFunc(configured, rootkey.InService)
 }
 
-func (s *Server) waitRewrapSafe(ctx context.Context) error {
+// eraseBucketKey also replaces the copies of the key that a recovery could bring back.
+func (s *Server) eraseBucketKey(ctx context.Context, b *bucket.Bucket) (client.BucketKey, error) {
+	key, err := bucketKeyOf(s.cfg.BucketKeys.Erase(ctx, b))
+	if err != nil {
+		return key, err
+	}
+	if err := s.keysSurviveRecovery(ctx); err != nil {
+		key.Warning = fmt.Sprintf("a recovery could bring the erased key back until `cairn bucket key rewrap` succeeds without a warning; "+
+			"do not erase again, which would destroy newer objects: %v", err)
+	}
+	return key, nil
+}
+
+// keysSurviveRecovery returns nil once a recovery from any node would keep the keys as they are now.
+func (s *Server) keysSurviveRecovery(ctx context.Context) error {
 	if err := s.cfg.BucketKeys.WaitReplicated(ctx); err != nil {
-		return fmt.Errorf("keep the old root keys until this command succeeds: %w", err)
+		return err
+	}
+	n, err := s.first()
+	if err != nil || !n.Root().View().MayMissKeys() {
+		return err
+	}
+	return checkNoFormerVoter(health.Collect(ctx, n.Fabric(), n.Root()))
+}
+
+// checkNoFormerVoter fails unless each node that is no voter of the root group reports that it has no
+// replica of it. Before cluster version 4, new keys do not reach such a replica.
+func checkNoFormerVoter(f *health.Facts) error {
+	var voters []uint32
+	for _, g := range f.Groups {
+		if g.Id == uint32(root.Group) {
+			voters = root.MemberIDs(g)
+		}
+	}
+	ofRoot := func(r *pb.ReplicaReport) bool { return r.Group == uint32(root.Group) }
+	for _, n := range f.Nodes {
+		switch report := f.ReportOf(n.Id); {
+		case slices.Contains(voters, n.Id):
+		case report == nil || report.Blocked:
+			return &store.Error{
+				Op: "replicate keys", Kind: store.KindUnavailable,
+				Err: fmt.Errorf("%s does not respond", n.Name), Hint: "bring that node back, or remove it",
+			}
+		case slices.ContainsFunc(report.Replicas, ofRoot):
+			return &store.Error{
+				Op: "replicate keys", Kind: store.KindConflict,
+				Err: fmt.Errorf("%s is a former voter and has older keys", n.Name), Hint: "run `cairn upgrade finalize` first",
+			}
+		}
 	}
 	return nil
 }
@@ -102,7 +151,7 @@ func (s *Server) bucketKeyAction(r *http.Request) (any, error) {
 	case "rotate":
 		return bucketKeyOf(keys.Rotate(r.Context(), b))
 	case "erase":
-		return bucketKeyOf(s.eraseBucketKey(r.Context(), b))
+		return s.eraseBucketKey(r.Context(), b)
 	default:
 		return nil, store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use rotate or erase", action)
 	}

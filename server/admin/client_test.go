@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/local"
@@ -21,7 +22,7 @@ func startNode(t *testing.T) *client.ServerInfo {
 	return info
 }
 
-func startCluster(t *testing.T, layout local.Layout) (*local.Cell, *client.ServerInfo) {
+func startCluster(t *testing.T, layout local.Layout, rootKeys ...rootkey.Key) (*local.Cell, *client.ServerInfo) {
 	const anyPort = "127.0.0.1:0"
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
 	cluster, err := local.Open(t.Context(), local.Config{
@@ -33,7 +34,7 @@ func startCluster(t *testing.T, layout local.Layout) (*local.Cell, *client.Serve
 	s, err := server.Start(t.Context(), server.Config{
 		Settings: config.Config{Dir: dir, Region: "us-east-1", Admin: anyPort, S3: anyPort, NBD: anyPort, Files: anyPort},
 		Engine:   cluster, Names: cluster.Store(), Nodes: cluster.Live,
-		Founder: true, Logger: log, RequestLogger: log,
+		Founder: true, Logger: log, RequestLogger: log, RootKeys: rootKeys,
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })

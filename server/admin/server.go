@@ -24,6 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/ec2"
@@ -69,6 +70,7 @@ type Config struct {
 	Probe   targets.Probe
 	// BucketKeys are those of S3's buckets.
 	BucketKeys *sse.Keys
+	RootKeys   []rootkey.Key // the configured ones, without the derived key
 	Gatherer   prometheus.Gatherer
 	Logger     *slog.Logger
 	Inspector  *inspect.Inspector

@@ -87,6 +87,7 @@ func (g *global) changeBucketKey(c *cobra.Command, bucket string, change func(*c
 	if err != nil {
 		return err
 	}
+	g.warnOfKey(k)
 	if g.json {
 		return writeJSON(g.out, k)
 	}
@@ -94,13 +95,19 @@ func (g *global) changeBucketKey(c *cobra.Command, bucket string, change func(*c
 	return err
 }
 
+func (g *global) warnOfKey(k *client.BucketKey) {
+	if k.Warning != "" {
+		fmt.Fprintf(g.err, "warning: %s\n", k.Warning)
+	}
+}
+
 func newBucketKeyRewrapCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "rewrap", Short: "Rewrap all bucket keys and KMS keys with the first root key",
 		Long: `Rewrap all bucket keys and KMS keys with the first root key of the node that
-receives the request. Every node must have that key and be up, so that a recovery
-cannot undo the change. Once the command has succeeded, you can remove the other
-root keys.`,
+receives the request. Every node must have that key. Once the command has
+succeeded, you can remove the other root keys. With several root keys or with Vault,
+it therefore fails while a recovery could undo it, as when a node is down.`,
 		Example: "  cairn bucket key rewrap", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			api, err := g.client()
@@ -110,6 +117,9 @@ root keys.`,
 			all, err := api.RewrapKeys(c.Context())
 			if err != nil {
 				return err
+			}
+			if len(all) > 0 {
+				g.warnOfKey(&all[0]) // all have the same warning
 			}
 			if g.json {
 				return writeJSON(g.out, all)
