@@ -14,19 +14,27 @@ import (
 // ErrBlobUnreadable marks the error of a blob that only the journal names.
 var ErrBlobUnreadable = errors.New("a large write that only its journal names cannot be read")
 
+// ErrKeyNeeded marks the error of a key without which the blobs of a journal cannot be found.
+var ErrKeyNeeded = errors.New("its journal names large writes that cannot be checked without its KMS key")
+
 // CheckJournal returns nil if the unflushed writes of a volume can be read now: the records from the
 // given journal replicas, and all bytes of the blobs that they name. It changes nothing, and needs
-// only the Store, Journals and Keys of cfg.
+// only the Store, Journals and Keys of cfg. It needs the volume's key only if the journal names a blob.
 func CheckJournal(ctx context.Context, cfg Config, family store.NS, b machine.Branch, holders []uint32) error {
 	row, err := machine.NewClient(cfg.Store).Volume(ctx, family, b)
 	if err != nil {
 		return err
 	}
-	pages, err := crypt.Open(ctx, cfg.Keys, family, &row.Volume.Encryption)
-	if err != nil {
-		return err
+	log := &wal.Config{Journals: cfg.Journals, Family: family, Branch: b}
+	pages, keyErr := crypt.Open(ctx, cfg.Keys, family, &row.Volume.Encryption)
+	if keyErr != nil {
+		placed, err := wal.NamesBlobs(ctx, log, row, holders)
+		if err != nil || !placed {
+			return err
+		}
+		return fmt.Errorf("%w: %w", ErrKeyNeeded, keyErr)
 	}
-	log := &wal.Config{Journals: cfg.Journals, Family: family, Branch: b, Key: pages.Key}
+	log.Key = pages.Key
 	return wal.Scan(ctx, log, row, holders, func(r *wal.Record) error {
 		if r.Placed.Len == 0 {
 			return nil

@@ -40,3 +40,25 @@ func TestCheckJournalReadsTheBlobsThatItNames(t *testing.T) {
 		require.NoError(t, v.Close(ctx))
 	})
 }
+
+func TestCheckJournalNeedsTheKeyOnlyForBlobs(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.secret = true
+		b := e.create(1)
+		v := e.openDirect(b)
+		check := func(holders []uint32) error { return CheckJournal(ctx, e.config(), e.ns, b, holders) }
+		_, err := e.keys.Disable(ctx, v.Info().Encryption.KeyID)
+		require.NoError(t, err)
+		require.NoError(t, write(v, 0, fill(100, 1), true))
+		require.NoError(t, check(e.journals.Holders()))
+		require.Equal(t, store.KindUnavailable, store.KindOf(check(nil)), "the records must still be there")
+
+		const n = 4 * machine.PageSize
+		require.NoError(t, write(v, n, fill(n, 2), false))
+		require.NoError(t, v.Flush(ctx))
+		require.ErrorIs(t, check(e.journals.Holders()), ErrKeyNeeded)
+		require.NoError(t, v.Close(ctx))
+		require.NoError(t, check(e.journals.Holders()))
+	})
+}

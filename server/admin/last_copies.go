@@ -47,7 +47,15 @@ func (s *Server) lastCopyOf(ctx context.Context, n *node.Node, f *health.Facts, 
 		return "", err
 	}
 	for _, id := range unserved {
-		if why := checkJournal(ctx, s.block.Load().Service, n.Journals(), id, f.JournalDisks(loss)); why != nil {
+		why := checkJournal(ctx, s.block.Load().Service, n.Journals(), id, f.JournalDisks(loss))
+		if errors.Is(why, volume.ErrKeyNeeded) {
+			return "", &store.Error{
+				Op: "check volume", Kind: store.KindConflict, Resource: id.String(), Err: errors.New(why.Error()),
+				Hint: "make the key usable or delete the volume, and repeat the command; to go on without the check, " +
+					"use `cairn recover --lost NODE --accept-loss` or `cairn disk replace --force`",
+			}
+		}
+		if why != nil {
 			return fmt.Sprintf("the newest writes to %s: %v", id, why), nil
 		}
 	}

@@ -13,6 +13,30 @@ import (
 // segment or the end of a sealed one. Unlike [Peek] it fences nothing, so an owner may keep writing.
 // A record is valid until visit returns.
 func Scan(ctx context.Context, cfg *Config, t *machine.Takeover, holders []uint32, visit func(*Record) error) error {
+	return scan(ctx, cfg, t, holders, func(stored *store.Record) error {
+		r, err := cfg.decodeRecord(stored, nil)
+		if err != nil {
+			return err
+		}
+		defer r.Release()
+		return visit(r)
+	})
+}
+
+// NamesBlobs is [Scan] for an encrypted log whose key cannot be had. It reads only the plain heads of
+// the records, and reports whether any of them is placed.
+func NamesBlobs(ctx context.Context, cfg *Config, t *machine.Takeover, holders []uint32) (placed bool, err error) {
+	err = scan(ctx, cfg, t, holders, func(r *store.Record) error {
+		if len(r.Head) != sealedHead || r.Head[0] != sealedFormat || r.Head[1] > kindPlaced {
+			return store.Errorf(store.KindCorrupt, "read journal", "LSN %d is not an encrypted record that this version knows", r.LSN)
+		}
+		placed = placed || r.Head[1] == kindPlaced
+		return nil
+	})
+	return placed, err
+}
+
+func scan(ctx context.Context, cfg *Config, t *machine.Takeover, holders []uint32, visit func(*store.Record) error) error {
 	s := &scanner{cfg: cfg, holders: holders, visit: visit, next: t.Volume.Flushed + 1}
 	for _, x := range machine.Segments(t.Segments).Needed(t.Volume.Flushed) {
 		if err := s.segment(ctx, &x); err != nil {
@@ -25,7 +49,7 @@ func Scan(ctx context.Context, cfg *Config, t *machine.Takeover, holders []uint3
 type scanner struct {
 	cfg     *Config
 	holders []uint32
-	visit   func(*Record) error
+	visit   func(*store.Record) error
 	next    machine.LSN // the first record that has not been visited
 }
 
@@ -73,13 +97,7 @@ func (s *scanner) records(x *machine.Segment, stored []store.Record) error {
 		if x.Sealed && s.next > x.End {
 			break
 		}
-		r, err := s.cfg.decodeRecord(&stored[i], nil)
-		if err != nil {
-			return err
-		}
-		err = s.visit(r)
-		r.Release()
-		if err != nil {
+		if err := s.visit(&stored[i]); err != nil {
 			return err
 		}
 		s.next++
