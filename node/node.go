@@ -122,6 +122,8 @@ type Options struct {
 
 	// LogSegmentBytes is the size of the Raft log's files; 0 but in tests.
 	LogSegmentBytes int64
+	// FormerReplicaAge is how long the node keeps a replica after it has left the group; 0 but in tests.
+	FormerReplicaAge time.Duration
 
 	Killpoint killpoint.Hook // nil but in tests
 }
@@ -183,6 +185,7 @@ func (n *Node) open(ctx context.Context) error {
 	n.fabric.Handle(MethodRenew, n.serveRenewal)
 	n.serveRecovery(ctx)
 	n.running.Go(func() { n.followMap(ctx) })
+	n.running.Go(func() { n.deleteFormerReplicas(ctx) })
 	n.running.Go(func() { n.balanceLeaders(ctx) })
 	n.running.Go(func() { n.begin(ctx) })
 	n.running.Go(func() { n.watchFallbacks(ctx) })

@@ -89,6 +89,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	s.kms = kms.New(cfg.Names, key, s.rootKeys.Ring()...)
 	s.bucketKeys = sse.New(cfg.Names, key, s.rootKeys.Ring()...)
 	s.kms.Generation = s.keyGeneration
+	s.kms.MayDestroy = s.mayDestroyKeys
 	s.bucketKeys.Follow(s.keyGeneration, s.waitKeysReplicated)
 	s.targets = targets.New(cfg.Names, s.kms, guard)
 	if err := s.start(ctx); err != nil {

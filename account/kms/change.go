@@ -3,7 +3,9 @@ package kms
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/store"
@@ -82,14 +84,14 @@ func (s *Service) RemoveOwner(ctx context.Context, owner string, remove func() e
 	return err
 }
 
-// CancelDeletion ends a deletion whose time has not come, and leaves the key disabled.
+// CancelDeletion ends a deletion whose time has not come or that is held, and leaves the key disabled.
 func (s *Service) CancelDeletion(ctx context.Context, id string) (Key, error) {
 	return s.change(ctx, id, func(e *entry) error {
 		if e.State != Deleting {
 			return &store.Error{Op: "keep key", Kind: store.KindDenied, Reason: ReasonKeyState, Resource: id, Err: errors.New("it is not pending deletion")}
 		}
 		now, err := s.clock(ctx)
-		if err == nil && now >= e.Deletion { // Tidy may have begun
+		if err == nil && now >= e.Deletion && s.mayDestroy(ctx) == nil { // Tidy may have begun
 			return noKey(id)
 		}
 		e.State, e.Deletion = Disabled, 0
@@ -101,6 +103,7 @@ func (s *Service) CancelDeletion(ctx context.Context, id string) (Key, error) {
 func (s *Service) Tidy(ctx context.Context) error {
 	var errs []error
 	var now store.Time // the registry's, once it is needed
+	mayDestroy := sync.OnceValue(func() error { return s.mayDestroy(ctx) })
 	err := s.each(ctx, store.NameKey, "", "", func(n store.Name) error {
 		e, err := decodeEntry(n)
 		if err == nil && e.State == Deleting && now == 0 {
@@ -108,6 +111,8 @@ func (s *Service) Tidy(ctx context.Context) error {
 		}
 		switch {
 		case err != nil:
+		case e.State == Deleting && now >= e.Deletion && mayDestroy() != nil:
+			err = fmt.Errorf("the deletion of key %s waits: %w", e.ID, mayDestroy())
 		case e.State == Deleting && now >= e.Deletion:
 			err = s.purge(ctx, n)
 		case s.rotationDue(&e.Key):
@@ -117,6 +122,13 @@ func (s *Service) Tidy(ctx context.Context) error {
 		return nil
 	})
 	return errors.Join(append(errs, err)...)
+}
+
+func (s *Service) mayDestroy(ctx context.Context) error {
+	if s.MayDestroy == nil {
+		return nil
+	}
+	return s.MayDestroy(ctx)
 }
 
 func (s *Service) purge(ctx context.Context, n store.Name) error {

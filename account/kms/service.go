@@ -25,6 +25,9 @@ const pageSize = 500
 type Service struct {
 	// Generation must be set before the service is used, if the registry can lose entries.
 	Generation Generation
+	// MayDestroy must be set likewise. It fails while a recovery could bring back data under a key that
+	// has been replaced by another. Keys that are due for deletion then keep their material.
+	MayDestroy func(context.Context) error
 
 	names   store.Names
 	root    rootkey.Ring

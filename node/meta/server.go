@@ -39,6 +39,9 @@ type Server struct {
 
 	mu     sync.RWMutex
 	groups map[uint32]*replica
+
+	// opening keeps a group from being opened while it is destroyed. It is taken before mu.
+	opening sync.Mutex
 }
 
 // replica is this node's part of a group.
@@ -75,6 +78,11 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 // Open starts the replica of a group on this node, with the members of its
 // first configuration. Opening one that runs changes nothing.
 func (s *Server) Open(id uint32, members []raftgroup.Member) error {
+	if _, err := s.group(id); err == nil {
+		return nil
+	}
+	s.opening.Lock()
+	defer s.opening.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.groups[id] != nil {
@@ -88,6 +96,16 @@ func (s *Server) Open(id uint32, members []raftgroup.Member) error {
 	g.Observe(func(bool, uint64) { f.bells.RingAll() }) // another replica has the news from now on
 	s.groups[id] = &replica{Group: g, fsm: f}
 	return nil
+}
+
+// Destroy stops a replica that was removed from its group, and deletes its rows and log.
+func (s *Server) Destroy(id uint32) error {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	s.mu.Lock()
+	delete(s.groups, id)
+	s.mu.Unlock()
+	return s.host.Destroy(raftgroup.GroupID(id))
 }
 
 // Groups returns the replicas by group number.

@@ -6,11 +6,17 @@ import "fmt"
 // node stores of the group. Only a replica that was removed from the group's
 // configuration may be destroyed. A crash in the middle is made up for when the
 // host is opened.
+//
+// The high-water mark stays. If the node joins the group again, its new replica
+// is therefore muted until it has caught up, and cannot elect a former member.
 func (h *Host) Destroy(id GroupID) error {
 	if g := h.Group(id); g != nil {
 		if err := g.Close(); err != nil {
 			return err
 		}
+	}
+	if err := h.marks.flush(); err != nil {
+		return fmt.Errorf("destroy group %d: %w", id, err)
 	}
 	if err := h.logged(h.rlog.Set(uint32(id), keyDestroying, []byte{1})); err != nil {
 		return fmt.Errorf("destroy group %d: %w", id, err)
@@ -39,7 +45,6 @@ func (h *Host) destroy(id GroupID) error {
 	if err := h.logged(h.rlog.Drop(uint32(id))); err != nil {
 		return fmt.Errorf("destroy group %d: %w", id, err)
 	}
-	h.marks.update(id, func(m *mark) { *m = mark{} })
 	return nil
 }
 

@@ -70,12 +70,15 @@ func TestLostRowsAreRefused(t *testing.T) {
 
 // A crash while a replica is destroyed leaves all of it or nothing.
 func TestDestroyCrashesAtAnyStep(t *testing.T) {
-	for step := range 4 {
+	for step := range 5 {
 		t.Run(fmt.Sprint(step), func(t *testing.T) {
 			mem := vfs.NewCrashableMem()
 			fs := &countFS{FS: mem}
 			h, err := Open(Options{Dir: "d", FS: fs, Fabric: fabric.NewNetwork().Join(1), Incarnation: Incarnation{1}})
 			require.NoError(t, err)
+			h.marks.mu.Lock()
+			h.marks.closed = true // no sync in the background counts as a step
+			h.marks.mu.Unlock()
 			logs := openLogStore(h, testGroup, new(atomic.Uint64))
 			require.NoError(t, logs.StoreLog(&raft.Log{Index: 1, Term: 1, Data: []byte("x")}))
 			b := h.db.NewBatch()
@@ -99,7 +102,9 @@ func TestDestroyCrashesAtAnyStep(t *testing.T) {
 			pos, _, err := readPosition(h.db, testGroup)
 			require.NoError(t, err)
 			require.Equal(t, len(h.Stored()) > 0, pos.index > 0)
-			require.Equal(t, step == 0, pos.index > 0)
+			require.Equal(t, step <= 1, pos.index > 0)
+			_, marked := h.marks.get(testGroup)
+			require.Equal(t, step > 0, marked, "the mark is durable before anything is deleted")
 			h.Kill()
 		})
 	}

@@ -273,6 +273,10 @@ func TestReconcileReplacesLeader(t *testing.T) {
 		require.NoError(t, old.Destroy(testGroup))
 		require.Empty(t, old.Stored())
 		require.Empty(t, old.dump(t))
+		again, err := old.Host.Start(GroupConfig{ID: testGroup}, &counters{})
+		require.NoError(t, err)
+		require.True(t, again.Stats().Muted, "it has forgotten its log and its votes")
+		require.NoError(t, old.Destroy(testGroup))
 		old.g = nil
 		require.EqualValues(t, 2, c.add1(s, "a"))
 		c.converge()
