@@ -79,18 +79,18 @@ func (h *Host) watchOwners() {
 	}
 }
 
-// adoptAll goes through the volumes that have an owner on record or were abandoned here. Garbage
-// collection gets to the others.
+// adoptAll goes through the volumes that have ever had an owner. One that has none now may have a
+// journal too: an opening that fails releases the volume, and its process may have died since.
 func (h *Host) adoptAll(ctx context.Context, t *trouble) error {
 	families, err := h.cfg.Catalog.Families(ctx, "", false)
 	errs := []error{err}
 	for _, ns := range families {
 		err := h.eachVolume(ctx, ns, func(v *machine.Volume) error {
-			id := catalog.VolumeID{Family: ns, Branch: v.Branch}
-			if _, abandoned := t.abandoned[id]; v.Owner == "" && !abandoned {
+			if v.Epoch == 0 {
 				return nil
 			}
-			if v.Owner != h.self || h.serves(id, v.Epoch) {
+			id := catalog.VolumeID{Family: ns, Branch: v.Branch}
+			if v.Owner != "" && (v.Owner != h.self || h.serves(id, v.Epoch)) {
 				h.forgetAbandoned(id, v.Epoch)
 			}
 			err := h.adopt(ctx, id, t.leaving)
@@ -119,8 +119,11 @@ func (h *Host) adopt(ctx context.Context, id catalog.VolumeID, overdue []uint32)
 	switch {
 	case store.Is(err, store.KindNotFound), store.Is(err, store.KindConflict):
 		return nil // deleted, or in the recycle bin
-	case err != nil || len(row.Segments) == 0:
+	case err != nil:
 		return err
+	case len(row.Segments) == 0:
+		h.forgetAbandoned(id, row.Volume.Epoch)
+		return nil
 	}
 	p := h.use(id)
 	defer h.unuse(p)
@@ -141,10 +144,22 @@ func (h *Host) adopt(ctx context.Context, id catalog.VolumeID, overdue []uint32)
 	if err == nil && s.own != nil && h.soleUser(p) {
 		err = p.giveUp(ctx, s, false)
 	}
+	if err == nil {
+		err = h.checkAdopted(ctx, id)
+	}
 	if err != nil && err != errElsewhere {
 		return fmt.Errorf("flush the journal of %s: %w", id, err)
 	}
 	return nil
+}
+
+// checkAdopted fails if a volume still has a journal and no owner, so that the adoption is repeated.
+func (h *Host) checkAdopted(ctx context.Context, id catalog.VolumeID) error {
+	row, err := h.rows.Volume(ctx, id.Family, id.Branch)
+	if err == nil && row.Volume.Owner == "" && len(machine.Segments(row.Segments).Needed(row.Volume.Flushed)) > 0 {
+		return errors.New("the volume was released with segments that are not flushed")
+	}
+	return err
 }
 
 // serves reports whether this process has a volume open at an epoch.

@@ -124,6 +124,20 @@ func TestFormerOwnerForgetsAVolumeThatWasTakenOver(t *testing.T) {
 	})
 }
 
+func TestJournalOfAReleasedVolumeIsFlushed(t *testing.T) {
+	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+		p[0].kill()
+		release := &machine.Renew{Branch: id.Branch, Epoch: rowOf(t, w, id).Epoch} // as after a failed opening
+		require.NoError(t, machine.NewClient(w.store).Renew(t.Context(), id.Family, release))
+		require.Empty(t, rowOf(t, w, id).Owner)
+		require.NotEmpty(t, holdersOf(t, w, id))
+		w.start("a")
+		time.Sleep(20 * time.Second)
+		require.Empty(t, holdersOf(t, w, id))
+		requireWritten(t, p[1], id)
+	})
+}
+
 func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
 		before, holders := rowOf(t, w, id), holdersOf(t, w, id)
