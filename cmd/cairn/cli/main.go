@@ -44,9 +44,9 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 	err := root.ExecuteContext(ctx)
 	code := exitCode(err)
 	if err != nil && !isSilent(err) {
-		fmt.Fprintf(errw, "cairn: %v\n", err)
+		fmt.Fprintf(g.err, "cairn: %v\n", err)
 		if isUnreachable(err) {
-			fmt.Fprintf(errw, "cairn: the address came from %s; select another cluster with --admin or CAIRN_ADMIN\n", g.adminSource)
+			fmt.Fprintf(g.err, "cairn: the address came from %s; select another cluster with --admin or CAIRN_ADMIN\n", g.adminSource)
 		}
 	}
 	return code

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -47,24 +46,29 @@ func (g *global) mountBehind(ctx context.Context, dir string, quiet bool) error 
 		return fmt.Errorf("start the mount's background process: %w (check the limits on processes and memory)", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = p.Process.Signal(syscall.SIGTERM) })()
-	var m mountResult
-	if json.NewDecoder(out).Decode(&m) == nil {
+	defer out.Close()
+	m, unlogged, logFailure := awaitMounted(out)
+	if m != nil {
 		if quiet {
 			return p.Process.Release()
 		}
 		m.Event, m.Log = "", log.Name()
-		return errors.Join(g.sayMounted(&m), p.Process.Release())
+		return errors.Join(g.sayMounted(m), p.Process.Release())
 	}
 	_ = p.Wait() // see ProcessState
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	said, _ := io.ReadAll(io.NewSectionReader(log, began, 1<<20))
+	said = append(said, unlogged...)
 	fmt.Fprint(g.err, string(said))
-	if len(said) == 0 || !p.ProcessState.Exited() { // it was killed, or the log's disk is full
+	if len(said) == 0 || !p.ProcessState.Exited() { // it was killed
 		line := fmt.Sprintf("cairn: the mount's process ended before it was ready (%v); repeat the command with --foreground to see its messages\n", p.ProcessState)
 		fmt.Fprint(g.err, line)
 		fmt.Fprint(log, line)
+	}
+	if logFailure != "" {
+		fmt.Fprintf(g.err, "cairn: not all messages could be logged: %s\n", logFailure)
 	}
 	fmt.Fprintf(g.err, "cairn: the log is %s\n", log.Name())
 	return silentError{max(p.ProcessState.ExitCode(), exitFailed)}

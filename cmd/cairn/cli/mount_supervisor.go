@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -18,17 +19,22 @@ import (
 // A mount is two processes with the same arguments: a supervisor, and its child, the worker, which
 // serves the requests. roleVariable tells a process what its parent wants it to be.
 const (
-	roleVariable   = "_CAIRN_MOUNT_ROLE"
-	roleBackground = "background" // a supervisor without a terminal
-	roleWorker     = "worker"
+	roleVariable         = "_CAIRN_MOUNT_ROLE"
+	roleBackground       = "background" // a supervisor without a terminal
+	roleWorker           = "worker"
+	roleBackgroundWorker = "background-worker" // the worker of such a supervisor
 )
 
 // mountForeground supervises a mount, or serves it if a supervisor has started this process.
 func (g *global) mountForeground(ctx context.Context, f *mountFlags, source, dir string) error {
-	role, log := os.Getenv(roleVariable), slog.New(slog.NewTextHandler(g.err, nil))
+	role, stderr := os.Getenv(roleVariable), g.err
 	_ = os.Unsetenv(roleVariable)
-	if role != roleWorker {
-		return g.supervise(ctx, dir, role == roleBackground, log)
+	if role == roleBackground || role == roleBackgroundWorker {
+		g.err = newBackgroundLog(stderr)
+	}
+	log := slog.New(slog.NewTextHandler(g.err, nil))
+	if role != roleWorker && role != roleBackgroundWorker {
+		return g.supervise(ctx, dir, role == roleBackground, stderr, log)
 	}
 	_ = os.WriteFile("/proc/self/comm", []byte("cairn"), 0) // ps would show "exe"
 	w, ctx, err := handover.Supervised(ctx)
@@ -44,18 +50,22 @@ func (g *global) mountForeground(ctx context.Context, f *mountFlags, source, dir
 
 // supervise runs workers until the mount ends. Killing a supervisor in the foreground kills the
 // mount, as whoever started it expects. In the background the worker goes on alone.
-func (g *global) supervise(ctx context.Context, dir string, background bool, log *slog.Logger) error {
+func (g *global) supervise(ctx context.Context, dir string, background bool, stderr io.Writer, log *slog.Logger) error {
 	abs, err := fusefs.Resolve(dir)
 	if err != nil {
 		abs = dir // the worker reports it
+	}
+	role := roleWorker
+	if background {
+		role = roleBackgroundWorker
 	}
 	crashed := false
 	s := handover.Supervisor{
 		Log: log,
 		Command: func() *exec.Cmd {
 			p := exec.Command("/proc/self/exe", g.args...) // this binary, even if the file has been replaced
-			p.Args[0], p.Env = "cairn", append(os.Environ(), roleVariable+"="+roleWorker)
-			p.Stdin, p.Stdout, p.Stderr = g.in, g.out, g.err
+			p.Args[0], p.Env = "cairn", append(os.Environ(), roleVariable+"="+role)
+			p.Stdin, p.Stdout, p.Stderr = g.in, g.out, stderr
 			if !background {
 				p.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 			}
