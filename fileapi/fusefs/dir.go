@@ -22,9 +22,6 @@ const (
 	plusEntrySize = entrySize + int(unsafe.Sizeof(fuse.EntryOut{}))
 )
 
-// OpenDir allows to read a directory; the kernel has checked whether the caller may.
-func (b *bridge) OpenDir(<-chan struct{}, *fuse.OpenIn, *fuse.OpenOut) fuse.Status { return fuse.OK }
-
 // FsyncDir makes the entries of a directory durable.
 func (b *bridge) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	if fs, ok := b.fs.(Buffering); ok {

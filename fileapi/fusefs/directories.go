@@ -13,8 +13,11 @@ import (
 // ESTALE, and a rename is in its own way however often it is retried.
 //
 // So a directory that another host has moved gets a new node id, an alias, and the kernel has nothing
-// to move. Both ids lead to the same inode. Only a directory in which a process works keeps its id,
-// for the sake of getcwd(3): see follow.go.
+// to move. Both ids lead to the same inode. Only a directory that is in use keeps its id, for the
+// sake of getcwd(3), ".." and flock(2): see follow.go and opendir.go.
+//
+// A directory that this host has removed gets an alias too if it is restored from the trash. The
+// kernel treats its old node as empty for as long as anything holds on to it.
 
 const (
 	// aliasBits marks an alias; no inode number has this pattern in the bits of aliasMask. The low bits,
@@ -42,6 +45,12 @@ type Directory struct {
 	Lookups      int64 // not forgotten yet
 	// Astray says that the kernel may have it under another parent.
 	Astray bool
+	// Removed says that the kernel has removed it, or renamed another directory over it.
+	Removed bool `json:",omitempty"`
+	// Foreign says that the kernel got it from a process that kept no record of it. It may be in use,
+	// and Parent is 0 until its place is known.
+	Foreign bool  `json:",omitempty"`
+	Opens   int64 `json:",omitempty"` // not released yet
 }
 
 type directory struct {
@@ -59,19 +68,21 @@ func (d *directory) key() handover.Key { return handover.Key{Kind: recordDirecto
 // directories is where the kernel has which directories, except for the root and those of snapshots.
 type directories struct {
 	ledger *handover.Ledger
+	cached func(node uint64) bool // reports whether the kernel has a node; it does not block
 
 	mu       sync.Mutex
 	byNode   map[uint64]*directory
 	byPlace  map[place]*directory
-	byIno    map[machine.Ino][]*directory // the one that was looked up last comes first
+	byIno    map[machine.Ino][]*directory // without removed ones; the one that was looked up last comes first
+	open     map[*directory]struct{}      // those with Opens
 	aliases  uint64                       // how many were made
 	recorded int
 }
 
-func newDirectories(ledger *handover.Ledger) *directories {
+func newDirectories(ledger *handover.Ledger, cached func(node uint64) bool) *directories {
 	return &directories{
-		ledger: ledger, byNode: make(map[uint64]*directory), byPlace: make(map[place]*directory),
-		byIno: make(map[machine.Ino][]*directory),
+		ledger: ledger, cached: cached, byNode: make(map[uint64]*directory), byPlace: make(map[place]*directory),
+		byIno: make(map[machine.Ino][]*directory), open: make(map[*directory]struct{}),
 	}
 }
 
@@ -79,13 +90,27 @@ func newDirectories(ledger *handover.Ledger) *directories {
 // last. It returns nil for any other.
 func (t *directories) unmovedLocked(n machine.Ino, parent uint64) *directory {
 	all := t.byIno[n]
-	if len(all) == 0 {
-		return t.addLocked(n, uint64(n))
+	switch {
+	case len(all) > 0:
+		if d := all[0]; d.Parent == parent && !d.Astray && d.move == nil {
+			return d
+		}
+		return nil
+	case t.byNode[uint64(n)] != nil: // it was removed
+		return t.aliasLocked(n, parent)
+	case t.discoverLocked(n, uint64(n)):
+		return nil
 	}
-	if d := all[0]; d.Parent == parent && !d.Astray && d.move == nil {
-		return d
+	return t.addLocked(n, uint64(n))
+}
+
+// discoverLocked adds a node of which there is no record if the kernel has it, and reports whether it did.
+func (t *directories) discoverLocked(n machine.Ino, node uint64) bool {
+	if !t.cached(node) {
+		return false
 	}
-	return nil
+	t.addLocked(n, node).Foreign = true
+	return true
 }
 
 // aliasLocked returns a node of a directory that the kernel has under the parent or not at all.
@@ -99,7 +124,7 @@ func (t *directories) aliasLocked(n machine.Ino, parent uint64) *directory {
 		t.aliases++
 		serial := machine.Ino(t.aliases)
 		node := aliasBits | uint64(n) | uint64(serial-serial.Home())
-		if t.byNode[node] == nil {
+		if t.byNode[node] == nil && !t.cached(node) {
 			return t.addLocked(n, node)
 		}
 	}
@@ -147,11 +172,35 @@ func (t *directories) recordLocked(d *directory) {
 	if !d.recorded {
 		return
 	}
-	v := handover.Value{d.Parent, uint64(d.Lookups)}
+	t.ledger.Set(d.key(), d.value())
+}
+
+// The flags in the record of a directory.
+const (
+	flagAstray = 1 << iota
+	flagRemoved
+	flagForeign
+)
+
+func (d *Directory) value() handover.Value {
+	v := handover.Value{d.Parent, uint64(d.Lookups), 0, uint64(d.Opens)}
 	if d.Astray {
-		v[2] = 1
+		v[2] |= flagAstray
 	}
-	t.ledger.Set(d.key(), v)
+	if d.Removed {
+		v[2] |= flagRemoved
+	}
+	if d.Foreign {
+		v[2] |= flagForeign
+	}
+	return v
+}
+
+func recordedDirectory(node uint64, v handover.Value) Directory {
+	return Directory{
+		Node: node, Parent: v[0], Lookups: int64(v[1]), Opens: int64(v[3]),
+		Astray: v[2]&flagAstray != 0, Removed: v[2]&flagRemoved != 0, Foreign: v[2]&flagForeign != 0,
+	}
 }
 
 // latest returns the node id under which the kernel looked up a directory last.
@@ -200,6 +249,18 @@ func (t *directories) renamed(from, to place, exchange bool) {
 	}
 }
 
+// removed notes that this host has removed an inode, which need not be a directory.
+func (t *directories) removed(n machine.Ino) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, d := range t.byIno[n] {
+		d.Removed = true
+		t.vacateLocked(d)
+		t.recordLocked(d)
+	}
+	delete(t.byIno, n)
+}
+
 // vacate notes that a lookup has found something other than a directory at a place.
 func (t *directories) vacate(at place) {
 	t.mu.Lock()
@@ -222,13 +283,18 @@ func (t *directories) forget(node, times uint64) {
 	}
 	t.vacateLocked(d)
 	delete(t.byNode, node)
-	t.byIno[d.ino] = slices.DeleteFunc(t.byIno[d.ino], func(x *directory) bool { return x == d })
-	if len(t.byIno[d.ino]) == 0 {
-		delete(t.byIno, d.ino)
-	}
+	delete(t.open, d)
+	t.unlistLocked(d)
 	if d.recorded {
 		t.recorded--
 		t.ledger.Delete(d.key())
+	}
+}
+
+func (t *directories) unlistLocked(d *directory) {
+	t.byIno[d.ino] = slices.DeleteFunc(t.byIno[d.ino], func(x *directory) bool { return x == d })
+	if len(t.byIno[d.ino]) == 0 {
+		delete(t.byIno, d.ino)
 	}
 }
 
@@ -236,11 +302,16 @@ func (t *directories) forget(node, times uint64) {
 func (t *directories) pass() (all []Directory) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, nodes := range t.byIno {
+	for _, nodes := range t.byIno { // in their order
 		for _, d := range nodes {
 			if d.recorded {
 				all = append(all, d.Directory)
 			}
+		}
+	}
+	for _, d := range t.byNode {
+		if d.recorded && d.Removed {
+			all = append(all, d.Directory)
 		}
 	}
 	return all
@@ -253,6 +324,12 @@ func (t *directories) inherit(all []Directory) {
 	for _, x := range all {
 		d := t.addLocked(aliased(x.Node), x.Node)
 		d.Directory = x
+		if d.Removed {
+			t.unlistLocked(d)
+		}
+		if d.Opens > 0 {
+			t.open[d] = struct{}{}
+		}
 		t.recordLocked(d)
 	}
 }

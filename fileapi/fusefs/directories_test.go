@@ -117,18 +117,107 @@ func TestWorkingDirectoriesFollowAnotherHostsRename(t *testing.T) {
 }
 
 func TestASuccessorKnowsWhereDirectoriesWere(t *testing.T) {
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
-	rows := machine.NewClient(mem, ns)
-	_, err := rows.Format(t.Context(), &machine.Format{Mode: 0o777})
-	require.NoError(t, err)
-	cfg := mount.Config{Store: mem, FS: ns, Host: "test"}
-	s := newSuccession(t, cfg)
-	here, there := s.server.Dir(), newSuccession(t, cfg).server.Dir()
+	s, there := twoHosts(t)
+	here := s.server.Dir()
 	makeDirs(t, here, "a/job", "b", "c")
 	for range 2 {
 		s.replace()
 		require.NoError(t, renameIn(there, "a/job", "b/job"))
 		require.NoError(t, renameIn(here, "b/job", "c/job"))
 		require.NoError(t, renameIn(here, "c/job", "a/job"))
+	}
+}
+
+func inodeAt(t require.TestingT, dir int, path string) uint64 {
+	var s unix.Stat_t
+	require.NoError(t, unix.Fstatat(dir, path, &s, 0))
+	return s.Ino
+}
+
+func openDir(t *testing.T, path string) int {
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	require.NoError(t, err)
+	t.Cleanup(func() { unix.Close(fd) })
+	return fd
+}
+
+// requireLocked checks that a directory cannot be locked through a path.
+func requireLocked(t *testing.T, path string) {
+	var fd int
+	var err error
+	require.Eventually(t, func() bool {
+		fd, err = unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		return err != unix.ESTALE
+	}, 30*time.Second, time.Millisecond)
+	require.NoError(t, err)
+	defer unix.Close(fd)
+	require.ErrorIs(t, unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK)
+}
+
+func requireParent(t *testing.T, fd int, path string) {
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		assert.Equal(t, inodeAt(t, unix.AT_FDCWD, path), inodeAt(t, fd, ".."))
+	}, 30*time.Second, 10*time.Millisecond)
+}
+
+// twoHosts returns a mount whose process can be replaced, and the directory of another.
+func twoHosts(t *testing.T) (*succession, string) {
+	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
+	require.NoError(t, err)
+	cfg := mount.Config{Store: mem, FS: ns, Host: "test"}
+	return newSuccession(t, cfg), newSuccession(t, cfg).server.Dir()
+}
+
+func TestOpenDirectoriesKeepTheirLockAndFollowTheirParent(t *testing.T) {
+	s, there := twoHosts(t)
+	here := s.server.Dir()
+	makeDirs(t, here, "a/job/sub", "b", "c")
+	sub := openDir(t, here+"/a/job/sub")
+	require.NoError(t, unix.Flock(sub, unix.LOCK_EX))
+	s.replace()
+
+	require.NoError(t, renameIn(there, "a/job", "b/job"))
+	requireLocked(t, here+"/b/job/sub")
+	require.NoError(t, renameIn(there, "b/job/sub", "c/sub"))
+	requireLocked(t, here+"/c/sub")
+	requireParent(t, sub, here+"/c")
+
+	require.NoError(t, renameIn(there, "c/sub", "a/sub"))
+	requireParent(t, sub, here+"/a") // nobody has looked up the new path
+
+	// This rename gets an alias, as it is in the way of every attempt to move the directory.
+	require.NoError(t, renameIn(there, "a/sub", "b/sub"))
+	require.NoError(t, unix.Renameat(openDir(t, here+"/b"), "sub", openDir(t, here+"/c"), "sub"))
+	requireLocked(t, here+"/c/sub")
+	requireParent(t, sub, here+"/c")
+}
+
+// Older releases pass no directories on.
+func TestASuccessorFindsTheDirectoriesThatTheKernelHas(t *testing.T) {
+	s, there := twoHosts(t)
+	here := s.server.Dir()
+	makeDirs(t, here, "a/job", "a/listed", "a/locked", "a/work", "b", "c")
+	locked, cwd := openDir(t, here+"/a/locked"), workIn(t, here+"/a/work")
+	require.NoError(t, unix.Flock(locked, unix.LOCK_EX))
+	s.replaceWith(func(st *State) { st.Directories = nil })
+
+	for _, name := range []string{"job", "listed", "locked", "work"} {
+		require.NoError(t, renameIn(there, "a/"+name, "b/"+name))
+	}
+	require.NoError(t, renameIn(here, "b/job", "c/job"))
+	arrives(t, cwd, here+"/b/work")
+	require.Len(t, namesIn(t, here+"/b"), 3)
+	require.NoError(t, renameIn(here, "b/listed", "c/listed"))
+	requireLocked(t, here+"/b/locked")
+	require.NoError(t, renameIn(there, "b/locked", "c/locked"))
+	requireLocked(t, here+"/c/locked")
+}
+
+func TestTheRecordOfADirectory(t *testing.T) {
+	for _, d := range []Directory{
+		{Node: 1, Parent: 2, Lookups: 3, Opens: 4, Astray: true}, {Node: 1, Removed: true}, {Node: 1, Foreign: true},
+	} {
+		require.Equal(t, d, recordedDirectory(d.Node, d.value()))
 	}
 }

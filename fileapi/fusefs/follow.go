@@ -3,6 +3,7 @@ package fusefs
 import (
 	"context"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -18,9 +19,9 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
-// getcwd(3) makes no request, and no notice moves a directory. The kernel learns a new place only from
-// a lookup of the new path. So when another host moves a working directory, or one above it, the server
-// looks that path up itself.
+// getcwd(3) and ".." make no request, and no notice moves a directory. The kernel learns a new place only
+// from a lookup of the new path. So when another host moves a directory that is in use (a working
+// directory, an open one, or one above these), the server looks that path up itself.
 //
 // If a program's lookup comes first, it gets the directory's own node id too. Should the kernel fail
 // to move the directory then, it repeats the call once. The repetition waits for the server's lookup,
@@ -34,6 +35,8 @@ const (
 	followIdle  = 30
 	// followShare bounds the cost on a host with many processes: a search takes 1 in so many of the time.
 	followShare = 200
+	// followOpen is how many open directories are checked each time. They are chosen at random.
+	followOpen = 64
 )
 
 // move is an attempt to have the kernel move a directory. directories.mu guards it.
@@ -44,7 +47,7 @@ type move struct {
 	done    chan struct{}
 }
 
-// follower keeps working directories at their true place.
+// follower keeps the directories that are in use at their true place.
 type follower struct {
 	bridge *bridge
 	*directories
@@ -137,7 +140,7 @@ func (f *follower) run(life context.Context) {
 			idle = 0
 		}
 		began := time.Now()
-		used := f.used()
+		used := f.used(followOpen)
 		pause = max(followEvery, followShare*time.Since(began))
 		for d, nameless := range used {
 			f.check(life, d, nameless)
@@ -145,20 +148,34 @@ func (f *follower) run(life context.Context) {
 	}
 }
 
-// used returns the working directories and those above them, and whether the kernel has lost their names.
-func (f *follower) used() map[*directory]bool {
+// used returns the working directories, at most so many open ones, and those above them. The value is
+// true if the kernel is known to have lost the name.
+func (f *follower) used(open int) map[*directory]bool {
 	nodes := workingDirectories(f.device())
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	used := make(map[*directory]bool)
-	for node, nameless := range nodes {
-		for d := f.byNode[node]; d != nil; d = f.byNode[d.Parent] {
+	add := func(node uint64, nameless bool) {
+		for d := f.byNode[node]; d != nil && !d.Removed; d = f.byNode[d.Parent] {
 			_, seen := used[d]
 			used[d] = used[d] || nameless && d.Node == node
 			if seen {
 				break
 			}
 		}
+	}
+	for node, nameless := range nodes {
+		if n := f.bridge.inode(node); f.byNode[node] == nil && n != f.bridge.root && !n.Past() {
+			f.discoverLocked(n, node)
+		}
+		add(node, nameless)
+	}
+	for d := range f.open {
+		if open == 0 {
+			break
+		}
+		open--
+		add(d.Node, false)
 	}
 	return used
 }
@@ -195,7 +212,7 @@ func (f *follower) found(n machine.Ino, at place, thread uint32) uint64 {
 		return f.enterLocked(d, at)
 	}
 	f.mu.Unlock()
-	used := f.used()
+	used := f.used(math.MaxInt)
 	f.mu.Lock()
 	for _, d := range f.byIno[n] {
 		if d.move != nil && d.move.mover == thread {
@@ -205,8 +222,11 @@ func (f *follower) found(n machine.Ino, at place, thread uint32) uint64 {
 	}
 	for _, d := range f.byIno[n] {
 		_, inUse := used[d]
-		if !inUse || d.Astray || f.life == nil {
+		if !inUse && !d.Foreign || d.Astray || f.life == nil {
 			continue
+		}
+		if d.name == "" {
+			d.name = at.name // for nameOf
 		}
 		if d.move == nil && d.Parent != at.parent {
 			f.moveLocked(d)
@@ -229,7 +249,7 @@ func (f *follower) movesLocked(n machine.Ino) bool {
 // await delays a thread's lookup while the server may be completing what the thread's last one began.
 func (f *follower) await(thread uint32) {
 	f.mu.Lock()
-	i := slices.IndexFunc(f.moves, func(d *directory) bool { return slices.Contains(d.move.callers, thread) })
+	i := slices.IndexFunc(f.moves, func(d *directory) bool { return d.move.mover != thread && slices.Contains(d.move.callers, thread) })
 	if i < 0 {
 		f.mu.Unlock()
 		return
@@ -261,7 +281,7 @@ func (f *follower) moveLocked(d *directory) {
 		f.moves = slices.DeleteFunc(f.moves, func(x *directory) bool { return x == d })
 		close(m.done)
 		switch {
-		case f.byNode[d.Node] != d: // it was forgotten
+		case f.byNode[d.Node] != d, d.Removed: // it was forgotten or removed meanwhile
 		case moved && m.to.parent != 0:
 			d.Astray = false
 			f.placeLocked(d, m.to)

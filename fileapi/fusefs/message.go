@@ -110,8 +110,5 @@ func (m *message) fail(status fuse.Status) int {
 // gaveUp reports whether the answer is that the request was interrupted.
 func (m *message) gaveUp() bool { return m.answer().Status == -int32(unix.EINTR) }
 
-// restarts reports whether a lock request has ended with [statusRestart].
-func (m *message) restarts() bool {
-	op := m.header().Opcode
-	return (op == opSetlk || op == opSetlkw) && m.answer().Status == -int32(statusRestart)
-}
+// restarts reports whether a request has ended with [statusRestart].
+func (m *message) restarts() bool { return m.answer().Status == -int32(statusRestart) }

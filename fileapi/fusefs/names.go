@@ -117,6 +117,12 @@ func (b *bridge) Readlink(cancel <-chan struct{}, in *fuse.InHeader) (target []b
 // Link gives an inode a further name.
 func (b *bridge) Link(cancel <-chan struct{}, in *fuse.LinkIn, name string, out *fuse.EntryOut) fuse.Status {
 	x := &machine.Link{Caller: b.caller(&in.InHeader), Ino: b.inode(in.Oldnodeid), Dir: b.inode(in.NodeId), Name: name}
+	status := b.writeMapped(&in.InHeader, cancel, func(_ context.Context, fs Mappable, write func(machine.Ino)) error {
+		return fs.BeforeLink(x.Ino, write)
+	})
+	if !status.Ok() {
+		return status
+	}
 	return b.entry(&in.InHeader, cancel, name, out, func(ctx context.Context) (*machine.Attr, error) { return b.fs.Link(ctx, x) })
 }
 
@@ -124,7 +130,10 @@ func (b *bridge) remove(cancel <-chan struct{}, in *fuse.InHeader, name string, 
 	x := &machine.Remove{Caller: b.caller(in), Dir: b.inode(in.NodeId), Name: name, Directory: directory}
 	x.Remover = b.removers.remove(threadGroup(in.Pid), x.Dir)
 	return b.do(in, cancel, func(ctx context.Context) error {
-		_, err := b.fs.Remove(ctx, x)
+		r, err := b.fs.Remove(ctx, x)
+		if err == nil && directory && b.dirs != nil {
+			b.dirs.removed(r.Ino)
+		}
 		return err
 	})
 }
@@ -148,12 +157,22 @@ func (b *bridge) Rename(cancel <-chan struct{}, in *fuse.RenameIn, name, to stri
 		Caller: b.caller(&in.InHeader), Dir: b.inode(in.NodeId), Name: name, ToDir: b.inode(in.Newdir), ToName: to,
 		NoReplace: in.Flags&unix.RENAME_NOREPLACE != 0, Exchange: in.Flags&unix.RENAME_EXCHANGE != 0,
 	}
+	status := b.writeMapped(&in.InHeader, cancel, func(ctx context.Context, fs Mappable, write func(machine.Ino)) error {
+		return fs.BeforeRename(ctx, x, write)
+	})
+	if !status.Ok() {
+		return status
+	}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
-		_, err := b.fs.Rename(ctx, x)
-		if err == nil && b.dirs != nil {
-			b.dirs.renamed(place{in.NodeId, name}, place{in.Newdir, to}, x.Exchange)
+		r, err := b.fs.Rename(ctx, x)
+		if err != nil || b.dirs == nil {
+			return err
 		}
-		return err
+		b.dirs.renamed(place{in.NodeId, name}, place{in.Newdir, to}, x.Exchange)
+		if !x.Exchange && r.Other.Ino != r.Moved {
+			b.dirs.removed(r.Other.Ino)
+		}
+		return nil
 	})
 }
 

@@ -31,10 +31,20 @@ func (c *connection) forgetTail(node uint64, off int64) {
 	c.unlessPaused(func() { c.dropPages(node, off) })
 }
 
+// cached reports whether the kernel has a node. It asks with a notice that only drops the node's
+// attributes, takes no lock, and fails for an unknown node.
+func (c *connection) cached(node uint64) bool {
+	return c.write(notice(fuse.NOTIFY_INVAL_INODE, &fuse.NotifyInvalInodeOut{Ino: node, Off: -1}, "")) == nil
+}
+
 // notify sends a notice: an answer to nothing, with its code where else an error is.
 func (c *connection) notify(code int32, what any, behind string) {
+	_ = c.write(notice(code, what, behind))
+}
+
+func notice(code int32, what any, behind string) []byte {
 	size := answerSize + binary.Size(what) + len(behind)
 	b, _ := binary.Append(make([]byte, 0, size), binary.NativeEndian, &fuse.OutHeader{Length: uint32(size), Status: -code})
 	b, _ = binary.Append(b, binary.NativeEndian, what)
-	_ = c.write(append(b, behind...))
+	return append(b, behind...)
 }

@@ -22,7 +22,7 @@ import (
 const (
 	recordFile      = 32 + iota // of a place: {inode, the filesystem's id, writable, released}
 	recordOwner                 // of place and lock kind, and owner: see handle.owners
-	recordDirectory             // of a node id: {parent, lookups, astray}
+	recordDirectory             // of a node id: {parent, lookups, flags, opens}
 )
 
 func (h *handle) key() handover.Key { return handover.Key{Kind: recordFile, A: h.place} }
@@ -60,7 +60,7 @@ func Recover(init []byte, records handover.Records) (st *State, ids []uint64) {
 	st = &State{Init: init}
 	for k, v := range records {
 		if k.Kind == recordDirectory {
-			st.Directories = append(st.Directories, Directory{Node: k.A, Parent: v[0], Lookups: int64(v[1]), Astray: v[2] != 0})
+			st.Directories = append(st.Directories, recordedDirectory(k.A, v))
 		}
 		if k.Kind == recordFile {
 			st.Files = append(st.Files, OpenFile{Place: k.A, Ino: machine.Ino(v[0]), Owners: owners[k.A], writable: v[2] != 0, released: v[3] != 0})

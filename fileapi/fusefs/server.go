@@ -120,7 +120,7 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 	b.pages.shared, _ = fs.(Shared)
 	b.pages.kernel, b.pages.files = kernel, make(map[machine.Ino]*cachedFile)
 	if _, ok := fs.(Numbering); !ok {
-		b.dirs = newFollower(b, dir, newDirectories(o.Ledger))
+		b.dirs = newFollower(b, dir, newDirectories(o.Ledger, kernel.cached))
 	}
 	fs.OnChange(kernel.forget(b))
 	s := &Server{dir: dir, bridge: b, kernel: kernel, left: make(chan struct{}), served: make(chan struct{})}
@@ -184,7 +184,12 @@ func (s *Server) Unmount() error {
 	select {
 	case <-s.served:
 	default:
+		// The follower's lookups keep the mount busy. One that outlasts this is left to the retries.
+		ctx, cancel := context.WithTimeout(context.Background(), 20*moveTime)
+		defer cancel()
+		_ = s.bridge.dirs.stop(ctx)
 		if err := unmount(s.dir, false); err != nil {
+			s.bridge.dirs.start()
 			return err
 		}
 	}

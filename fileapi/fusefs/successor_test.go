@@ -72,8 +72,12 @@ func (s *succession) refuse() {
 }
 
 // replace has the next server and the next engine go on.
-func (s *succession) replace() {
+func (s *succession) replace() { s.replaceWith(func(*State) {}) }
+
+// replaceWith is replace with a change to what the server passes on.
+func (s *succession) replaceWith(change func(*State)) {
 	kernel, engine := s.pause()
+	change(kernel)
 	b, err := json.Marshal([]any{kernel, engine})
 	require.NoError(s.t, err)
 	kernel, engine = &State{}, &mount.State{}

@@ -16,11 +16,12 @@ import (
 )
 
 // unmount takes away what is uppermost on a directory. The kernel may take a file that was
-// closed a moment ago for open, so a refusal counts after some attempts only.
+// closed a moment ago for open, and the server may be moving a directory for [moveTime], so a
+// refusal counts after some attempts only.
 func unmount(dir string, lazily bool) error {
 	err := detach(dir, lazily)
 	backoff := retry.Exponential(5*time.Millisecond, 80*time.Millisecond)
-	for retries := 0; err != nil && retries < 5; retries++ {
+	for retries := 0; err != nil && retries < 10; retries++ {
 		time.Sleep(backoff.Next())
 		err = detach(dir, lazily)
 	}

@@ -91,6 +91,7 @@ func (fs *FS) handle(ctx context.Context, who *machine.Caller, no machine.Ino, f
 		return nil, err
 	}
 	h := &handle{fs: fs, n: n, who: *who, flags: flags, era: n.era()}
+	h.countMappable(1)
 	h.errs, _ = n.failed()
 	h.lease, h.kept = fs.leases.opened(no)
 	h.record()
@@ -252,6 +253,7 @@ func (h *handle) Close() error {
 	if errs, _ := h.n.failed(); errs != h.errs {
 		err = cmp.Or(err, h.n.unreported())
 	}
+	h.countMappable(-1)
 	h.fs.leases.closed(h.n.no, h.lease)
 	h.fs.inodes.close(h.n)
 	h.fs.cfg.Ledger.Delete(h.key())

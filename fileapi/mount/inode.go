@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -17,6 +18,8 @@ const maxAge = 3 * time.Second
 type inode struct {
 	fs *FS
 	no machine.Ino
+	// mappable counts the open files through which a mapping can change it.
+	mappable atomic.Int32
 
 	// inodes.mu guards these.
 	opens     int

@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -68,6 +69,46 @@ func TestAFileThatLostWritesReplacesNothing(t *testing.T) {
 		requireFails(t, err, store.KindNoSpace, machine.ReasonQuota)
 		require.Equal(t, "good", string(e.content(fs, "final")))
 		requireFails(t, f.Sync(ctx), store.KindNoSpace, machine.ReasonQuota)
+		e.done(f)
+	})
+}
+
+func TestADirectoryIsNotRenamedIfAFileInItLostWrites(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		fs := e.mount(rejecting("bad"))
+		mkdir := func(in machine.Ino, name string) machine.Ino {
+			m, err := fs.Make(ctx, &machine.Make{Dir: in, Name: name, Type: machine.TypeDir, Mode: 0o777})
+			require.NoError(t, err)
+			return m.Ino
+		}
+		rename := func(from, to string, exchange bool) error {
+			_, err := fs.Rename(ctx, &machine.Rename{Dir: machine.Root, Name: from, ToDir: machine.Root, ToName: to, Exchange: exchange})
+			return err
+		}
+		mkdir(machine.Root, "other")
+		_, f := e.createIn(fs, mkdir(mkdir(machine.Root, "tmp"), "sub"), "f")
+		e.write(f, 0, []byte("bad"))
+		requireFails(t, rename("tmp", "done", false), store.KindNoSpace, machine.ReasonQuota)
+		requireFails(t, rename("other", "tmp", true), store.KindNoSpace, machine.ReasonQuota)
+		require.NoError(t, rename("other", "unrelated", false))
+		requireFails(t, f.Sync(ctx), store.KindNoSpace, machine.ReasonQuota)
+		require.NoError(t, rename("tmp", "done", false), "the writer knows")
+		e.done(f)
+	})
+}
+
+// The error of a synchronous write of mapped pages goes to the kernel, not to the program.
+func TestRejectedPagesFailARename(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		fs := e.mount(rejecting("bad"))
+		_, f, err := fs.Create(ctx, &machine.Make{Dir: machine.Root, Name: "tmp", Type: machine.TypeFile, Mode: 0o600}, syscall.O_RDWR|syscall.O_SYNC)
+		require.NoError(t, err)
+		require.NoError(t, f.Sync(ctx))
+		err = fs.BeforeRename(ctx, &machine.Rename{Dir: machine.Root, Name: "tmp", ToDir: machine.Root, ToName: "final"}, func(machine.Ino) {
+			_, err := f.Write(ctx, []byte("bad"), 0)
+			require.Error(t, err)
+		})
+		requireFails(t, err, store.KindNoSpace, machine.ReasonQuota)
 		e.done(f)
 	})
 }

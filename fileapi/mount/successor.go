@@ -175,6 +175,7 @@ func (fs *FS) reopen(f *OpenFile) *handle {
 	}
 	n.opens++
 	h := &handle{fs: fs, n: n, who: f.Who, flags: f.Flags, uncreated: decodeError(f.Uncreated)}
+	h.countMappable(1)
 	if f.Lost {
 		h.era = lostEra
 	}

@@ -1,0 +1,31 @@
+package fusefs
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestNewNamesLeadToWhatWasWrittenThroughAMapping(t *testing.T) {
+	fs := newEngines(t, 2)
+	here, there := mounted(t, fs[0]), mounted(t, fs[1])
+	for way, c := range map[string]struct {
+		publish        func(from, to string) error
+		from, to, file string
+	}{
+		"rename":    {os.Rename, "tmp/sub/f", "final", "final"},
+		"link":      {os.Link, "tmp/sub/f", "final", "final"},
+		"directory": {os.Rename, "tmp", "done", "done/sub/f"},
+	} {
+		t.Run(way, func(t *testing.T) {
+			dir := filepath.Join(here, way)
+			makeDirs(t, dir, "tmp/sub")
+			require.NoError(t, os.WriteFile(dir+"/tmp/sub/f", []byte{0}, 0o600))
+			mapPage(t, openAt(t, dir+"/tmp/sub/f", 0)).store('x')
+			require.NoError(t, c.publish(filepath.Join(dir, c.from), filepath.Join(dir, c.to)))
+			require.Equal(t, "x", readFile(t, filepath.Join(there, way, c.file)))
+		})
+	}
+}
