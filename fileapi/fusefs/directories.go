@@ -236,9 +236,14 @@ func (t *directories) listed(n machine.Ino, at place) uint64 {
 }
 
 // renamed does what the kernel does after a rename of this host.
-func (t *directories) renamed(from, to place, exchange bool) {
+func (t *directories) renamed(from, to place, exchange bool, r *machine.Renamed) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	for _, d := range slices.Concat(t.byIno[r.Moved], t.byIno[r.Other.Ino]) {
+		if d.move != nil {
+			d.move.renamed = true
+		}
+	}
 	moved, other := t.byPlace[from], t.byPlace[to]
 	delete(t.byPlace, to)
 	if moved != nil {

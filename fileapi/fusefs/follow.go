@@ -44,7 +44,14 @@ type move struct {
 	to      place    // where the server's lookup found it
 	mover   uint32   // the thread that makes that lookup
 	callers []uint32 // threads that have got the node id meanwhile
+	parents []uint64 // under which they got it
+	renamed bool     // this host has renamed the directory meanwhile
 	done    chan struct{}
+}
+
+// outdated reports whether the kernel may have been given another place than the server's lookup found.
+func (m *move) outdated() bool {
+	return m.renamed || slices.ContainsFunc(m.parents, func(p uint64) bool { return p != m.to.parent })
 }
 
 // follower keeps the directories that are in use at their true place.
@@ -236,6 +243,7 @@ func (f *follower) found(n machine.Ino, at place, thread uint32) uint64 {
 		}
 		if !slices.Contains(d.move.callers, thread) {
 			d.move.callers = append(d.move.callers, thread)
+			d.move.parents = append(d.move.parents, at.parent)
 			return f.enterLocked(d, at)
 		}
 	}
@@ -282,7 +290,7 @@ func (f *follower) moveLocked(d *directory) {
 		close(m.done)
 		switch {
 		case f.byNode[d.Node] != d, d.Removed: // it was forgotten or removed meanwhile
-		case moved && m.to.parent != 0:
+		case moved && m.to.parent != 0 && !m.outdated():
 			d.Astray = false
 			f.placeLocked(d, m.to)
 		case len(m.callers) > 0 || m.to.parent != 0:

@@ -168,7 +168,7 @@ func (b *bridge) Rename(cancel <-chan struct{}, in *fuse.RenameIn, name, to stri
 		if err != nil || b.dirs == nil {
 			return err
 		}
-		b.dirs.renamed(place{in.NodeId, name}, place{in.Newdir, to}, x.Exchange)
+		b.dirs.renamed(place{in.NodeId, name}, place{in.Newdir, to}, x.Exchange, r)
 		if !x.Exchange && r.Other.Ino != r.Moved {
 			b.dirs.removed(r.Other.Ino)
 		}
