@@ -212,6 +212,9 @@ func TestASuccessorFindsTheDirectoriesThatTheKernelHas(t *testing.T) {
 	requireLocked(t, here+"/b/locked")
 	require.NoError(t, renameIn(there, "b/locked", "c/locked"))
 	requireLocked(t, here+"/c/locked")
+	require.NoError(t, renameIn(there, "c/locked", "b/locked"))
+	require.NoError(t, unix.Renameat(openDir(t, here+"/b"), "locked", openDir(t, here+"/a"), "locked")) // through an alias
+	requireLocked(t, here+"/a/locked")
 }
 
 func TestTheRecordOfADirectory(t *testing.T) {

@@ -1,10 +1,16 @@
 package fusefs
 
 import (
+	"fmt"
+	"os"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // The kernel keeps the flocks of a directory to itself, and separately for each node. So only one
@@ -41,22 +47,35 @@ func (b *bridge) ReleaseDir(in *fuse.ReleaseIn) {
 }
 
 // opened counts an open of a node. If another node of the directory is open, it returns that instead.
-func (t *directories) opened(node uint64) (counted bool, other *directory) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	d := t.byNode[node]
+// The opens of a foreign node are unknown, so it counts as open if it has a lock.
+func (f *follower) opened(node uint64) (counted bool, other *directory) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	d := f.byNode[node]
 	if d == nil || d.Removed {
 		return false, nil
 	}
-	for _, x := range t.byIno[d.ino] {
-		if x != d && x.Opens > 0 {
+	for _, x := range f.byIno[d.ino] {
+		if x != d && (x.Opens > 0 || x.Foreign && d.Opens == 0 && flocked(f.device(), d.ino)) {
 			return false, x
 		}
 	}
 	d.Opens++
-	t.open[d] = struct{}{}
-	t.recordLocked(d)
+	f.open[d] = struct{}{}
+	f.recordLocked(d)
 	return true, nil
+}
+
+// flocked reports whether the kernel lists a flock on an inode.
+func flocked(dev uint64, n machine.Ino) bool {
+	table, _ := os.ReadFile("/proc/locks")
+	id := fmt.Sprintf(" %02x:%02x:%d ", unix.Major(dev), unix.Minor(dev), uint64(n))
+	for line := range strings.Lines(string(table)) {
+		if strings.Contains(line, "FLOCK") && strings.Contains(line, id) {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *directories) released(node uint64) {
