@@ -124,6 +124,9 @@ type RestoreFileRequest struct {
 	At     time.Time `json:"at,omitzero"`
 	To     string    `json:"to,omitempty"`      // a new path to restore to; empty means Path
 	DryRun bool      `json:"dry_run,omitempty"` // return the plan and change nothing
+	// Authorize only checks that the caller may restore. A restore from a snapshot
+	// asks so before it clones the files itself.
+	Authorize bool `json:"authorize,omitempty"`
 	// Partial reports names that cannot be restored in [RestoredFiles.Skipped]. Without
 	// it they fail the call, after all others were restored.
 	Partial bool `json:"-"`
@@ -146,6 +149,9 @@ type RestoredName struct {
 	Type   string `json:"type"`
 	Bytes  uint64 `json:"bytes"`
 	Reason string `json:"reason,omitempty"` // why it is skipped
+	// Source is set for a name that stays in the trash because it may not belong to the
+	// restore. A restore of this path to a new one fetches it.
+	Source string `json:"source,omitempty"`
 }
 
 // FilesystemSnapshot is a point-in-time copy of a filesystem. Bytes and Inodes are

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 // filesystem. It keeps what a backup keeps, and shares the data. Symbolic links are not followed.
 //
 // The copy is built in a directory .clone-… beside dst and then renamed, so dst is whole or not
-// there, and durable on return. An error or a crash may leave that directory.
+// there, and durable on return. An interruption or a crash may leave that directory.
 func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Progress) error {
 	src, dst = path.Clean("/"+src), path.Clean("/"+dst)
 	from, err := snapshotRoot(ctx, fs, snapshot)
@@ -38,7 +39,7 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 		return err
 	}
 	name := path.Base(dst)
-	return staged(ctx, fs, dir.Ino, path.Dir(dst), func(stage machine.Ino) error {
+	return staged(ctx, fs, dir.Ino, path.Dir(dst), func(stage machine.Ino, _ string) error {
 		if err := copyTree(ctx, fs, fs, from, stage, name, p); err != nil {
 			return err
 		}
@@ -47,8 +48,9 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 	})
 }
 
-// staged calls build with a new directory .clone-… in dir, whose path is at. build must leave it empty.
-func staged(ctx context.Context, fs *mount.FS, dir machine.Ino, at string, build func(stage machine.Ino) error) error {
+// staged calls build with a new directory .clone-… in dir, whose path is at. It then removes the directory
+// with what is left in it.
+func staged(ctx context.Context, fs *mount.FS, dir machine.Ino, at string, build func(stage machine.Ino, at string) error) error {
 	name := ".clone-" + rand.Text()[:10]
 	stage, err := fs.Make(ctx, &machine.Make{Dir: dir, Name: name, Type: machine.TypeDir, Mode: private})
 	if err != nil {
@@ -56,16 +58,27 @@ func staged(ctx context.Context, fs *mount.FS, dir machine.Ino, at string, build
 	}
 	// The copy is to have the ACLs of its original, not those of its new place.
 	if _, err = fs.SetXattr(ctx, &machine.SetXattr{Ino: stage.Ino, Name: "system.posix_acl_default", Remove: true}); err == nil {
-		err = build(stage.Ino)
+		err = build(stage.Ino, path.Join(at, name))
 	}
-	if err == nil {
-		temporary := machine.Remover{Process: uint32(os.Getpid()), Creates: true} // no restore is to bring it back
-		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir, Name: name, Directory: true, Remover: temporary})
+	if left := discard(ctx, fs, dir, name); left != nil {
+		return fmt.Errorf("%w; remove the leftover %q", cmp.Or(err, left), path.Join(at, name))
 	}
+	return cmp.Or(err, fs.Sync(ctx))
+}
+
+// discard removes an unfinished copy with all below it, if it exists. No restore brings it back.
+func discard(ctx context.Context, fs *mount.FS, dir machine.Ino, name string) error {
+	a, err := lookup(ctx, fs, dir, name)
+	if err != nil || a == nil {
+		return err
+	}
+	err = eachEntry(ctx, fs, Name{Path: name, Attr: a}, func(x Name) error { return discard(ctx, fs, a.Ino, path.Base(x.Path)) })
 	if err != nil {
-		return fmt.Errorf("%w; remove the leftover %q", err, path.Join(at, name))
+		return err
 	}
-	return fs.Sync(ctx)
+	temporary := machine.Remover{Process: uint32(os.Getpid()), Creates: true}
+	_, err = fs.Remove(ctx, &machine.Remove{Dir: dir, Name: name, Directory: a.Type == machine.TypeDir, Remover: temporary})
+	return err
 }
 
 // Copy copies what a snapshot of one filesystem has at src to a new name in the root of

@@ -25,6 +25,12 @@ const (
 	reasonExists    = "the name is taken"
 	reasonDirectory = "its directory was not restored"
 	reasonGone      = "it has left the trash, or its directory was removed"
+	reasonExpired   = "names may be missing from it, because earlier deletions have left the trash"
+	reasonEarlier   = "it was deleted shortly before, and may be part of the removal"
+	reasonVersion   = "another version of it was deleted first"
+	reasonDatabase  = "its database was not restored"
+	reasonRecovery  = "as a SQLite recovery file, it could undo committed transactions"
+	reasonForeign   = "a SQLite recovery file of another database is at its destination"
 )
 
 // RestoreOptions say what [Catalog.Restore] takes out of the trash.
@@ -50,6 +56,9 @@ type RestoredName struct {
 	Type   machine.Type
 	Bytes  uint64
 	Reason string // why it was skipped
+	// Source is set for a name that was skipped because it may not belong to the restore. It is the
+	// path by which it can be restored alone.
+	Source string
 }
 
 // Restore moves names out of the trash, with the removed directories above them. It replaces nothing: a
@@ -90,12 +99,15 @@ type restoring struct {
 	last     map[machine.Ino]store.Time // when inodes lost their last name
 }
 
-// run takes the steps in waves: level by level, and in each level those that set a directory's time last.
+// run takes the steps in waves, level by level. In each level, recovery files follow their databases,
+// and the steps that set a directory's time come last.
 func (r *restoring) run(ctx context.Context) error {
 	waves := map[int][]*step{}
 	for _, s := range r.steps {
-		wave := 2 * strings.Count(s.path, "/")
+		wave := 3 * strings.Count(s.path, "/")
 		if s.mtime != 0 {
+			wave += 2
+		} else if s.database != "" {
 			wave++
 		}
 		waves[wave] = append(waves[wave], s)
@@ -127,7 +139,7 @@ func (r *restoring) wave(ctx context.Context, steps []*step) error {
 	all.SetLimit(restoreAtOnce)
 	for i, s := range steps {
 		dir := r.dirs[path.Dir(s.path)]
-		if dir == 0 || failed.Err() != nil {
+		if dir == 0 || r.blocked[s.database] || failed.Err() != nil {
 			continue
 		}
 		all.Go(func() error {
@@ -142,6 +154,8 @@ func (r *restoring) wave(ctx context.Context, steps []*step) error {
 	err := all.Wait()
 	for i, s := range steps {
 		switch o := outcomes[i]; {
+		case !o.tried && r.blocked[s.database]:
+			r.skip(s, reasonDatabase)
 		case !o.tried:
 			r.skip(s, reasonDirectory)
 		case o.err != nil:

@@ -20,6 +20,8 @@ type step struct {
 	from  *machine.Removal
 	like  machine.Ino
 	mtime int64 // that the step's directory gets; 0: the current time
+	// database is the destination of the database of a recovery file, which is not restored without it.
+	database string
 }
 
 func (s *step) name(reason string) RestoredName {
@@ -33,19 +35,33 @@ func (s *step) name(reason string) RestoredName {
 type restorePlan struct {
 	RestoreOptions
 	Restored
-	fs    *Filesystem
-	rows  *machine.Client
-	trash []Removed
-	paths *paths
+	*trashListing
+	fs   *Filesystem
+	rows *machine.Client
+
+	byName    map[place][]*Removed     // the deletions of regular files, in their order
+	selected  map[*Removed]bool        // what the options select, before the rules for versions and recovery files
+	databases map[string]*machine.Attr // the planned regular files, by source; any of them may be one
+	doubtful  []doubt
 
 	steps   []*step                // directories before what is in them
 	dirs    map[string]machine.Ino // by destination; 0: a step creates it
-	blocked map[string]bool        // destinations of directories that cannot be restored
+	blocked map[string]bool        // destinations that cannot be restored
+	planned map[string]bool        // destinations of the steps
+}
+
+// doubt is a deletion that stays in the trash and is listed, because it may or may not belong to the restore.
+type doubt struct {
+	*Removed
+	reason string
 }
 
 // planRestore reads the filesystem and changes nothing.
 func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o RestoreOptions) (*restorePlan, error) {
-	p := &restorePlan{RestoreOptions: o, fs: f, rows: rows, dirs: map[string]machine.Ino{"/": machine.Root}, blocked: map[string]bool{}}
+	p := &restorePlan{
+		RestoreOptions: o, fs: f, rows: rows,
+		dirs: map[string]machine.Ino{"/": machine.Root}, blocked: map[string]bool{}, planned: map[string]bool{},
+	}
 	// The lookups recall delegations, so that the trash has what mounts have acknowledged as removed.
 	present, err := p.find(ctx, o.Path)
 	if err == nil && present != nil && present.Type == machine.TypeDir && p.sinceTime() {
@@ -54,7 +70,7 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	if err != nil {
 		return nil, err
 	}
-	p.trash, p.paths, err = listTrash(ctx, rows)
+	p.trashListing, err = listTrash(ctx, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +88,27 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	if err := p.checkDestination(ctx); err != nil {
 		return nil, err
 	}
-	return p, p.place(ctx, chosen)
+	if p.sinceTime() && p.Restored.At < p.horizon && p.wasDirectory(present, chosen) {
+		p.warnOfExpiry()
+	}
+	if err := p.place(ctx, chosen); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// wasDirectory reports whether the path was a directory at the trash's horizon.
+func (p *restorePlan) wasDirectory(present *machine.Attr, chosen []*Removed) bool {
+	was := func(a *machine.Attr) bool { return a != nil && a.Type == machine.TypeDir && !bornAfter(a, p.horizon) }
+	return was(present) || slices.ContainsFunc(chosen, func(x *Removed) bool { return x.Path == p.Path && was(&x.Attr) })
+}
+
+func (p *restorePlan) warnOfExpiry() {
+	p.Skipped = append(p.Skipped, RestoredName{Path: p.To, Type: machine.TypeDir, Reason: reasonExpired})
+}
+
+func (p *restorePlan) destination(x *Removed) string {
+	return path.Join(p.To, strings.TrimPrefix(x.Path, p.Path))
 }
 
 func (p *restorePlan) sinceTime() bool { return !p.RestoreOptions.At.IsZero() }
@@ -98,6 +134,9 @@ func (p *restorePlan) nothingFound(present *machine.Attr) error {
 func (p *restorePlan) checkDestination(ctx context.Context) error {
 	if p.To == p.Path && p.sinceTime() {
 		return nil
+	}
+	if p.To != p.Path && p.To == "/.snapshots" {
+		return &store.Error{Op: "restore to", Kind: store.KindInvalid, Resource: p.To, Hint: "mounts show the snapshots under that name; give --to with another path"}
 	}
 	taken, err := p.find(ctx, p.To)
 	if err != nil {
@@ -145,20 +184,33 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 		}
 		delete(children, dir.Attr.Ino) // a listing of a busy trash can have a directory twice
 	}
-	chosen, began := removalOf(top, tree)
-	p.Restored.At = began
-	p.Left = len(tree) - len(chosen)
-	return chosen, nil
+	r := removalOf(top, tree)
+	p.Restored.At = r.began
+	p.Left = len(tree) - len(r.undone)
+	for _, x := range r.doubtful {
+		p.doubtful = append(p.doubtful, doubt{x, reasonEarlier})
+	}
+	if r.earliest < p.horizon && p.wasDirectory(&top.Attr, nil) {
+		p.warnOfExpiry()
+	}
+	return r.undone, nil
 }
 
 // deletedSince chooses the deletions at and below the path since the time, except those of temporary files.
 func (p *restorePlan) deletedSince(ctx context.Context) (chosen []*Removed, err error) {
 	since := store.Time(max(p.RestoreOptions.At.UnixMilli(), 0))
 	p.Restored.At = since
-	hadEntries := map[machine.Ino]bool{}
+	kept := map[machine.Ino]bool{} // removed directories with more than temporary files below them
 	for i := range p.trash {
-		hadEntries[p.trash[i].Dir] = true
+		if temporary(&p.trash[i], since) {
+			continue
+		}
+		for dir := p.paths.removed[p.trash[i].Dir]; dir != nil && !kept[dir.Attr.Ino]; dir = p.paths.removed[dir.Dir] {
+			kept[dir.Attr.Ino] = true
+		}
 	}
+	var below []*Removed
+	wanted := map[string]bool{p.Path: true} // paths that had more than temporary files
 	for i := range p.trash {
 		x := &p.trash[i]
 		if x.When() < since {
@@ -167,29 +219,34 @@ func (p *restorePlan) deletedSince(ctx context.Context) (chosen []*Removed, err 
 		if err := p.paths.fill(ctx, x); err != nil {
 			return nil, err
 		}
-		switch {
-		case x.Path == p.Path:
-			chosen = append(chosen, x)
-		case !strings.HasPrefix(x.Path, strings.TrimSuffix(p.Path, "/")+"/"):
-		case bornAfter(x, since) && (x.Creates || x.Replaced) && !hadEntries[x.Attr.Ino]:
-			p.Left++ // such as a database's journal, which would undo a transaction
-		default:
+		if x.Path != p.Path && !strings.HasPrefix(x.Path, strings.TrimSuffix(p.Path, "/")+"/") {
+			continue
+		}
+		below = append(below, x)
+		if !temporary(x, since) || kept[x.Attr.Ino] {
+			wanted[x.Path] = true
+		}
+	}
+	for _, x := range below {
+		if wanted[x.Path] {
 			chosen = append(chosen, x)
 		}
 	}
+	p.Left = len(below) - len(chosen)
 	return chosen, nil
 }
 
 // place makes the steps for one version of each path.
 func (p *restorePlan) place(ctx context.Context, chosen []*Removed) error {
+	p.indexFiles()
+	p.selected = map[*Removed]bool{}
+	p.databases = map[string]*machine.Attr{}
 	byPath := map[string][]*Removed{}
 	for _, x := range chosen {
+		p.selected[x] = true
 		byPath[x.Path] = append(byPath[x.Path], x)
 	}
-	at := store.Time(0) // the newest version
-	if p.sinceTime() {
-		at = p.Restored.At
-	}
+	p.Left += len(chosen)
 	passedOver := map[machine.Ino]bool{} // other versions of directories, and those below them
 	for _, from := range slices.Sorted(maps.Keys(byPath)) {
 		all := byPath[from]
@@ -197,18 +254,62 @@ func (p *restorePlan) place(ctx context.Context, chosen []*Removed) error {
 		for _, x := range all {
 			passedOver[x.Attr.Ino] = true
 		}
-		p.Left += len(all)
 		if len(versions) == 0 {
 			continue
 		}
-		x := versionAt(versions, at)
+		slices.SortStableFunc(versions, compareRemovals)
+		withheld, err := p.withholdRecoveryFile(ctx, versions[len(versions)-1])
+		if err != nil {
+			return err
+		}
+		if withheld {
+			continue
+		}
+		x := p.pickVersion(versions)
 		delete(passedOver, x.Attr.Ino)
 		p.Left--
-		if err := p.add(ctx, &step{path: path.Join(p.To, strings.TrimPrefix(from, p.Path)), from: &x.Removal}); err != nil {
+		if err := p.addWithRecoveryFiles(ctx, x); err != nil {
 			return err
 		}
 	}
 	p.keepMtimes(chosen)
+	return p.listDoubtful(ctx)
+}
+
+// pickVersion picks one of the deletions of a path, which are in their order. A restore by time takes the
+// first that was more than an edit or a temporary file, so that a later time selects a later one.
+func (p *restorePlan) pickVersion(versions []*Removed) *Removed {
+	newest := versions[len(versions)-1]
+	deleted := slices.DeleteFunc(slices.Clone(versions), func(x *Removed) bool { return x.Replaced || temporary(x, p.Restored.At) })
+	if !p.sinceTime() || len(deleted) == 0 {
+		return newest
+	}
+	if len(deleted) > 1 {
+		p.doubtful = append(p.doubtful, doubt{deleted[len(deleted)-1], reasonVersion})
+	}
+	return deleted[0]
+}
+
+// listDoubtful lists each doubtful path once, and nothing below it.
+func (p *restorePlan) listDoubtful(ctx context.Context) error {
+	slices.SortStableFunc(p.doubtful, func(a, b doubt) int { return strings.Compare(a.Path, b.Path) })
+	listed := map[string]bool{}
+	for _, d := range p.doubtful {
+		to := p.destination(d.Removed)
+		if d.reason == reasonEarlier {
+			database, err := p.databaseOf(ctx, d.Removed)
+			if err != nil {
+				return err
+			}
+			if p.planned[to] || database != nil { // it was superseded, or has a rule of its own
+				continue
+			}
+		}
+		if !listed[d.Path] && !listed[path.Dir(d.Path)] {
+			p.Skipped = append(p.Skipped, RestoredName{Path: to, Type: d.Attr.Type, Bytes: d.Attr.Mapped, Reason: d.reason, Source: d.Path})
+		}
+		listed[d.Path] = true
+	}
 	return nil
 }
 
@@ -229,6 +330,7 @@ func (p *restorePlan) add(ctx context.Context, s *step) error {
 		return err
 	case taken == nil:
 		p.steps = append(p.steps, s)
+		p.planned[s.path] = true
 		if isDir {
 			p.dirs[s.path] = 0
 		}

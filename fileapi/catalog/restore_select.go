@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -19,6 +20,8 @@ const (
 	// unknownPause is the longest pause between the processes of one removal, and within a removal
 	// whose process is unknown.
 	unknownPause = 10 * time.Second
+	// removalBatch is the number of names after which Go's os.RemoveAll lists a directory again.
+	removalBatch = 1024
 )
 
 // run is a series of deletions by one process, the last one first.
@@ -32,11 +35,33 @@ func (r run) routine() bool {
 	return !slices.ContainsFunc(r, func(x *Removed) bool { return !x.Creates })
 }
 
-// bulk reports whether the run is more than the deletion of a single name.
-func (r run) bulk() bool { return len(r) > 1 && !r.routine() }
+// trees counts the deletions in directories that the run has left in place: one for each argument of an `rm -r`.
+func (r run) trees() (n int) {
+	removed := map[machine.Ino]bool{}
+	for _, x := range r {
+		removed[x.Attr.Ino] = true
+	}
+	for _, x := range r {
+		if !removed[x.Dir] {
+			n++
+		}
+	}
+	return n
+}
 
 func (r run) hasFiles() bool {
 	return slices.ContainsFunc(r, func(x *Removed) bool { return x.Attr.Type != machine.TypeDir })
+}
+
+// onlyHidden reports whether all that the run has deleted from a directory is hidden from `rm dir/*`.
+func (r run) onlyHidden(dir machine.Ino) bool {
+	return !slices.ContainsFunc(r, func(x *Removed) bool { return x.Dir == dir && !strings.HasPrefix(x.Name, ".") })
+}
+
+// place is a name in a directory.
+type place struct {
+	dir  machine.Ino
+	name string
 }
 
 // compareRemovals orders two deletions: exactly if one mount has numbered both, else by the clocks.
@@ -49,16 +74,32 @@ func compareRemovals(a, b *Removed) int {
 
 func pause(from, to *Removed) time.Duration { return to.When().Std().Sub(from.When().Std()) }
 
+func sameProcess(a, b *Removed) bool { return a.Session == b.Session && a.Process == b.Process }
+
 // bornAfter reports whether an inode did not exist at a time.
-func bornAfter(x *Removed, at store.Time) bool {
-	return time.Duration(x.Attr.Btime).Milliseconds() > int64(at)
+func bornAfter(a *machine.Attr, at store.Time) bool {
+	return time.Duration(a.Btime).Milliseconds() > int64(at)
 }
 
-// removalOf returns the deletions that a restore of top undoes, and when the first of them was. tree has
-// top and all that was ever deleted below it, the oldest first.
-func removalOf(top *Removed, tree []*Removed) (undone []*Removed, began store.Time) {
+// temporary reports whether a file was created after a time, and then replaced or cleaned up by a program.
+func temporary(x *Removed, since store.Time) bool {
+	return bornAfter(&x.Attr, since) && (x.Creates || x.Replaced)
+}
+
+// removal is the deletions that make up the removal of a file or a tree.
+type removal struct {
+	undone   []*Removed
+	doubtful []*Removed // earlier ones that may be part of it
+	began    store.Time // with the first of undone
+	earliest store.Time // at which it can have begun, if its first deletions have left the trash
+}
+
+// removalOf finds the removal of top. tree has top and all that was ever deleted below it, the oldest first.
+func removalOf(top *Removed, tree []*Removed) removal {
 	runs := runsOf(top, tree)
-	own := slices.IndexFunc(runs, func(r run) bool { return slices.Contains(r, top) })
+	i := slices.IndexFunc(runs, func(r run) bool { return slices.Contains(r, top) })
+	own := runs[i]
+	runs = slices.Delete(runs, i, i+1)
 	first := top
 	member := map[*Removed]bool{}
 	join := func(r run) {
@@ -69,30 +110,40 @@ func removalOf(top *Removed, tree []*Removed) (undone []*Removed, began store.Ti
 			first = r.first()
 		}
 	}
-	join(runs[own])
+	join(own)
 	// If the last process found no file, others have emptied the directory, as in `rm dir/*; rmdir dir`.
-	emptiedByOthers := !runs[own].hasFiles()
-	sawBulk := false
-	for _, r := range slices.Delete(runs, own, own+1) {
-		switch {
+	// That is a series of processes with one tree each, or of processes with several.
+	emptiedByOthers := !own.hasFiles() || own.onlyHidden(top.Attr.Ino)
+	several := own.hasFiles()
+	joining := emptiedByOthers
+	var out removal
+	for _, r := range runs {
+		switch gap := pause(r.last(), first); {
+		case r.routine():
 		case compareRemovals(r.last(), first) > 0: // it ran at the same time
-			if r.bulk() {
+			if len(r) > 1 {
 				join(r)
 			}
-		case emptiedByOthers && pause(r.last(), first) <= unknownPause && !r.routine() && (r.bulk() || !sawBulk):
+		case joining && gap <= unknownPause && (r.trees() > 1 || !several):
 			join(r)
-			sawBulk = sawBulk || r.bulk() && r.hasFiles()
-		default:
-			emptiedByOthers = false
+			several = several || r.trees() > 1 && r.hasFiles()
+		case gap > processPause:
+		case emptiedByOthers, top.Process == 0, sameProcess(r.last(), top) && len(r) >= removalBatch/2:
+			joining = false
+			out.doubtful = append(out.doubtful, r...)
 		}
 	}
-	began = first.When()
+	out.began = first.When()
+	out.earliest = out.began - min(out.began, store.Time(unknownPause.Milliseconds()))
+	if !emptiedByOthers && first.Listed != 0 {
+		out.earliest = out.began - min(out.began, store.Time((first.Step-first.Listed)/1000)) // steps count microseconds
+	}
 	for _, x := range tree {
-		if member[x] || compareRemovals(x, first) > 0 && !bornAfter(x, began) {
-			undone = append(undone, x)
+		if member[x] || compareRemovals(x, first) > 0 && !bornAfter(&x.Attr, out.began) {
+			out.undone = append(out.undone, x)
 		}
 	}
-	return undone, began
+	return out
 }
 
 // runsOf divides deletions into runs, the one that ended last first.
@@ -130,14 +181,7 @@ func splitRuns(all []*Removed, top machine.Ino) (runs []run) {
 	if all[0].Process == 0 {
 		longest = unknownPause
 	}
-	listed := uint64(0) // when the process began the pass over top that emptied it
-	if i := slices.IndexFunc(all, func(x *Removed) bool { return x.Dir == top }); i >= 0 {
-		listed = all[i].Listed
-	}
-	type place struct {
-		dir  machine.Ino
-		name string
-	}
+	listed := passOver(all, top)
 	seen := map[place]*Removed{}
 	start := 0
 	for i, x := range all {
@@ -160,14 +204,27 @@ func splitRuns(all []*Removed, top machine.Ino) (runs []run) {
 	return append(runs, all[start:])
 }
 
-// versionAt picks one of the deletions of a path, which are in the order of the trash: the version
-// that existed at a time, or else the newest.
-func versionAt(versions []*Removed, at store.Time) *Removed {
-	slices.SortStableFunc(versions, compareRemovals)
-	for _, x := range versions {
-		if !bornAfter(x, at) {
-			return x
+// passOver returns the step at which a process began the pass over a directory that emptied it, or 0.
+// all has its deletions, the last one first.
+func passOver(all []*Removed, dir machine.Ino) (listed uint64) {
+	deleted := map[uint64]int{} // by listing
+	for _, x := range all {
+		if x.Dir == dir {
+			deleted[x.Listed]++
 		}
 	}
-	return versions[len(versions)-1]
+	for i, x := range all {
+		switch {
+		case x.Dir != dir:
+		case x.Listed == 0:
+			return listed
+		case listed == 0, x.Listed == listed:
+			listed = x.Listed
+		case deleted[x.Listed] == removalBatch && pause(x, all[i-1]) <= processPause:
+			listed = x.Listed
+		default:
+			return listed
+		}
+	}
+	return listed
 }

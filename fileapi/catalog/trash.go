@@ -45,36 +45,43 @@ func (c *Catalog) EmptyTrash(ctx context.Context, f *Filesystem) error {
 
 // Trash lists what can be restored, the oldest first.
 func (c *Catalog) Trash(ctx context.Context, f *Filesystem) ([]Removed, error) {
-	all, p, err := listTrash(ctx, c.Rows(f))
+	t, err := listTrash(ctx, c.Rows(f))
 	if err != nil {
 		return nil, err
 	}
-	for i := range all {
-		if err := p.fill(ctx, &all[i]); err != nil {
+	for i := range t.trash {
+		if err := t.paths.fill(ctx, &t.trash[i]); err != nil {
 			return nil, err
 		}
 	}
-	return all, nil
+	return t.trash, nil
 }
 
-// listTrash returns the trash without paths, and what finds them.
-func listTrash(ctx context.Context, rows *machine.Client) ([]Removed, *paths, error) {
-	p := &paths{rows: rows, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
-	var all []Removed
+// trashListing is what a trash holds.
+type trashListing struct {
+	trash   []Removed // without paths
+	paths   *paths
+	horizon store.Time // what was deleted earlier may have left the trash
+}
+
+func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error) {
+	t := &trashListing{paths: &paths{rows: rows, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}}
 	for after := (&machine.Removal{}); ; {
 		page, err := rows.Trash(ctx, after, machine.MaxPage)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		for i := range page.List {
 			after = &page.List[i]
-			all = append(all, Removed{Removal: *after})
+			t.trash = append(t.trash, Removed{Removal: *after})
 			if after.Attr.Type == machine.TypeDir {
-				p.removed[after.Attr.Ino] = after
+				t.paths.removed[after.Attr.Ino] = after
 			}
 		}
 		if page.End {
-			return all, p, nil
+			expired := max(time.Now().UnixMilli()-int64(page.Keep), 0)
+			t.horizon = max(page.Emptied, store.Time(expired))
+			return t, nil
 		}
 	}
 }

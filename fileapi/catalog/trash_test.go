@@ -237,7 +237,13 @@ func TestRestoreUndoesOneRemoval(t *testing.T) {
 			want := s.tree("/d")
 			delete(want, "old")
 			remove(s)
-			require.Equal(t, 1, s.restore(RestoreOptions{Path: "/d"}).Left)
+			r := s.restore(RestoreOptions{Path: "/d"})
+			require.Equal(t, 1, r.Left)
+			if name == "rm -r of the contents, then rmdir" || name == "unknown processes" {
+				require.Equal(t, []string{"/d/old"}, pathsOf(r.Skipped), "it may have been part of the removal")
+			} else {
+				require.Empty(t, r.Skipped)
+			}
 			require.Equal(t, want, s.tree("/d"))
 		})
 	}
@@ -312,6 +318,7 @@ func TestRestoreToAnotherPath(t *testing.T) {
 		s.restoreFails(RestoreOptions{Path: "/d"}, store.KindExists)
 		s.restoreFails(RestoreOptions{Path: "/d", To: "/d/x"}, store.KindExists)
 		s.restoreFails(RestoreOptions{Path: "/d", To: "/no/d"}, store.KindNotFound)
+		s.restoreFails(RestoreOptions{Path: "/d", To: "/.snapshots"}, store.KindInvalid)
 		s.restore(RestoreOptions{Path: "/d", To: "/d.old"})
 		require.Equal(t, want, s.tree("/d.old"))
 

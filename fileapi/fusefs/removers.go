@@ -11,13 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
-const (
-	// maxListings bounds each of the two generations of [removers].
-	maxListings = 8192
-	// removalBatch is the number of removals after which a process that lists a directory again is
-	// taken to continue. Go's os.RemoveAll starts over after every 1,024 names.
-	removalBatch = 1000
-)
+// maxListings bounds each of the two generations of [removers].
+const maxListings = 8192
 
 // removers remembers which process has listed which directory. A recursive removal begins by
 // listing its directory, so a restore can tell it from what the same process deleted before.
@@ -35,8 +30,7 @@ type lister struct {
 
 type listing struct {
 	step    uint64
-	removed int  // names, since the directory was last listed
-	creates bool // a file, since then
+	creates bool // a file, since the directory was last listed
 }
 
 // list records that a process begins to list a directory.
@@ -44,10 +38,7 @@ func (r *removers) list(process uint32, dir machine.Ino) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.listingLocked(lister{process, dir})
-	if l.step == 0 || l.removed < removalBatch {
-		l.step = r.nextLocked()
-	}
-	l.removed = 0
+	l.step = r.nextLocked()
 	l.creates = false
 }
 
@@ -66,7 +57,6 @@ func (r *removers) remove(process uint32, dir machine.Ino) machine.Remover {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.listingLocked(lister{process, dir})
-	l.removed++
 	return machine.Remover{Process: process, Step: r.nextLocked(), Listed: l.step, Creates: l.creates}
 }
 

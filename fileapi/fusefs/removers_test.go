@@ -41,16 +41,3 @@ func TestRestoreLeavesOutWhatWasDeletedJustBefore(t *testing.T) {
 		}
 	}
 }
-
-func TestRemoverThatListsAgainAfterABatchContinues(t *testing.T) {
-	var r removers
-	r.list(1, 2)
-	first := r.remove(1, 2).Listed
-	for range removalBatch {
-		r.remove(1, 2)
-	}
-	r.list(1, 2)
-	require.Equal(t, first, r.remove(1, 2).Listed)
-	r.list(1, 2)
-	require.Greater(t, r.remove(1, 2).Listed, first)
-}

@@ -29,6 +29,9 @@ func (n Ino) Past() bool { return n&pastBit != 0 }
 // directory dir was. It is in no listing; a mount leads there.
 func SnapshotsOf(dir Ino) Ino { return pastBit | listBit | dir }
 
+// Present returns the number that an inode of a snapshot has outside it, given the snapshot's root.
+func (n Ino) Present(root Ino) Ino { return Ino((n.high()-root.high())&slotMask)<<lowBits | n&lowMask }
+
 func (n Ino) high() uint32 { return uint32(n >> lowBits) }
 
 func readOnly(n Ino) error { return refuse(store.KindDenied, ReasonReadOnly, "%v", n) }

@@ -37,6 +37,8 @@ type Trash struct {
 	Keep uint64 // see [SetTrash]
 	List []Removal
 	End  bool // there is no more
+	// Emptied is when the trash was last emptied; 0: never, or a node of an older release has replied.
+	Emptied store.Time
 
 	detailed bool // it is the reply to askRemovals
 }
@@ -54,6 +56,9 @@ func (t *Trash) wire(c *wire.Coder) {
 		}
 	})
 	c.Bool(&t.End)
+	if t.detailed {
+		wire.Uvarint(c, &t.Emptied)
+	}
 }
 
 // askTrash is the askRemovals of nodes before cluster version 4. It lists last names only.
@@ -91,7 +96,7 @@ func (v view) trashPage(from []byte, most int, detailed bool) (*Trash, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Trash{Keep: t.keep, End: true, detailed: detailed}
+	out := &Trash{Keep: t.keep, End: true, Emptied: t.emptied, detailed: detailed}
 	size := 0
 	return out, v.eachIndexed(colTrash, from, func(suffix, value []byte) (bool, error) {
 		if len(out.List) == most || size > pageBytes {

@@ -36,10 +36,15 @@ func addsNothing(command any) bool {
 	return false
 }
 
-// AsksSpace reports whether a query is that of [Client.Space] or [Client.SpaceAt].
+// AsksSpace reports whether a query is that of [Client.SpaceAt], or of [Client.Space] outside a snapshot.
 func AsksSpace(query []byte) bool {
-	_, op := open(query)
-	return op == querySpace || op == querySpaceAt
+	c, op := open(query)
+	if op != querySpace {
+		return op == querySpaceAt
+	}
+	var x askSpace
+	x.wire(c)
+	return !x.Dir.Past()
 }
 
 // LimitSpace returns the reply to a query of [Client.Space] with a limit that leaves at

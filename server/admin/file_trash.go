@@ -87,6 +87,9 @@ func (s *Server) restoreFile(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if q.Authorize {
+		return client.RestoredFiles{}, nil
+	}
 	done, err := c.Restore(r.Context(), f, catalog.RestoreOptions{Path: q.Path, To: q.To, At: q.At, DryRun: q.DryRun})
 	if err != nil {
 		return nil, err
@@ -109,7 +112,7 @@ func (s *Server) restoreFile(r *http.Request) (any, error) {
 func restoredNames(all []catalog.RestoredName) []client.RestoredName {
 	var out []client.RestoredName
 	for _, x := range all {
-		out = append(out, client.RestoredName{Path: x.Path, Type: x.Type.String(), Bytes: x.Bytes, Reason: x.Reason})
+		out = append(out, client.RestoredName{Path: x.Path, Type: x.Type.String(), Bytes: x.Bytes, Reason: x.Reason, Source: x.Source})
 	}
 	return out
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
@@ -32,8 +33,9 @@ removal began, without the files that were deleted earlier.
 directory that still exists. --snapshot restores the names that are missing at or
 below PATH from a snapshot, and shares their data with it.
 
-Existing files are never replaced. Names that cannot be restored are listed, and the
-exit code is then 1.`,
+Existing files are never replaced, and SQLite's recovery files come back only with
+their database. Names that cannot be restored, or that may not belong to the removal,
+are listed, and the exit code is then 1.`,
 		Example: `  cairn fs restore home /alice/photos
   cairn fs restore home /alice --at 15m --dry-run
   cairn fs restore home /alice/thesis --snapshot nightly --to /alice/thesis.old`,
@@ -74,10 +76,24 @@ func (o *fsRestoreOptions) run(ctx context.Context, name, path string) error {
 		o.print(r)
 	}
 	if err == nil && len(r.Skipped) > 0 {
-		fmt.Fprintf(o.err, "%d names cannot be restored; if a name is taken, rename what has it or restore it with --to\n", len(r.Skipped))
+		fmt.Fprintf(o.err, "%d names were skipped; if a name is taken, rename what has it or restore it with --to\n", len(r.Skipped))
+		o.printFetchCommands(name, r.Skipped)
 		return silentError{exitFailed}
 	}
 	return err
+}
+
+// printFetchCommands shows how to get the names that may not belong to the restore. They get new names,
+// because under its own a recovery file would change its database.
+func (o *fsRestoreOptions) printFetchCommands(fs string, skipped []client.RestoredName) {
+	heading := "to fetch those that may belong to the restore:\n"
+	for _, x := range skipped {
+		if x.Source == "" {
+			continue
+		}
+		fmt.Fprintf(o.err, "%s  cairn fs restore %s %s --to %s\n", heading, shellQuote(fs), plain(shellQuote(x.Source)), plain(shellQuote(x.Path+".restored")))
+		heading = ""
+	}
 }
 
 func (o *fsRestoreOptions) fromTrash(ctx context.Context, name, path string) (*client.RestoredFiles, error) {
@@ -104,6 +120,10 @@ func (o *fsRestoreOptions) fromSnapshot(ctx context.Context, name, path string) 
 	if err := o.connect(ctx); err != nil {
 		return nil, err
 	}
+	_, err = o.api.RestoreFile(ctx, f.ID, client.RestoreFileRequest{Path: path, To: o.to, Authorize: true})
+	if err != nil && exitCode(err) != exitUsage { // a node of an older release does not know the field
+		return nil, err
+	}
 	out := &client.RestoredFiles{}
 	return out, o.atSnapshot(ctx, f, o.snapshot, "", func(s *client.FilesystemSnapshot) error {
 		return o.session(ctx, f, func(fs *mount.FS) error {
@@ -111,21 +131,26 @@ func (o *fsRestoreOptions) fromSnapshot(ctx context.Context, name, path string) 
 			if err != nil {
 				return err
 			}
-			*out = client.RestoredFiles{Inodes: len(plan.Names), At: s.Created, Skipped: snapshotNames(plan.Taken, "the name is taken, and differs from the snapshot")}
 			if o.dryRun {
-				out.Plan = snapshotNames(plan.Names, "")
-				return nil
+				out.Plan = snapshotNames(plan.Names())
+			} else {
+				defer o.follow("restore")()
+				err = plan.Run(ctx, &o.progress, func(ctx context.Context, dir string, quota machine.Usage) error {
+					return o.api.UpdateFileLimits(ctx, f.ID, client.FileLimitsUpdate{Path: dir, MaxBytes: &quota.Bytes, MaxInodes: &quota.Inodes})
+				})
 			}
-			defer o.follow("restore")()
-			return plan.Run(ctx, &o.progress)
+			out.Inodes = len(plan.Names())
+			out.At = s.Created
+			out.Skipped = snapshotNames(plan.Skipped)
+			return err
 		})
 	})
 }
 
-func snapshotNames(all []backup.Name, reason string) []client.RestoredName {
+func snapshotNames(all []backup.Name) []client.RestoredName {
 	var out []client.RestoredName
 	for _, x := range all {
-		out = append(out, client.RestoredName{Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Reason: reason})
+		out = append(out, client.RestoredName{Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Reason: x.Reason})
 	}
 	return out
 }
