@@ -15,6 +15,7 @@ import (
 // Why a name is skipped.
 const (
 	reasonTaken    = "the name is taken, and differs from the snapshot"
+	reasonSpace    = "it exceeds a quota or the free space"
 	reasonRecovery = "as a SQLite recovery file, it could undo committed transactions"
 	reasonForeign  = "a SQLite recovery file of another state of it is at its destination"
 )

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path"
 	"strconv"
@@ -96,7 +95,7 @@ func (r *Restore) copyOrSkip(ctx context.Context, w *walker, to *builder, name s
 			delete(to.links, x.Attr.Ino)
 		}
 	})
-	r.skipAll(n, err)
+	r.skipAll(n, reasonSpace)
 	for _, x := range append([]*node{n}, n.recovery...) {
 		if err := discard(ctx, r.fs, dir, name+x.below(n)); err != nil {
 			return err
@@ -124,13 +123,9 @@ func (r *Restore) copy(ctx context.Context, w *walker, to *builder, name string,
 	return w.emit(ctx, &record{kind: kindEnd})
 }
 
-// skipAll skips a node and all that depends on it, for the store's error in err.
-func (r *Restore) skipAll(n *node, err error) {
-	var cause *store.Error
-	if errors.As(err, &cause) {
-		err = cause
-	}
-	n.visit(func(x *node) { r.skip(x.Name, err.Error()) })
+// skipAll skips a node and all that depends on it.
+func (r *Restore) skipAll(n *node, reason string) {
+	n.visit(func(x *node) { r.skip(x.Name, reason) })
 	n.skipped = true
 }
 
@@ -165,9 +160,12 @@ func (r *Restore) publish(ctx context.Context, stage machine.Ino, name string, g
 			break
 		}
 		_, err := r.fs.Rename(ctx, &machine.Rename{Dir: stage, Name: name + n.below(g.node), ToDir: g.dir, ToName: path.Base(n.Path), NoReplace: true})
-		if store.Is(err, store.KindNoSpace) || store.Is(err, store.KindExists) {
-			r.skipAll(n, err)
-		} else if err != nil {
+		switch {
+		case store.Is(err, store.KindNoSpace):
+			r.skipAll(n, reasonSpace)
+		case store.Is(err, store.KindExists):
+			r.skipAll(n, reasonTaken)
+		case err != nil:
 			return err
 		}
 	}
