@@ -14,6 +14,12 @@ import (
 
 // GetAttr is stat.
 func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
+	if s := b.pages.shrinking(in.Pid); s != nil {
+		return b.answerShrink(cancel, &in.InHeader, s, out)
+	}
+	if in.Flags()&fuse.FUSE_GETATTR_FH != 0 { // read(2) begins so
+		b.pages.reader(b.inode(in.NodeId), in.Pid)
+	}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		fresh := b.fs.Fresh(b.inode(in.NodeId), in.Pid)
 		if b.node(b.inode(in.NodeId)) != in.NodeId {

@@ -24,6 +24,7 @@ type connection struct {
 	protocol *fuse.ProtocolServer
 	log      *slog.Logger
 	open     *handles
+	pages    *pages
 	init     []byte // what the kernel asked first, with what both sides have agreed on
 
 	device *os.File        // answers and notices are written there
@@ -44,7 +45,7 @@ type connection struct {
 // newConnection returns a connection that is paused. It takes over the device, also if it fails.
 func newConnection(b *bridge, device *os.File, o *fuse.MountOptions) (*connection, error) {
 	c := &connection{
-		protocol: fuse.NewProtocolServer(b, o), log: b.log, open: &b.open, device: device,
+		protocol: fuse.NewProtocolServer(b, o), log: b.log, open: &b.open, pages: &b.pages, device: device,
 		cut: make(chan struct{}), asked: make(map[uint64]*message), paused: true,
 	}
 	var err error
@@ -191,6 +192,9 @@ func (c *connection) serve(m *message) {
 	defer m.free()
 	if m.header().Opcode == opRelease { // until it is answered it may be resent, so its place stays taken
 		defer c.open.remove((*fuse.ReleaseIn)(unsafe.Pointer(m.header())).Fh)
+	}
+	if op := m.header().Opcode; op == opRead || op == opWrite {
+		defer c.pages.answered(m.header().Unique)
 	}
 	var n int
 	if m.resent() {

@@ -18,7 +18,8 @@
 // Pages are dropped before attributes show another host's change (pages.go), and when a file is opened,
 // unless [mount.File.Kept] says that they are right. For what is mapped, the kernel is told
 // what has changed elsewhere. No read waits for that: the kernel takes the locks
-// of pages to forget them, and holds these for reads.
+// of pages to forget them, and holds these for reads. The zeros that pad a cached page never come to lie
+// below the kernel's size of the file: see padding.go and shrink.go.
 //
 // The one exception is a directory's attributes, which are good for two ticks of the
 // kernel's clock. Whoever comes by a path asks for them anew all the same; but a process that
@@ -50,7 +51,7 @@
 //
 // The kernel does not pass syncfs(2) on; [Mounted.Drain] stands in for it before an unmount.
 // FUSE has no FICLONE; copy_file_range shares data all the same.
-// The groups of callers, and whether a signal is killing them, are read from /proc: a
+// The groups of callers, their descriptors, and whether they run or are being killed, are read from /proc: a
 // mount in a container needs the process ids of its host.
 //
 // # When the process dies

@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 )
 
 // maxCopy is the most that an answer can say was copied.
@@ -14,12 +15,29 @@ const maxCopy = 1 << 31
 // Read reads into the buffer that goes to the kernel.
 func (b *bridge) Read(cancel <-chan struct{}, in *fuse.ReadIn, p []byte) (fuse.ReadResult, fuse.Status) {
 	h, n := b.open.get(in.Fh), 0
-	b.pages.read(h.ino)
-	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
-		n, err = h.Read(ctx, p, int64(in.Offset))
-		return err
-	})
-	return fuse.ReadResultData(p[:n]), status
+	cached := in.ReadFlags&fuse.READ_LOCKOWNER == 0 // as in Write
+	if cached {
+		b.pages.reader(h.ino, in.Pid)
+	}
+	for {
+		b.pages.read(h.ino)
+		began := b.pages.begin(in.Pid)
+		status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
+			n, err = h.Read(ctx, p, int64(in.Offset))
+			return err
+		})
+		if !status.Ok() || !cached {
+			return fuse.ReadResultData(p[:n]), status
+		}
+		switch b.pages.filled(h.ino, in, n, began) {
+		case readAnswer:
+			return fuse.ReadResultData(p[:n]), fuse.OK
+		case readFail:
+			return fuse.ReadResultData(nil), fuse.EINTR
+		case readRestart:
+			return fuse.ReadResultData(nil), statusRestart
+		}
+	}
 }
 
 // Write writes what came from the kernel. If a part was written, the rest is the
@@ -33,6 +51,8 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	direct := in.WriteFlags&fuse.WRITE_LOCKOWNER != 0 // only a write that bypasses the page cache names its lock owner
 	if direct {
 		b.pages.bypass(h.ino)
+	} else {
+		b.pages.writer(h.ino, in.Pid)
 	}
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		if n, err = h.Write(ctx, p, off); n > 0 {
@@ -40,13 +60,16 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 		}
 		return err
 	})
+	if n == 0 || in.WriteFlags&fuse.WRITE_CACHE != 0 {
+		return uint32(n), status
+	}
 	switch {
-	case n == 0, in.WriteFlags&fuse.WRITE_CACHE != 0:
 	case !direct:
 		b.pages.wrote(h.ino, int64(in.Offset), in.Pid)
 	case off < 0 || off%int64(os.Getpagesize()) != 0: // only a write that starts inside a page can follow a partial one
-		b.kernel.forgetTail(in.NodeId, int64(in.Offset))
+		b.pages.dropTail(h.ino, in.Offset)
 	}
+	b.pages.unpad(h.ino, in, n, direct)
 	return uint32(n), status
 }
 
@@ -59,7 +82,11 @@ func (b *bridge) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 func (b *bridge) Fallocate(cancel <-chan struct{}, in *fuse.FallocateIn) fuse.Status {
 	h := b.open.get(in.Fh)
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
-		return h.Allocate(ctx, int64(in.Offset), int64(in.Length), in.Mode)
+		err := h.Allocate(ctx, int64(in.Offset), int64(in.Length), in.Mode)
+		if err == nil && in.Mode&unix.FALLOC_FL_KEEP_SIZE == 0 {
+			b.pages.grew(h.ino, in.Offset+in.Length)
+		}
+		return err
 	})
 }
 
@@ -79,6 +106,7 @@ func (b *bridge) CopyFileRange(cancel <-chan struct{}, in *fuse.CopyFileRangeIn)
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		n, err = from.Copy(ctx, to.File, int64(in.OffIn), int64(in.OffOut), int64(min(in.Len, maxCopy)))
 		if n > 0 {
+			b.pages.grew(to.ino, in.OffOut+uint64(n))
 			return nil
 		}
 		return err

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // The kernel leaves the page cache alone when a FUSE file is locked or unlocked. The notices in this
@@ -28,23 +30,21 @@ func (c *connection) writePages(node uint64) bool {
 // refresh makes the kernel show what earlier holders of a lock have written. It also tells it the
 // size, from which it computes the file offset after an append without asking.
 func (b *bridge) refresh(cancel <-chan struct{}, in *fuse.InHeader) fuse.Status {
-	size := uint64(0)
+	n := b.inode(in.NodeId)
+	b.pages.reader(n, in.Pid)
+	began := b.pages.begin(in.Pid)
+	var a *machine.Attr
 	// The lock is held whatever comes of this, and a read would meet the same error.
-	_ = b.do(in, cancel, func(ctx context.Context) error {
-		a, err := b.fs.Attr(ctx, b.inode(in.NodeId))
-		if err == nil {
-			size = a.Size
-		}
+	status := b.do(in, cancel, func(ctx context.Context) (err error) {
+		a, err = b.fs.Attr(ctx, n)
 		return err
 	})
-	node := in.NodeId
-	done := b.kernel.unlessPaused(func() {
-		b.kernel.dropPages(node, 0) // first, or the zeros after the old end would become readable
-		if size > 0 {
-			b.kernel.extend(node, size)
-			b.kernel.dropPages(node, int64(size-1))
+	done := b.kernel.writePages(in.NodeId)
+	if done && status.Ok() {
+		if f := b.pages.claim(a, began, true); f != nil {
+			done = b.pages.refresh(f, a, began)
 		}
-	})
+	}
 	if !done {
 		return statusRestart
 	}
@@ -91,11 +91,14 @@ func (c *connection) unlessPaused(send func()) bool {
 			return true
 		case <-tick:
 		}
-		c.mu.Lock()
-		paused := c.paused
-		c.mu.Unlock()
-		if paused {
+		if c.isPaused() {
 			return false
 		}
 	}
+}
+
+func (c *connection) isPaused() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.paused
 }

@@ -24,13 +24,6 @@ func (c *connection) forget(b *bridge) func(mount.Change) {
 	}
 }
 
-// forgetTail drops the cached pages of a file from an offset on. An append bypasses the page cache,
-// and its answer moves the end of the file. Readers would then get the zeros that fill the cached
-// last page, so this must come before the answer.
-func (c *connection) forgetTail(node uint64, off int64) {
-	c.unlessPaused(func() { c.dropPages(node, off) })
-}
-
 // cached reports whether the kernel has a node. It asks with a notice that only drops the node's
 // attributes, takes no lock, and fails for an unknown node.
 func (c *connection) cached(node uint64) bool {

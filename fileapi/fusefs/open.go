@@ -14,7 +14,7 @@ import (
 // opened gives the kernel an open file. One that appends passes the page cache by, as
 // the kernel would put the bytes where it believes the end is; one with O_DIRECT does so
 // that writes go on side by side.
-func (b *bridge) opened(f mount.File, n machine.Ino, flags uint32, out *fuse.OpenOut) {
+func (b *bridge) opened(f mount.File, n machine.Ino, flags, thread uint32, out *fuse.OpenOut) {
 	out.Fh = b.open.add(&handle{File: f, ino: n, writable: flags&syscall.O_ACCMODE != syscall.O_RDONLY})
 	b.pages.opened(n)
 	if flags&syscall.O_TRUNC != 0 {
@@ -22,8 +22,13 @@ func (b *bridge) opened(f mount.File, n machine.Ino, flags uint32, out *fuse.Ope
 	}
 	if flags&(syscall.O_APPEND|syscall.O_DIRECT) != 0 {
 		out.OpenFlags = fuse.FOPEN_DIRECT_IO | fuse.FOPEN_PARALLEL_DIRECT_WRITES
-	} else if f.Kept() {
+		return
+	}
+	if f.Kept() {
 		out.OpenFlags = fuse.FOPEN_KEEP_CACHE
+	}
+	if flags&syscall.O_ACCMODE != syscall.O_RDONLY {
+		b.pages.writer(n, thread)
 	}
 }
 
@@ -33,7 +38,7 @@ func (b *bridge) Open(cancel <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		f, err := b.fs.Open(ctx, &who, n, in.Flags)
 		if err == nil {
-			b.opened(f, n, in.Flags, out)
+			b.opened(f, n, in.Flags, in.Pid, out)
 		}
 		return err
 	})
@@ -51,7 +56,7 @@ func (b *bridge) Create(cancel <-chan struct{}, in *fuse.CreateIn, name string, 
 		m, f, err := b.fs.Create(ctx, x, in.Flags)
 		if err == nil {
 			b.enter(&out.EntryOut, &m.Attr, began)
-			b.opened(f, m.Ino, in.Flags, &out.OpenOut)
+			b.opened(f, m.Ino, in.Flags, in.Pid, &out.OpenOut)
 		}
 		return err
 	})

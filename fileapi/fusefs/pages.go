@@ -1,9 +1,12 @@
 package fusefs
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
@@ -14,12 +17,13 @@ import (
 // lock. A concurrent reader gets the old bytes, or the zeros that pad the old last page. And it
 // misses a change that keeps size and mtime.
 //
-// So no reply shows a change of an open file before the server itself has dropped the pages and then
-// raised the size. The notices make the kernel discard the attributes of all requests in flight,
-// including that reply. It asks for them again, and finds the size that it already has.
+// So no reply shows a change of an open file before the server itself has dropped the pages, waited for
+// the readers that still hold one, and then set the size. The notices make the kernel discard the
+// attributes of all requests in flight, including that reply. It asks for them again, and finds the
+// size that it already has.
 //
-// A smaller size is left to the kernel, as only attributes and short reads can lower it. So are this
-// host's writes through the page cache, which it has in the right order.
+// This host's writes through the page cache need none of that. See padding.go for reads and writes, and
+// shrink.go for how a size is lowered.
 
 // Shared is a [Filesystem] whose files other hosts change in place. Its attributes have the version of
 // a file's data.
@@ -34,8 +38,12 @@ var _ Shared = (*mount.FS)(nil)
 // lockedPageWait is how long a write waits for its pages to be dropped. It may hold one of them itself.
 const lockedPageWait = 10 * time.Millisecond
 
+// maxDrops is how often pages are dropped before a new size, if reads keep bringing them back.
+const maxDrops = 8
+
 // cachedFile is what the kernel was last told of a regular file.
 type cachedFile struct {
+	ino        machine.Ino
 	opens      int
 	known      bool // false if another process told it
 	data, size uint64
@@ -47,6 +55,25 @@ type cachedFile struct {
 	// See wrote.
 	exposed, reread bool
 	dropper         uint32 // the thread for which pages were dropped; 0: several
+
+	readers, writers recentThreads
+	link             string // where borrow found a descriptor last
+
+	most    uint64        // the kernel's size is no larger
+	shrunk  bool          // it may have been lowered since the pages were dropped
+	resizes []*kernelCall // the server's own changes of it
+	written uint64        // pages.events when this host last wrote or truncated
+	placed  uint64        // the same without appends
+	write   *reply        // to the last write
+
+	padded   uint64   // cached pages have no padding before this offset
+	repadded bool     // some was added since the last write
+	short    []*reply // to the latest short reads
+
+	fills    uint64 // counts reads into the page cache
+	claimed  uint64 // pages.events when the last refresh began
+	furthest uint64 // since then, the highest end of a read
+	shortest uint64 // and the lowest end of a short one
 }
 
 // ticket tells when a request began to read attributes, and for which thread.
@@ -60,6 +87,10 @@ type pages struct {
 	kernel *connection
 	shared Shared        // nil: the kernel needs no help
 	events atomic.Uint64 // orders requests and changes of files
+	device func() uint64 // of the mount
+
+	replies sync.Map // by request: *reply that is not sent yet
+	shrinks sync.Map // by thread: *shrink
 
 	mu    sync.Mutex
 	files map[machine.Ino]*cachedFile // those that the kernel has
@@ -71,7 +102,7 @@ func (p *pages) begin(thread uint32) ticket { return ticket{p.events.Load(), thr
 func (p *pages) fileLocked(n machine.Ino) *cachedFile {
 	f := p.files[n]
 	if f == nil {
-		f = &cachedFile{}
+		f = &cachedFile{ino: n, most: noOffset, padded: noOffset}
 		p.files[n] = f
 	}
 	return f
@@ -83,27 +114,102 @@ func (p *pages) show(a *machine.Attr, began ticket) {
 	if p.shared == nil || a.Type != machine.TypeFile {
 		return
 	}
-	f := p.claim(a, began)
-	if f == nil {
-		return
+	if f := p.claim(a, began, false); f != nil {
+		p.refresh(f, a, began)
 	}
-	node, size := uint64(a.Ino), a.Size
-	done := p.kernel.unlessPaused(func() { p.kernel.dropPages(node, 0) })
-	if done && size > 0 && !p.truncatedSince(f, began) {
-		done = p.kernel.unlessPaused(func() { p.kernel.extend(node, size) })
+}
+
+// refresh drops the pages of a claimed file and sets its size. The result is false if a pause intervened.
+func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
+	p.mu.Lock()
+	smaller, maybeSmaller := a.Size < f.size, a.Size < f.most
+	resized := a.Size != f.size || a.Size != f.most || f.shrunk
+	p.mu.Unlock()
+	fd := -1
+	if maybeSmaller {
+		fd = p.borrow(f)
+	}
+	if fd >= 0 {
+		defer unix.Close(fd)
+	}
+	done := true
+	if fd >= 0 || !smaller { // otherwise only the reply can lower the size, and a notice would void it
+		done = p.empty(f, resized) && p.resize(f, fd, a.Size, began)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if done && f.truncated <= began.event {
 		p.setLocked(f, a)
+		f.known = !maybeSmaller || f.written <= began.event // a write keeps the size from being lowered
 	}
 	close(f.refreshing)
 	f.refreshing = nil
+	return done
+}
+
+// empty drops a file's pages. Before a new size it repeats that until nobody uses, clears or reads
+// any. That ends soon, because each new read(2) waits for the refresh.
+func (p *pages) empty(f *cachedFile, resized bool) bool {
+	return p.kernel.unlessPaused(func() {
+		for range maxDrops {
+			p.mu.Lock()
+			fills, resizes := f.fills, slices.Clone(f.resizes)
+			writers := slices.Clone(f.writers)
+			f.shrunk = false
+			p.mu.Unlock()
+			for _, k := range resizes {
+				<-k.done
+			}
+			p.kernel.dropPages(uint64(f.ino), 0)
+			if !resized {
+				return
+			}
+			blocked := slices.ContainsFunc(writers, func(t uint32) bool { return threadState(t) == stateBlocked })
+			if blocked { // perhaps on a page that somebody else is dropping
+				time.Sleep(pollStep)
+			}
+			p.letUsersRun(f)
+			// This waits for the reads that they have sent meanwhile. And one that was left beyond a lower
+			// size has got a page of zeros without a request.
+			p.kernel.dropPages(uint64(f.ino), 0)
+			p.mu.Lock()
+			quiet := !blocked && f.fills == fills && !f.shrunk
+			if quiet {
+				f.padded = noOffset
+			}
+			p.mu.Unlock()
+			if quiet {
+				return
+			}
+		}
+	})
+}
+
+// resize gives the kernel a size after the pages were dropped. Reads since then may have found a later
+// state of the file, so it neither cuts their bytes off nor uncovers their padding. fd is for lower, or -1.
+func (p *pages) resize(f *cachedFile, fd int, size uint64, began ticket) bool {
+	wanted := func() (uint64, bool) { return max(size, f.furthest), f.written <= began.event }
+	if fd >= 0 && !p.lower(f, fd, wanted) {
+		return false
+	}
+	p.mu.Lock()
+	to := min(size, f.shortest)
+	if to == 0 || f.truncated > began.event {
+		p.mu.Unlock()
+		return true
+	}
+	k := newKernelCall()
+	f.most = max(f.most, to)
+	f.addResizeLocked(k)
+	p.mu.Unlock()
+	return p.kernel.unlessPaused(func() {
+		k.send(func() { p.kernel.extend(uint64(f.ino), to) })
+	})
 }
 
 // claim waits until no other request drops the file's pages. It returns the file if the caller is to
-// do so now.
-func (p *pages) claim(a *machine.Attr, began ticket) *cachedFile {
+// do so now. With force, that does not depend on a change.
+func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := p.fileLocked(a.Ino)
@@ -115,10 +221,17 @@ func (p *pages) claim(a *machine.Attr, began ticket) *cachedFile {
 	}
 	switch {
 	case f.truncated > began.event, f.updated > began.event && a.Data < f.data: // the kernel has newer attributes
-	case f.known && a.Data == f.data && a.Size <= f.size:
-	case f.opens == 0, a.Size < f.size, f.known && !f.bypassed && p.shared.OnlyWrittenHere(a.Ino, f.data, a.Data):
+	case f.opens == 0:
 		p.setLocked(f, a)
+		f.most = a.Size
+	case !force && f.known && a.Data == f.data && a.Size <= f.size:
+	case !force && f.known && !f.bypassed && a.Size >= f.size && p.shared.OnlyWrittenHere(a.Ino, f.data, a.Data):
+		p.setLocked(f, a)
+		f.most = max(f.most, a.Size)
 	default:
+		f.claimed = p.events.Add(1)
+		f.furthest = 0
+		f.shortest = noOffset
 		if !f.exposed {
 			f.dropper = began.thread
 		} else if f.dropper != began.thread {
@@ -129,12 +242,6 @@ func (p *pages) claim(a *machine.Attr, began ticket) *cachedFile {
 		return f
 	}
 	return nil
-}
-
-func (p *pages) truncatedSince(f *cachedFile, began ticket) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return f.truncated > began.event
 }
 
 func (p *pages) setLocked(f *cachedFile, a *machine.Attr) {
@@ -148,8 +255,13 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := p.fileLocked(n)
+	f.shrunk = f.shrunk || size < f.most
 	f.size = size
-	f.truncated = p.events.Add(1)
+	if size > 0 {
+		f.padLocked(size)
+	}
+	p.grewLocked(f, size)
+	f.truncated = f.written
 }
 
 // bypass is called before a write that goes past the page cache.
@@ -194,7 +306,11 @@ func (p *pages) wrote(n machine.Ino, off int64, thread uint32) {
 func (p *pages) opened(n machine.Ino) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.fileLocked(n).opens++
+	f := p.fileLocked(n)
+	if f.updated == 0 { // the kernel has it from another process
+		f.padLocked(0)
+	}
+	f.opens++
 }
 
 func (p *pages) closed(n machine.Ino) {
@@ -203,6 +319,10 @@ func (p *pages) closed(n machine.Ino) {
 	f := p.fileLocked(n)
 	f.opens--
 	f.bypassed = f.bypassed && f.opens > 0
+	if f.opens == 0 {
+		f.readers, f.writers = nil, nil
+		f.link, f.write, f.short = "", nil, nil
+	}
 }
 
 // forget is for a FORGET. If the kernel has the file all the same, its pages are dropped once more.

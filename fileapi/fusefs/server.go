@@ -119,6 +119,10 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 	b.kernel = kernel
 	b.pages.shared, _ = fs.(Shared)
 	b.pages.kernel, b.pages.files = kernel, make(map[machine.Ino]*cachedFile)
+	b.pages.device = sync.OnceValue(func() uint64 {
+		dev, _ := deviceOf(dir)
+		return dev
+	})
 	if _, ok := fs.(Numbering); !ok {
 		b.dirs = newFollower(b, dir, newDirectories(o.Ledger, kernel.cached))
 	}

@@ -30,7 +30,7 @@ func (b *bridge) Tmpfile(cancel <-chan struct{}, in *fuse.CreateIn, out *fuse.Cr
 		a, f, err := fs.CreateUnnamed(ctx, x, in.Flags)
 		if err == nil {
 			b.enter(&out.EntryOut, a, began)
-			b.opened(f, a.Ino, in.Flags, &out.OpenOut)
+			b.opened(f, a.Ino, in.Flags, in.Pid, &out.OpenOut)
 		}
 		return err
 	})

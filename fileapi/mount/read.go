@@ -81,6 +81,10 @@ func (fs *FS) readRows(ctx context.Context, n machine.Ino, p []byte, off uint64)
 		if p, off = p[len(part):], m.Next; err != nil || len(p) == 0 {
 			return m, err
 		}
+		if m.Size < off { // the next map may be of a longer file, in which the zeros so far were never written
+			clear(p)
+			return m, nil
+		}
 	}
 }
 
