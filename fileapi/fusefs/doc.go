@@ -53,6 +53,8 @@
 // FUSE has no FICLONE; copy_file_range shares data all the same.
 // The groups of callers, their descriptors, and whether they run or are being killed, are read from /proc: a
 // mount in a container needs the process ids of its host.
+// Before it changes a file's size the server waits only for threads that have made a request for the file.
+// Another one that is preempted between two steps of the kernel for all that time can still cause zeros.
 //
 // # When the process dies
 //
