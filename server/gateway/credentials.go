@@ -60,6 +60,16 @@ func (c *Credentials) Install(ctx context.Context, users *iam.Service, path stri
 	return former, c.write(path)
 }
 
+// Revoked reports whether this node's copy of the registry refuses the key of a file.
+func Revoked(ctx context.Context, users *iam.Service, path string) bool {
+	c, err := ReadCredentials(path)
+	if err != nil {
+		return false
+	}
+	_, err = users.Authenticate(ctx, c.AccessKey)
+	return store.Is(err, store.KindNotFound)
+}
+
 func (c *Credentials) write(path string) error {
 	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", c.AccessKey, c.Secret)
 	return durable.WriteFile(path, []byte(text), 0o600)

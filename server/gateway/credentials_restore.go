@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,9 +13,11 @@ import (
 	"github.com/cairn-storage/cairn/internal/durable"
 )
 
-// RestoreCredentials writes the file of [RootKeys] again if it was lost with the node's directory,
-// which has been restored so many times. It changes no key in the cluster. The file gets the configured
-// key, unless that is empty, or else the root user's oldest active one.
+// RestoreCredentials prepares for [RootKeys] or [Credentials.Install] if their file was lost with the
+// node's directory, which has been restored so many times. It changes no key in the cluster.
+//
+// Without a configured key, the file gets the root user's oldest active one. A configured key is left
+// to Install, unless it is inactive. Nothing tells one that was removed from one that is new.
 //
 // A second file, written last, records the restore that was handled. After that, a missing file was
 // deleted by an operator who wants a new key.
@@ -42,12 +45,16 @@ func RestoreCredentials(ctx context.Context, users *iam.Service, path string, re
 }
 
 func rewriteCredentials(ctx context.Context, users *iam.Service, path string, configured Credentials) error {
-	if configured != (Credentials{}) {
-		return configured.write(path)
-	}
 	keys, err := users.Keys(ctx, iam.RootAccount)
 	if err != nil {
 		return err
+	}
+	if configured != (Credentials{}) {
+		inactive := slices.ContainsFunc(keys, func(k iam.Key) bool { return k.ID == configured.AccessKey && k.Inactive })
+		if inactive {
+			return configured.write(path)
+		}
+		return nil
 	}
 	var oldest *iam.Key
 	for i, k := range keys {

@@ -39,10 +39,23 @@ func TestRestoredDirectoryAddsNoRootKey(t *testing.T) {
 	require.NoError(t, users.RemoveKey(ctx, first.AccessKey))
 	_, count = startWithoutFile(2, none)
 	require.Zero(t, count, "the root user had no key")
-	_, count = startWithoutFile(3, first)
-	require.Zero(t, count, "a configured key stays revoked")
+	require.True(t, gateway.Revoked(ctx, users, path))
 
-	replaced, count := startWithoutFile(3, none)
+	replaced, count := startWithoutFile(2, none)
 	require.NotEqual(t, first, replaced)
 	require.Equal(t, 1, count, "deleting the file still asks for a new key")
+	require.False(t, gateway.Revoked(ctx, users, path))
+
+	configured := gateway.Credentials{AccessKey: "configured", Secret: "a new secret"}
+	restored, count = startWithoutFile(3, configured)
+	require.Equal(t, configured, restored)
+	require.Equal(t, 2, count, "a key that is first configured for the restore is installed")
+	require.False(t, gateway.Revoked(ctx, users, path))
+
+	configured.Secret = "another secret"
+	_, count = startWithoutFile(4, configured)
+	require.Equal(t, 2, count)
+	who, err := users.Authenticate(ctx, configured.AccessKey)
+	require.NoError(t, err)
+	require.Equal(t, configured.Secret, who.Secret)
 }

@@ -163,13 +163,13 @@ func (p *process) startServices(ctx context.Context) error {
 			return err
 		}
 		// The server would take a credentials file that was lost for a request for a new key.
-		users := iam.New(p.node.Root(), p.node.ClusterKey())
-		return gateway.RestoreCredentials(ctx, users, filepath.Join(p.cfg.Dir, server.CredentialsFile), p.mirrorRestores, rootAccess)
+		return gateway.RestoreCredentials(ctx, p.users(), filepath.Join(p.cfg.Dir, server.CredentialsFile), p.mirrorRestores, rootAccess)
 	}
+	report := func(e server.Event, at server.Addresses) error { return p.report(ctx, e, at) }
 	s, err := server.Start(ctx, server.Config{
 		Settings: *p.cfg, RootKeys: rootKeys, RootAccess: rootAccess, Founder: p.founder,
 		Engine: p.node, Names: p.node.Root(), Nodes: func() []*node.Node { return []*node.Node{p.node} },
-		WaitReady: waitReady, OnEvent: p.report, Logger: p.log, RequestLogger: p.log, RecentLog: &recentLog,
+		WaitReady: waitReady, OnEvent: report, Logger: p.log, RequestLogger: p.log, RecentLog: &recentLog,
 	})
 	if err != nil {
 		return err
@@ -178,6 +178,8 @@ func (p *process) startServices(ctx context.Context) error {
 	p.running.Go(func() { p.reload(ctx, s) })
 	return nil
 }
+
+func (p *process) users() *iam.Service { return iam.New(p.node.Root(), p.node.ClusterKey()) }
 
 func (p *process) waitReady(ctx context.Context) error {
 	select {
@@ -199,12 +201,12 @@ func (p *process) giveUp(err error) {
 }
 
 // report prints the progress of the start.
-func (p *process) report(e server.Event, at server.Addresses) error {
+func (p *process) report(ctx context.Context, e server.Event, at server.Addresses) error {
 	switch e {
 	case server.AdminStarted:
 		return p.announce(at)
 	case server.Ready:
-		return p.announceReady(at)
+		return p.announceReady(ctx, at)
 	}
 	return nil
 }
@@ -244,7 +246,7 @@ func (p *process) joinFlags() string {
 	return flags
 }
 
-func (p *process) announceReady(at server.Addresses) error {
+func (p *process) announceReady(ctx context.Context, at server.Addresses) error {
 	ready := serverEvent{Event: "ready", Node: p.cfg.Name, S3: at.S3, NBD: at.NBD, Files: at.Files}
 	if p.founder {
 		ready.Credentials = filepath.Join(p.cfg.Dir, server.CredentialsFile)
@@ -260,7 +262,11 @@ func (p *process) announceReady(at server.Addresses) error {
 	if ready.Files != "" {
 		text, args = text+"; filesystems at %s", append(args, ready.Files)
 	}
-	if ready.Credentials != "" {
+	if p.founder && !p.founded && gateway.Revoked(ctx, p.users(), ready.Credentials) {
+		p.log.Warn("the access key in the credentials file does not work; `cairn iam key add root` makes a new one", "file", ready.Credentials)
+		text += "; the access key in %s does not work"
+		args = append(args, ready.Credentials)
+	} else if p.founder {
 		text, args = text+"; the root account's access key is in %s", append(args, ready.Credentials)
 	}
 	if given, _ := rootAccessKey(); p.founded && given.Secret == "" {
