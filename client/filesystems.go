@@ -71,6 +71,9 @@ type Filesystem struct {
 	Mounts      uint64                 `json:"mounts"`
 
 	AddressesByZone map[string][]string `json:"addresses_by_zone,omitempty"`
+	// Hidden names those of "lifecycle", "backup" and "replication" that the caller may not read.
+	// They are nil whatever their state.
+	Hidden []string `json:"hidden,omitempty"`
 }
 
 // CreateFilesystemRequest describes a new filesystem.

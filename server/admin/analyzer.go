@@ -22,21 +22,12 @@ func (s *Server) ofAnalyzer(f func(*http.Request, *analyzer.Analyzer) (any, erro
 }
 
 func findings(r *http.Request, a *analyzer.Analyzer) (any, error) {
-	arn := r.URL.Query().Get("arn")
-	report, err := a.Analyze(r.Context(), r.URL.Query().Get("account"), arn)
-	if err != nil {
-		return nil, err
-	}
+	report, err := a.Analyze(r.Context(), r.URL.Query().Get("account"), r.URL.Query().Get("arn"))
 	c := recordingOf(r).check
-	if c.who == nil {
-		return report, nil
+	if err != nil || c.who == nil {
+		return report, err
 	}
-	if arn != "" {
-		if err := c.mayReadPolicy(arn); err != nil {
-			return nil, err
-		}
-	}
-	return report, c.hideFindings(report)
+	return report, c.hideDetails(report.Findings)
 }
 
 func explain(r *http.Request, a *analyzer.Analyzer) (any, error) {

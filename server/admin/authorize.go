@@ -65,6 +65,8 @@ type check struct {
 	abroad   bool     // a resource belongs to another account, whose keys the cluster uses instead
 	report   bool     // see [permission]
 	blind    bool     // the caller may change other accounts, but not read them; see [check.widenChange]
+
+	undescribed bool // the caller's policies let it change the resource, but not describe it
 }
 
 func (c *check) authorize(p permission) error {

@@ -89,20 +89,7 @@ func (s *Server) showFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// EFS has an action of its own for each of these settings.
-	denied := func(action string) bool {
-		caller := recordingOf(r).check
-		return caller != nil && caller.who != nil && caller.askEFS(f, "", efs+action) != nil
-	}
-	if denied("DescribeLifecycleConfiguration") {
-		x.Lifecycle = nil
-	}
-	if denied("DescribeBackupPolicy") {
-		x.Backup = nil
-	}
-	if denied("DescribeReplicationConfigurations") {
-		x.Replication = nil
-	}
+	recordingOf(r).check.hideSettings(f, x)
 	return x, nil
 }
 
@@ -139,6 +126,11 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	response, err := removeFilesystem(r, c, f)
+	return response, recordingOf(r).check.hideObstacle(f, err)
+}
+
+func removeFilesystem(r *http.Request, c *gateway.Files, f *catalog.Filesystem) (any, error) {
 	if r.URL.Query().Get("if_empty") == "true" && !f.Deleting {
 		if err := checkEmpty(r.Context(), c, f); err != nil {
 			return nil, err
@@ -149,9 +141,6 @@ func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
 		return nil, err
 	}
 	force := r.URL.Query().Get("force") == "true"
-	if len(buckets) > 0 && !force && recordingOf(r).check.blindTo(f.Owner) {
-		return nil, &store.Error{Op: "delete filesystem", Kind: store.KindConflict, Resource: r.PathValue("fs"), Hint: "it is exposed as a bucket; --force deletes that too"}
-	}
 	if len(buckets) > 0 && !force {
 		return nil, &store.Error{
 			Op: "delete filesystem", Kind: store.KindConflict, Resource: f.Name,
@@ -212,8 +201,14 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !fresh && recordingOf(r).check.blindTo(f.Owner) {
+	caller := recordingOf(r).check
+	if !fresh && (caller.blindTo(f.Owner) || caller.deniedOn(f, "DescribeFileSystems")) {
 		return nil, &store.Error{Op: "create filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "choose another name"}
 	}
-	return s.describeFilesystem(r.Context(), c, f)
+	x, err := s.describeFilesystem(r.Context(), c, f)
+	if err != nil {
+		return nil, err
+	}
+	caller.hideSettings(f, x)
+	return x, nil
 }

@@ -10,28 +10,31 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/store"
 )
 
-// serveMetrics leaves out the series of other accounts' buckets, volumes and filesystems for a caller
-// who reaches only its own account.
+// serveMetrics shows a caller who reaches only its own account no series of other accounts' buckets,
+// volumes and filesystems, nor of those that it may not list.
 func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		visible := all
 		if owner := scopeOf(r); owner != control.Operator {
+			listable := recordingOf(r).check.listable()
 			visible = prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 				families, err := all.Gather()
-				return s.ownSeries(r.Context(), owner, families), err
+				return s.ownSeries(r.Context(), owner, listable, families), err
 			})
 		}
 		promhttp.HandlerFor(visible, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}
 }
 
-// ownSeries keeps the series that name no resource, and those of resources known to be the owner's.
-func (s *Server) ownSeries(ctx context.Context, owner string, families []*dto.MetricFamily) []*dto.MetricFamily {
+// ownSeries keeps the series that name no resource, and those of listable resources known to be the owner's.
+func (s *Server) ownSeries(ctx context.Context, owner string, listable map[store.Kind]bool, families []*dto.MetricFamily) []*dto.MetricFamily {
 	ctx, cancel := context.WithTimeout(ctx, fileTime)
 	defer cancel()
 	owns := map[string]func(context.Context, string, string) bool{"bucket": s.ownsBucket, "volume": s.ownsVolume, "filesystem": s.ownsFilesystem}
+	kinds := map[string]store.Kind{"bucket": store.KindObject, "volume": store.KindBlock, "filesystem": store.KindFile}
 	owned := map[string]bool{}
 	foreign := func(label *dto.LabelPair) bool {
 		lookUp := owns[label.GetName()]
@@ -40,7 +43,7 @@ func (s *Server) ownSeries(ctx context.Context, owner string, families []*dto.Me
 		}
 		key := label.GetName() + "=" + label.GetValue()
 		if _, known := owned[key]; !known {
-			owned[key] = lookUp(ctx, owner, label.GetValue())
+			owned[key] = listable[kinds[label.GetName()]] && lookUp(ctx, owner, label.GetValue())
 		}
 		return !owned[key]
 	}

@@ -22,12 +22,7 @@ func (s *Server) listRangesInScope(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	listable := map[store.Kind]bool{
-		store.KindObject: onBucketList(c) == nil,
-		store.KindBlock:  mayList(r, "ec2:DescribeVolumes"),
-		store.KindFile:   c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(s.cfg.Region, c.who.CanonicalID, "file-system/*")}) == nil,
-		store.KindTable:  true,
-	}
+	listable := c.listable()
 	visible := map[string]store.Kind{}
 	for ns, entry := range n.Root().View().Namespaces() {
 		if listable[ns.Kind()] && inScope(r, entry.Owner) {
@@ -51,6 +46,16 @@ func (s *Server) listRangesInScope(r *http.Request) (any, error) {
 		c.hideBounds(visible[x.Name], x)
 	}
 	return list, nil
+}
+
+// listable returns the kinds of resources that a signed caller may list in its own account.
+func (c *check) listable() map[store.Kind]bool {
+	return map[store.Kind]bool{
+		store.KindObject: onBucketList(c) == nil,
+		store.KindBlock:  mayList(c.r, "ec2:DescribeVolumes"),
+		store.KindFile:   c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(c.s.cfg.Region, c.who.CanonicalID, "file-system/*")}) == nil,
+		store.KindTable:  true,
+	}
 }
 
 // hideBounds takes the keys and directories out of a range if the caller may not list them.

@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -60,6 +61,12 @@ func TestChangesDoNotReadOtherAccounts(t *testing.T) {
 		assert.NotRegexp(t, "acme|private", wildcard.admin(t, route, body).ok(t).body, route)
 	}
 
+	filesystem := "/v1/files/" + must(w.api.GetFilesystem(t.Context(), "of-acme"))(t).ID
+	assert.NotContains(t, wildcard.admin(t, "POST "+filesystem+"/replication", object{"to": "copy"}).ok(t).body, "acme")
+	refused := wildcard.admin(t, "DELETE "+filesystem)
+	assert.Equal(t, http.StatusConflict, refused.status)
+	assert.NotContains(t, refused.body, "acme")
+
 	wildcard.admin(t, "POST /v1/ranges/split", object{"name": "of-root", "key": "private"}).ok(t)
 	withoutList := w.root.newUser(t, allow("*"), deny("*", "s3:ListBucket"))
 	assert.NotContains(t, withoutList.admin(t, "POST /v1/ranges/split", object{"name": "of-root", "key": "x"}).ok(t).body, "private")
@@ -116,18 +123,94 @@ func TestAnalysisHidesPoliciesThatAreDenied(t *testing.T) {
 	actions := map[string]string{
 		"s3": "GetBucketPolicy", "kms": "GetKeyPolicy", "elasticfilesystem": "DescribeFileSystemPolicy", "iam": "GetRole", "ec2": "DescribeSnapshotAttribute",
 	}
-	for _, f := range all.Findings {
+	for i, f := range all.Findings {
 		service := strings.Split(f.Resource, ":")[2]
 		u := w.root.newUser(t, allow("cairn:Read"), deny("*", service+":"+actions[service]))
-		r := u.admin(t, "GET /v1/iam/findings")
-		assert.NotContains(t, r.body, f.Resource)
-		assert.Contains(t, r.body, "some findings are hidden")
-		assert.Len(t, decoded[client.AccessReport](t, r).Findings, 4)
-		assert.True(t, u.admin(t, "GET /v1/iam/findings?"+form("arn", f.Resource)).denied(t), f.Resource)
+		reduced := client.AccessFinding{Resource: f.Resource, Account: f.Account, Principal: "(hidden)", Via: "a rule that you may not read", Actions: []string{}}
+		want := slices.Clone(all.Findings)
+		want[i] = reduced
+		assert.Equal(t, want, decoded[client.AccessReport](t, u.admin(t, "GET /v1/iam/findings")).Findings)
+		assert.Equal(t, want[i:i+1], decoded[client.AccessReport](t, u.admin(t, "GET /v1/iam/findings?"+form("arn", f.Resource))).Findings)
 	}
+	withoutAllow := w.root.newUser(t, allowAllBut("s3:*", "kms:*", "elasticfilesystem:*", "iam:GetRole"))
+	assert.NotContains(t, withoutAllow.admin(t, "GET /v1/iam/findings").ok(t).body, "TOPSECRET")
 
 	query := object{"as": "acme", "action": "s3:ListBucket", "resource": "arn:aws:s3:::of-root"}
 	assert.Contains(t, w.userWith(t, "CairnReadOnlyAccess").admin(t, "POST /v1/iam/explain", query).ok(t).body, "StringEquals")
 	withoutS3 := w.root.newUser(t, allow("cairn:Read"), deny("*", "s3:*"))
 	assert.NotRegexp(t, "StringEquals|TOPSECRET", withoutS3.admin(t, "POST /v1/iam/explain", query).ok(t).body)
+}
+
+func TestResourcePoliciesHideNoExposure(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	number := must(w.api.CreateAccount(t.Context(), "acme"))(t).AccountID
+	tenant := w.rootOf(t, "acme")
+	const bucket = "arn:aws:s3:::pub"
+	block := func(setting, value string) {
+		tenant.send(t, "s3", "PUT /pub?publicAccessBlock",
+			"<PublicAccessBlockConfiguration><"+setting+">"+value+"</"+setting+"></PublicAccessBlockConfiguration>").ok(t)
+	}
+	tenant.send(t, "s3", "PUT /pub", "").ok(t)
+	block("BlockPublicPolicy", "false")
+	tenant.send(t, "s3", "PUT /pub?policy", document(
+		object{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": bucket + "/*"},
+		object{"Effect": "Deny", "Principal": "*", "Action": "s3:GetBucketPolicy", "Resource": bucket},
+	)).ok(t)
+	block("RestrictPublicBuckets", "true")
+	w.root.kms(t, "CreateKey", object{"BypassPolicyLockoutSafetyCheck": true, "Policy": document(
+		object{"Effect": "Allow", "Principal": object{"AWS": number}, "Action": "kms:Decrypt", "Resource": "*"},
+	)}).ok(t)
+
+	all := must(w.api.AnalyzeAccess(t.Context(), "", ""))(t)
+	require.Len(t, all.Findings, 2)
+	query := object{"as": "anonymous", "action": "s3:GetObject", "resource": bucket + "/k"}
+	for _, p := range []*principal{w.root, w.userWith(t, "CairnReadOnlyAccess"), w.userWith(t, "CairnAdministratorAccess"), w.root.newUser(t, allow("cairn:Read"))} {
+		assert.Equal(t, *all, decoded[client.AccessReport](t, p.admin(t, "GET /v1/iam/findings")))
+		assert.Len(t, decoded[client.AccessExplanation](t, p.admin(t, "POST /v1/iam/explain", query)).Policies, 1)
+	}
+
+	withoutS3 := w.root.newUser(t, allow("cairn:Read"), deny("*", "s3:*"))
+	assert.Equal(t, []client.AccessFinding{{
+		Resource: bucket, Account: "acme", Principal: "(hidden)", Public: true, Via: "a rule that you may not read", Actions: []string{}, BlockedBy: "RestrictPublicBuckets",
+	}}, decoded[client.AccessReport](t, withoutS3.admin(t, "GET /v1/iam/findings?"+form("arn", bucket))).Findings)
+	assert.Contains(t, withoutS3.console(t, "/public").ok(t).body, bucket)
+}
+
+func TestDeniedDescriptionsStayHidden(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	own := w.furnish(t, "root")
+	w.root.admin(t, "PATCH /v1/files/of-root", object{"backup": true}).ok(t)
+	w.root.query(t, "ec2", "CreateTags", "ResourceId.1", own.volume, "Tag.1.Key", "k", "Tag.1.Value", "private").ok(t)
+	filesystem := func() *client.Filesystem { return must(w.api.GetFilesystem(t.Context(), "of-root"))(t) }
+
+	u := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:DescribeBackupPolicy"))
+	for _, r := range []reply{u.admin(t, "GET /v1/files/of-root"), u.admin(t, "POST /v1/files", object{"name": "of-root"})} {
+		f := decoded[client.Filesystem](t, r)
+		assert.Nil(t, f.Backup)
+		assert.Equal(t, []string{"backup"}, f.Hidden)
+	}
+	page := "/filesystems/" + filesystem().ID
+	assert.Contains(t, u.console(t, page).ok(t).body, "Hidden by a policy")
+	u.console(t, page+"/settings", "throughput", "elastic", "trash", "1", "daily", "keep").ok(t)
+	assert.True(t, filesystem().Backup.Enabled)
+	u.console(t, page+"/settings", "throughput", "elastic", "daily", "off").ok(t)
+	assert.False(t, filesystem().Backup.Enabled)
+
+	u = w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:Describe*", "ec2:Describe*", "kms:DescribeKey"))
+	assert.Equal(t, http.StatusConflict, u.admin(t, "POST /v1/files", object{"name": "of-root"}).status)
+	u.admin(t, "POST /v1/files", object{"name": "new"}).ok(t)
+	assert.NotContains(t, u.admin(t, "PATCH /v1/volumes/"+own.volume, object{"size_gib": 2}).ok(t).body, "private")
+	assert.NotContains(t, u.admin(t, "POST /v1/keys/"+own.key+"/rotate").ok(t).body, "of-root")
+	named := w.userWith(t, "CairnAdministratorAccess")
+	assert.Contains(t, named.admin(t, "PATCH /v1/volumes/"+own.volume, object{"size_gib": 3}).ok(t).body, "private")
+	assert.Contains(t, named.admin(t, "POST /v1/keys/"+own.key+"/rotate").ok(t).body, "of-root")
+
+	reader := w.userWith(t, "ReadOnlyAccess")
+	id := filesystem().ID
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(reader.admin(t, "GET /metrics").ok(t).body, id); time.Sleep(50 * time.Millisecond) {
+		require.True(t, time.Now().Before(deadline), "the filesystem has no series")
+	}
+	assert.NotContains(t, u.admin(t, "GET /metrics").ok(t).body, id)
 }

@@ -34,9 +34,7 @@ func (c *check) decideS3(q authz.Question, abroad func(iam.Request) error) error
 	if c.who == nil {
 		return nil
 	}
-	q.Request = authz.Request{Caller: &sigv4.Caller{Identity: c.Acting}, Origin: c.origin, HTTP: c.r, Header: http.Header{}}
-	q.Facts = noFacts{}
-	e, _, err := q.Explain()
+	e, err := c.explainS3(q)
 	switch {
 	case err != nil || e.Allowed():
 		return err
@@ -44,6 +42,13 @@ func (c *check) decideS3(q authz.Question, abroad func(iam.Request) error) error
 		return abroad(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner, Every: q.Every})
 	}
 	return denied(refusal(q.Every, e.Sentence), "")
+}
+
+func (c *check) explainS3(q authz.Question) (iam.Explanation, error) {
+	q.Request = authz.Request{Caller: &sigv4.Caller{Identity: c.Acting}, Origin: c.origin, HTTP: c.r, Header: http.Header{}}
+	q.Facts = noFacts{}
+	e, _, err := q.Explain()
+	return e, err
 }
 
 // noFacts are the facts of a request that is about no existing object.

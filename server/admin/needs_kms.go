@@ -50,6 +50,10 @@ func (c *check) kmsKey() (*kms.Key, error) {
 		return nil, otherAccounts("the key serves every account")
 	}
 	c.pin("key", id)
+	if c.who != nil {
+		q, err := c.keyRequest(&k, "kms:DescribeKey", nil)
+		c.undescribed = err != nil || !c.mayRead(q)
+	}
 	return &k, nil
 }
 

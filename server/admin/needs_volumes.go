@@ -87,6 +87,9 @@ func onModifiedVolume(c *check) error {
 	if err != nil {
 		return err
 	}
+	if c.who != nil {
+		c.undescribed = !c.mayRead(permit.Account(c.s.cfg.Region, c.who.CanonicalID).Request("ec2:DescribeVolumes", c.who))
+	}
 	return c.demands().Modification(v, x)
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/console/ui"
@@ -51,19 +52,24 @@ func deleteFilesystem(v *visit) (*action, error) {
 
 func changeFilesystem(v *visit) (*action, error) {
 	return v.onFilesystem("", func(f *client.Filesystem) *action {
-		daily := f.Backup != nil && f.Backup.Enabled
+		daily := toggle("daily", "Take a snapshot every day", "Each is kept for 35 days.", f.Backup != nil && f.Backup.Enabled)
+		if slices.Contains(f.Hidden, "backup") {
+			daily = choice(daily.Name, daily.Label, "A policy hides the current setting. "+daily.Help, option("keep", "No change"), option("on", "On"), option("off", "Off"))
+		}
 		return &action{title: "Settings", submit: "Save", fields: []ui.Field{
 			filled(needed("throughput", "Throughput", "elastic has no limit. A number is a limit in MiB/s."), throughputOf(f), "elastic", "bursting"),
 			line("trash", "Days that the trash keeps removed files", "0 turns it off. Leave it empty for no change."),
-			toggle("daily", "Take a snapshot every day", "Each is kept for 35 days.", daily),
+			daily,
 		}, plan: func(in *input) step {
+			wanted := cmp.Or(in.exact("daily"), "off")
+			changed := wanted != cmp.Or(daily.Value, "off")
 			update := client.FilesystemUpdate{
 				Throughput: when(in.text("throughput") != throughputOf(f), in.text("throughput")),
-				TrashDays:  when(in.text("trash") != "", new(int(in.small("trash")))), Backup: when(in.on("daily") != daily, new(!daily)),
+				TrashDays:  when(in.text("trash") != "", new(int(in.small("trash")))), Backup: when(changed, new(wanted != "off")),
 			}
 			return step{
 				command: sh("cairn fs modify", f.Name, flag("--throughput", update.Throughput), when(update.TrashDays != nil, flag("--trash", fmt.Sprint(in.small("trash")))),
-					when(update.Backup != nil, flag("--backup", cmp.Or(when(daily, "off"), "on")))),
+					when(update.Backup != nil, flag("--backup", wanted))),
 				done: "Saved the settings.", run: func() error { return v.Admin.UpdateFilesystem(v.ctx, f.ID, update) },
 			}
 		}}

@@ -52,6 +52,8 @@ func (v *visit) filesystemPage(fill func(f *client.Filesystem, page *ui.Page) er
 	return page, fill(f, page)
 }
 
+const hiddenSetting = "Hidden by a policy"
+
 func showFilesystem(v *visit) (*ui.Page, error) {
 	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
 		page.Actions = append(when(v.operator, []ui.Link{link("Settings", filesystemURL(f)+"/settings")}), danger("Delete", filesystemURL(f)+"/delete"))
@@ -59,10 +61,17 @@ func showFilesystem(v *visit) (*ui.Page, error) {
 		if r := f.Replication; r != nil {
 			replication = []any{r.From + " to " + r.To, ui.Muted("Copied up to ", r.RecoveryPoint, " ", r.Blocker)}
 		}
+		daily := when[any](v.operator, f.Backup != nil && f.Backup.Enabled)
+		if slices.Contains(f.Hidden, "backup") {
+			daily = ui.Muted(hiddenSetting)
+		}
+		if slices.Contains(f.Hidden, "replication") {
+			replication = ui.Muted(hiddenSetting)
+		}
 		details := ui.Card{Title: "Details", Body: ui.Facts(
 			"State", badge(f.State), "ID", ui.Code(f.ID), "Account", f.Account, "Size", ui.Bytes(f.Bytes)+when(v.operator, " in "+ui.Counted(f.Inodes, "inode")),
 			"Throughput", throughputOf(f), "Encryption", cmp.Or(f.Key, "None"), "Created", f.Created,
-			"Daily snapshots", when[any](v.operator, f.Backup != nil && f.Backup.Enabled), "Replication", replication,
+			"Daily snapshots", daily, "Replication", replication,
 		)}
 		cards := []card{v.chartsOf(f.Account, "AWS/EFS", "FileSystemId", f.ID, resourceChart{"Throughput", bytesPerSecond, "DataReadIOBytes", "DataWriteIOBytes"})}
 		if v.operator {

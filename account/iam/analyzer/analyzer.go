@@ -76,9 +76,6 @@ type Caveat struct {
 	Text     string `json:"text"`
 }
 
-// HiddenResources is the resource of the [Caveat] which says that a report lacks findings.
-const HiddenResources = "*"
-
 // Report is the result of an analysis, in the order of the resources' ARNs.
 type Report struct {
 	Examined int       `json:"examined"` // resources

@@ -65,6 +65,9 @@ func fsRows(f *client.Filesystem) [][2]string {
 	if f.Replication != nil {
 		rows = append(rows, replicationRows(f.Name, f.Replication)...)
 	}
+	for _, setting := range f.Hidden {
+		rows = append(rows, [2]string{setting, "hidden; your policies do not let you read it"})
+	}
 	mounts := strconv.FormatUint(f.Mounts, 10)
 	if f.Mounts > 0 {
 		mounts += "; see `cairn fs sessions " + f.Name + "`"

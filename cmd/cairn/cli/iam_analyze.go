@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -40,9 +39,7 @@ blocks it.`,
 			} else {
 				printFindings(g.out, r)
 			}
-			open := slices.ContainsFunc(r.Findings, func(f client.AccessFinding) bool { return f.BlockedBy == "" })
-			hidden := slices.ContainsFunc(r.Caveats, func(c client.AccessCaveat) bool { return c.Resource == analyzer.HiddenResources })
-			if err == nil && (open || hidden) {
+			if err == nil && slices.ContainsFunc(r.Findings, func(f client.AccessFinding) bool { return f.BlockedBy == "" }) {
 				return silentError{exitFailed}
 			}
 			return err
