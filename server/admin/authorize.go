@@ -29,7 +29,7 @@ func (m authorizingMux) Handle(pattern string, h http.Handler) {
 	p := permissionOf(pattern)
 	m.ServeMux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		rec := recordingOf(r)
-		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, action: p.action, report: p.report}
+		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, opener: p.opener, action: p.action, report: p.report}
 		rec.check = c
 		err := c.authorize(p)
 		rec.admitted = !store.Is(err, store.KindDenied)
@@ -67,6 +67,11 @@ type check struct {
 	blind    bool     // the caller may change other accounts, but not read them; see [check.widenChange]
 
 	undescribed bool // the caller's policies let it change the resource, but not describe it
+
+	opener string // of the route
+	// listing decides the route's actions that have no resource, for the account of a canonical id. It is
+	// nil unless the route has such actions.
+	listing func(owner string) error
 }
 
 func (c *check) authorize(p permission) error {
@@ -133,9 +138,13 @@ func (c *check) mayHave(p power) error {
 		q := &iam.Request{Action: "iam:CreateAccessKey", Resource: arn, Owner: c.who.CanonicalID, Origin: c.origin}
 		q.Every = p == powerRoot && strings.HasSuffix(arn, "*")
 		v := c.Acting.Decide(q)
+		hint := "this call controls the whole cluster, so it is only for those who may create access keys"
+		if v.By == iam.LayerCredentials {
+			hint += "; use an access key, a role, or GetSessionToken with an MFA code"
+		}
 		barred := v.Decision == policy.Deny || v.By == iam.LayerCredentials
 		if barred || p == powerRoot && !v.Allowed() {
-			return denied(refusal(q.Every, c.who.Sentence(q, v)), "this call controls the whole cluster, so it is only for those who may create access keys")
+			return denied(c.refusal(q.Every, v, c.who.Sentence(q, v)), hint)
 		}
 	}
 	return nil
@@ -166,14 +175,16 @@ func (c *check) decide(q iam.Request) error {
 	}
 	v := c.Acting.Decide(&q)
 	if !v.Allowed() {
-		return denied(refusal(q.Every, c.who.Sentence(&q, v)), "")
+		return denied(c.refusal(q.Every, v, c.who.Sentence(&q, v)), "")
 	}
 	return nil
 }
 
-// refusal is the cause of a denial. That of a call which acts on many resources says so, because an
-// explanation needs to know it.
-func refusal(every bool, sentence string) error {
+// refusal is the cause of a denial. It names the keys with which an explanation gets the same verdict.
+func (c *check) refusal(every bool, v iam.Verdict, sentence string) error {
+	if c.Named && c.Acting != c.who && v.Decision == policy.Silent && v.By != iam.LayerCredentials {
+		sentence += " (decided with " + analyzer.KeyOpener + "=" + c.opener + ")"
+	}
 	if every {
 		sentence += " (decided with " + analyzer.KeyEvery + "=true, for every resource that matches)"
 	}

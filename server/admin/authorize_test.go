@@ -95,7 +95,7 @@ func TestPolicies(t *testing.T) {
 		w.userWith(t, "CairnAdministratorAccess").admin(t, "PATCH /v1/files/of-root", object{"backup": true}).ok(t)
 		require.Contains(t, w.userWith(t, "CairnReadOnlyAccess").admin(t, "GET /v1/files/of-root").ok(t).body, `"backup"`)
 		u := w.root.newUser(t, allow("cairn:Read"), deny("*", "elasticfilesystem:DescribeBackupPolicy"))
-		require.NotContains(t, u.admin(t, "GET /v1/files/of-root").ok(t).body, `"backup"`)
+		require.NotContains(t, u.admin(t, "GET /v1/files/of-root").ok(t).body, `"backup":`)
 	})
 
 	t.Run("ranges show only what may be listed", func(t *testing.T) {

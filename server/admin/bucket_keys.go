@@ -123,7 +123,7 @@ func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.
 	c := recordingOf(r).check
 	all, errs := []client.BucketKey{}, []error(nil)
 	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
-		if b.Has(bucket.FieldDirectory) {
+		if b.Has(bucket.FieldDirectory) || !inScope(r, b.Owner) {
 			return nil
 		}
 		switch k, err := bucketKeyOf(f(b)); {

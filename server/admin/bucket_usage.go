@@ -36,7 +36,7 @@ func (s *Server) measurableBuckets(r *http.Request) (any, error) {
 	}
 	names := []string{}
 	err = bucket.NewRegistry(n.Store()).Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
-		if !b.Has(bucket.FieldDirectory) {
+		if !b.Has(bucket.FieldDirectory) && inScope(r, b.Owner) {
 			names = append(names, b.Name)
 		}
 		return nil

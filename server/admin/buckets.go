@@ -40,6 +40,9 @@ func (s *Server) describeBuckets(r *http.Request) (any, error) {
 	}
 	all := []client.Bucket{}
 	err = registry.Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
+		if !inScope(r, b.Owner) {
+			return nil
+		}
 		all = append(all, client.Bucket{Name: b.Name, Account: cmp.Or(names[b.Owner], b.Owner), Created: b.Created.Std().UTC()})
 		return nil
 	})

@@ -68,6 +68,9 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 	}
 	out := []*client.Filesystem{}
 	for _, f := range all {
+		if !inScope(r, f.Owner) {
+			continue
+		}
 		x, err := s.viewFilesystem(r.Context(), c, f, accounts)
 		if err != nil {
 			return nil, err

@@ -18,19 +18,19 @@ import (
 func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		visible := all
-		if owner := scopeOf(r); owner != control.Operator {
-			listable := recordingOf(r).check.listable()
+		if scopeOf(r) != control.Operator {
 			visible = prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 				families, err := all.Gather()
-				return s.ownSeries(r.Context(), owner, listable, families), err
+				return s.ownSeries(r.Context(), recordingOf(r).check, families), err
 			})
 		}
 		promhttp.HandlerFor(visible, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}
 }
 
-// ownSeries keeps the series that name no resource, and those of listable resources known to be the owner's.
-func (s *Server) ownSeries(ctx context.Context, owner string, listable map[store.Kind]bool, families []*dto.MetricFamily) []*dto.MetricFamily {
+// ownSeries keeps the series that name no resource, and those of listable resources known to be the caller's.
+func (s *Server) ownSeries(ctx context.Context, c *check, families []*dto.MetricFamily) []*dto.MetricFamily {
+	owner := c.who.CanonicalID
 	ctx, cancel := context.WithTimeout(ctx, fileTime)
 	defer cancel()
 	owns := map[string]func(context.Context, string, string) bool{"bucket": s.ownsBucket, "volume": s.ownsVolume, "filesystem": s.ownsFilesystem}
@@ -43,7 +43,7 @@ func (s *Server) ownSeries(ctx context.Context, owner string, listable map[store
 		}
 		key := label.GetName() + "=" + label.GetValue()
 		if _, known := owned[key]; !known {
-			owned[key] = listable[kinds[label.GetName()]] && lookUp(ctx, owner, label.GetValue())
+			owned[key] = c.listable(kinds[label.GetName()], owner) && lookUp(ctx, owner, label.GetValue())
 		}
 		return !owned[key]
 	}

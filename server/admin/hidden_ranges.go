@@ -1,13 +1,12 @@
 package admin
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -22,10 +21,9 @@ func (s *Server) listRangesInScope(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	listable := c.listable()
 	visible := map[string]store.Kind{}
 	for ns, entry := range n.Root().View().Namespaces() {
-		if listable[ns.Kind()] && inScope(r, entry.Owner) {
+		if inScope(r, entry.Owner) && c.listable(ns.Kind(), entry.Owner) {
 			visible[namespaceName(ns, entry)] = ns.Kind()
 		}
 	}
@@ -48,14 +46,18 @@ func (s *Server) listRangesInScope(r *http.Request) (any, error) {
 	return list, nil
 }
 
-// listable returns the kinds of resources that a signed caller may list in its own account.
-func (c *check) listable() map[store.Kind]bool {
-	return map[store.Kind]bool{
-		store.KindObject: onBucketList(c) == nil,
-		store.KindBlock:  mayList(c.r, "ec2:DescribeVolumes"),
-		store.KindFile:   c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(c.s.cfg.Region, c.who.CanonicalID, "file-system/*")}) == nil,
-		store.KindTable:  true,
+// listable reports whether a signed caller may list an account's resources of a kind.
+func (c *check) listable(kind store.Kind, owner string) bool {
+	owner = cmp.Or(owner, c.who.CanonicalID)
+	switch kind {
+	case store.KindObject:
+		return c.mayListBuckets(owner) == nil
+	case store.KindBlock:
+		return c.mayListEC2("ec2:DescribeVolumes", owner) == nil
+	case store.KindFile:
+		return c.mayListFilesystems(owner) == nil
 	}
+	return kind == store.KindTable
 }
 
 // hideBounds takes the keys and directories out of a range if the caller may not list them.

@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -213,4 +214,59 @@ func TestDeniedDescriptionsStayHidden(t *testing.T) {
 		require.True(t, time.Now().Before(deadline), "the filesystem has no series")
 	}
 	assert.NotContains(t, u.admin(t, "GET /metrics").ok(t).body, id)
+}
+
+func TestDenialByResourceAccountHoldsInLists(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	number := must(w.api.CreateAccount(t.Context(), "acme"))(t).AccountID
+	own := w.furnish(t, "root")
+	other := w.furnish(t, "acme")
+	denial := deny("*", "*")
+	denial["Condition"] = object{"StringEquals": object{"aws:ResourceAccount": number}}
+	u := w.root.newUser(t, allow("cairn:*"), denial)
+	named := w.userWith(t, "CairnReadOnlyAccess")
+
+	for _, path := range []string{
+		"audit?account=acme", "audit?account=" + number, "iam/findings?account=acme", "iam/findings?account=" + number, "keys?account=acme",
+		"volumes/" + other.volume, "volumes/" + other.volume + "/reservations", "files/of-acme",
+	} {
+		assert.True(t, u.admin(t, "GET /v1/"+path).denied(t), path)
+		named.admin(t, "GET /v1/"+path).ok(t)
+	}
+	for path, ids := range map[string][2]string{
+		"volumes": {own.volume, other.volume}, "snapshots": {own.snapshot, other.snapshot}, "keys": {own.key, other.key},
+		"files": {"of-root", "of-acme"}, "buckets": {"of-root", "of-acme"}, "usage/buckets": {"of-root", "of-acme"},
+		"bucket-keys": {"of-root", "of-acme"}, "ranges": {"of-root", "of-acme"},
+	} {
+		list := u.admin(t, "GET /v1/"+path).ok(t).body
+		assert.Contains(t, list, ids[0], path)
+		assert.NotContains(t, list, ids[1], path)
+		assert.Contains(t, named.admin(t, "GET /v1/"+path).ok(t).body, ids[1], path)
+	}
+	u.admin(t, "GET /v1/audit?account=root").ok(t)
+}
+
+func TestExplanationBlamesTheLayerThatRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	own := w.furnish(t, "root")
+	u := w.userWith(t, "CairnAdministratorAccess")
+	w.root.query(t, "iam", "PutUserPermissionsBoundary", "UserName", u.name, "PermissionsBoundary", w.newPolicy(t, allowAllBut("ec2:Delete*"))).ok(t)
+
+	const reason = "because no permissions boundary allows"
+	refusal := u.console(t, "/volumes/"+own.volume+"/delete", "confirm", own.volume).body
+	require.Contains(t, refusal, reason)
+	link := regexp.MustCompile(`href="(/explain\?[^"]+)`).FindStringSubmatch(refusal)
+	require.NotNil(t, link, refusal)
+	assert.Contains(t, u.console(t, link[1]).ok(t).body, reason)
+}
+
+func TestSessionWithoutMFAIsToldHowToOperate(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	session := &principal{world: w, keys: w.userWith(t, "CairnAdministratorAccess").query(t, "sts", "GetSessionToken").ok(t).keys()}
+	r := session.admin(t, "POST /v1/scrub", object{})
+	assert.True(t, r.denied(t))
+	assert.Contains(t, r.body, "GetSessionToken with an MFA code")
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -71,6 +72,7 @@ func (s *Server) masterKeys(r *http.Request) (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
+	keys = slices.DeleteFunc(keys, func(k kms.Key) bool { return recordingOf(r).check.mayListIn(k.Owner) != nil })
 	list, err := s.describeKeys(r.Context(), keys...)
 	if err != nil {
 		return nil, err

@@ -62,8 +62,38 @@ func inAccount(more ...string) needs {
 		if err := c.confineQuery(); err != nil {
 			return err
 		}
-		return c.each(more, func(action string) error { return c.ask(iam.Request{Action: action, Resource: "*"}) })
+		if c.who == nil || c.action == "" && len(more) == 0 {
+			return nil
+		}
+		askAll := func(ask func(iam.Request) error, q iam.Request) error {
+			return c.each(more, func(action string) error {
+				q.Action = action
+				return ask(q)
+			})
+		}
+		c.listing = func(owner string) error { return askAll(c.decide, iam.Request{Resource: "*", Owner: owner}) }
+		name := c.r.URL.Query().Get("account")
+		err := askAll(c.ask, iam.Request{Resource: "*"})
+		if err != nil || name == "" || c.confined() {
+			return err
+		}
+		owner, err := c.accountByNameOrNumber(name)
+		if store.Is(err, store.KindNotFound) { // it may have been removed, and still have a history
+			return askAll(c.decide, iam.Request{Resource: "*", Every: true})
+		}
+		if err != nil {
+			return err
+		}
+		return c.mayListIn(owner.CanonicalID)
 	}
+}
+
+func (c *check) accountByNameOrNumber(name string) (iam.Account, error) {
+	account, err := c.s.cfg.IAM.Find(c.ctx, name)
+	if store.Is(err, store.KindNotFound) {
+		return c.s.cfg.IAM.AccountByID(c.ctx, name)
+	}
+	return account, err
 }
 
 // iamRequest is about one IAM resource of an account, such as "root", or about all under a prefix,

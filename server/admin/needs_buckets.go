@@ -41,7 +41,7 @@ func (c *check) decideS3(q authz.Question, abroad func(iam.Request) error) error
 	case c.foreign(q.Bucket.Owner) && e.Decision != policy.Deny:
 		return abroad(iam.Request{Action: q.Action, Resource: strings.TrimSuffix(q.Bucket.ARN()+"/"+q.Key, "/"), Owner: q.Bucket.Owner, Every: q.Every})
 	}
-	return denied(refusal(q.Every, e.Sentence), "")
+	return denied(c.refusal(q.Every, e.Verdict, e.Sentence), "")
 }
 
 func (c *check) explainS3(q authz.Question) (iam.Explanation, error) {
@@ -84,11 +84,15 @@ func onBucket(more ...string) needs {
 	}
 }
 
-func onBucketList(c *check) error {
-	owner := c.who.CanonicalID
-	return c.askS3(authz.Question{
+func (c *check) mayListBuckets(owner string) error {
+	return c.decideS3(authz.Question{
 		Bucket: &bucket.Bucket{Owner: owner}, Action: "s3:ListAllMyBuckets", Resource: authz.AccountResource("ListBuckets", c.s.cfg.Region, owner, ""),
-	})
+	}, c.decide)
+}
+
+func onBucketList(c *check) error {
+	c.listing = c.mayListBuckets
+	return c.mayListBuckets(c.who.CanonicalID)
 }
 
 func (c *check) onBucketCreation(name, owner string) error {

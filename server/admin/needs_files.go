@@ -62,7 +62,12 @@ func onFilesystem(more ...string) needs {
 	}
 }
 
+func (c *check) mayListFilesystems(owner string) error {
+	return c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(c.s.cfg.Region, owner, "file-system/*"), Owner: owner})
+}
+
 func onFilesystemList(c *check) error {
+	c.listing = c.mayListFilesystems
 	return c.ask(iam.Request{Action: c.action, Resource: catalog.ARN(c.s.cfg.Region, c.who.CanonicalID, "file-system/*")})
 }
 

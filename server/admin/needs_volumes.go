@@ -21,7 +21,13 @@ func (c *check) demands() permit.Demands {
 	return permit.Demands{Region: c.s.cfg.Region, Action: c.action, Ask: c.askEC2}
 }
 
+// mayListEC2 decides an action that has no resource, in the account of a canonical id.
+func (c *check) mayListEC2(action, owner string) error {
+	return c.decide(permit.Account(c.s.cfg.Region, owner).Request(action, c.who))
+}
+
 func onEC2Account(c *check) error {
+	c.listing = func(owner string) error { return c.mayListEC2(c.action, owner) }
 	return c.askEC2(c.action, permit.Account(c.s.cfg.Region, c.who.CanonicalID))
 }
 

@@ -19,10 +19,19 @@ func scopeOf(r *http.Request) string {
 	return c.who.CanonicalID
 }
 
-// inScope reports whether a request may reach the account of a canonical id.
+// inScope reports whether a request may reach the account of a canonical id, and list what is in it.
 func inScope(r *http.Request, owner string) bool {
 	scope := scopeOf(r)
-	return scope == control.Operator || scope == owner
+	return (scope == control.Operator || scope == owner) && recordingOf(r).check.mayListIn(owner) == nil
+}
+
+// mayListIn decides the route's listing again for another account, because policies can test
+// aws:ResourceAccount. c may be nil.
+func (c *check) mayListIn(owner string) error {
+	if c == nil || c.listing == nil || !c.foreign(owner) {
+		return nil
+	}
+	return c.listing(owner)
 }
 
 // findInScope returns a filesystem that the request may reach.

@@ -63,7 +63,7 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if x.State == machine.SnapshotRecoverable && !withBin {
+		if x.State == machine.SnapshotRecoverable && !withBin || recordingOf(r).check.mayListIn(x.Owner) != nil {
 			continue
 		}
 		if only == nil || x.Volume() == only.ID {

@@ -35,7 +35,10 @@ func (s *Server) findVolume(r *http.Request) (*control.Service, *control.Volume,
 		return nil, nil, err
 	}
 	v, err := c.Resolve(r.Context(), scopeOf(r), r.PathValue("volume"))
-	return c, v, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return c, v, recordingOf(r).check.mayListIn(v.User)
 }
 
 func (s *Server) listVolumes(r *http.Request) (any, error) {
@@ -57,7 +60,9 @@ func (s *Server) listVolumes(r *http.Request) (any, error) {
 			if err != nil {
 				return nil, err
 			}
-			out = append(out, view(v))
+			if inScope(r, v.User) {
+				out = append(out, view(v))
+			}
 		}
 	}
 	return out, nil

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 )
@@ -44,6 +43,9 @@ func listingKeys(prefix, delimiter string, limit int32) []string {
 
 var denial = regexp.MustCompile(`(?s)to perform: (\S+) on resource: "?(.+?)"?(?: with an explicit deny in | because no |\.?$)`)
 
+// decidedWith matches how the admin API names a condition key that an explanation needs.
+var decidedWith = regexp.MustCompile(`\(decided with ((?:` + analyzer.KeyEvery + `|` + analyzer.KeyOpener + `)=[\w:]+)`)
+
 // denialURL returns the page that explains a denial, or "" for any other error.
 func (v *visit) denialURL(err error) string {
 	call, _ := errors.AsType[failedCall](err)
@@ -56,8 +58,8 @@ func (v *visit) denialURL(err error) string {
 	case call.action == "" || !hasCode(err, "AccessDenied"):
 		return ""
 	}
-	if every := analyzer.KeyEvery + "=true"; strings.Contains(message, every) {
-		call.keys = append(call.keys, every)
+	for _, key := range decidedWith.FindAllStringSubmatch(message, -1) {
+		call.keys = append(call.keys, key[1])
 	}
 	pairs := []string{"as", v.who.ARN(), "action", call.action, "resource", call.resource, "denied", "on"}
 	n := 0

@@ -72,6 +72,20 @@ func namesOtherAccount(as string, who *iam.Identity) bool {
 	return as != who.DisplayName && as != who.AccountID()
 }
 
+// actOnRoute gives the caller what the action in [KeyOpener] implies, and reports whether it did.
+func (q *Question) actOnRoute() bool {
+	opener := q.Keys[strings.ToLower(KeyOpener)]
+	if len(opener) == 0 || q.Who == nil || q.Who.Principal == nil || strings.HasPrefix(strings.ToLower(q.Action), iam.AdminPrefix) {
+		return false
+	}
+	access, err := q.Who.AdminAccess(q.Origin, opener[0])
+	if err != nil || !access.Named {
+		return false
+	}
+	q.Who = access.Acting
+	return true
+}
+
 // addAdminRules adds what the admin API decides otherwise than IAM alone.
 func (q *Question) addAdminRules(x *Explanation) {
 	if q.Who == nil || q.Who.Service != nil {

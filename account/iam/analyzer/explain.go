@@ -28,7 +28,11 @@ type Query struct {
 // matches, as are the checks of an admin call that acts on many; see [iam.Request.Every].
 const KeyEvery = "cairn:EveryResource"
 
-// Question is a [Query] as a [Service] gets it.
+// KeyOpener is a key of a [Query]. Its value is the action of Cairn's that opens a route of the admin
+// API, and the query is decided as on that route; see [iam.AdminAccess].
+const KeyOpener = "cairn:OpenedBy"
+
+// Question is a [Query] as a [Service] gets it. as a [Service] gets it.
 type Question struct {
 	Who              *iam.Identity // nil: anonymous
 	Origin           *iam.Origin
@@ -147,12 +151,15 @@ func (a *Analyzer) explain(ctx context.Context, who *iam.Identity, from *iam.Ori
 		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Hint: "give one action, such as s3:GetObject, and an ARN or *"}
 	}
 	q := newQuestion(who, from, query)
+	onRoute := q.actOnRoute()
 	x, err := a.decide(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	x = q.askForRootKey(x)
-	q.addAdminRules(x)
+	if !onRoute {
+		q.addAdminRules(x)
+	}
 	return x, nil
 }
 
