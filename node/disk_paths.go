@@ -61,6 +61,7 @@ type diskPath struct {
 
 	openErr error // of the last attempt to open found
 	retryAt time.Time
+	touched <-chan struct{} // of a write that was given up; see checkResponds
 
 	journalWaits bool // the open disk got errHistoryUnknown
 }

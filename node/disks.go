@@ -84,6 +84,9 @@ func (n *Node) attach(p *diskPath) error { return n.attachWith(p, false) }
 // attachWith is attach; with ignoreMark it also opens a disk that is marked as failed.
 func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
 	uuid, path := p.found.UUID, p.Path
+	if err := n.checkResponds(p); err != nil {
+		return p.failedToOpen(err)
+	}
 	marked, err := n.hasFailed(uuid)
 	if err != nil {
 		return p.failedToOpen(err)
@@ -133,7 +136,7 @@ func (n *Node) openJournal(p *diskPath) error {
 // failedToOpen records an error and when to try again, and returns it.
 func (p *diskPath) failedToOpen(err error) error {
 	pause := reopenAfter
-	if diskfs.Transient(err) || diskfs.Full(err) {
+	if diskfs.Transient(err) || diskfs.Full(err) || errors.Is(err, errNoResponse) {
 		pause = resumeAfter
 	}
 	p.openErr, p.retryAt = err, time.Now().Add(pause)

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
-	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -40,28 +38,6 @@ const (
 	// or closed.
 	mirrorDisksInterval = 10 * time.Second
 )
-
-// driveOf is replaced by tests, whose directories share a device.
-var driveOf = data.DriveOf
-
-// disksOf returns the configured disks that are mounted and formatted, and belong to the cluster.
-// A nil cluster matches all. It fails if a lack of resources hides a disk.
-func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk, err error) {
-	for _, d := range configured {
-		var drive uint64
-		id, err := disk.Identify(d.Path)
-		if err == nil {
-			drive, err = driveOf(d.Path)
-		}
-		if diskfs.Exhausted(err) {
-			return nil, fmt.Errorf("identify %s: %w", d.Path, err)
-		}
-		if err == nil && (cluster == nil || bytes.Equal(id.Cluster[:], cluster)) {
-			disks = append(disks, mirror.Disk{Path: d.Path, Drive: drive})
-		}
-	}
-	return disks, nil
-}
 
 // openMirror runs before the metadata is opened, and leaves an existing mirror as it is: if the
 // directory turns out to be damaged, the mirror is what remains.
@@ -88,6 +64,9 @@ func (n *Node) openMirror() error {
 			"start the node with the directory that it last ran from; if that is lost, keep this one and start it with a new, empty directory, into which it restores the mirror")
 	}
 	if err := n.checkMirrorIsNotNewer(disks); err != nil {
+		return err
+	}
+	if err := n.checkMirrorRecord(disks); err != nil {
 		return err
 	}
 	n.mirror = mirror.New(n.cfg.Dir, n.log, n.diskHangs)
@@ -179,10 +158,13 @@ func (n *Node) renewMirror() error {
 	if err != nil {
 		return err
 	}
+	if err := n.markFailed(disks); err != nil {
+		return err
+	}
 	if n.soleVoter() && n.attachMirror(disks) == nil {
 		return nil
 	}
-	return mirror.Invalidate(disks)
+	return n.invalidateMirror(disks)
 }
 
 // hostFS returns the file system of the Raft host; nil is the operating system's.
@@ -192,8 +174,6 @@ func (n *Node) hostFS() vfs.FS {
 	}
 	return n.opts.MetaFS
 }
-
-var errNoMirrorDisk = errors.New("a mirror needs disks on two devices besides that of the metadata")
 
 // attachMirror tries each suitable disk until one has the mirror.
 func (n *Node) attachMirror(disks []mirror.Disk) error {
@@ -211,16 +191,27 @@ func (n *Node) attachMirror(disks []mirror.Disk) error {
 	if err != nil {
 		return err
 	}
-	err = errNoMirrorDisk
 	able := mirror.Choose(n.stayingDisks(disks), drive)
 	for _, d := range mirror.Choose(disks, drive) {
 		if !slices.Contains(able, d) {
 			able = append(able, d)
 		}
 	}
+	if len(able) == 0 {
+		if n.hadMirror() || wouldAllowMirror(disks, drive) {
+			n.mirror.Explain(mirror.ErrTooFewDisks)
+		}
+		return mirror.ErrTooFewDisks
+	}
+	stamp, err := n.nextMirrorStamp(id)
+	if err != nil {
+		n.mirror.Explain(err)
+		return err
+	}
 	for _, d := range able {
-		err = n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: id.MirrorRestores})
+		err = n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: id.MirrorRestores, Stamp: stamp})
 		if err == nil {
+			n.recordMirror(true)
 			break
 		}
 		n.log.Warn("cannot mirror the metadata", "err", err)
@@ -228,17 +219,20 @@ func (n *Node) attachMirror(disks []mirror.Disk) error {
 	return err
 }
 
-// stayingDisks leaves out the disks that hang, are draining or are marked out.
+// stayingDisks leaves out the disks that hang, have failed, are draining or are marked out.
 func (n *Node) stayingDisks(disks []mirror.Disk) []mirror.Disk {
 	view := n.root.View()
 	return slices.DeleteFunc(mirror.Responding(disks), func(d mirror.Disk) bool {
-		id, _ := disk.Identify(d.Path) // one that cannot be read has no row
+		if d.Failed {
+			return true
+		}
+		id, _ := look(d.Path) // one that cannot be read has no row
 		row := view.Disk(id.Disk)
 		return row != nil && (placement.AdminState(row.Admin) != placement.DiskIn || root.Leaves(view.Plan(), n.id.Node, id.Disk))
 	})
 }
 
-// mirrorShouldMove reports whether the mirror is on a disk that hangs or is leaving, and others can take it.
+// mirrorShouldMove reports whether the mirror is on a disk that hangs, has failed or is leaving, and others can take it.
 func (n *Node) mirrorShouldMove(at string, disks []mirror.Disk) bool {
 	staying := n.stayingDisks(disks)
 	if slices.ContainsFunc(staying, func(d mirror.Disk) bool { return d.Path == at }) {
@@ -289,7 +283,8 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	w.sole, w.leaving, w.open, w.disks, w.listAt = sole, leaving, open, disks, now.Add(mirrorDisksInterval)
 	if !sole {
 		n.mirror.End()
-		return w.repeatAfter(mirror.Invalidate(disks)) // a disk may have returned with an old pointer
+		n.mirror.Explain(nil)
+		return w.repeatAfter(n.invalidateMirror(disks)) // a disk may have returned with an old pointer
 	}
 	if at != "" && changed {
 		n.mirror.Repoint(disks)
@@ -297,7 +292,11 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 			n.mirror.Detach(errors.New("the disk is missing"))
 		}
 	}
+	if drive, err := driveOf(metaDir(n.cfg)); err == nil {
+		n.mirror.Check(disks, drive)
+	}
 	if at != "" && now.After(w.attemptAt) && n.mirrorShouldMove(at, disks) {
+		n.mirror.Explain(fmt.Errorf("the mirror is moving from %s", at))
 		n.mirror.End()
 	}
 	if at, _ = n.mirror.Disk(); at != "" || !changed && now.Before(w.attemptAt) {
@@ -315,24 +314,7 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	default:
 		w.attemptAt = time.Now().Add(remirrorAfter)
 	}
-	return w.repeatAfter(mirror.Invalidate(disks))
-}
-
-// listDisks is disksOf for a running node. It reads no disk that hangs, and takes those from known.
-func (n *Node) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
-	for _, configured := range n.Disks() {
-		i := slices.IndexFunc(known, func(d mirror.Disk) bool { return d.Path == configured.Path })
-		if i >= 0 && n.mirror.Hung(configured.Path) {
-			disks = append(disks, known[i])
-			continue
-		}
-		found, err := disksOf([]config.Disk{configured}, n.id.Cluster)
-		if err != nil {
-			return nil, err
-		}
-		disks = append(disks, found...)
-	}
-	return n.mirror.MarkHung(disks), nil
+	return w.repeatAfter(n.invalidateMirror(disks))
 }
 
 // unchangedOrHung is false for a disk that has returned from a hang. One that begins to hang needs
@@ -359,7 +341,7 @@ func (n *Node) mirrorState() (mirrored bool, problem string) {
 	if err != nil {
 		problem = err.Error()
 	}
-	return at != "", problem
+	return at != "" && err == nil, problem
 }
 
 // RestoreFromMirror fills the directory of a node that has lost it from the mirror on its data

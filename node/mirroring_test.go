@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -200,4 +201,65 @@ func TestMirrorFollowsTheNumberOfVoters(t *testing.T) {
 	c.start(1)
 	await(t, c.nodes[1].Registered())
 	require.Len(t, c.nodes[1].Root().View().RemovedNodes(), 2)
+}
+
+func TestMirrorAvoidsFailedDisks(t *testing.T) {
+	c := startOnDrives(t, 3, "a1")
+	fail := func(path string) {
+		id, err := disk.Identify(path)
+		require.NoError(t, err)
+		require.Error(t, c.nodes[0].Data().ByID()[id.Disk].Fail(syscall.EIO))
+	}
+	await(t, c.nodes[0].Ready())
+	first := c.cfgs[0].Disks[0].Path
+	fail(first)
+	c.stops[0]()
+	c.start(0)
+	n := c.nodes[0]
+	await(t, n.Ready())
+	awaitMirror(t, n, true)
+	at, _ := n.mirror.Disk()
+	require.NotEqual(t, first, at)
+
+	fail(at)
+	require.Eventually(t, func() bool {
+		mirrored, problem := n.mirrorState()
+		return !mirrored && problem != ""
+	}, time.Minute, 20*time.Millisecond)
+	c.stops[0]()
+	c.start(0)
+	mirrored, problem := c.nodes[0].mirrorState()
+	require.False(t, mirrored)
+	require.Contains(t, problem, "working disks")
+}
+
+func TestStartWhileTheMirrorIsAway(t *testing.T) {
+	c := startOnDrives(t, 2, "a1")
+	cfg := c.cfgs[0]
+	await(t, c.nodes[0].Ready())
+	var records [][]byte
+	var at string
+	for range 2 {
+		c.stops[0]()
+		c.start(0)
+		awaitMirror(t, c.nodes[0], true)
+		at, _ = c.nodes[0].mirror.Disk()
+		record, err := os.ReadFile(c.nodes[0].mirrorRecordPath())
+		require.NoError(t, err)
+		records = append(records, record)
+	}
+	c.stops[0]()
+	id, err := LoadIdentity(cfg.Dir)
+	require.NoError(t, err)
+	disks, err := disksOf(cfg.Disks, nil)
+	require.NoError(t, err)
+	others := slices.DeleteFunc(disks, func(d mirror.Disk) bool { return d.Path == at })
+	n := &Node{cfg: cfg, id: id}
+
+	require.NoError(t, n.checkMirrorRecord(others), "a node starts without the mirror's disk")
+	require.ErrorContains(t, n.checkMirrorRecord(nil), "cannot be marked as out of date")
+	require.NoError(t, os.WriteFile(n.mirrorRecordPath(), records[0], 0o600))
+	require.ErrorContains(t, n.checkMirrorRecord(others), "newer metadata mirror")
+	require.NoError(t, n.invalidateMirror(others))
+	require.NoError(t, n.checkMirrorRecord(nil))
 }

@@ -49,6 +49,18 @@ func (s *Server) Hung(path string) bool {
 	return false
 }
 
+// Sound reports whether the disk at a path is open and has not failed. It may be suspended.
+func (s *Server) Sound(path string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, m := range s.disks {
+		if m.path == path {
+			return m.Failed() == nil || m.Suspended()
+		}
+	}
+	return false
+}
+
 func (m *member) hung() bool {
 	test := m.hang.test.Load()
 	return test != nil && (*test)()

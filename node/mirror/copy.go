@@ -16,6 +16,8 @@ type treeCopy struct {
 	names []string
 	// earlier is an older copy on the same filesystem, whose tables are linked if they are equal.
 	earlier string
+	// visited is called after each entry, if it is set.
+	visited func()
 }
 
 func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
@@ -25,6 +27,9 @@ func (t treeCopy) walk(visit func(name string, d fs.DirEntry) error) error {
 		err := fs.WalkDir(os.DirFS(t.from), top, func(name string, d fs.DirEntry, err error) error {
 			if err == nil {
 				err = visit(name, d)
+			}
+			if t.visited != nil {
+				t.visited()
 			}
 			if _, gone := os.Lstat(filepath.Join(t.from, name)); err != nil && errors.Is(gone, fs.ErrNotExist) {
 				return nil

@@ -26,4 +26,7 @@
 // The operations that it holds up may complete at any later time: they change a generation that no
 // pointer names, or write a pointer, which never replaces a newer one. If it returns after a crash
 // with its old generation and pointer, that pointer has a lower number than the others, and no key.
+//
+// A disk that has failed or is not open has no probe. It holds neither the mirror nor a key that is
+// counted on, and has one second to take a pointer. No wait for any disk is without a limit.
 package mirror

@@ -24,6 +24,7 @@ type FS struct {
 
 	probe                   func(path string) (hung bool)
 	stallAfter, hangTimeout time.Duration // shorter in tests
+	copyTimeout             time.Duration // shorter in tests
 
 	// changes is held shared by each change, and exclusively while a mirror is attached.
 	changes sync.RWMutex
@@ -33,7 +34,7 @@ type FS struct {
 	mu      sync.Mutex     // never held during I/O
 	overdue map[string]int // by disk path: operations that were given up and have not returned
 	open    map[*file]bool // for writing
-	problem error          // why the last mirror ended
+	problem error          // why there is no mirror
 }
 
 // New returns a file system without a mirror. All files that it changes must be below dir.
@@ -41,22 +42,29 @@ type FS struct {
 func New(dir string, log *slog.Logger, hung func(path string) bool) *FS {
 	return &FS{
 		FS: vfs.Default, dir: dir, log: log, probe: hung, stallAfter: stallAfter, hangTimeout: hangTimeout,
-		overdue: map[string]int{}, open: map[*file]bool{},
+		copyTimeout: copyTimeout, overdue: map[string]int{}, open: map[*file]bool{},
 	}
 }
 
 // Unwrap implements vfs.FS.
 func (m *FS) Unwrap() vfs.FS { return m.FS }
 
-// Disk returns the path of the disk that has the mirror. Without a mirror it returns "", and why
-// the last one ended.
+// Disk returns the path of the disk that has the mirror. Without a mirror it returns "". The error
+// says why there is none, or why it cannot be relied on.
 func (m *FS) Disk() (string, error) {
-	if g := m.current.Load(); g != nil {
-		return g.disk.Path, nil
-	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if g := m.current.Load(); g != nil {
+		return g.disk.Path, g.doubt
+	}
 	return "", m.problem
+}
+
+// Explain sets the error that [FS.Disk] returns while there is no mirror. nil: none is needed.
+func (m *FS) Explain(problem error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.problem = problem
 }
 
 func (m *FS) relative(name string) string {

@@ -7,7 +7,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -19,6 +21,8 @@ type Disk struct {
 	Path  string
 	Drive uint64 // equal for paths on one physical device
 	Hung  bool   // it is given pointers, but not waited for; see [FS.MarkHung]
+	// Failed: it has failed or is not open. It is given pointers, but hardly waited for.
+	Failed bool
 }
 
 // Contents says what a mirror holds.
@@ -29,9 +33,14 @@ type Contents struct {
 	Identity []byte
 	// Restores counts how often the directory was restored from a mirror; see [Restores].
 	Restores uint64
+	// Stamp goes into the pointers; see [Newest].
+	Stamp Stamp
 }
 
 const identityName = "identity"
+
+// ErrTooFewDisks is why [Choose] returns no disk.
+var ErrTooFewDisks = errors.New("a mirror needs working disks on two devices besides that of the metadata")
 
 // generation is one attached mirror.
 type generation struct {
@@ -46,12 +55,14 @@ type generation struct {
 	ending sync.Once
 
 	building sync.WaitGroup // steps of Attach
+	copied   atomic.Uint64  // entries that they have been through
+	doubt    error          // why it may not be restorable; guarded by FS.mu
 }
 
 // Choose returns the disks that can hold the mirror of a directory on a drive: those on another
-// drive, if a third one can hold the key. Disks that hang hold neither.
+// drive, if a third one can hold the key. Disks that hang or have failed hold neither.
 func Choose(disks []Disk, dirDrive uint64) (able []Disk) {
-	disks = Responding(disks)
+	disks = slices.DeleteFunc(Responding(disks), func(d Disk) bool { return d.Failed })
 	for _, d := range disks {
 		for _, other := range disks {
 			if d.Drive != dirDrive && other.Drive != dirDrive && other.Drive != d.Drive {
@@ -71,9 +82,9 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 	if err != nil {
 		return m.failed(to, err)
 	}
-	g := &generation{disk: to, all: all, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
+	g := &generation{disk: to, all: all, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores, Stamp: c.Stamp}}
 	path := filepath.Join(to.Path, folder, g.pointer.Generation)
-	tree := treeCopy{from: m.dir, names: c.Names}
+	tree := treeCopy{from: m.dir, names: c.Names, visited: func() { g.copied.Add(1) }}
 	if previous.Generation != "" {
 		tree.earlier = filepath.Join(to.Path, folder, previous.Generation)
 	}
@@ -196,6 +207,26 @@ func (m *FS) Repoint(all []Disk) {
 	}
 }
 
+// Check ends a mirror that was deleted, and has [FS.Disk] report one whose disk, or all disks that
+// hold its key, have failed or are missing. That one is kept, because they may still be readable.
+func (m *FS) Check(disks []Disk, dirDrive uint64) {
+	_ = m.mirrored(func() error { return nil }, func(g *generation) error {
+		_, err := g.root.Stat(identityName)
+		return err
+	})
+	g := m.current.Load()
+	if g == nil {
+		return
+	}
+	able := slices.ContainsFunc(Choose(disks, dirDrive), func(d Disk) bool { return d.Path == g.disk.Path })
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	g.doubt = nil
+	if !able {
+		g.doubt = fmt.Errorf("mirror on %s: %w", g.disk.Path, ErrTooFewDisks)
+	}
+}
+
 // SetIdentity replaces the identity in the mirror.
 func (m *FS) SetIdentity(identity []byte) {
 	_ = m.mirrored(func() error { return nil }, func(g *generation) error { return g.setIdentity(identity) })
@@ -219,9 +250,6 @@ func (m *FS) End() {
 		m.current.Store(nil)
 	}
 	m.changes.Unlock()
-	m.mu.Lock()
-	m.problem = nil
-	m.mu.Unlock()
 	if revoked {
 		m.log.Info("the metadata mirror is no longer needed there", "disk", g.disk.Path)
 		_ = g.close() // nothing in it counts

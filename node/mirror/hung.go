@@ -12,6 +12,8 @@ const (
 	stallAfter = 3 * time.Second
 	// hangTimeout is how long a change waits for the mirror before it goes on without it.
 	hangTimeout = 10 * time.Second
+	// copyTimeout is how long [FS.Attach] waits for one file, even if no probe watches the disk.
+	copyTimeout = 30 * time.Second
 	// hangInterval is how often [FS.Attach] asks whether the disk that it waits for hangs.
 	hangInterval = 100 * time.Millisecond
 )
@@ -104,16 +106,21 @@ func (m *FS) hungUntil(done <-chan error, path string) {
 }
 
 // unlessHung runs a step of building a generation, which may take long, and stops waiting for it
-// if the disk hangs. The step then goes on, so the generation must never get a pointer.
+// if the disk hangs or the copy stands still. The step then goes on, so the generation must never get a pointer.
 func (m *FS) unlessHung(g *generation, step func() error) error {
 	done := make(chan error, 1)
 	g.building.Go(func() { done <- step() })
+	copied, since := g.copied.Load(), time.Now()
 	for {
 		returned, err := receive(done, hangInterval)
 		if returned {
 			return err
 		}
-		if m.Hung(g.disk.Path) {
+		if now := g.copied.Load(); now != copied {
+			copied = now
+			since = time.Now()
+		}
+		if m.Hung(g.disk.Path) || time.Since(since) > m.copyTimeout {
 			m.hungUntil(done, g.disk.Path)
 			return errHung
 		}

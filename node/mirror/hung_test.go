@@ -120,3 +120,55 @@ func TestAttachGivesUpADiskThatHangs(t *testing.T) {
 	requireEntries(t, hung, 1)
 	h.requireRestores(h.disks...)
 }
+
+func TestAttachGivesUpADiskWithoutAProbe(t *testing.T) {
+	h := newHost(t)
+	hung := h.disks[0]
+	require.NoError(t, os.Mkdir(LockPath(hung.Path), 0o700))
+	lock, err := os.Open(LockPath(hung.Path))
+	require.NoError(t, err)
+	require.NoError(t, unix.Flock(int(lock.Fd()), unix.LOCK_EX))
+	h.fs.copyTimeout = time.Millisecond
+	require.ErrorIs(t, h.fs.Attach(hung, h.disks, contents), errHung)
+	h.fs.End()
+	_, problem := h.fs.Disk()
+	require.ErrorIs(t, problem, errHung)
+
+	require.NoError(t, lock.Close())
+	require.Eventually(t, func() bool { return !h.fs.Hung(hung.Path) }, time.Minute, 10*time.Millisecond)
+	requireEntries(t, hung, 0)
+}
+
+func TestFailedDiskIsWaitedForBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		thawed := make(chan struct{})
+		defer close(thawed)
+		began := time.Now()
+		results := eachDisk([]Disk{{Path: "hangs", Failed: true}, {Path: "failed", Failed: true}, {Path: "sound"}}, func(d Disk) string {
+			if d.Path == "hangs" {
+				<-thawed
+			}
+			return d.Path
+		})
+		require.Equal(t, []string{"sound", "failed"}, results)
+		require.Equal(t, failedTimeout, time.Since(began))
+	})
+}
+
+func TestCheckReportsAMirrorThatCannotBeRestored(t *testing.T) {
+	h := newHost(t)
+	require.NoError(t, h.fs.Attach(h.disks[0], h.disks, contents))
+	h.fs.Check(h.disks[:1], 0)
+	at, problem := h.fs.Disk()
+	require.Equal(t, h.disks[0].Path, at)
+	require.ErrorIs(t, problem, ErrTooFewDisks)
+	h.fs.Check(h.disks, 0)
+	_, problem = h.fs.Disk()
+	require.NoError(t, problem)
+
+	require.NoError(t, os.Remove(filepath.Join(h.fs.current.Load().root.Name(), identityName)))
+	h.fs.Check(h.disks, 0)
+	at, problem = h.fs.Disk()
+	require.Empty(t, at)
+	require.ErrorIs(t, problem, os.ErrNotExist)
+}

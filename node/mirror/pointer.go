@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +19,8 @@ const (
 	pointerFormat = 1
 	// pointerTimeout is how long a disk may take to store a pointer.
 	pointerTimeout = 10 * time.Second
+	// failedTimeout is how long a disk that has failed may take, if there are others.
+	failedTimeout = time.Second
 	// descriptorTimeout is how long an operation waits for a descriptor.
 	descriptorTimeout = 3 * time.Second
 )
@@ -29,26 +32,39 @@ type pointer struct {
 	Generation string `json:"generation,omitempty"` // empty: none
 	Key        []byte `json:"key,omitempty"`        // absent on the drive of the generation
 	Restores   uint64 `json:"restores,omitempty"`
+	Stamp      Stamp  `json:"stamp,omitzero"`
 
 	unread error // a lack of resources kept it from being read
 }
 
 // eachDisk runs f for all disks at once, and returns the results that come in time. It waits for
-// disks that hang only if there are no others.
+// disks that hang only if there are no others, and briefly for those that have failed.
 func eachDisk[T any](disks []Disk, f func(Disk) T) (results []T) {
 	allHung := len(Responding(disks)) == 0
 	done := make(chan T, len(disks))
-	awaited := 0
+	doneFailed := make(chan T, len(disks))
+	anySound := slices.ContainsFunc(disks, func(d Disk) bool { return !d.Hung && !d.Failed })
+	awaited, awaitedFailed := 0, 0
 	for _, d := range disks {
-		if d.Hung && !allHung {
+		switch {
+		case d.Hung && !allHung:
 			go f(d)
-			continue
+		case d.Failed && anySound:
+			awaitedFailed++
+			go func() { doneFailed <- f(d) }()
+		default:
+			awaited++
+			go func() { done <- f(d) }()
 		}
-		awaited++
-		go func() { done <- f(d) }()
 	}
-	late := time.After(pointerTimeout)
-	for range awaited {
+	results = collect(done, awaited, pointerTimeout)
+	return append(results, collect(doneFailed, awaitedFailed, failedTimeout)...)
+}
+
+// collect returns up to n results, as many as come within the limit.
+func collect[T any](done <-chan T, n int, limit time.Duration) (results []T) {
+	late := time.After(limit)
+	for range n {
 		select {
 		case r := <-done:
 			results = append(results, r)
@@ -178,6 +194,18 @@ func Invalidate(disks []Disk) error {
 		}
 	}
 	return err
+}
+
+// Stamp tells the mirrors of a directory apart. The directory stores it before a pointer has it.
+type Stamp struct {
+	Owner  string `json:"owner"`
+	Number uint64 `json:"number"` // rises with each mirror
+}
+
+// Newest reports whether any disk has a pointer, and returns the stamp of the mirror that is exact.
+func Newest(disks []Disk) (found bool, s Stamp, err error) {
+	p, err := newestPointer(disks)
+	return p.Sequence > 0, p.Stamp, err
 }
 
 // ReadRestores returns how often the directory was restored from the disks. A directory that knows

@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sys/unix"
@@ -64,14 +65,25 @@ func (d *Disk) fail(cause error) error {
 	if blameless || damaged(cause) {
 		return e
 	}
+	var owner sync.WaitGroup // either mark may hang, so neither waits for the other
+	defer owner.Wait()
 	if d.opts.OnMark != nil && ofDevice(cause) {
-		d.opts.OnMark()
+		owner.Go(d.opts.OnMark)
 	}
 	d.super.Lock()
 	defer d.super.Unlock()
 	d.super.flags |= flagFailed
 	_ = diskfs.Retry(descriptorTimeout, func() error { return writeSuperblock(d.vol.fs, &d.super.superblock) })
 	return e
+}
+
+// IsMarked reports whether the superblock in a directory has the mark of a failure.
+func IsMarked(dir string) (bool, error) {
+	super, err := readSuperblock(OSVolume(dir).fs)
+	if err != nil {
+		return false, err
+	}
+	return super.flags&flagFailed != 0, nil
 }
 
 // ofDevice reports whether the kernel blames the device or its filesystem. Other errors, such as a

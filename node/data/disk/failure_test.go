@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
@@ -215,4 +216,21 @@ func TestVerifyUsesTheGoodShardsOfAFailedDisk(t *testing.T) {
 	require.Equal(t, []ShardID{rotten}, b.d.Damaged())
 	b.mustRead(good, content(good, 9000, 0))
 	b.mustRead(accused, content(accused, 9000, 0))
+}
+
+func TestMarkDoesNotWaitForTheOwner(t *testing.T) {
+	b := newBench(t)
+	b.close()
+	release := make(chan struct{})
+	b.opts.OnMark = func() { <-release }
+	b.open()
+	failed := make(chan error)
+	go func() { failed <- b.d.Fail(unix.EIO) }()
+	require.Eventually(t, func() bool {
+		super, err := readSuperblock(b.fs)
+		return err == nil && super.flags&flagFailed != 0
+	}, time.Minute, time.Millisecond)
+	close(release)
+	require.Error(t, <-failed)
+	b.close()
 }

@@ -1,0 +1,111 @@
+package node
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/mirror"
+)
+
+// lookTimeout is how long the mirror waits for a superblock.
+const lookTimeout = 10 * time.Second
+
+// driveOf is replaced by tests, whose directories share a device.
+var driveOf = data.DriveOf
+
+// looks keeps a path that hangs from holding more than one thread.
+var looks singleflight.Group
+
+// foundDisk is what is found at a path.
+type foundDisk struct {
+	disk.Identity
+	drive  uint64
+	marked bool // as failed, in the superblock
+}
+
+// look reads the superblock at a path, and gives up on one that hangs.
+func look(path string) (foundDisk, error) {
+	driveOf := driveOf // the read may outlast its caller
+	read := looks.DoChan(path, func() (any, error) {
+		id, err := disk.Identify(path)
+		s := foundDisk{Identity: id}
+		if err == nil {
+			s.marked, err = disk.IsMarked(path)
+		}
+		if err == nil {
+			s.drive, err = driveOf(path)
+		}
+		return s, err
+	})
+	select {
+	case r := <-read:
+		return r.Val.(foundDisk), r.Err
+	case <-time.After(lookTimeout):
+		return foundDisk{}, errNoResponse
+	}
+}
+
+// disksOf returns the configured disks that are mounted and formatted, and belong to the cluster.
+// A nil cluster matches all. It fails if a lack of resources hides a disk.
+func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk, err error) {
+	for _, d := range configured {
+		s, err := look(d.Path)
+		if diskfs.Exhausted(err) {
+			return nil, fmt.Errorf("identify %s: %w", d.Path, err)
+		}
+		if err == nil && (cluster == nil || bytes.Equal(s.Cluster[:], cluster)) {
+			disks = append(disks, mirror.Disk{Path: d.Path, Drive: s.drive})
+		}
+	}
+	return disks, nil
+}
+
+// markFailed sets [mirror.Disk.Failed] before any disk is open: for those that have a mark, or hang.
+func (n *Node) markFailed(disks []mirror.Disk) error {
+	for i, d := range disks {
+		s, unread := look(d.Path)
+		recorded, err := n.hasFailed(s.UUID)
+		if err != nil {
+			return err
+		}
+		disks[i].Failed = unread != nil || s.marked || recorded || !responds(touch(d.Path))
+	}
+	return nil
+}
+
+// listDisks is disksOf for a running node. It reads no disk that hangs, and takes those from known.
+func (n *Node) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
+	for _, configured := range n.Disks() {
+		i := slices.IndexFunc(known, func(d mirror.Disk) bool { return d.Path == configured.Path })
+		if i >= 0 && n.mirror.Hung(configured.Path) {
+			disks = append(disks, known[i])
+			continue
+		}
+		found, err := disksOf([]config.Disk{configured}, n.id.Cluster)
+		if err != nil {
+			return nil, err
+		}
+		disks = append(disks, found...)
+	}
+	for i, d := range disks {
+		disks[i].Failed = !n.data.Sound(d.Path)
+	}
+	return n.mirror.MarkHung(disks), nil
+}
+
+// wouldAllowMirror reports whether the disks could hold a mirror if all of them worked.
+func wouldAllowMirror(disks []mirror.Disk, dirDrive uint64) bool {
+	var working []mirror.Disk
+	for _, d := range disks {
+		working = append(working, mirror.Disk{Path: d.Path, Drive: d.Drive})
+	}
+	return len(mirror.Choose(working, dirDrive)) > 0
+}
