@@ -17,6 +17,7 @@ type space struct {
 	minFree uint64
 
 	checking sync.Mutex
+	reserved bool // this process has allocated the reserve; guarded by checking
 
 	full    atomic.Bool
 	short   atomic.Bool   // see Host.Short
@@ -67,17 +68,17 @@ func (s *space) check() {
 	}
 }
 
-// keepReserve makes the reserve file if it is missing. Without one the margin is
-// smaller, which is no error.
+// keepReserve makes the reserve file if it is missing, and allocates one that it finds:
+// a copy of the file holds no space. Without one the margin is smaller, which is no error.
 func (s *space) keepReserve(path string) {
-	if _, err := s.fs.Stat(path); err == nil {
+	if _, err := s.fs.Stat(path); err == nil && s.reserved {
 		return
 	}
-	f, err := s.fs.Create(path, vfs.WriteCategoryUnspecified)
+	f, err := s.fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return
 	}
-	_ = f.Preallocate(0, int64(s.minFree/4))
+	s.reserved = f.Preallocate(0, int64(s.minFree/4)) == nil
 	_ = f.Close()
 }
 
