@@ -1,13 +1,16 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
 	"slices"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -62,6 +65,17 @@ func reserve(cfg *config.Config, create bool, ports ...port) (*node.Reservation,
 	return r, nil
 }
 
+// listenAdvice says what to do about an error of net.Listen.
+func listenAdvice(err error) string {
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return "stop the process that uses the address, or configure another one"
+	case diskfs.Exhausted(err):
+		return "raise the limit on open files (`ulimit -n`, or LimitNOFILE in a systemd unit), or free memory"
+	}
+	return "configure an address of this machine, with a port that the user may listen on"
+}
+
 // checkPorts fails unless the process can listen on all ports at once.
 func checkPorts(ports []port) error {
 	for _, p := range ports {
@@ -70,7 +84,7 @@ func checkPorts(ports []port) error {
 		}
 		l, err := net.Listen("tcp", p.addr)
 		if err != nil {
-			return fmt.Errorf("listen for %s: %w; stop the process that uses the address, or configure another one", p.clients, err)
+			return fmt.Errorf("listen for %s: %w; %s", p.clients, err, listenAdvice(err))
 		}
 		defer l.Close()
 	}
