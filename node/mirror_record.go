@@ -22,6 +22,8 @@ const mirrorRecordFile = "mirror.json"
 type mirrorRecord struct {
 	mirror.Stamp
 	Named bool `json:"named"` // pointers may still call the mirror exact
+	// Unread has the mirrors that could not be read at a start, with the length of the log then.
+	Unread map[string]uint64 `json:"unread,omitempty"`
 }
 
 func ownerOf(id *Identity) string { return hex.EncodeToString(id.Incarnation[:]) }

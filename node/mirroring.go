@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -63,7 +64,8 @@ func (n *Node) openMirror() error {
 		return conflict("open metadata", fmt.Errorf("%s is out of date: the node has since run from a copy of its metadata mirror", n.cfg.Dir),
 			"start the node with the directory that it last ran from; if that is lost, keep this one and start it with a new, empty directory, into which it restores the mirror")
 	}
-	if err := n.checkMirrorIsNotNewer(disks); err != nil {
+	unread, err := n.checkMirrorIsNotNewer(disks)
+	if err != nil {
 		return err
 	}
 	if err := n.checkMirrorRecord(disks); err != nil {
@@ -71,34 +73,12 @@ func (n *Node) openMirror() error {
 	}
 	n.mirror = mirror.New(n.cfg.Dir, n.log, n.diskHangs)
 	n.onClose(n.mirror.Close)
-	return nil
+	return n.protectNewerMirrors(unread)
 }
 
 // diskHangs reports whether the probe of the disk at a path has stalled.
 func (n *Node) diskHangs(path string) bool {
 	return n.writeProbes.Load() != nil && n.data.Hung(path) // the probes start after n.data is set
-}
-
-// checkMirrorIsNotNewer refuses a directory that was put back from a backup. Starting from it would
-// replace the mirror, which has the only copy of all later changes.
-func (n *Node) checkMirrorIsNotNewer(disks []mirror.Disk) error {
-	found, err := mirror.Find(disks)
-	if diskfs.Exhausted(err) {
-		return err
-	}
-	if found == nil {
-		return nil
-	}
-	id, err := parseIdentity(found.Identity, "the metadata mirror")
-	if err != nil || id.Incarnation != n.id.Incarnation {
-		return nil
-	}
-	ahead, err := raftgroup.MirrorIsAhead(metaDir(n.cfg), filepath.Join(found.Dir(), filepath.Base(metaDir(n.cfg))))
-	if err != nil || !ahead {
-		return err
-	}
-	return conflict("open metadata", fmt.Errorf("%s is out of date: its metadata mirror has later changes", n.cfg.Dir),
-		"start the node with the directory that it last ran from; if that is lost, move "+filepath.Join(n.cfg.Dir, identityFile)+" away to start from the metadata mirror")
 }
 
 // adoptRestores keeps a disk that comes from another node from making this directory seem out of
@@ -164,7 +144,12 @@ func (n *Node) renewMirror() error {
 	if n.soleVoter() && n.attachMirror(disks) == nil {
 		return nil
 	}
-	return n.invalidateMirror(disks)
+	err = n.invalidateMirror(disks)
+	if err == nil || diskfs.Exhausted(err) {
+		return err
+	}
+	return conflict("open metadata", fmt.Errorf("no data disk can record that the metadata mirror is out of date: %w", err),
+		"make one of the node's disks writable; if all have failed for good, unmount them and remove "+n.mirrorRecordPath())
 }
 
 // hostFS returns the file system of the Raft host; nil is the operating system's.
@@ -340,6 +325,9 @@ func (n *Node) mirrorState() (mirrored bool, problem string) {
 	at, err := n.mirror.Disk()
 	if err != nil {
 		problem = err.Error()
+	}
+	if kept := n.mirror.Kept(); len(kept) > 0 {
+		problem = health.NewerMirror + kept[0]
 	}
 	return at != "" && err == nil, problem
 }

@@ -92,7 +92,8 @@ func TestAnOldCopyOfTheDirectoryLeavesTheMirrorAlone(t *testing.T) {
 	disks, err := disksOf(cfg.Disks, nil)
 	require.NoError(t, err)
 	old := &Node{cfg: cfg, id: id}
-	require.ErrorContains(t, old.checkMirrorIsNotNewer(disks), "has later changes")
+	_, err = old.checkMirrorIsNotNewer(disks)
+	require.ErrorContains(t, err, "has later changes")
 
 	require.NoError(t, os.Remove(filepath.Join(cfg.Dir, identityFile)))
 	restored, err := RestoreFromMirror(cfg)

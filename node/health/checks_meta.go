@@ -92,9 +92,13 @@ func findMetadata(v *view) (out []Condition) {
 			if i := slices.IndexFunc(g.Replicas, func(r Replica) bool { return r.Node == unfit(g)[0] && r.Why != "" }); i >= 0 {
 				next = fmt.Sprintf("check the replica on %s: %s", g.Replicas[i].Node, g.Replicas[i].Why)
 			}
+			what := fmt.Sprintf("%s is running without %s; it %s", g.Name, list(unfit(g)), g.Margin)
+			if len(unfit(g)) == len(g.Replicas) {
+				what = fmt.Sprintf("%s has no replica that accepts all writes", g.Name)
+			}
 			out = append(out, Condition{
 				Name: "group-reduced", Severity: Warning, Affected: []string{g.Name},
-				What: fmt.Sprintf("%s is running without %s; it %s", g.Name, list(unfit(g)), g.Margin),
+				What: what,
 				Next: next,
 			})
 		}

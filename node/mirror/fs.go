@@ -16,7 +16,8 @@ import (
 )
 
 // FS is the operating system's file system, with the changes below one directory mirrored while a
-// mirror is attached. A failure of the mirror detaches it and is not reported to the caller.
+// mirror is attached. A failure of the mirror detaches it and is not reported to the caller,
+// unless the mirror cannot be revoked.
 type FS struct {
 	vfs.FS
 	dir string
@@ -31,9 +32,14 @@ type FS struct {
 	current atomic.Pointer[generation] // nil: there is no mirror
 	stall   atomic.Pointer[stall]
 
+	unrevoked atomic.Pointer[error]          // the result of all syncs; see revokeOrHalt
+	newer     func(dir string) (bool, error) // see Protect
+	made      sync.Map                       // the names of this process's generations
+
 	mu      sync.Mutex     // never held during I/O
 	overdue map[string]int // by disk path: operations that were given up and have not returned
 	open    map[*file]bool // for writing
+	kept    []string       // see Kept
 	problem error          // why there is no mirror
 }
 
@@ -91,6 +97,15 @@ func (m *FS) synced(original func() error, copy func(*generation) error) error {
 		defer m.await(g, begin(g, copy))
 	}
 	return original()
+}
+
+// sync is synced for a call on whose success a change may be acknowledged.
+func (m *FS) sync(original func() error, copy func(*generation) error) error {
+	err := m.synced(original, copy)
+	if halted := m.unrevoked.Load(); halted != nil {
+		return *halted
+	}
+	return err
 }
 
 func begin(g *generation, copy func(*generation) error) <-chan error {
@@ -240,10 +255,10 @@ func (f *file) WriteAt(p []byte, off int64) (n int, err error) {
 }
 
 // Sync implements vfs.File.
-func (f *file) Sync() error { return f.m.synced(f.File.Sync, f.onCopy((*os.File).Sync)) }
+func (f *file) Sync() error { return f.m.sync(f.File.Sync, f.onCopy((*os.File).Sync)) }
 
 // SyncData implements vfs.File.
-func (f *file) SyncData() error { return f.m.synced(f.File.SyncData, f.onCopy((*os.File).Sync)) }
+func (f *file) SyncData() error { return f.m.sync(f.File.SyncData, f.onCopy((*os.File).Sync)) }
 
 // SyncTo implements vfs.File. It never counts as a full sync, because it leaves the mirror out.
 func (f *file) SyncTo(length int64) (bool, error) {
@@ -280,5 +295,5 @@ type directory struct {
 
 // Sync implements vfs.File.
 func (d *directory) Sync() error {
-	return d.m.synced(d.File.Sync, func(g *generation) error { return syncPath(g.root, d.name) })
+	return d.m.sync(d.File.Sync, func(g *generation) error { return syncPath(g.root, d.name) })
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -45,7 +44,8 @@ var ErrTooFewDisks = errors.New("a mirror needs working disks on two devices bes
 // generation is one attached mirror.
 type generation struct {
 	disk    Disk
-	all     []Disk // that have pointers
+	all     []Disk   // that have pointers
+	names   []string // see Contents
 	pointer pointer
 	// root keeps operations on the disk even if it is unmounted lazily.
 	root   *os.Root
@@ -82,7 +82,8 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 	if err != nil {
 		return m.failed(to, err)
 	}
-	g := &generation{disk: to, all: all, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores, Stamp: c.Stamp}}
+	g := &generation{disk: to, all: all, names: c.Names, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores, Stamp: c.Stamp}}
+	m.made.Store(g.pointer.Generation, true)
 	path := filepath.Join(to.Path, folder, g.pointer.Generation)
 	tree := treeCopy{from: m.dir, names: c.Names, visited: func() { g.copied.Add(1) }}
 	if previous.Generation != "" {
@@ -109,7 +110,7 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 		return m.failed(to, errors.Join(err, discarded))
 	}
 	m.log.Info("the metadata is mirrored", "disk", to.Path)
-	removeOthers(m.MarkHung(all), g.pointer.Generation)
+	m.removeOthers(all, g.pointer.Generation)
 	return nil
 }
 
@@ -148,6 +149,18 @@ func (m *FS) revoke(g *generation) error {
 	return err
 }
 
+var errNotRevoked = errors.New("no data disk can record that the metadata mirror is out of date")
+
+// revokeOrHalt is revoke for a generation that misses the next change. If it fails, so does every
+// later sync: a restore would take the generation for exact, and lose what was acknowledged.
+func (m *FS) revokeOrHalt(g *generation) error {
+	err := m.revoke(g)
+	if err != nil {
+		m.unrevoked.Store(new(fmt.Errorf("%w, so no change is accepted; bring back the node's disks and start it again", errNotRevoked)))
+	}
+	return err
+}
+
 // switchTo completes a generation and makes it the mirror, while no file changes.
 func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
 	m.changes.Lock()
@@ -168,7 +181,7 @@ func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
 		return err
 	}
 	if err := writePointers(m.MarkHung(g.all), g.pointer, g.disk); err != nil {
-		return errors.Join(err, m.revoke(g))
+		return errors.Join(err, m.revokeOrHalt(g))
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -203,22 +216,30 @@ func (m *FS) Repoint(all []Disk) {
 	if err != nil {
 		m.Detach(err)
 	} else if g != nil {
-		removeOthers(m.MarkHung(all), g.pointer.Generation) // a disk may have returned with one
+		m.removeOthers(all, g.pointer.Generation) // a disk may have returned with one
 	}
 }
 
-// Check ends a mirror that was deleted, and has [FS.Disk] report one whose disk, or all disks that
-// hold its key, have failed or are missing. That one is kept, because they may still be readable.
+// Check ends a mirror that has lost files, and replaces lost pointers. It has
+// [FS.Disk] report a mirror whose disk, or all disks that hold its key, have failed or are
+// missing. That one is kept, because they may still be readable.
 func (m *FS) Check(disks []Disk, dirDrive uint64) {
-	_ = m.mirrored(func() error { return nil }, func(g *generation) error {
-		_, err := g.root.Stat(identityName)
-		return err
-	})
 	g := m.current.Load()
+	if len(m.Kept()) > 0 { // the operator may have moved them away
+		var inUse string
+		if g != nil {
+			inUse = g.pointer.Generation
+		}
+		m.removeOthers(disks, inUse)
+	}
 	if g == nil {
 		return
 	}
+	m.verify(g)
 	able := slices.ContainsFunc(Choose(disks, dirDrive), func(d Disk) bool { return d.Path == g.disk.Path })
+	if able && !m.isNamed(g, disks) {
+		m.Repoint(disks)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	g.doubt = nil
@@ -253,7 +274,7 @@ func (m *FS) End() {
 	if revoked {
 		m.log.Info("the metadata mirror is no longer needed there", "disk", g.disk.Path)
 		_ = g.close() // nothing in it counts
-		removeOthers(m.MarkHung(g.all), "")
+		m.removeOthers(g.all, "")
 	}
 }
 
@@ -265,10 +286,10 @@ func (m *FS) Close() error {
 	return nil
 }
 
-// abandon ends a mirror. No caller returns before the pointers say so.
+// abandon ends a mirror. No caller returns before the pointers say so, or syncs fail.
 func (m *FS) abandon(g *generation, why error) {
 	g.ending.Do(func() {
-		why = m.failed(g.disk, errors.Join(why, m.revoke(g)))
+		why = m.failed(g.disk, errors.Join(why, m.revokeOrHalt(g)))
 		m.log.Error("the metadata is no longer mirrored", "err", why)
 		m.current.CompareAndSwap(g, nil)
 		go g.close() // it may hang
@@ -329,32 +350,4 @@ func ignoreExisting(err error) error {
 		return nil
 	}
 	return err
-}
-
-// removeOthers deletes all generations but one. What fails is left for the next time. Only those
-// that are listed before it returns are deleted: a disk that answers later may have a newer one.
-func removeOthers(disks []Disk, keep string) {
-	old := map[string][]string{}
-	for _, dirs := range eachDisk(Responding(disks), func(d Disk) map[string][]string {
-		return map[string][]string{d.Path: generationsOn(d, keep)}
-	}) {
-		maps.Copy(old, dirs)
-	}
-	eachDisk(Responding(disks), func(d Disk) (err error) {
-		for _, dir := range old[d.Path] {
-			err = errors.Join(err, os.RemoveAll(dir))
-		}
-		return err
-	})
-}
-
-// generationsOn returns the folders of a disk's generations, except one.
-func generationsOn(d Disk, except string) (dirs []string) {
-	entries, _ := os.ReadDir(filepath.Join(d.Path, folder))
-	for _, e := range entries {
-		if e.IsDir() && e.Name() != except {
-			dirs = append(dirs, filepath.Join(d.Path, folder, e.Name()))
-		}
-	}
-	return dirs
 }

@@ -163,8 +163,10 @@ func (p pointer) write(d Disk) error {
 		return err
 	}
 	dir := filepath.Join(d.Path, folder)
-	if err := ignoreExisting(os.Mkdir(dir, 0o700)); err != nil {
-		return err
+	if p.Generation != "" { // a revocation in an empty mount point would count, and revoke nothing
+		if err := ignoreExisting(os.Mkdir(dir, 0o700)); err != nil {
+			return err
+		}
 	}
 	path := filepath.Join(dir, pointerName)
 	return diskfs.Retry(descriptorTimeout, func() error {

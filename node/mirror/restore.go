@@ -51,6 +51,27 @@ func Find(disks []Disk) (*Found, error) {
 	}
 }
 
+// Locate returns the name of the generation that the pointers call exact, and its folder if one of
+// the disks has it. It needs no key.
+func Locate(disks []Disk) (name, dir string, err error) {
+	p, err := newestPointer(disks)
+	if p.Generation == "" {
+		return "", "", err
+	}
+	for _, found := range eachDisk(disks, func(d Disk) string {
+		dir := filepath.Join(d.Path, folder, p.Generation)
+		if _, err := os.Stat(dir); err != nil {
+			return ""
+		}
+		return dir
+	}) {
+		if found != "" {
+			return p.Generation, found, nil
+		}
+	}
+	return p.Generation, "", nil
+}
+
 // Dir returns the directory that holds the mirrored files.
 func (f *Found) Dir() string { return filepath.Join(f.disk.Path, folder, f.pointer.Generation) }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// MirrorIsAhead reports whether a mirror of a host's directory has later high-water marks than the
+// marksAreAhead reports whether a mirror of a host's directory has later high-water marks than the
 // directory, which is then an old copy. It changes neither.
-func MirrorIsAhead(hostDir, mirrorDir string) (bool, error) {
+func marksAreAhead(hostDir, mirrorDir string) (bool, error) {
 	own, err := readMarks(hostDir)
 	if err != nil {
 		return false, err
