@@ -103,6 +103,7 @@ func (s *Service) CancelDeletion(ctx context.Context, id string) (Key, error) {
 func (s *Service) Tidy(ctx context.Context) error {
 	var errs []error
 	var now store.Time // the registry's, once it is needed
+	deleted := map[string]bool{}
 	mayDestroy := sync.OnceValue(func() error { return s.mayDestroy(ctx) })
 	err := s.each(ctx, store.NameKey, "", "", func(n store.Name) error {
 		e, err := decodeEntry(n)
@@ -111,17 +112,20 @@ func (s *Service) Tidy(ctx context.Context) error {
 		}
 		switch {
 		case err != nil:
+		case e.State == Deleted:
+			deleted[n.Name] = true
 		case e.State == Deleting && now >= e.Deletion && mayDestroy() != nil:
 			err = fmt.Errorf("the deletion of key %s waits: %w", e.ID, mayDestroy())
 		case e.State == Deleting && now >= e.Deletion:
 			err = s.purge(ctx, n)
+			deleted[n.Name] = err == nil
 		case s.rotationDue(&e.Key):
 			err = s.rotateIfDue(ctx, e.ID)
 		}
 		errs = append(errs, err)
 		return nil
 	})
-	return errors.Join(append(errs, err)...)
+	return errors.Join(append(errs, err, s.dropAliases(ctx, deleted))...)
 }
 
 func (s *Service) mayDestroy(ctx context.Context) error {
@@ -131,16 +135,25 @@ func (s *Service) mayDestroy(ctx context.Context) error {
 	return s.MayDestroy(ctx)
 }
 
+// purge ends a key's material, unless the deletion was canceled since n was read.
 func (s *Service) purge(ctx context.Context, n store.Name) error {
-	if err := s.each(ctx, store.NameKeyAlias, n.Name, "", func(a store.Name) error {
-		return s.names.DeleteName(ctx, store.NameKeyAlias, a.Name, a.Gen)
-	}); err != nil {
-		return err
-	}
 	n.Attrs = (&entry{Key: Key{State: Deleted}}).encode()
 	_, err := s.names.UpdateName(ctx, n)
 	s.entries.Delete(n.Name)
 	return err
+}
+
+// dropAliases removes the aliases of deleted keys. They go last, so that a key that is kept has them.
+func (s *Service) dropAliases(ctx context.Context, deleted map[string]bool) error {
+	if len(deleted) == 0 {
+		return nil
+	}
+	return s.each(ctx, store.NameKeyAlias, "", "", func(a store.Name) error {
+		if !deleted[a.Owner] {
+			return nil
+		}
+		return s.names.DeleteName(ctx, store.NameKeyAlias, a.Name, a.Gen)
+	})
 }
 
 // clock returns the registry's time, which it tells of new names. Deletions go by it: a process
