@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -184,16 +185,28 @@ func awaitDeath(cmd *exec.Cmd) (code int, how string) {
 	}()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for zombie := 0; zombie < 2; {
+	for seen := 0; seen < 2; {
 		select {
 		case <-exited:
 			return cmd.ProcessState.ExitCode(), cmd.ProcessState.String()
 		case <-tick.C:
 		}
 		stat, _ := os.ReadFile(path)
-		if bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" Z")) {
-			zombie++
+		if ended(stat) {
+			seen++
 		}
 	}
 	return -1, "killed, with a thread still in the kernel"
+}
+
+// ended reports whether /proc/PID/stat shows a main thread that has exited, or that is the stuck one:
+// the end of a process leaves SIGKILL pending for each of its threads.
+func ended(stat []byte) bool {
+	const state, pending = 0, 28 // fields after the name
+	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+	if len(fields) <= pending {
+		return false
+	}
+	signals, _ := strconv.ParseUint(string(fields[pending]), 10, 64)
+	return string(fields[state]) == "Z" || signals&(1<<(unix.SIGKILL-1)) != 0
 }

@@ -63,3 +63,15 @@ func TestSupervisor(t *testing.T) {
 	require.ErrorContains(t, err, "10 times in a row")
 	require.Equal(t, "0123456789", out)
 }
+
+// A killed worker's main thread never becomes a zombie while it waits for the next worker.
+func TestEndedSeesAStuckMainThread(t *testing.T) {
+	stat := func(state, pending string) []byte {
+		return []byte("7 (a) b) " + state + " 1 7 7 0 -1 4194560 9 0 0 0 1 1 0 0 20 0 1 0 5 4096 1 9 0 0 0 0 0 " + pending + " 0 0 0 0 0 0 17 1")
+	}
+	require.True(t, ended(stat("Z", "0")))
+	require.True(t, ended(stat("D", "256")))
+	require.False(t, ended(stat("D", "0")))
+	require.False(t, ended(stat("S", "16384")))
+	require.False(t, ended(nil))
+}
