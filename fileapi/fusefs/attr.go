@@ -20,7 +20,8 @@ func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.A
 	if in.Flags()&fuse.FUSE_GETATTR_FH != 0 { // read(2) begins so
 		b.pages.reader(b.inode(in.NodeId), in.Pid)
 	}
-	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
+	paused := false
+	status := b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		fresh := b.fs.Fresh(b.inode(in.NodeId), in.Pid)
 		if b.node(b.inode(in.NodeId)) != in.NodeId {
 			fresh = 0 // notices do not reach an alias
@@ -28,12 +29,16 @@ func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.A
 		began := b.pages.begin(in.Pid)
 		a, err := b.fs.Attr(ctx, b.inode(in.NodeId))
 		if err == nil {
-			b.pages.show(a, began)
+			paused = !b.pages.show(a, began)
 			fill(&out.Attr, a)
 			out.SetTimeout(max(fresh, time.Duration(valid(a))))
 		}
 		return err
 	})
+	if paused { // the reply would raise the size over pages that are not dropped yet
+		return statusRestart
+	}
+	return status
 }
 
 // Statx is stat for who wants to know when a file was made.

@@ -56,6 +56,9 @@ func (c *connection) dropPages(node uint64, off int64) {
 	c.notify(fuse.NOTIFY_INVAL_INODE, &fuse.NotifyInvalInodeOut{Ino: node, Off: off}, "")
 }
 
+// dropAttributes makes the kernel discard a file's attributes, and those of the requests in flight. It takes no lock.
+func (c *connection) dropAttributes(node uint64) { c.dropPages(node, -1) }
+
 // unreadable is memory that nobody can read, or nil if it could not be mapped.
 var unreadable = sync.OnceValue(func() []byte {
 	page, _ := unix.Mmap(-1, 0, os.Getpagesize(), unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANON)

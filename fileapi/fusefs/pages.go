@@ -110,13 +110,13 @@ func (p *pages) fileLocked(n machine.Ino) *cachedFile {
 
 // show returns when attributes may be sent to the kernel. It waits for reads and writes of pages, so
 // it must not be called for these, nor for a truncation, during which the kernel holds back writes.
-func (p *pages) show(a *machine.Attr, began ticket) {
+// The result is false if a pause intervened.
+func (p *pages) show(a *machine.Attr, began ticket) bool {
 	if p.shared == nil || a.Type != machine.TypeFile {
-		return
+		return true
 	}
-	if f := p.claim(a, began, false); f != nil {
-		p.refresh(f, a, began)
-	}
+	f := p.claim(a, began, false)
+	return f == nil || p.refresh(f, a, began)
 }
 
 // refresh drops the pages of a claimed file and sets its size. The result is false if a pause intervened.
@@ -154,13 +154,17 @@ func (p *pages) empty(f *cachedFile, resized bool) bool {
 		for range maxDrops {
 			p.mu.Lock()
 			fills, resizes := f.fills, slices.Clone(f.resizes)
-			writers := slices.Clone(f.writers)
+			readers, writers := slices.Clone(f.readers), slices.Clone(f.writers)
+			resized = resized || f.shrunk
 			f.shrunk = false
 			p.mu.Unlock()
 			for _, k := range resizes {
 				<-k.done
 			}
 			p.kernel.dropPages(uint64(f.ino), 0)
+			p.mu.Lock()
+			resized = resized || f.shrunk // by a read that the notice has waited for
+			p.mu.Unlock()
 			if !resized {
 				return
 			}
@@ -168,6 +172,7 @@ func (p *pages) empty(f *cachedFile, resized bool) bool {
 			if blocked { // perhaps on a page that somebody else is dropping
 				time.Sleep(pollStep)
 			}
+			letWake(readers...)
 			p.letUsersRun(f)
 			// This waits for the reads that they have sent meanwhile. And one that was left beyond a lower
 			// size has got a page of zeros without a request.
@@ -196,6 +201,7 @@ func (p *pages) resize(f *cachedFile, fd int, size uint64, began ticket) bool {
 	to := min(size, f.shortest)
 	if to == 0 || f.truncated > began.event {
 		p.mu.Unlock()
+		p.kernel.dropAttributes(uint64(f.ino)) // as extend does: a reply in flight must not raise the size
 		return true
 	}
 	k := newKernelCall()
@@ -224,7 +230,7 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	case f.opens == 0:
 		p.setLocked(f, a)
 		f.most = a.Size
-	case !force && f.known && a.Data == f.data && a.Size <= f.size:
+	case !force && f.known && a.Data == f.data && a.Size <= min(f.size, f.most):
 	case !force && f.known && !f.bypassed && a.Size >= f.size && p.shared.OnlyWrittenHere(a.Ino, f.data, a.Data):
 		p.setLocked(f, a)
 		f.most = max(f.most, a.Size)

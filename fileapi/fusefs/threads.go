@@ -20,8 +20,11 @@ const (
 	stateBlocked  = 'D' // as while waiting for the lock of a page
 
 	pollStep = 100 * time.Microsecond
-	// enoughCPU is far more than the kernel needs from finding a page to copying it.
-	enoughCPU = 100 * time.Microsecond
+	// enoughCPU is far more than the kernel needs from looking for a page to copying it, even if a virtual
+	// machine has to fault the page in.
+	enoughCPU = 2 * time.Millisecond
+	// maxPageWait bounds the wait for a thread that sleeps on a page, which may be another file's.
+	maxPageWait = 250 * time.Millisecond
 	// maxRunnableWait bounds the wait for a thread that gets no CPU, and unmeasuredWait for one whose
 	// CPU time the kernel does not report.
 	maxRunnableWait = 2 * time.Second
@@ -66,6 +69,24 @@ func letRun(threads ...uint32) {
 	}
 }
 
+// waitsForPage reports whether a thread sleeps on the lock of a page, as far as the kernel tells.
+func waitsForPage(thread uint32) bool {
+	function, _ := os.ReadFile(fmt.Sprintf("/proc/%d/wchan", thread))
+	return bytes.Contains(function, []byte("folio_wait")) || bytes.Contains(function, []byte("wait_on_page"))
+}
+
+// letWake returns when none of the threads still sleeps on the page that it sleeps on now. That can outlast
+// the dropping of the page, because its lock wakes nobody behind a thread that wants to take it.
+func letWake(threads ...uint32) {
+	began := time.Now()
+	for _, t := range threads {
+		used := cpuTime(t)
+		for waitsForPage(t) && cpuTime(t) == used && time.Since(began) < maxPageWait {
+			time.Sleep(pollStep)
+		}
+	}
+}
+
 // kernelCall is a system call that takes effect first and may then wait for the lock of a page. A request
 // that holds this lock can wait for the effect, though not for the return.
 type kernelCall struct {
@@ -77,11 +98,18 @@ type kernelCall struct {
 
 func newKernelCall() *kernelCall { return &kernelCall{done: make(chan struct{})} }
 
-// run makes the call on a thread of its own.
+// run makes the call on a thread of its own, with signals blocked. After any signal, such as the one with
+// which Go preempts, a thread that only waits for a reply has [stateBlocked] too.
 func (k *kernelCall) run(call func()) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	defer close(k.done)
+	var signals, before unix.Sigset_t
+	for i := range signals.Val {
+		signals.Val[i] = ^signals.Val[i]
+	}
+	_ = unix.PthreadSigmask(unix.SIG_BLOCK, &signals, &before) // it fails only for wrong arguments
+	defer func() { _ = unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil) }()
 	k.thread.Store(uint32(unix.Gettid()))
 	call()
 }
