@@ -84,6 +84,7 @@ func (l *Log) openFiles() error {
 			return fmt.Errorf("open %s: %w", name, err)
 		}
 		s.size = max(s.size, fi.Size())
+		_ = f.Preallocate(0, s.size) // a copy of the file lacks the space that create reserved
 		if ok, err = s.readHeader(); err != nil {
 			return err
 		}
