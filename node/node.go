@@ -96,6 +96,8 @@ type Node struct {
 	cancel         context.CancelFunc
 	running        sync.WaitGroup
 	closers        []func() error
+
+	savedAccess atomic.Uint64 // the value of [root.View.AccessChanges] that is durable
 }
 
 // Options are what the process gives a node beside its configuration.
@@ -185,6 +187,7 @@ func (n *Node) open(ctx context.Context) error {
 	n.fabric.Handle(MethodRenew, n.serveRenewal)
 	n.serveRecovery(ctx)
 	n.running.Go(func() { n.followMap(ctx) })
+	n.running.Go(func() { n.saveAccess(ctx) })
 	n.running.Go(func() { n.deleteFormerReplicas(ctx) })
 	n.running.Go(func() { n.balanceLeaders(ctx) })
 	n.running.Go(func() { n.begin(ctx) })

@@ -51,3 +51,12 @@ func (s *Server) saveIAM(life context.Context, limit time.Duration) {
 		s.cfg.Logger.Debug("cannot save the last-used times of access keys yet", "err", err)
 	}
 }
+
+// syncNames waits until the node that serves names has all that the root Raft group has committed.
+func (s *Server) syncNames(ctx context.Context) error {
+	nodes := s.cfg.Nodes()
+	if len(nodes) == 0 {
+		return store.Errorf(store.KindUnavailable, "read credentials", "no node of this process is running")
+	}
+	return nodes[0].Root().Sync(ctx)
+}

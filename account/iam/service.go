@@ -29,6 +29,9 @@ type Service struct {
 	// Generation returns the generation of the cluster's metadata. Set it before the first call. Nil
 	// means that there was no restore or recovery.
 	Generation func() store.Era
+	// Sync waits until this node's copy of the registry has all committed changes. Set it before the
+	// first call. Nil means that the copy never lags.
+	Sync func(ctx context.Context) error
 
 	names  store.Names
 	sealed cipher.AEAD

@@ -52,10 +52,9 @@ func (f *failures) tell(err error) {
 }
 
 // StartFlush begins to make the rows of all groups durable. A restart then finds them without a
-// leader's help.
-func (h *Host) StartFlush() error {
-	_, err := h.db.AsyncFlush()
-	return err
+// leader's help. The channel is closed when they are durable, which on a failing disk may be never.
+func (h *Host) StartFlush() (<-chan struct{}, error) {
+	return h.db.AsyncFlush()
 }
 
 // flush makes all rows committed so far durable.

@@ -33,6 +33,8 @@ type View struct {
 	names    map[store.NameKind]map[string]*pb.NameRow
 	owned    map[ownerKind][]string // names, in order
 	pgEpoch  uint64                 // epoch of the last change of policies, groups or disks
+
+	accessChanges uint64 // see [View.AccessChanges]
 }
 
 // NewView returns a view without rows, at epoch 0.

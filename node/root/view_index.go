@@ -52,6 +52,9 @@ func (v *View) setNameLocked(r *pb.Row) error {
 		return store.Errorf(store.KindCorrupt, "update map", "name key of %d bytes", len(r.Key))
 	}
 	kind, name := store.NameKind(r.Key[1]), string(r.Key[2:])
+	if decidesAccess(kind) {
+		v.accessChanges++
+	}
 	if v.names[kind] == nil {
 		v.names[kind] = map[string]*pb.NameRow{}
 	}

@@ -17,3 +17,22 @@ func (v *View) EachName(kind store.NameKind, f func(store.Name)) {
 		f(NameOf(row))
 	}
 }
+
+// AccessChanges returns a number that grows whenever an entry changes that decides who may do what.
+func (v *View) AccessChanges() uint64 {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.accessChanges
+}
+
+// decidesAccess reports whether entries of a kind hold credentials, revocations or policies.
+func decidesAccess(kind store.NameKind) bool {
+	switch kind {
+	case store.NameAccount, store.NameAccessKey, store.NameDevice, store.NameProvider,
+		store.NameUser, store.NameGroup, store.NameRole, store.NamePolicy,
+		store.NameJoinToken, store.NameMetricsToken, store.NameSignOuts,
+		store.NameBucket, store.NameFilesystem, store.NameKey:
+		return true
+	}
+	return false
+}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -46,6 +47,11 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 		}
 		return nil
 	case strings.HasPrefix(header, "AWS4-"):
+		if permissionOf(pattern).needsCurrentDecision() {
+			if err := s.catchUp(r.Context()); err != nil {
+				return err
+			}
+		}
 		who, err := s.verifySignature(r)
 		if err != nil {
 			return err
@@ -54,6 +60,23 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 		return nil
 	}
 	return denied(errors.New("no valid token"), "use `cairn login`, or send `Authorization: Bearer TOKEN` with the token from the file admin-token in the node's directory")
+}
+
+// catchUpTime bounds the wait for a copy of the credentials that lags.
+const catchUpTime = 30 * time.Second
+
+// catchUp waits until this node knows of every revocation so far.
+func (s *Server) catchUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	err := s.cfg.IAM.CatchUp(ctx)
+	if err == nil || store.Is(err, store.KindDenied) {
+		return err
+	}
+	return &store.Error{
+		Op: "confirm that your credentials are still valid", Kind: store.KindUnavailable, Err: err,
+		Hint: "this call controls the whole cluster, so with an access key or in the console it needs a quorum; without one, run the command on a node, which uses the node's admin token",
+	}
 }
 
 func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }

@@ -20,6 +20,7 @@ type permission struct {
 	everyAccount bool // it shows or changes all accounts at once
 	console      bool // the console may call it for any user; the handler limits the response
 	report       bool // its response is about the cluster, and may name any account's resources
+	noQuorum     bool // it amounts to root, but exists for clusters without a quorum
 	reveals      bool // it returns or copies users' data or names, although its opener is that of changes
 }
 
@@ -76,6 +77,15 @@ func (p permission) reporting() permission {
 	p.report = true
 	return p
 }
+
+func (p permission) withoutQuorum() permission {
+	p.noQuorum = true
+	return p
+}
+
+// needsCurrentDecision reports whether this node's last copy of the credentials is not enough. What
+// a route that amounts to root hands out would outlast a revocation that the copy lacks.
+func (p permission) needsCurrentDecision() bool { return p.power == powerRoot && !p.noQuorum }
 
 // permissionOf returns the entry of a route. One that has none gets the strictest.
 func permissionOf(pattern string) permission {
@@ -139,7 +149,7 @@ var permissions = map[string]permission{
 	"POST /v1/disks/replace":           operate,
 	"POST /v1/disks/reopen":            operate,
 	"POST /v1/upgrade/finalize":        operate,
-	"POST /v1/recover":                 asRoot.reporting(),
+	"POST /v1/recover":                 asRoot.reporting().withoutQuorum(),
 	"POST /v1/backup":                  asRoot,
 	"POST /v1/backup/stored":           asRoot,
 	"POST /v1/restore/check":           asRoot.ofEveryAccount().revealing(),

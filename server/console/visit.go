@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -45,6 +46,7 @@ func (c *Console) signedIn(route Route) http.Handler {
 			c.askToSignIn(w, r, err)
 			return
 		}
+		r = r.WithContext(iam.WithLoginCheck(r.Context(), c.loginCheck(r)))
 		v := &visit{Caller: backend.NewCaller(&c.adminAPI, &c.awsAPIs, r, c.cfg.Region, s.keys), console: c, w: w, r: r, ctx: r.Context(), who: s.who}
 		v.operator, v.administrator = v.mayAdminister(iam.ActionRead), v.mayAdminister(iam.ActionAdminister)
 		if route.Operator && !v.operator {
@@ -58,6 +60,17 @@ func (c *Console) signedIn(route Route) http.Handler {
 			v.fail(err)
 		}
 	})
+}
+
+// loginCheck returns the check whether the session of r is still valid.
+func (c *Console) loginCheck(r *http.Request) func() error {
+	return func() error {
+		_, err := c.resume(r)
+		if errors.Is(err, errNoSession) {
+			return &store.Error{Op: "check session", Kind: store.KindDenied, Err: errors.New("the session has ended"), Hint: "sign in again"}
+		}
+		return err
+	}
 }
 
 func (v *visit) mayAdminister(action string) bool {

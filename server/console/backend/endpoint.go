@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/loopback"
 )
@@ -68,6 +69,7 @@ func (t transport) RoundTrip(out *http.Request) (*http.Response, error) {
 	}
 	// The browser's context has values of the admin listener, which must not reach the APIs.
 	ctx, cancel := context.WithCancel(forwarded.Inherit(life, t.browser))
+	ctx = iam.InheritLoginCheck(ctx, t.browser.Context())
 	unlink := context.AfterFunc(out.Context(), cancel)
 	in := out.Clone(ctx)
 	in.Host, in.RequestURI, in.RemoteAddr, in.TLS = out.URL.Host, out.URL.RequestURI(), t.browser.RemoteAddr, t.browser.TLS
