@@ -69,7 +69,7 @@ func (k *SavedKeys) save() error {
 func holdsKeys(kind store.NameKind) bool { return kind == store.NameBucket || kind == store.NameKey }
 
 // AddTo returns newer with the saved rows that are later states of entries which a recovery from this
-// node's replica keeps. The replica must have applied its whole log.
+// node's replica keeps, and with the KMS keys that it lacks. The replica must have applied its whole log.
 func (k *SavedKeys) AddTo(ctx context.Context, newer *pb.MapChanges) (*pb.MapChanges, error) {
 	data, err := os.ReadFile(k.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -129,7 +129,8 @@ func withSavedKeys(replica *View, newer, saved *pb.MapChanges) (*pb.MapChanges, 
 		if err != nil {
 			return nil, err
 		}
-		if later {
+		_, known := kept[string(r.Key)]
+		if later || !known && isKMSKey(r.Key) {
 			all.Rows = append(all.Rows, r)
 		}
 	}
@@ -138,6 +139,10 @@ func withSavedKeys(replica *View, newer, saved *pb.MapChanges) (*pb.MapChanges, 
 	}
 	return all, nil
 }
+
+// isKMSKey reports whether a row is that of a KMS key. Those are never removed, so a replica that
+// lacks one is older than the key, to which data may have been moved since.
+func isKMSKey(key []byte) bool { return bytes.HasPrefix(key, keyName(store.NameKey, "")) }
 
 // laterState reports whether two rows are of the same registry entry, and saved is the later one.
 func laterState(kept, saved []byte) (bool, error) {

@@ -39,6 +39,13 @@ func TestSavedKeysReplaceOnlyEarlierStatesOfTheSameEntry(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, proto.Equal(&pb.MapChanges{Epoch: 30, Rows: []*pb.Row{seen, deleted, row(name("rotated", 1, 2))}}, got), "%v", got)
 
+	key := &pb.Row{Key: keyName(store.NameKey, "k"), Value: EncodeRow(&pb.NameRow{Kind: uint32(store.NameKey), Name: "k", Id: 7, Gen: 1})}
+	withKey := saved(replica.cluster)
+	withKey.Rows = append(withKey.Rows[:1], key)
+	got, err = withSavedKeys(replica, &pb.MapChanges{}, withKey)
+	require.NoError(t, err)
+	require.True(t, proto.Equal(&pb.MapChanges{Epoch: 20, Rows: []*pb.Row{key}}, got), "a key that is newer than the replica: %v", got)
+
 	large := name("rotated", 1, 2)
 	large.Attrs = make([]byte, maxChanges)
 	tooMany := saved(replica.cluster)
