@@ -44,11 +44,16 @@ const ReasonExpired = "expired"
 
 // Resolve returns who a reference is at a time, by this node's copy of the registry.
 // Errors: [store.KindNotFound] if its account, user, role or key is gone or inactive, or if the key
-// has been so since its session began;
+// has been so since its session began, and likewise for the session's [Grantor];
 // [store.KindDenied] with [ReasonExpired].
 func (s *Service) Resolve(ctx context.Context, r Reference, now time.Time) (*Identity, error) {
 	if r.Session != nil && !now.Before(r.Session.Expires) {
 		return nil, &store.Error{Op: "resolve session", Kind: store.KindDenied, Reason: ReasonExpired, Resource: r.Session.AccessKey, Hint: "get new credentials"}
+	}
+	if r.Session != nil && r.Session.Grantor != nil {
+		if err := s.checkGrantor(ctx, r.Session.Grantor); err != nil {
+			return nil, err
+		}
 	}
 	if r.Key != "" {
 		k, err := s.activeKey(ctx, r.Key)

@@ -29,6 +29,8 @@ type Session struct {
 	SourceIdentity string            `json:",omitempty"`
 	Provider       string            `json:",omitempty"` // the ARN of who vouched for the caller
 	Keys           Keys              `json:",omitempty"` // what that said of it
+
+	Grantor *Grantor `json:",omitempty"` // nil unless the session of a role was issued without a quorum
 }
 
 // Credentials are what the holder of a session signs with.

@@ -29,6 +29,11 @@ func New(cfg access.Config, names store.Names, more map[string]query.Operation) 
 	a = &API{names: names, iam: cfg.IAM}
 	operations := a.operations()
 	maps.Copy(operations, more)
+	for name, op := range operations {
+		if !onlyReads(name) {
+			operations[name] = op.After(a.confirmCaller)
+		}
+	}
 	cfg.Service, cfg.Global = Service, true
 	if a.Handler, err = query.New(cfg, &query.API{Namespace: namespace, Operations: operations, Errors: wordError}); err != nil {
 		return nil, err

@@ -51,20 +51,9 @@ func reads[In, Out any](a *API, run func(*call, *In) (*Out, error)) query.Operat
 	return query.Op(func(r *access.Request, in *In) (*Out, error) { return attempt(a, r, in, run) })
 }
 
-// writes makes an operation of a function that may run more than once. The caller is checked again
-// first: a request that waits for a quorum was authenticated by a copy that may lack a revocation.
+// writes makes an operation of a function that may run more than once.
 func writes[In, Out any](a *API, run func(*call, *In) (*Out, error)) query.Operation {
-	return query.Op(func(r *access.Request, in *In) (*Out, error) {
-		who, err := a.iam.Current(r.Context(), r.Who, r.Origin.Time)
-		if store.Is(err, store.KindNotFound) || store.Is(err, store.KindDenied) {
-			return nil, accessDenied("The credentials of this request are no longer valid.")
-		}
-		if err != nil {
-			return nil, err
-		}
-		r.Who = who
-		return serially(a, r, in, run)
-	})
+	return query.Op(func(r *access.Request, in *In) (*Out, error) { return serially(a, r, in, run) })
 }
 
 // serially runs a change in its account's turn, and again if another gateway's came between.

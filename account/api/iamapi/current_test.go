@@ -2,9 +2,13 @@ package iamapi
 
 import (
 	"context"
+	"log/slog"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/api/federation"
 )
 
 // The gateway authenticates the request, and only then learns of a change.
@@ -29,4 +33,20 @@ func TestAChangeIsDecidedByCurrentCredentials(t *testing.T) {
 			require.Empty(t, c.do("ListAccessKeys", "UserName=bob").all("AccessKeyId"))
 		})
 	}
+}
+
+func TestEveryChangeConfirmsItsCaller(t *testing.T) {
+	c := newClient(t)
+	api, err := New(access.Config{IAM: c.IAM, Region: "us-east-1", Logger: slog.New(slog.DiscardHandler)}, c.Names, federation.New(c.Names).Operations())
+	require.NoError(t, err)
+	t.Cleanup(api.Close)
+	c.api = api
+	c.do("CreateUser", "UserName=ann")
+	c.do("AttachUserPolicy", "UserName=ann", "PolicyArn=arn:aws:iam::aws:policy/AdministratorAccess")
+	user := c.login("ann")
+	key := user.Identity(user.caller).AccessKey
+	c.IAM.Sync = func(ctx context.Context) error { return c.IAM.RemoveKey(ctx, key) }
+	user.do("ListOpenIDConnectProviders")
+	user.fails("AccessDenied", "CreateOpenIDConnectProvider", "Url=https://idp.example")
+	require.Empty(t, c.do("ListOpenIDConnectProviders").all("Arn"))
 }

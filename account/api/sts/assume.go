@@ -19,6 +19,10 @@ func (s *service) assumeRole(q *access.Request, in *assumeRoleInput) (*assumed, 
 	if q.Who.Principal == nil {
 		return nil, denied("Roles may not be assumed by root accounts.")
 	}
+	grantor, err := s.confirmCaller(q)
+	if err != nil {
+		return nil, err
+	}
 	session, err := in.session(q.Origin.Time)
 	if err == nil && q.Who.Session != nil {
 		err = inherit(session, q.Who.Session)
@@ -29,6 +33,7 @@ func (s *service) assumeRole(q *access.Request, in *assumeRoleInput) (*assumed, 
 	if err != nil {
 		return nil, err
 	}
+	session.Grantor = grantor
 	r, err := s.allowing(q, in, session)
 	if err != nil {
 		return nil, err

@@ -59,8 +59,8 @@ func New(cfg Config) (*query.Handler, error) {
 	gate := access.Config{Service: Service, Global: true, Anonymous: true, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer}
 	return query.New(gate, &query.API{Namespace: "https://sts.amazonaws.com/doc/2011-06-15/", Errors: ofToken, Operations: map[string]query.Operation{
 		"AssumeRole":                query.Op(s.assumeRole),
-		"AssumeRoleWithWebIdentity": query.Op(s.assumeRoleWithWebIdentity).Unsigned(),
-		"AssumeRoleWithSAML":        query.Op(s.assumeRoleWithSAML).Unsigned(),
+		"AssumeRoleWithWebIdentity": query.Op(s.assumeRoleWithWebIdentity).After(s.catchUp).Unsigned(),
+		"AssumeRoleWithSAML":        query.Op(s.assumeRoleWithSAML).After(s.catchUp).Unsigned(),
 		"GetSessionToken":           query.Op(s.getSessionToken),
 		"GetFederationToken":        query.Op(s.getFederationToken),
 		"GetCallerIdentity":         query.Op(s.getCallerIdentity),

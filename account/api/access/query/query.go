@@ -62,6 +62,18 @@ func (o Operation) Unsigned() Operation {
 	return o
 }
 
+// After returns the operation as one that runs only if check succeeds.
+func (o Operation) After(check func(*access.Request) error) Operation {
+	run := o.run
+	o.run = func(r *access.Request, in any) (any, error) {
+		if err := check(r); err != nil {
+			return nil, err
+		}
+		return run(r, in)
+	}
+	return o
+}
+
 // NewInput returns a pointer to an empty input.
 func (o Operation) NewInput() any { return reflect.New(o.input).Interface() }
 
