@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -11,6 +12,8 @@ import (
 )
 
 const (
+	signOutsFile = "sign-outs.json"
+
 	iamSaveInterval = 5 * time.Second
 	// lastIAMSaveTime is how long a node without a quorum delays its stop.
 	lastIAMSaveTime = time.Second
@@ -19,6 +22,10 @@ const (
 // keepSavingIAM stores what IAM holds only in memory, whichever listeners the node has: sign-outs that
 // could not be stored at once, and the last uses of keys. stop does so a last time.
 func (s *Server) keepSavingIAM() (stop func()) {
+	if err := s.iam.KeepSignOutsIn(filepath.Join(s.cfg.Settings.Dir, signOutsFile)); err != nil {
+		s.cfg.Logger.Warn("cannot read the console sign-outs that were waiting for a quorum", "err", err,
+			"next", "delete the access keys of sessions that may have been copied")
+	}
 	life, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {

@@ -3,6 +3,7 @@ package iam
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -75,6 +76,7 @@ func signOutRowOf(who *Identity) signOutRow {
 type unsavedSignOuts struct {
 	mu   sync.Mutex
 	rows map[signOutRow]*signOuts // replaced, never changed
+	path string                   // see [Service.KeepSignOutsIn]
 }
 
 func (u *unsavedSignOuts) get(row signOutRow) *signOuts {
@@ -110,25 +112,33 @@ func (u *unsavedSignOuts) forget(row signOutRow, saved *signOuts) {
 
 // SignOut ends a login of who. If it returns nil, that is durable and holds on all nodes. After an
 // error, such as that of [version.NotFinalized], it holds in this process, and
-// [Service.SaveSignOuts] stores it later.
+// [Service.SaveSignOuts] stores it later. From cluster version 4 on, it also survives a restart.
 func (s *Service) SignOut(ctx context.Context, who *Identity, l Login, now time.Time) error {
 	row := signOutRowOf(who)
 	s.signOuts.add(row, l, now)
 	err := s.saveSignOuts(ctx, row, now)
 	if err == nil {
 		s.pruneSignOuts(ctx, row.owner, now)
+		return nil
 	}
-	return err
+	if store.ReasonOf(err) == version.Reason {
+		return err
+	}
+	return errors.Join(err, s.signOuts.keep())
 }
 
 // SaveSignOuts stores the sign-outs for which [Service.SignOut] failed. Without any it does no I/O.
 func (s *Service) SaveSignOuts(ctx context.Context, now time.Time) error {
-	for _, row := range s.signOuts.list() {
+	rows := s.signOuts.list()
+	if len(rows) == 0 {
+		return nil
+	}
+	for _, row := range rows {
 		if err := s.saveSignOuts(ctx, row, now); err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.signOuts.keep()
 }
 
 func (s *Service) saveSignOuts(ctx context.Context, row signOutRow, now time.Time) error {

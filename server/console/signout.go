@@ -34,7 +34,7 @@ func (c *Console) signOut(w http.ResponseWriter, r *http.Request) {
 	}
 	until := "until this node reaches a quorum"
 	if store.ReasonOf(err) == version.Reason {
-		until = "until the upgrade of the cluster is finalized"
+		until = "until the upgrade of the cluster is finalized, or until it expires if this node restarts first"
 	}
 	warning := ui.Note(ui.Warning, "This browser is signed out, but other nodes accept a copy of its session "+until+". If the session may have been copied, delete its access key.")
 	render(w, r, http.StatusOK, ui.Alone("Signed out", []any{warning, ui.P(link("Sign in", "/login"))}))
