@@ -23,6 +23,7 @@ type recording struct {
 	http.ResponseWriter
 	call     audit.Call
 	admitted bool
+	arriving bool   // the request was authenticated before its body had ended
 	check    *check // nil until the request is authenticated
 	body     any    // as readBody has decoded it
 }
@@ -114,7 +115,12 @@ func (s *Server) searchAudit(r *http.Request) (any, error) {
 	}
 	f := history.Filter{
 		Name: q.Get("name"), Source: q.Get("source"), User: q.Get("user"), AccessKey: q.Get("access_key"),
-		Resource: q.Get("resource"), Failed: q.Get("errors") == "true", Confined: scopeOf(r) != "",
+		Resource: q.Get("resource"), Failed: q.Get("errors") == "true",
+	}
+	if c := recordingOf(r).check; c.who != nil {
+		if err := a.Confine(r.Context(), &f, c.AdminAccess, c.origin); err != nil {
+			return nil, err
+		}
 	}
 	if q.Get("changes") == "true" {
 		f.ReadOnly = new(false)

@@ -93,9 +93,7 @@ func onModifiedVolume(c *check) error {
 	if err != nil {
 		return err
 	}
-	if c.who != nil {
-		c.undescribed = !c.mayRead(permit.Account(c.s.cfg.Region, c.who.CanonicalID).Request("ec2:DescribeVolumes", c.who))
-	}
+	c.undescribed = !mayList(c.r, "ec2:DescribeVolumes", v.User)
 	return c.demands().Modification(v, x)
 }
 

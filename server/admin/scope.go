@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"github.com/cairn-storage/cairn/blockapi/control"
-	"github.com/cairn-storage/cairn/blockapi/permit"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
@@ -46,8 +45,12 @@ func findInScope(r *http.Request, c *gateway.Files, name string) (*catalog.Files
 	return f, nil
 }
 
-// mayList reports whether the caller has an EC2 action that adds items to a list.
-func mayList(r *http.Request, action string) bool {
+// mayList reports whether the caller has an EC2 action that adds items to a list, in its own account and
+// in that of a canonical id. An empty owner stands for its own.
+func mayList(r *http.Request, action, owner string) bool {
 	c := recordingOf(r).check
-	return c.who == nil || c.ask(permit.Account(c.s.cfg.Region, c.who.CanonicalID).Request(action, c.who)) == nil
+	if c.who == nil {
+		return true
+	}
+	return c.mayListEC2(action, c.who.CanonicalID) == nil && (!c.foreign(owner) || c.mayListEC2(action, owner) == nil)
 }

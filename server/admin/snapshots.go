@@ -58,12 +58,11 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 		return nil, err
 	}
 	out := []client.Snapshot{}
-	withBin := mayList(r, "ec2:ListSnapshotsInRecycleBin")
 	for x, err := range c.Snapshots(r.Context(), scopeOf(r), false, catalog.SnapshotID{}) {
 		if err != nil {
 			return nil, err
 		}
-		if x.State == machine.SnapshotRecoverable && !withBin || recordingOf(r).check.mayListIn(x.Owner) != nil {
+		if x.State == machine.SnapshotRecoverable && !mayList(r, "ec2:ListSnapshotsInRecycleBin", x.Owner) || recordingOf(r).check.mayListIn(x.Owner) != nil {
 			continue
 		}
 		if only == nil || x.Volume() == only.ID {

@@ -51,8 +51,9 @@ func (s *Server) listVolumes(r *http.Request) (any, error) {
 		return nil, err
 	}
 	out := []client.Volume{}
+	const listBin = "ec2:ListVolumesInRecycleBin"
 	states := []machine.VolumeState{machine.VolumeActive}
-	if mayList(r, "ec2:ListVolumesInRecycleBin") {
+	if mayList(r, listBin, "") {
 		states = append(states, machine.VolumeRecoverable)
 	}
 	for _, state := range states {
@@ -60,7 +61,7 @@ func (s *Server) listVolumes(r *http.Request) (any, error) {
 			if err != nil {
 				return nil, err
 			}
-			if inScope(r, v.User) {
+			if inScope(r, v.User) && (state == machine.VolumeActive || mayList(r, listBin, v.User)) {
 				out = append(out, view(v))
 			}
 		}

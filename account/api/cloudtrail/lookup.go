@@ -1,6 +1,7 @@
 package cloudtrail
 
 import (
+	"context"
 	"encoding/json"
 	"strconv"
 	"time"
@@ -66,6 +67,18 @@ func (in *lookupInput) filter() (f history.Filter, err error) {
 	return f, checkSpan(f.Since, f.Until)
 }
 
+// Confine limits a search to what a reader of the root account may learn of the other accounts.
+func (s *Service) Confine(ctx context.Context, f *history.Filter, reader iam.AdminAccess, from *iam.Origin) error {
+	if !reader.EveryAccount {
+		f.Confined = true
+		return nil
+	}
+	open, err := s.cfg.IAM.OpenAccounts(ctx, reader.Acting, "cloudtrail:LookupEvents", from)
+	f.Open = open
+	f.Confined = open != nil
+	return err
+}
+
 func (s *Service) lookupEvents(q *access.Request, in *lookupInput) (*lookupOutput, error) {
 	if err := authorize(q); err != nil {
 		return nil, err
@@ -76,7 +89,9 @@ func (s *Service) lookupEvents(q *access.Request, in *lookupInput) (*lookupOutpu
 	}
 	if q.Who.DisplayName == iam.RootAccount { // its history has the admin API's calls about all accounts
 		access, _ := q.Who.AdminAccess(q.Origin, iam.ActionRead) // a refusal reaches none
-		f.Confined = !access.EveryAccount
+		if err := s.Confine(q.Context(), &f, access, q.Origin); err != nil {
+			return nil, err
+		}
 	}
 	limit := maxEvents
 	if set(&limit, in.MaxResults); limit < 1 || limit > maxEvents {

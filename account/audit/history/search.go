@@ -44,6 +44,19 @@ type Filter struct {
 	Failed           bool
 
 	Confined bool // the reader may not learn of other accounts; see [audit.Record.Confine]
+	// Open has the numbers of the accounts that a confined reader may learn of nevertheless.
+	Open map[string]bool
+}
+
+// aboutOpenAccounts reports whether a record is known to name only accounts of [Filter.Open]. That of a
+// failed call does not list other accounts' resources.
+func (f *Filter) aboutOpenAccounts(r *audit.Record) bool {
+	for _, res := range r.Resources {
+		if !f.Open[res.Account] {
+			return false
+		}
+	}
+	return len(r.Resources) > 0 && r.ErrorCode == ""
 }
 
 // User returns the name by which a record's caller is searched for: that of a user or of a
@@ -126,7 +139,7 @@ func Search(ctx context.Context, t *table.Table, account string, f Filter, next 
 			if err := json.Unmarshal(row.Value, &record); err != nil {
 				return Page{}, store.Errorf(store.KindCorrupt, "search audit events", "record %x: %w", row.Key, err)
 			}
-			if !f.matches(&record) || f.Confined && !record.Confine() {
+			if !f.matches(&record) || f.Confined && !f.aboutOpenAccounts(&record) && !record.Confine() {
 				continue
 			}
 			if len(found.Records) == limit {

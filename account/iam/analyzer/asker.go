@@ -6,8 +6,11 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/store"
 )
+
+const actionSimulate = "iam:SimulatePrincipalPolicy"
 
 // Asker is a signed-in caller who wants an explanation.
 type Asker struct {
@@ -29,7 +32,7 @@ func (a *Analyzer) ExplainTo(ctx context.Context, asker Asker, query Query) (*Ex
 	}
 	who, from := asker.Who, asker.Origin
 	self := query.As == who.ARN()
-	simulation := iam.Request{Action: "iam:SimulatePrincipalPolicy", Resource: "*"}
+	simulation := iam.Request{Action: actionSimulate, Resource: "*"}
 	var unknown error
 	if !self {
 		from = a.origin(from.Time)
@@ -38,7 +41,12 @@ func (a *Analyzer) ExplainTo(ctx context.Context, asker Asker, query Query) (*Ex
 	if unknown == nil && who != nil && who.Service == nil {
 		simulation = who.AsResource(simulation.Action)
 	}
-	simulation.Owner = "" // other accounts were ruled out or allowed above
+	if unknown != nil { // a denial by account also hides who exists there
+		simulation.Owner = a.ownerIn(ctx, query.As)
+	}
+	if simulation.Owner != "" && simulation.Owner != asker.Who.CanonicalID {
+		simulation.Granted = policy.AllowAccount // other accounts were ruled out or allowed above
+	}
 	simulation.Origin = asker.Origin
 	refused := asker.Access.Acting.Authorize(&simulation)
 	if refused != nil && !self {
@@ -48,7 +56,7 @@ func (a *Analyzer) ExplainTo(ctx context.Context, asker Asker, query Query) (*Ex
 		return nil, unknown
 	}
 	x, err := a.explain(ctx, who, from, query)
-	if confined {
+	if confined || a.closedTo(ctx, asker, query.Resource, x) {
 		x, err = a.confine(ctx, asker.Who, newQuestion(who, from, query), x, err)
 	}
 	if err != nil {

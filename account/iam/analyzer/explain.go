@@ -32,7 +32,7 @@ const KeyEvery = "cairn:EveryResource"
 // API, and the query is decided as on that route; see [iam.AdminAccess].
 const KeyOpener = "cairn:OpenedBy"
 
-// Question is a [Query] as a [Service] gets it. as a [Service] gets it.
+// Question is a [Query] as a [Service] gets it.
 type Question struct {
 	Who              *iam.Identity // nil: anonymous
 	Origin           *iam.Origin

@@ -12,6 +12,30 @@ import (
 // unknownOwner stands for the account of a resource whose ARN names none that exists.
 const unknownOwner = "another account"
 
+// ownerIn returns the canonical id of the account whose number is in an ARN, or "".
+func (a *Analyzer) ownerIn(ctx context.Context, arn string) string {
+	number := field(arn, accountField)
+	if number == "" {
+		return ""
+	}
+	account, err := a.IAM.AccountByID(ctx, number)
+	if err != nil {
+		return ""
+	}
+	return account.CanonicalID
+}
+
+// closedTo reports whether an asker who may simulate in its own account is denied that in the account
+// of a resource. x is the resource's explanation, and may be nil.
+func (a *Analyzer) closedTo(ctx context.Context, asker Asker, arn string, x *Explanation) bool {
+	owner := a.ownerIn(ctx, arn)
+	if x != nil && field(arn, serviceField) == "s3" {
+		owner = x.Owner
+	}
+	acting := asker.Access.Acting
+	return owner != "" && acting.MayIn(asker.Who.CanonicalID, actionSimulate, asker.Origin) && !acting.MayIn(owner, actionSimulate, asker.Origin)
+}
+
 // confine returns the result x, or failure, of a question as an asker may see it who reaches only its
 // own account. Another account's resource that denies the request cannot be told from a missing one.
 // Only the names of buckets are public, as in S3.
