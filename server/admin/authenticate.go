@@ -1,13 +1,11 @@
 package admin
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -47,16 +45,24 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 		}
 		return nil
 	case strings.HasPrefix(header, "AWS4-"):
+		// The body comes first, or a client could hold it back until its key is revoked.
+		body, err := peekBody(r, maxBody+1)
+		if err != nil {
+			return err
+		}
 		if permissionOf(pattern).needsCurrentDecision() {
 			if err := s.catchUp(r.Context()); err != nil {
 				return err
 			}
 		}
-		who, err := s.verifySignature(r)
+		who, err := s.verifySignature(r, body)
 		if err != nil {
 			return err
 		}
 		call.Who = who
+		if len(body) > maxBody {
+			recordingOf(r).arriving = true
+		}
 		return nil
 	}
 	return denied(errors.New("no valid token"), "use `cairn login`, or send `Authorization: Bearer TOKEN` with the token from the file admin-token in the node's directory")
@@ -83,7 +89,7 @@ func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []by
 
 // verifySignature returns who signed a request. The signature covers the body unless it says
 // UNSIGNED-PAYLOAD, which a body over [maxBody] must.
-func (s *Server) verifySignature(r *http.Request) (*iam.Identity, error) {
+func (s *Server) verifySignature(r *http.Request, body []byte) (*iam.Identity, error) {
 	path, query := uri.Split(r.RequestURI)
 	signed := &sigv4.Request{Method: r.Method, Path: path, Host: r.Host, Header: r.Header, ContentLength: r.ContentLength, Transfer: r.TransferEncoding}
 	var err error
@@ -91,12 +97,11 @@ func (s *Server) verifySignature(r *http.Request) (*iam.Identity, error) {
 		return nil, store.Errorf(store.KindInvalid, "read request", "%w", err)
 	}
 	if r.Header.Get("X-Amz-Content-Sha256") != string(sigv4.Unsigned) {
-		body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody))
-		if err != nil {
-			return nil, store.Errorf(store.KindInvalid, "read request", "%w", err)
+		if len(body) > maxBody {
+			return nil, bodyError(&http.MaxBytesError{Limit: maxBody})
 		}
 		sum := sha256.Sum256(body)
-		signed.BodyHash, r.Body = hex.EncodeToString(sum[:]), io.NopCloser(bytes.NewReader(body))
+		signed.BodyHash = hex.EncodeToString(sum[:])
 	}
 	caller, err := s.signatures.Authenticate(r.Context(), signed, clustertime.Now())
 	switch {

@@ -31,6 +31,9 @@ func (m authorizingMux) Handle(pattern string, h http.Handler) {
 		rec := recordingOf(r)
 		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, opener: p.opener, action: p.action, report: p.report}
 		rec.check = c
+		if rec.arriving {
+			c.confirmAfterBody(p)
+		}
 		err := c.authorize(p)
 		rec.admitted = !store.Is(err, store.KindDenied)
 		if err != nil {
@@ -67,6 +70,8 @@ type check struct {
 	blind    bool     // the caller may change other accounts, but not read them; see [check.widenChange]
 
 	undescribed bool // the caller's policies let it change the resource, but not describe it
+
+	late *confirmedBody // nil: the body had arrived when the caller was authenticated
 
 	opener string // of the route
 	// listing decides the route's actions that have no resource, for the account of a canonical id. It is
@@ -241,14 +246,7 @@ func (c *check) pinBody(v any) {
 }
 
 // peek returns up to limit bytes of the body, and leaves all of it for the handler.
-func (c *check) peek(limit int64) ([]byte, error) {
-	b, err := io.ReadAll(io.LimitReader(c.r.Body, limit))
-	c.r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(b), c.r.Body))
-	if err != nil {
-		return nil, store.Errorf(store.KindInvalid, "read request", "%w", err)
-	}
-	return b, nil
-}
+func (c *check) peek(limit int64) ([]byte, error) { return peekBody(c.r, limit) }
 
 // body decodes the body as the handler will.
 func (c *check) body(v any) error {

@@ -104,7 +104,14 @@ func (s *Server) putChunk(r *http.Request) (any, error) {
 	p := c.ChunkBuffer()
 	defer c.FreeBlock(p)
 	if _, err := io.ReadFull(r.Body, p); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "read chunk", "%w", err)
+		return nil, bodyError(err)
+	}
+	more, err := peekBody(r, 1) // to its end; see [confirmedBody]
+	if err != nil {
+		return nil, err
+	}
+	if len(more) > 0 {
+		return nil, store.Errorf(store.KindInvalid, "read chunk", "a chunk has %d bytes, and this one has more", len(p))
 	}
 	if Checksum(p) != r.Header.Get(ChecksumHeader) {
 		return nil, store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")

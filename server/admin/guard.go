@@ -22,6 +22,8 @@ func (s *Server) guard(routes *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := w.(*recording)
 		_, pattern := routes.Handler(r)
+		end := limitBodyTime(w, r, permissionOf(pattern).body)
+		defer end()
 		if err := s.mayCall(origin, r, pattern, &rec.call); err != nil {
 			writeError(w, err)
 			return

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -22,7 +23,11 @@ func (s *Server) ServeIAM(a *iamapi.API) { s.entities.Store(a) }
 // importIAM does not use readBody, which would put thousands of users into one audit record.
 func (s *Server) importIAM(r *http.Request) (any, error) {
 	var req client.ImportIAMRequest
-	d := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxIAMImport))
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxIAMImport)) // to its end; see [confirmedBody]
+	if err != nil {
+		return nil, bodyError(err)
+	}
+	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&req); err != nil {
 		return nil, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: fmt.Errorf("JSON: %w", err)}
@@ -47,6 +52,10 @@ func (s *Server) sendS3(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer resp.Body.Close()
+	if err := recordingOf(r).check.late.refusal(); err != nil { // S3 has seen only a truncated body
+		writeError(w, err)
+		return
+	}
 	maps.Copy(w.Header(), resp.Header)
 	if resp.Request.Method == http.MethodHead {
 		w.Header().Del("Content-Length")

@@ -16,6 +16,8 @@ type permission struct {
 	// needs checks the AWS actions on the request's resources; nil: it has none.
 	needs needs
 
+	body bodyKind
+
 	power        power
 	everyAccount bool // it shows or changes all accounts at once
 	console      bool // the console may call it for any user; the handler limits the response
@@ -55,6 +57,11 @@ func change(action string, n needs) permission {
 
 func (p permission) with(power power) permission {
 	p.power = power
+	return p
+}
+
+func (p permission) taking(body bodyKind) permission {
+	p.body = body
 	return p
 }
 
@@ -172,7 +179,7 @@ var permissions = map[string]permission{
 	"DELETE /v1/iam/keys/{id}":            change("iam:DeleteAccessKey", onAccessKey).with(powerRoot),
 	"POST /v1/iam/mfa":                    change("iam:EnableMFADevice", onNewDevice).with(powerRoot),
 	"DELETE /v1/iam/mfa/{account}":        change("iam:DeactivateMFADevice", onDevice).with(powerRoot),
-	"POST /v1/iam/import":                 change("", onImportedUsers).with(powerRoot),
+	"POST /v1/iam/import":                 change("", onImportedUsers).with(powerRoot).taking(bodyLarge),
 	"GET /v1/iam/findings":                read("", inAccount("iam:GetAccountAuthorizationDetails")),
 	"POST /v1/iam/explain":                {opener: iam.ActionRead, action: "iam:SimulatePrincipalPolicy", console: true},
 	"GET /v1/audit":                       read("cloudtrail:LookupEvents", inAccount()),
@@ -204,7 +211,7 @@ var permissions = map[string]permission{
 	"GET /v1/bucket-signers/{bucket}":             read("", onBucket("s3:GetBucketPolicy")),
 	"POST /v1/bucket-signers/{bucket}":            change("", onNewSigner).with(powerRoot).revealing(), // its URLs act as the root user
 	"DELETE /v1/bucket-signers/{bucket}/{id}":     change("", onBucket("s3:PutBucketPolicy")),
-	"POST /v1/s3":                                 change("", onForwardedRequest).with(powerRoot),
+	"POST /v1/s3":                                 change("", onForwardedRequest).with(powerRoot).taking(bodyStream),
 
 	// Volumes and snapshots.
 	"GET /v1/volumes":                        read("ec2:DescribeVolumes", onEC2Account).or(provision),
@@ -224,7 +231,7 @@ var permissions = map[string]permission{
 	"POST /v1/snapshots/{id}/complete":       change("ebs:CompleteSnapshot", onSnapshotData),
 	"GET /v1/snapshots/{id}/blocks":          read("ebs:ListSnapshotBlocks", onListedBlocks),
 	"GET /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:GetSnapshotBlock", onSnapshotData).revealing(),
-	"PUT /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:PutSnapshotBlock", onSnapshotData),
+	"PUT /v1/snapshots/{id}/chunks/{chunk}":  change("ebs:PutSnapshotBlock", onSnapshotData).taking(bodyLarge),
 	"DELETE /v1/snapshots/{id}":              change("ec2:DeleteSnapshot", onSnapshot).or(provision),
 	"POST /v1/snapshots/{id}/restore":        change("ec2:RestoreSnapshotFromRecycleBin", onSnapshot),
 	"GET /v1/schedules":                      status,
