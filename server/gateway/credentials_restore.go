@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"slices"
 	"strconv"
@@ -17,11 +18,11 @@ import (
 // node's directory, which has been restored so many times. It changes no key in the cluster.
 //
 // Without a configured key, the file gets the root user's oldest active one. A configured key is left
-// to Install, unless it is inactive. Nothing tells one that was removed from one that is new.
+// to Install, unless it is inactive. Nothing tells one that was removed from one that is new, so both get a warning.
 //
 // A second file, written last, records the restore that was handled. After that, a missing file was
 // deleted by an operator who wants a new key.
-func RestoreCredentials(ctx context.Context, users *iam.Service, path string, restores uint64, configured Credentials) error {
+func RestoreCredentials(ctx context.Context, users *iam.Service, path string, restores uint64, configured Credentials, log *slog.Logger) error {
 	if restores == 0 {
 		return nil
 	}
@@ -36,7 +37,7 @@ func RestoreCredentials(ctx context.Context, users *iam.Service, path string, re
 	}
 	_, err = os.Stat(path)
 	if errors.Is(err, os.ErrNotExist) {
-		err = rewriteCredentials(ctx, users, path, configured)
+		err = rewriteCredentials(ctx, users, path, configured, log)
 	}
 	if err != nil {
 		return err
@@ -44,7 +45,7 @@ func RestoreCredentials(ctx context.Context, users *iam.Service, path string, re
 	return durable.WriteFile(marker, []byte(count), 0o600)
 }
 
-func rewriteCredentials(ctx context.Context, users *iam.Service, path string, configured Credentials) error {
+func rewriteCredentials(ctx context.Context, users *iam.Service, path string, configured Credentials, log *slog.Logger) error {
 	keys, err := users.Keys(ctx, iam.RootAccount)
 	if err != nil {
 		return err
@@ -53,6 +54,10 @@ func rewriteCredentials(ctx context.Context, users *iam.Service, path string, co
 		inactive := slices.ContainsFunc(keys, func(k iam.Key) bool { return k.ID == configured.AccessKey && k.Inactive })
 		if inactive {
 			return configured.write(path)
+		}
+		if !slices.ContainsFunc(keys, func(k iam.Key) bool { return k.ID == configured.AccessKey }) {
+			log.Warn("installing the key in CAIRN_ROOT_ACCESS_KEY, which the restored cluster does not have; it may have been removed on purpose",
+				"key", configured.AccessKey, "next", "if so, run `cairn iam key remove "+configured.AccessKey+"` and take it out of the configuration")
 		}
 		return nil
 	}

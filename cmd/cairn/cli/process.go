@@ -163,7 +163,7 @@ func (p *process) startServices(ctx context.Context) error {
 			return err
 		}
 		// The server would take a credentials file that was lost for a request for a new key.
-		return gateway.RestoreCredentials(ctx, p.users(), filepath.Join(p.cfg.Dir, server.CredentialsFile), p.mirrorRestores, rootAccess)
+		return gateway.RestoreCredentials(ctx, p.users(), filepath.Join(p.cfg.Dir, server.CredentialsFile), p.mirrorRestores, rootAccess, p.log)
 	}
 	report := func(e server.Event, at server.Addresses) error { return p.report(ctx, e, at) }
 	s, err := server.Start(ctx, server.Config{
