@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -56,6 +57,11 @@ func TestManyMounts(t *testing.T) {
 	})
 
 	all("append", func(i int) error { return appendLine(t.Context(), mounts[i], fmt.Sprint("before-", i)) })
+	for i, m := range mounts {
+		// A mount that waits long for its session begins without one, and has it by its first change.
+		sessions[i] = cmp.Or(sessions[i], m.Session())
+		require.NotZero(t, sessions[i])
+	}
 	signIns := func() (n float64) {
 		for _, name := range []string{"b1", "b2", "c1", "c2"} {
 			n += signInsAt(t, c.Node(name))
