@@ -20,9 +20,7 @@ func TestCopiedReserveGetsItsSpaceBack(t *testing.T) {
 		return st.Blocks * 512
 	}
 	original, copied := t.TempDir(), t.TempDir()
-	if allocated(original) == 0 {
-		t.Skip("the file system cannot reserve space")
-	}
+	require.NotZero(t, allocated(original), "TMPDIR must be on a filesystem that supports fallocate")
 	require.NoError(t, os.CopyFS(copied, os.DirFS(original)))
 	require.GreaterOrEqual(t, allocated(copied), int64(minFree/4))
 }
