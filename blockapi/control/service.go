@@ -26,6 +26,8 @@ type Host interface {
 	Snapshot(ctx context.Context, id catalog.VolumeID, x *machine.CreateSnapshot) (machine.SnapshotID, error)
 	// Clone makes a volume of another's present state; x is filled in.
 	Clone(ctx context.Context, id catalog.VolumeID, x *machine.CreateVolume) (machine.Branch, error)
+	// Revert reverts a volume that has no clients, and returns the snapshot of its previous state.
+	Revert(ctx context.Context, id catalog.VolumeID, x machine.Revert, enough func([]host.Presence) error) (machine.SnapshotID, error)
 	// Reload makes a change of a volume's rows hold, and brings a modification that
 	// was begun to its end. It may be repeated.
 	Reload(ctx context.Context, id catalog.VolumeID) error

@@ -175,7 +175,7 @@ func (v *Volume) check(address string, info nbd.Info) error {
 	switch st := v.Status(); {
 	case st.Identity == "":
 	case info.Route.Identity != st.Identity:
-		return store.Errorf(store.KindNotFound, "reconnect to "+address, "it serves another volume under this ID, or this host was detached meanwhile")
+		return store.Errorf(store.KindNotFound, "reconnect to "+address, "it serves another volume under this ID, or the volume was reverted, or this host was detached meanwhile")
 	case info.ReadOnly && !st.ReadOnly:
 		return store.Errorf(store.KindDenied, "reconnect to "+address, "the credentials no longer allow writing")
 	}

@@ -18,9 +18,10 @@ type Client struct {
 	Principal string // who its certificate stands for; empty without one
 	Since     time.Time
 
-	id         uint64 // of the host
-	attachment uint64 // that it came under, see [attached]
-	cut        func() // ends the connection; nil: it is none
+	id         uint64  // of the host
+	attachment uint64  // that it came under, see [attached]
+	reverted   *uint64 // [machine.Volume.Reverted] when it connected; nil: it is no connection
+	cut        func()  // ends the connection; nil: it is none
 }
 
 // Presence is a process that runs, with those who use a volume through it.

@@ -84,6 +84,7 @@ func (d *device) do(ctx context.Context, q *request) error {
 	q.epoch = d.epoch
 	if d.client != nil {
 		q.host, q.attachment = d.client.id, d.client.attachment
+		q.reverted = d.client.reverted
 	}
 	return d.place.doNoting(ctx, q)
 }

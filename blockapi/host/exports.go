@@ -35,6 +35,7 @@ type found struct {
 	host       string            // of the client
 	attachment uint64            // that the client comes under, see [attached]; 0: it needs none
 	snapshot   *machine.Snapshot // nil: the volume itself
+	reverted   uint64            // see [machine.Volume]
 	encryption *machine.Encryption
 	info       nbd.Info
 }
@@ -95,8 +96,9 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	}
 	f.info.Size, f.info.Description = int64(v.Size)<<30, fmt.Sprintf("%d GiB %v", v.Size, v.Type)
 	f.encryption = &v.Encryption
+	f.reverted = v.Reverted
 	e.route(peer, f, id.String(), v.Created)
-	f.info.Rotational = v.Type >= machine.TypeST1
+	f.info.Rotational = v.Type.Rotational()
 	return f, nil
 }
 
@@ -171,6 +173,9 @@ func (e exports) confirm(ctx context.Context, peer nbd.Peer, f *found) error {
 	if err == nil && now.attachment != f.attachment {
 		return errDetached
 	}
+	if err == nil && now.reverted != f.reverted {
+		return errReverted
+	}
 	return err
 }
 
@@ -189,7 +194,7 @@ func (e exports) Attach(ctx context.Context, peer nbd.Peer, name string) (nbd.Ex
 	} else {
 		d, err = e.host.openPinned(ctx, f.volume, peer.Failover, f.info.Route, &Client{
 			Host: f.host, Address: peer.Remote, Principal: peer.Principal, Since: time.Now(),
-			id: hostID(f.host), attachment: f.attachment, cut: peer.Disconnect,
+			id: hostID(f.host), attachment: f.attachment, reverted: &f.reverted, cut: peer.Disconnect,
 		})
 	}
 	if err != nil {

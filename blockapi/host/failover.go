@@ -80,6 +80,9 @@ func (p *place) retire(ctx context.Context, epoch uint64) error {
 func (e exports) route(peer nbd.Peer, f *found, export string, created store.Time) {
 	if peer.Failover != nil {
 		identity := fmt.Sprintf("%s/%d/%x", export, created, f.attachment)
+		if f.reverted != 0 {
+			identity += fmt.Sprintf("/%d", f.reverted)
+		}
 		f.info.Route = &nbd.Route{Export: export, Identity: identity, Created: created.Std(), Servers: e.host.servers(f.volume)}
 	}
 }

@@ -53,6 +53,8 @@ func newPlace(h *Host, id catalog.VolumeID) *place {
 type site struct {
 	own    *owned
 	remote *remote
+
+	reverted uint64 // [machine.Volume.Reverted], which is constant within an epoch
 }
 
 // task finds the volume or gives it up. Requests wait for its end.
@@ -72,8 +74,8 @@ func (p *place) send(ctx context.Context, s *site, q *request) error {
 	switch {
 	case s.remote != nil:
 		return s.remote.do(ctx, q)
-	case q.op == opRelease:
-		return p.giveUp(ctx, s, true)
+	case q.op == opRelease, q.op == opYield:
+		return p.giveUp(ctx, s, q.op == opRelease)
 	}
 	return s.own.do(ctx, q)
 }
@@ -93,6 +95,8 @@ func (p *place) do(ctx context.Context, q *request) error {
 			err = p.readUnowned(ctx, q)
 		case err != nil:
 			return err
+		case q.predates(s.reverted):
+			return errReverted
 		case q.epoch != nil && q.op.changes() && s.epoch() != *q.epoch:
 			return errEpochOver
 		default:

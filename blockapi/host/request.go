@@ -26,6 +26,7 @@ const (
 	opLeave    op = 15 // ends the devices that are open
 	opCut      op = 16 // ends the connections of clients
 	opExpel    op = 17 // those of hosts that the volume is not attached to
+	opYield    op = 18 // flushes the volume and gives it up; unlike opRelease, it ends no device
 )
 
 // data reports whether the request is one of a client that reads and writes.
@@ -43,6 +44,7 @@ type request struct {
 	fua        bool
 	how        nbd.ZeroMode
 	epoch      *uint64 // the only one in which a change may be made, see [Host.openPinned]; nil: any
+	reverted   *uint64 // see [Client]; nil: it has no connection
 
 	// p is filled by a read, or written; then it is nil once somebody else is to
 	// free it.

@@ -76,7 +76,9 @@ func (p *place) look(t *task) (*site, error) {
 		return p.takeOver(ctx, t, v, false)
 	case err == nil && st.Epoch == v.Epoch:
 		p.silence.end()
-		return p.serveFrom(v.Owner, st), nil
+		s := p.serveFrom(v.Owner, st)
+		s.reverted = v.Reverted
+		return s, nil
 	case err != nil && store.ReasonOf(err) != store.ReasonGone && !p.silence.long(v.Owner, err):
 		return nil, err
 	}
@@ -125,7 +127,7 @@ func (p *place) open(ctx context.Context, t *task, row *machine.Takeover, force 
 	if row.Volume.Owner != "" || len(row.Segments) > 0 || info.Epoch != row.Volume.Epoch+1 {
 		outliveReads()
 	}
-	s := &site{own: newOwned(v, p.limiter(&info.Spec))}
+	s := &site{own: newOwned(v, p.limiter(&info.Spec)), reverted: info.Reverted}
 	p.grow(v.Size())
 	p.host.running.Go(func() { p.guard(s) })
 	return s, nil

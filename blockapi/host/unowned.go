@@ -95,6 +95,8 @@ func (p *place) openUnowned(ctx context.Context) (err error) {
 
 func serveUnowned(ctx context.Context, r *volume.Unowned, q *request) error {
 	switch rights := newRights(r.Info(), nil); {
+	case q.predates(r.Info().Reverted):
+		return errReverted
 	case rights.detached(q):
 		return errDetached
 	case !rights.allow(q):

@@ -69,7 +69,7 @@ func (x *askBlocks) read(v view) (out wirer, err error) {
 }
 
 // related reports whether two lineages have a branch in common.
-func related(a, b []layer) bool {
+func related(a, b []window) bool {
 	for _, x := range a {
 		for _, y := range b {
 			if x.branch == y.branch {
@@ -84,7 +84,7 @@ func related(a, b []layer) bool {
 type blockLister struct {
 	versions
 	*Blocks
-	first, second []layer
+	first, second []window
 	changes       bool
 	from          uint32
 	most          int
@@ -134,10 +134,10 @@ func lesser(a, b uint32) uint32 {
 func (b *blockLister) chunk(chunk uint32) error {
 	var first, second *content
 	if b.changes {
-		same, err := b.sameVersion(chunk)
-		if err != nil || same {
-			return err
+		if b.sameVersion(b.first, b.second, chunk) {
+			return nil
 		}
+		var err error
 		if first, err = b.resolve(b.first, chunk); err != nil {
 			return err
 		}
@@ -160,14 +160,4 @@ func (b *blockLister) chunk(chunk uint32) error {
 		}
 	}
 	return nil
-}
-
-// sameVersion reports whether both targets see one and the same version of a
-// chunk, which is so for most.
-func (b *blockLister) sameVersion(chunk uint32) (bool, error) {
-	one := 1
-	y, _, _ := b.next(b.first, chunk, &one)
-	one = 1
-	z, _, _ := b.next(b.second, chunk, &one)
-	return y.chunk == chunk && z.chunk == chunk && y.seq == z.seq && b.first[y.layer].branch == b.second[z.layer].branch, nil
 }

@@ -33,6 +33,9 @@ const (
 // flatten.
 //
 // Format 2: format 1 | u32 minutes to wait for blocks.
+//
+// Format 3: format 2 | u64 epoch of the last revert | reversions, each u32 seq, u32 source
+// branch, u32 its seq, u32 next chunk.
 type branchRec struct {
 	state     VolumeState
 	parent    Branch // 0: none
@@ -52,7 +55,12 @@ type branchRec struct {
 	// wait is how long a snapshot that is being filled waits for its next block, in
 	// minutes; 0: the longest. It waits until lease.
 	wait uint32
+
+	reverted   uint64      // the epoch that the last revert began; 0: there was none
+	reversions []reversion // oldest first
 }
+
+func (r *branchRec) wasReverted() bool { return r.reverted != 0 }
 
 func (r *branchRec) newer() bool { return r.wait > 0 }
 
@@ -83,6 +91,10 @@ func (r *branchRec) wire(c *wire.Coder) {
 	wire.U32(c, &r.flatten)
 	if c.Format >= formatV2 {
 		wire.U32(c, &r.wait)
+	}
+	if c.Format >= formatV3 {
+		wire.U64(c, &r.reverted)
+		wire.List(c, &r.reversions, maxReversions, func(x *reversion) { x.wire(c) })
 	}
 }
 

@@ -15,6 +15,7 @@ const (
 	opAttach              opcode = 6
 	opDetach              opcode = 7
 	opReserve             opcode = 8
+	opRevert              opcode = 9
 
 	opClaim     opcode = 16
 	opRenew     opcode = 17
@@ -77,6 +78,7 @@ var commands = wire.Table[opcode, command]{
 		opAttach:              {Name: "attach volume", Frees: true, Make: func() command { return &Attach{} }},
 		opDetach:              {Name: "detach volume", Frees: true, Make: func() command { return &Detach{} }},
 		opReserve:             {Name: "reserve volume", Frees: true, Make: func() command { return &Reserve{} }},
+		opRevert:              {Name: "revert volume", Make: func() command { return &Revert{} }},
 
 		opClaim:     {Name: "claim volume", Frees: true, Make: func() command { return &Claim{} }},
 		opRenew:     {Name: "renew claim", Frees: true, Make: func() command { return &Renew{} }},

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"fmt"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -143,14 +145,14 @@ func (c *change) newBranch(state VolumeState, a *Attributes, src *source, from S
 
 func (c *change) checkSource(a *Attributes, src *source) error {
 	if a.Size < src.size {
-		return refuse(store.KindInvalid, ReasonSize, "at least the size of the source", "%d GiB from %d", a.Size, src.size)
+		return refuse(store.KindInvalid, ReasonSize, fmt.Sprintf("use at least the size of the source, %d GiB", src.size), "%d GiB from %d", a.Size, src.size)
 	}
 	if a.Encryption.On() != src.encryption.On() {
 		return refuse(store.KindInvalid, ReasonEncryption, "a clone shares its source's data key; copy the data to change it", "%v", src.branch)
 	}
 	ls, err := c.lineage(src.branch, src.seq)
 	if err == nil && len(ls) >= MaxDepth {
-		err = refuse(store.KindConflict, ReasonDepth, "flatten the source first", "%v", src.branch)
+		err = refuse(store.KindConflict, ReasonDepth, "clones nest at most 64 deep; try again when the source has been flattened, within about ten minutes", "%v", src.branch)
 	}
 	return err
 }

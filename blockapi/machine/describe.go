@@ -31,8 +31,11 @@ type Volume struct {
 	Depth     uint32 // how many parents a read may have to ask; see FlattenDepth
 
 	Reservations Reservations
-	Copy         *Copy // what is copied into it, or was, from another family; nil: nothing
+	Copy         *Copy  // what is copied into it, or was, from another family; nil: nothing
+	Reverted     uint64 // the epoch that its last [Revert] began; 0: there was none
 }
+
+func (v *Volume) wasReverted() bool { return v.Reverted != 0 }
 
 func (v *Volume) newer() bool { return v.Reservations.newer() }
 
@@ -66,6 +69,9 @@ func (v *Volume) wire(c *wire.Coder) {
 	wire.U32(c, &v.Depth)
 	v.Reservations.wire(c)
 	wireCopy(c, &v.Copy)
+	if c.Format >= formatV3 {
+		wire.U64(c, &v.Reverted)
+	}
 }
 
 func (v view) describe(b Branch, r *branchRec, vol *volumeRec) (Volume, error) {
@@ -82,5 +88,6 @@ func (v view) describe(b Branch, r *branchRec, vol *volumeRec) (Volume, error) {
 		Mapped: r.mapped, Stored: r.stored, Snapshots: r.snapshots, Depth: uint32(len(ls)),
 		Reservations: vol.reservations,
 		Copy:         copied,
+		Reverted:     r.reverted,
 	}, err
 }

@@ -14,7 +14,7 @@
 // A volume is cut into chunks of 4 MiB, a chunk into 256 pages of 16 KiB. A
 // chunk row maps all pages of one chunk as of one seq. A read as of a seq takes
 // the newest row that is not newer, else the parent's as of the clone, else
-// zeroes.
+// zeroes. After a [Revert], it continues in the snapshot until Sweep has settled the rows.
 //
 // Branches of a family share pages, and with them the data key and the class of storage.
 // What needs another key, or is archived, is copied page by page into a branch that is

@@ -55,9 +55,9 @@ func (k *sweeper) flatten() (*Progress, error) {
 		if err != nil {
 			return nil, err
 		}
-		if from.mapped() > 0 && k.falls(x.chunk) {
+		if from.mapped() > 0 && k.falls(x.chunk, 0) {
 			reply.Rows++
-			if err := k.copyUnder(x.chunk, from); err != nil {
+			if err := k.insert(x.chunk, 0, from); err != nil {
 				return nil, err
 			}
 		}
@@ -67,34 +67,31 @@ func (k *sweeper) flatten() (*Progress, error) {
 	return reply, nil
 }
 
-// falls reports whether a read of the branch falls through to its parent: it
-// does at the first point, or without one at the head, if it does anywhere.
-func (k *sweeper) falls(chunk uint32) bool {
-	at, ok := k.points.from(k.branch, 0)
+// falls reports whether a read of the branch at seq or later finds no version that new: it
+// does at the first such point, or without one at the head, if it does anywhere.
+func (k *sweeper) falls(chunk uint32, seq Seq) bool {
+	at, ok := k.points.from(k.branch, seq)
 	if !ok {
 		if !k.r.headLives() {
 			return false
 		}
 		at = maxSeq
 	}
-	_, own := k.versions.newest(chunk, k.branch, at)
+	_, own := k.versions.newestIn(window{layer{k.branch, at}, seq}, chunk)
 	return !own
 }
 
-// copyUnder makes from the branch's oldest version of the chunk.
-func (k *sweeper) copyUnder(chunk uint32, from *content) error {
-	var younger *content
-	if at, ok := k.versions.younger(chunk, k.branch, 0); ok {
-		var err error
-		if younger, err = k.chunkRow(chunk, k.branch, at); err != nil {
-			return err
-		}
+// insert makes from the branch's version of the chunk at seq, where it has none.
+func (k *sweeper) insert(chunk uint32, seq Seq, from *content) error {
+	elder, younger, err := k.versions.neighbours(chunk, k.branch, seq)
+	if err != nil {
+		return err
 	}
-	grown, err := k.tally.replace(nil, nil, from, younger)
+	grown, err := k.tally.replace(elder, nil, from, younger)
 	if err != nil {
 		return err
 	}
 	k.r.stored += uint64(grown)
-	k.putChunk(chunk, k.branch, 0, from)
+	k.putChunk(chunk, k.branch, seq, from)
 	return nil
 }

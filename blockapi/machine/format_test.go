@@ -42,6 +42,7 @@ func rowFormats() []wiretest.Format {
 			sealed: 8, mapped: 9, stored: 10, snapshots: 11, pending: []pending{{12, 13}}, flatten: 14,
 		}),
 		row("branch filling", &branchRec{state: VolumeFilling, seq: 1, lease: 2, snapshots: 1, wait: 60}),
+		row("branch reverted", &branchRec{seq: 5, epoch: 6, reverted: 6, reversions: []reversion{{4, layer{1, 2}, 3}}}),
 		row("volume", &volumeRec{
 			Attributes: testAttr, created: 1, source: 2, attachments: []Attachment{{"host", "/dev/sdf", 3, true}},
 			modification: Modification{ModificationOptimizing, testSpec, testSpec, 4, 5}, modified: []store.Time{6, 7},
@@ -80,6 +81,7 @@ var samples = map[opcode]wirer{
 	opSetVolume:           &SetVolume{1, &yes, new(bool), "host", true},
 	opAttach:              &Attach{1, "host", "/dev/sdf", "zone-a", true}, opDetach: &Detach{1, "host", true},
 	opReserve: &Reserve{1, ReservePreempt, "host", 2, 3, ReservedAccessRegistrants},
+	opRevert:  &Revert{"token", 1, 2, 3, testSnap},
 	opClaim:   &Claim{1, "gw", 2, 3, true}, opRenew: &Renew{1, 2, 3}, opRecovered: &Recovered{1, 2, 3},
 	opRegister: &Register{1, 2, [][]uint32{{1, 2, 3}, {4}}}, opSeal: &Seal{1, 2, 3, 4, []uint32{5, 6, 7}}, opTrim: &Trim{1, 2}, opDirect: &Direct{1, 2, 3},
 	opFlush: &Flush{

@@ -30,6 +30,8 @@ const (
 	MaxCopied = MaxSnapshots / 2
 	// MaxPending is how many snapshots may wait for a flush.
 	MaxPending = 64
+	// maxReversions is how many reverts may wait for Sweep.
+	maxReversions = 32
 	// MaxAttachments is how many hosts a Multi-Attach volume may have.
 	MaxAttachments = 16
 	// MaxRegistrants is how many hosts may be registered for reservations.

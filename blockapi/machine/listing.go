@@ -30,6 +30,10 @@ func (p *Volumes) newer() bool {
 	return slices.ContainsFunc(p.Volumes, func(v Volume) bool { return v.newer() })
 }
 
+func (p *Volumes) wasReverted() bool {
+	return slices.ContainsFunc(p.Volumes, func(v Volume) bool { return v.wasReverted() })
+}
+
 func (p *Volumes) wire(c *wire.Coder) {
 	wire.List(c, &p.Volumes, MaxPage, func(v *Volume) { v.wire(c) })
 	c.Bool(&p.More)

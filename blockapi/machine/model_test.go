@@ -82,6 +82,7 @@ func TestModel(t *testing.T) {
 			"clone":           m.cloneSnapshot,
 			"clone head":      m.cloneHead,
 			"delete volume":   m.dropVolume,
+			"revert":          m.revertVolume,
 			"sweep":           m.sweepOnce,
 			"flatten":         m.flattenOnce,
 			"compact":         m.compact,

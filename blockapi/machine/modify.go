@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"time"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -48,7 +50,8 @@ func (m *Modification) Running() bool {
 
 // Modify begins a change of size, type or performance; zero values stay as they
 // are, or become the new type's default. Sizes only grow. One modification runs
-// at a time, and four may begin in 24 hours. The owner of the volume makes it
+// at a time, and four may begin in 24 hours, not counting those that end in
+// [TypeUnlimited]. The owner of the volume makes it
 // happen and reports so with [AdvanceModification].
 type Modify struct {
 	Branch      Branch
@@ -63,7 +66,7 @@ type Modify struct {
 func (x *Modify) wire(c *wire.Coder) {
 	wire.U32(c, &x.Branch)
 	wire.U32(c, &x.Size)
-	wire.Enum(c, &x.Type, TypeStandard)
+	wire.Enum(c, &x.Type, TypeUnlimited)
 	c.Bool(&x.ChangeType)
 	wire.U32(c, &x.IOPS)
 	wire.U32(c, &x.Throughput)
@@ -81,15 +84,20 @@ func (x *Modify) apply(c *change) (wirer, error) {
 	for len(vol.modified) > 0 && vol.modified[0]+day <= c.at {
 		vol.modified = vol.modified[1:]
 	}
-	if len(vol.modified) >= modificationsPerDay {
-		return nil, refuse(store.KindConflict, ReasonRate, "four modifications may begin in 24 hours", "%v", x.Branch)
+	counts := x.Of(vol.Spec).Type != TypeUnlimited
+	if counts && len(vol.modified) >= modificationsPerDay {
+		next := (vol.modified[0] + day).Std().UTC().Format(time.RFC3339)
+		hint := "four modifications may begin in 24 hours; try again after " + next + ", or use the type unlimited"
+		return nil, refuse(store.KindConflict, ReasonRate, hint, "%v", x.Branch)
 	}
 	target, err := x.target(vol)
 	if err != nil {
 		return nil, err
 	}
 	vol.modification = Modification{State: ModificationModifying, Original: vol.Spec, Target: target, Start: c.at}
-	vol.modified = append(vol.modified, c.at)
+	if counts {
+		vol.modified = append(vol.modified, c.at)
+	}
 	c.putVolume(x.Branch, vol)
 	return &vol.modification, nil
 }

@@ -93,6 +93,8 @@ type Pending struct {
 
 func (t *Takeover) newer() bool { return t.Volume.newer() }
 
+func (t *Takeover) wasReverted() bool { return t.Volume.wasReverted() }
+
 func (t *Takeover) wire(c *wire.Coder) {
 	t.Volume.wire(c)
 	(*Segments)(&t.Segments).wire(c)

@@ -21,7 +21,7 @@ func (t *Target) wire(c *wire.Coder) {
 
 // layers returns where a read of the target looks, and its size in GiB. A
 // volume in the recycle bin and a snapshot whose data is not there are refused.
-func (v view) layers(t Target) (ls []layer, size uint32, err error) {
+func (v view) layers(t Target) (ls []window, size uint32, err error) {
 	if t.Snapshot != 0 {
 		s, err := v.readable(t)
 		if err != nil {
@@ -165,7 +165,7 @@ func (x *askFragmented) read(v view) (out wirer, err error) {
 	}
 	defer func() { err = vs.close(err) }()
 	p := &Chunks{Next: x.From}
-	own := []layer{{x.Branch, maxSeq}}
+	own := []window{{layer: layer{x.Branch, maxSeq}}}
 	for budget := queryChunks; ; {
 		y, ok, more := vs.next(own, p.Next, &budget)
 		if !ok {

@@ -1,6 +1,6 @@
 package machine
 
-// Performance is what a volume may do. Throughput is in bytes a second.
+// Performance is what a volume may do. Throughput is in bytes a second. Zero is no limit.
 //
 // A bucket of credits lets a small volume go beyond its baseline for a while:
 // it holds Credits, gains Earn a second, and loses what is used. It counts I/Os

@@ -70,7 +70,7 @@ func (x *CreateSnapshot) check(c *change, r *branchRec) error {
 	case x.LSN < last || r.owner == "" && x.LSN > r.flushed:
 		return refuse(store.KindPrecondition, ReasonGap, "", "%v LSN %d, the last is %d", x.Branch, x.LSN, last)
 	case len(r.pending) >= MaxPending:
-		return refuse(store.KindTooLarge, ReasonLimit, "flush the journal first", "%v pending snapshots", x.Branch)
+		return refuse(store.KindTooLarge, ReasonLimit, "at most 64 snapshots may be pending; wait until one is completed", "%v pending snapshots", x.Branch)
 	}
 	return c.checkClean(x.Branch, r)
 }

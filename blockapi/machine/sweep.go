@@ -23,7 +23,7 @@ func (s *sweepRec) wire(c *wire.Coder) {
 
 // sweep frees a bounded number of dead versions of the family's first sweep. A
 // version is dead if no point and no head sees it. It cannot come back to life:
-// new points are made at the head only.
+// new points are made at the head only. A branch's reversions are settled first.
 type sweep struct{}
 
 func (*sweep) wire(*wire.Coder) {}
@@ -59,7 +59,14 @@ func (*sweep) apply(c *change) (wirer, error) {
 		return &Progress{}, err
 	}
 	b, last := Branch(suffix32(suffix, 0)), Seq(suffix32(suffix, 1))
-	reply, done, err := c.sweepSome(b, rec, last)
+	r, err := c.branch(b)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.reversions) > 0 {
+		return c.settle(b, r)
+	}
+	reply, done, err := c.sweepSome(b, r, rec, last)
 	if err != nil {
 		return nil, err
 	}
@@ -75,11 +82,7 @@ func (*sweep) apply(c *change) (wirer, error) {
 }
 
 // sweepSome looks at a bounded number of versions and moves rec behind them.
-func (c *change) sweepSome(b Branch, rec *sweepRec, last Seq) (reply *Progress, done bool, err error) {
-	r, err := c.branch(b)
-	if err != nil {
-		return nil, false, err
-	}
+func (c *change) sweepSome(b Branch, r *branchRec, rec *sweepRec, last Seq) (reply *Progress, done bool, err error) {
 	k, err := c.newSweeper(b, r)
 	if err != nil {
 		return nil, false, err

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
@@ -19,6 +20,8 @@ const (
 	TypeST1      Type = 4
 	TypeSC1      Type = 5
 	TypeStandard Type = 6
+	// TypeUnlimited is not one of EBS. It is not throttled, and may be modified at any rate.
+	TypeUnlimited Type = 7
 )
 
 // typeRule is what a type allows. Sizes are GiB, throughput is MiB/s.
@@ -42,6 +45,8 @@ var typeRules = [...]typeRule{
 	TypeST1:      {name: "st1", minSize: 125, maxSize: 16_384},
 	TypeSC1:      {name: "sc1", minSize: 125, maxSize: 16_384},
 	TypeStandard: {name: "standard", minSize: 1, maxSize: 1024},
+
+	TypeUnlimited: {name: "unlimited", minSize: 1, maxSize: 65_536},
 }
 
 // String returns the type's name in the EC2 API.
@@ -59,7 +64,7 @@ func ParseType(s string) (Type, error) {
 			return Type(t), nil
 		}
 	}
-	return 0, refuse(store.KindInvalid, ReasonType, "gp3, gp2, io2, io1, st1, sc1 or standard", "%q", s)
+	return 0, refuse(store.KindInvalid, ReasonType, "gp3, gp2, io2, io1, st1, sc1, standard or unlimited", "%q", s)
 }
 
 // Spec is the size and the performance of a volume.
@@ -74,7 +79,7 @@ type Spec struct {
 
 func (s *Spec) wire(c *wire.Coder) {
 	wire.U32(c, &s.Size)
-	wire.Enum(c, &s.Type, TypeStandard)
+	wire.Enum(c, &s.Type, TypeUnlimited)
 	wire.U32(c, &s.IOPS)
 	wire.U32(c, &s.Throughput)
 	c.Bool(&s.MultiAttach)
@@ -94,19 +99,36 @@ func (s *Spec) complete() error {
 	}
 	rule := &typeRules[s.Type]
 	if s.Size < rule.minSize || s.Size > rule.maxSize {
-		return bad(ReasonSize, "see the limits of the volume type")
+		return bad(ReasonSize, fmt.Sprintf("%v takes %d to %d GiB", s.Type, rule.minSize, rule.maxSize))
 	}
 	*s = s.WithDefaults()
 	most := min(rule.maxIOPS, max(rule.freeIOPS, rule.perGiB*s.Size))
 	switch {
 	case s.IOPS < rule.minIOPS || s.IOPS > most:
-		return bad(ReasonIOPS, "see the limits of the volume type")
+		return bad(ReasonIOPS, rule.iopsLimit(s.Size, most))
 	case s.Throughput < rule.minThroughput || s.Throughput > rule.maxThroughput:
-		return bad(ReasonThroughput, "see the limits of the volume type")
+		return bad(ReasonThroughput, rule.throughputLimit())
 	case rule.maxThroughput > 0 && s.Throughput > rule.minThroughput && 4*s.Throughput > s.IOPS:
-		return bad(ReasonThroughput, "at most 0.25 MiB/s for each of the IOPS")
+		return bad(ReasonThroughput, fmt.Sprintf("at most 0.25 MiB/s for each of the IOPS, which is %d MiB/s", s.IOPS/4))
 	case s.MultiAttach && !rule.multiAttach:
 		return bad(ReasonMultiAttach, "io1 and io2 can have several attachments")
 	}
 	return nil
 }
+
+func (r *typeRule) iopsLimit(size, most uint32) string {
+	if r.maxIOPS == 0 {
+		return "IOPS can be set only for gp3, io1 and io2"
+	}
+	return fmt.Sprintf("%s of %d GiB takes %d to %d IOPS; the limit grows with the size, at %d per GiB up to %d", r.name, size, r.minIOPS, most, r.perGiB, r.maxIOPS)
+}
+
+func (r *typeRule) throughputLimit() string {
+	if r.maxThroughput == 0 {
+		return "throughput can be set only for gp3"
+	}
+	return fmt.Sprintf("%s takes %d to %d MiB/s", r.name, r.minThroughput, r.maxThroughput)
+}
+
+// Rotational reports whether EBS keeps the type on hard disks.
+func (t Type) Rotational() bool { return t == TypeST1 || t == TypeSC1 || t == TypeStandard }

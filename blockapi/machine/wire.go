@@ -6,13 +6,14 @@ import (
 )
 
 // What format 1 can say is written in it, so that older versions read it. In format 2
-// some values have more at their end.
+// some values have more at their end, and in format 3 those of a volume that was reverted.
 const (
 	formatV1 = 1
 	formatV2 = 2
+	formatV3 = 3
 )
 
-var formats = wire.Formats{Newest: formatV2}
+var formats = wire.Formats{Newest: formatV3}
 
 // wirer is a value with a stored form. Its wire method names the fields once,
 // in order; whether they are written or read is the coder's affair.
@@ -21,8 +22,14 @@ type wirer interface{ wire(*wire.Coder) }
 // newer is a value that may hold what format 1 cannot say.
 type newer interface{ newer() bool }
 
+// revertible is a value that may need format 3.
+type revertible interface{ wasReverted() bool }
+
 // newWriter starts writing in the format that a value needs.
 func newWriter(v wirer) *wire.Coder {
+	if r, ok := v.(revertible); ok && r.wasReverted() {
+		return wire.NewWriter(formatV3)
+	}
 	if n, ok := v.(newer); ok && n.newer() {
 		return wire.NewWriter(formatV2)
 	}

@@ -7,13 +7,15 @@ type writer struct {
 	points   points
 	branch   Branch
 	r        *branchRec
-	under    []layer // what shows where the branch has no version
+	under    []window // what shows where the branch has no version
+	oldest   Seq      // older versions of the branch do not show
 }
 
 func (c *change) newWriter(b Branch, r *branchRec) (*writer, error) {
-	w := &writer{change: c, branch: b, r: r}
+	oldest, under := r.base(maxSeq)
+	w := &writer{change: c, branch: b, r: r, oldest: oldest}
 	var err error
-	if w.under, err = c.lineage(r.parent, r.parentSeq); err != nil {
+	if w.under, err = c.lineage(under.branch, under.seq); err != nil {
 		return nil, err
 	}
 	if w.versions, err = c.versions(); err != nil {
@@ -36,7 +38,7 @@ func (w *writer) write(chunk uint32, runs []Run) (int, error) {
 	at, own := w.versions.newest(chunk, w.branch, maxSeq)
 	var old *content
 	var err error
-	if own {
+	if own && at >= w.oldest {
 		old, err = w.chunkRow(chunk, w.branch, at)
 	} else {
 		old, err = w.versions.resolve(w.under, chunk)
@@ -64,6 +66,12 @@ func (w *writer) write(chunk uint32, runs []Run) (int, error) {
 func (w *writer) putNewest(chunk uint32, at Seq, own bool, old, next *content) error {
 	var elder, gone *content
 	switch {
+	case own && at < w.oldest: // old is from the source of a reversion, which pins this version
+		var err error
+		elder, err = w.chunkRow(chunk, w.branch, at)
+		if err != nil {
+			return err
+		}
 	case own && at < w.r.seq && w.points.between(w.branch, at, w.r.seq):
 		elder = old
 	case own:
@@ -78,7 +86,7 @@ func (w *writer) putNewest(chunk uint32, at Seq, own bool, old, next *content) e
 			w.dropChunk(chunk, w.branch, at)
 		}
 	}
-	if elder == nil && next.mapped() == 0 {
+	if elder == nil && next.mapped() == 0 && len(w.r.reversions) == 0 {
 		if below, err := w.versions.resolve(w.under, chunk); err != nil || below == nil {
 			return w.putNothing(chunk, at, own, gone, err)
 		}

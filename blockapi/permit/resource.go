@@ -2,6 +2,7 @@ package permit
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -106,6 +107,10 @@ func volume(region, id string, a *machine.Attributes, encrypted bool) Resource {
 	r.count("ec2:volumesize", uint64(spec.Size))
 	r.count("ec2:volumeiops", spec.Performance().IOPS)
 	r.count("ec2:volumethroughput", uint64(spec.Throughput))
+	if spec.Type == machine.TypeUnlimited { // it exceeds any ceiling that a policy sets
+		r.count("ec2:volumeiops", math.MaxInt32)
+		r.count("ec2:volumethroughput", math.MaxInt32)
+	}
 	return r
 }
 

@@ -45,7 +45,7 @@ func createVolume(v *visit) (*action, error) {
 	fields := []ui.Field{
 		needed("name", "Name", ""),
 		filled(needed("size", "Size", "Only what is written takes space. A volume can grow later."), "10 GiB"),
-		choice("type", "Type", "It sets the limits of IOPS and throughput, as at EBS.", ui.Options("gp3", "gp2", "io1", "io2", "st1", "sc1", "standard")...),
+		choice("type", "Type", "It sets the limits of IOPS and throughput, as at EBS. The type unlimited has none.", ui.Options("gp3", "gp2", "io1", "io2", "st1", "sc1", "standard", "unlimited")...),
 		line("iops", "IOPS", "Optional for gp3, and required for io1 and io2."),
 		toggle("encrypted", "Encrypt", "", false),
 		line("key", "KMS key", "An alias or ID. Leave it empty for the default key."),

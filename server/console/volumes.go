@@ -104,7 +104,7 @@ func showVolume(v *visit) (*ui.Page, error) {
 	}
 	details := ui.Card{Title: "Details", Body: ui.Facts(
 		"State", []any{badge(x.State), ui.Muted(x.Problem)}, "ID", ui.Code(x.ID), "Account", x.Account, "Size", gib(x.SizeGiB), "Written", when(v.operator, ui.Bytes(x.DataBytes)),
-		"Type", fmt.Sprintf("%s, %s IOPS", x.Type, ui.Count(x.IOPS))+when(x.ThroughputMiB > 0, ", "+ui.Count(x.ThroughputMiB)+" MiB/s"),
+		"Type", x.Type+when(x.IOPS > 0, fmt.Sprintf(", %s IOPS", ui.Count(x.IOPS)))+when(x.ThroughputMiB > 0, ", "+ui.Count(x.ThroughputMiB)+" MiB/s"),
 		"Encryption", cmp.Or(x.Key, "None"), "Created", x.Created, "From", x.Source, "Served by", x.ServingNode, "Tags", strings.Join(tags, ", "),
 	)}
 	snapshot := link("Take a snapshot", at+"/snapshot")
