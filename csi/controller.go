@@ -43,7 +43,7 @@ type volume struct {
 	handle
 	bytes    int64
 	origin   string     // empty if the driver did not create it
-	settings parameters // only create returns them
+	settings parameters // of files, only create returns them
 	health   []*spec.VolumeHealth_VolumeHealthEntry
 }
 
@@ -74,52 +74,12 @@ func (*controller) ControllerGetCapabilities(context.Context, *spec.ControllerGe
 		spec.ControllerServiceCapability_RPC_CLONE_VOLUME, spec.ControllerServiceCapability_RPC_EXPAND_VOLUME,
 		spec.ControllerServiceCapability_RPC_GET_CAPACITY, spec.ControllerServiceCapability_RPC_SINGLE_NODE_MULTI_WRITER,
 		spec.ControllerServiceCapability_RPC_GET_VOLUME_HEALTH, spec.ControllerServiceCapability_RPC_LIST_VOLUME_HEALTH,
-		spec.ControllerServiceCapability_RPC_GET_SNAPSHOT,
+		spec.ControllerServiceCapability_RPC_GET_SNAPSHOT, spec.ControllerServiceCapability_RPC_MODIFY_VOLUME,
 	} {
 		rpc := &spec.ControllerServiceCapability_Rpc{Rpc: &spec.ControllerServiceCapability_RPC{Type: t}}
 		resp.Capabilities = append(resp.Capabilities, &spec.ControllerServiceCapability{Type: rpc})
 	}
 	return resp, nil
-}
-
-// CreateVolume ignores the requested topology: every zone reaches every volume.
-func (c *controller) CreateVolume(ctx context.Context, req *spec.CreateVolumeRequest) (*spec.CreateVolumeResponse, error) {
-	p, err := parseParameters(req.GetParameters())
-	prefix := filesPrefix
-	if p.kind == kindBlock {
-		prefix = blockPrefix
-	}
-	if err := cmp.Or(required("name", req.GetName()), err, checkCapabilities(prefix, req.GetVolumeCapabilities()...)); err != nil {
-		return nil, err
-	}
-	if len(req.GetMutableParameters()) > 0 {
-		return nil, invalid("VolumeAttributesClasses are not supported; put the parameters into the StorageClass")
-	}
-	source := req.GetVolumeContentSource()
-	o := &order{
-		parameters: p, name: cairnName(req.GetName()), capacity: req.GetCapacityRange(),
-		snapshot: source.GetSnapshot().GetSnapshotId(), clone: source.GetVolume().GetVolumeId(),
-	}
-	if from := cmp.Or(o.snapshot, o.clone); source != nil && !strings.HasPrefix(from, prefix) {
-		if !strings.HasPrefix(from, blockPrefix) && !strings.HasPrefix(from, filesPrefix) {
-			return nil, status.Errorf(codes.NotFound, "the source %q is not a volume or snapshot of Cairn", from)
-		}
-		return nil, invalid("the source %s does not suit a StorageClass of kind %s; use a class of the source's kind", from, p.kind)
-	}
-	v, err := c.backends[prefix].create(ctx, o)
-	if source == nil && isNotFound(err) { // the code would mean that the source is missing
-		return nil, invalid("the StorageClass names something that does not exist: %s", messageOf(err))
-	}
-	if err != nil {
-		return nil, err
-	}
-	if v.origin != o.origin() || !fits(v.bytes, o.capacity) {
-		return nil, status.Errorf(codes.AlreadyExists, "%s exists with %d bytes, which is another size or source than requested", v, v.bytes)
-	}
-	if name := o.mismatch(v.settings); name != "" {
-		return nil, status.Errorf(codes.AlreadyExists, "%s exists, but its parameter %s is not as requested", v, name)
-	}
-	return &spec.CreateVolumeResponse{Volume: &spec.Volume{VolumeId: v.String(), CapacityBytes: v.bytes, ContentSource: source}}, nil
 }
 
 func (c *controller) DeleteVolume(ctx context.Context, req *spec.DeleteVolumeRequest) (*spec.DeleteVolumeResponse, error) {
@@ -128,18 +88,6 @@ func (c *controller) DeleteVolume(ctx context.Context, req *spec.DeleteVolumeReq
 		err = b.remove(ctx, h)
 	}
 	return &spec.DeleteVolumeResponse{}, ignoreNotFound(err)
-}
-
-func (c *controller) ControllerExpandVolume(ctx context.Context, req *spec.ControllerExpandVolumeRequest) (*spec.ControllerExpandVolumeResponse, error) {
-	if req.GetCapacityRange() == nil {
-		return nil, invalid("the request has no capacity range")
-	}
-	b, h, err := c.backendOf(req.GetVolumeId())
-	if err != nil {
-		return nil, err
-	}
-	bytes, err := b.expand(ctx, h, req.GetCapacityRange())
-	return &spec.ControllerExpandVolumeResponse{CapacityBytes: bytes, NodeExpansionRequired: h.prefix == blockPrefix}, err
 }
 
 // find returns any volume that the driver can attach.
@@ -159,7 +107,8 @@ func (c *controller) ValidateVolumeCapabilities(ctx context.Context, req *spec.V
 	if err != nil {
 		return nil, err
 	}
-	if err := checkCapabilities(v.prefix, req.GetVolumeCapabilities()...); err != nil {
+	_, err = parseMutable(v.prefix, req.GetMutableParameters())
+	if err := cmp.Or(err, checkCapabilities(v.prefix, req.GetVolumeCapabilities()...)); err != nil {
 		return &spec.ValidateVolumeCapabilitiesResponse{Message: messageOf(err)}, nil
 	}
 	confirmed := &spec.ValidateVolumeCapabilitiesResponse_Confirmed{VolumeCapabilities: req.GetVolumeCapabilities()}

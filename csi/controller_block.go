@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
@@ -16,9 +17,11 @@ import (
 
 // The tags of volumes and snapshots that the driver created.
 const (
-	originTag    = Name + "/origin"
-	claimTag     = "kubernetes.io/created-for/pvc/name"
-	namespaceTag = "kubernetes.io/created-for/pvc/namespace"
+	originTag     = Name + "/origin"
+	iopsPerGiBTag = Name + "/iops-per-gib"
+	keyTag        = Name + "/key" // a digest of the parameter, which may be an alias
+	claimTag      = "kubernetes.io/created-for/pvc/name"
+	namespaceTag  = "kubernetes.io/created-for/pvc/namespace"
 )
 
 // inRecycleBin is the state of what a retention rule keeps after its deletion.
@@ -28,6 +31,7 @@ type blockBackend struct{ api *client.Client }
 
 func blockVolume(name string, v *client.Volume) *volume {
 	x := &volume{handle: handle{prefix: blockPrefix, name: name}, bytes: int64(v.SizeGiB) * gib, origin: v.Tags[originTag]}
+	x.settings = parameters{volumeType: v.Type, iops: uint32(v.IOPS), iopsPerGiB: iopsPerGiBOf(v), throughput: uint32(v.ThroughputMiB), encrypted: v.Key != ""}
 	switch {
 	case v.State == "error":
 		x.health = healthEntry(spec.VolumeHealthErrorType_INACCESSIBLE, "CopyFailed", v.Problem)
@@ -65,30 +69,36 @@ func (b blockBackend) list(ctx context.Context) (out []*volume, err error) {
 }
 
 func (b blockBackend) create(ctx context.Context, o *order) (*volume, error) {
-	v, err := b.lookUp(ctx, o.name)
+	v, err := b.api.GetVolume(ctx, o.name)
 	if isNotFound(err) {
 		v, err = b.createAnew(ctx, o)
 	}
 	switch {
 	case err != nil:
 		return nil, err
+	case v.State == inRecycleBin:
+		return nil, status.Errorf(codes.AlreadyExists, "the volume %s exists in the recycle bin; `cairn volume restore` brings it back", o.name)
 	case v.State == "creating":
 		return nil, status.Errorf(codes.Aborted, "the volume %s is being copied from its source: %d%% done", o.name, v.Progress)
 	case v.State == "error" && v.Tags[originTag] == o.origin(): // the next attempt starts over
 		return nil, cmp.Or(b.api.DeleteVolume(ctx, v.ID, client.DeleteVolumeOptions{}), status.Errorf(codes.Internal, "copy the source of %s: %s", o.name, v.Problem))
+	case o.key != "" && o.key != v.Key && v.Tags[keyTag] != "" && v.Tags[keyTag] != digest(o.key):
+		return nil, status.Errorf(codes.AlreadyExists, "the volume %s exists, but its parameter key is not as requested", o.name)
 	}
-	created := blockVolume(o.name, v)
-	created.settings = parameters{volumeType: v.Type, iops: uint32(v.IOPS), throughput: uint32(v.ThroughputMiB), encrypted: v.Key != ""}
-	return created, nil
+	return blockVolume(o.name, v), nil
 }
 
 func (b blockBackend) createAnew(ctx context.Context, o *order) (*client.Volume, error) {
-	least, err := b.sourceSize(ctx, o)
+	least, inherited, err := b.source(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 	size, err := blockSize(o.capacity, least)
 	if err != nil {
+		return nil, err
+	}
+	typeName := cmp.Or(o.volumeType, inherited, defaultType)
+	if err := checkSize(typeName, size); err != nil {
 		return nil, err
 	}
 	req := client.CreateVolumeRequest{
@@ -99,7 +109,20 @@ func (b blockBackend) createAnew(ctx context.Context, o *order) (*client.Volume,
 	if o.claim != "" {
 		req.Tags[claimTag], req.Tags[namespaceTag] = o.claim, o.namespace
 	}
+	if o.encrypted {
+		req.Tags[keyTag] = digest(o.key)
+	}
+	if o.iopsPerGiB != 0 {
+		req.IOPS = scaledIOPS(typeName, size, o.iopsPerGiB)
+		if req.IOPS == 0 {
+			return nil, invalid("the type %s takes no iopsPerGB; use gp3, io1 or io2", typeName)
+		}
+		req.Tags[iopsPerGiBTag] = strconv.FormatUint(uint64(o.iopsPerGiB), 10)
+	}
 	v, err := b.api.CreateVolume(ctx, req)
+	if o.key != "" {
+		err = missingFromClass(err)
+	}
 	return v, raced(err)
 }
 
@@ -112,22 +135,30 @@ func blockSize(r *spec.CapacityRange, least int64) (sizeGiB uint32, err error) {
 	return uint32(size / gib), err
 }
 
-func (b blockBackend) sourceSize(ctx context.Context, o *order) (int64, error) {
+// source returns the size of a new volume's source, and the type that a clone inherits.
+func (b blockBackend) source(ctx context.Context, o *order) (bytes int64, typeName string, err error) {
 	switch {
 	case o.clone != "":
-		v, err := b.lookUp(ctx, strings.TrimPrefix(o.clone, blockPrefix))
+		h, err := parseHandle(o.clone)
 		if err != nil {
-			return 0, err
+			return 0, "", err
 		}
-		return int64(v.SizeGiB) * gib, nil
+		v, err := b.get(ctx, h)
+		if err != nil {
+			return 0, "", err
+		}
+		return v.bytes, v.settings.volumeType, nil
 	case o.snapshot != "":
 		s, err := b.findSnapshot(ctx, o.snapshot)
 		if err != nil {
-			return 0, err
+			return 0, "", err
 		}
-		return s.GetSizeBytes(), nil
+		if s.problem != "" {
+			return 0, "", invalid("the snapshot %s failed: %s; use another source", o.snapshot, s.problem)
+		}
+		return s.GetSizeBytes(), "", nil
 	}
-	return 0, nil
+	return 0, "", nil
 }
 
 func (b blockBackend) expand(ctx context.Context, h handle, to *spec.CapacityRange) (int64, error) {
@@ -137,7 +168,10 @@ func (b blockBackend) expand(ctx context.Context, h handle, to *spec.CapacityRan
 	}
 	v, err := b.lookUp(ctx, h.name)
 	if err == nil && v.SizeGiB < size {
-		v, err = b.api.UpdateVolume(ctx, v.ID, client.VolumeUpdate{SizeGiB: size})
+		if err := checkSize(v.Type, size); err != nil {
+			return 0, err
+		}
+		v, err = b.api.UpdateVolume(ctx, v.ID, client.VolumeUpdate{SizeGiB: size, IOPS: grownIOPS(v, size)})
 	}
 	if err != nil {
 		return 0, err
@@ -172,10 +206,24 @@ func blockSnapshot(s *client.Snapshot) *snapshot {
 
 func (b blockBackend) takeSnapshot(ctx context.Context, of *volume, name string) (*snapshot, error) {
 	s, err := b.api.CreateSnapshot(ctx, of.name, client.CreateSnapshotRequest{Name: name, Tags: map[string]string{originTag: of.String()}})
+	if client.IsKind(err, client.KindExists) {
+		return nil, cmp.Or(b.checkSnapshotName(ctx, of, name), raced(err))
+	}
 	if err != nil {
 		return nil, raced(err)
 	}
 	return blockSnapshot(s), nil
+}
+
+// checkSnapshotName rejects a name that is held by a snapshot which a retry would not return.
+func (b blockBackend) checkSnapshotName(ctx context.Context, of *volume, name string) error {
+	all, err := b.api.ListSnapshots(ctx, of.name)
+	for _, s := range all {
+		if s.Name == name && (s.State == inRecycleBin || s.Tags[originTag] == "") {
+			return status.Errorf(codes.AlreadyExists, "the snapshot %s exists in the recycle bin, or the driver did not take it; use another name", name)
+		}
+	}
+	return err
 }
 
 // listSnapshots includes those of schedules and commands, so that claims can be restored from them.

@@ -83,8 +83,11 @@ func (b filesBackend) list(ctx context.Context) (out []*volume, err error) {
 }
 
 func (b filesBackend) create(ctx context.Context, o *order) (*volume, error) {
-	h := handle{prefix: filesPrefix, name: cmp.Or(o.filesystem, o.name), share: o.name}
+	h := o.handle()
 	v, err := b.get(ctx, h)
+	if err == nil && o.key != "" { // only the cluster can compare an alias with the filesystem's key
+		err = b.ensureFilesystem(ctx, h, o)
+	}
 	if isNotFound(err) {
 		if err = b.createShare(ctx, h, o); err == nil {
 			v, err = b.get(ctx, h)
@@ -103,7 +106,23 @@ func (b filesBackend) create(ctx context.Context, o *order) (*volume, error) {
 		return nil, err
 	}
 	v.settings.encrypted = f.Key != ""
-	return v, b.dropCloneSnapshot(ctx, o)
+	if f.Throughput != nil {
+		v.settings.throughput = uint32(f.Throughput.ProvisionedMiB)
+	}
+	if err := b.dropCloneSnapshot(ctx, o); err != nil { // a final code would make Kubernetes forget the volume
+		return nil, status.Errorf(codes.Unavailable, "delete the snapshot that %s was cloned from: %s", h, messageOf(err))
+	}
+	return v, nil
+}
+
+// ensureFilesystem creates the filesystem of a volume, unless one with a suitable key exists.
+func (b filesBackend) ensureFilesystem(ctx context.Context, h handle, o *order) error {
+	req := client.CreateFilesystemRequest{Name: h.name, Encrypted: o.encrypted, Key: o.key}
+	if o.throughput > 0 {
+		req.Throughput = strconv.FormatUint(uint64(o.throughput), 10)
+	}
+	_, err := b.api.CreateFilesystem(ctx, req)
+	return missingFromClass(err)
 }
 
 func (b filesBackend) createShare(ctx context.Context, h handle, o *order) error {
@@ -115,12 +134,8 @@ func (b filesBackend) createShare(ctx context.Context, h handle, o *order) error
 	if err != nil {
 		return err
 	}
-	fs := client.CreateFilesystemRequest{Name: h.name, Encrypted: o.encrypted, Key: o.key}
-	if o.throughput > 0 {
-		fs.Throughput = strconv.FormatUint(uint64(o.throughput), 10)
-	}
-	if _, err := b.api.CreateFilesystem(ctx, fs); err != nil { // it succeeds if a suitable one exists
-		return err
+	if err := b.ensureFilesystem(ctx, h, o); err != nil {
+		return recode(err, codes.AlreadyExists, codes.InvalidArgument) // the volume itself does not exist
 	}
 	_, err = b.api.CreateShare(ctx, h.name, client.CreateShareRequest{Name: h.share, MaxBytes: uint64(size), From: from, Origin: o.origin()})
 	return err

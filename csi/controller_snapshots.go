@@ -28,15 +28,12 @@ func (c *controller) CreateSnapshot(ctx context.Context, req *spec.CreateSnapsho
 			return nil, invalid("a VolumeSnapshotClass has no parameters; remove %q", name)
 		}
 	}
-	all, err := b.listSnapshots(ctx)
+	name := cairnName(req.GetName())
+	s, err := c.snapshotNamed(ctx, name, h.prefix)
 	if err != nil {
 		return nil, err
 	}
-	var s *snapshot
-	name := cairnName(req.GetName())
-	if i := slices.IndexFunc(all, func(s *snapshot) bool { return s.name == name }); i >= 0 {
-		s = all[i]
-	} else {
+	if s == nil {
 		v, err := b.get(ctx, h)
 		if err != nil {
 			return nil, err
@@ -52,6 +49,25 @@ func (c *controller) CreateSnapshot(ctx context.Context, req *spec.CreateSnapsho
 		return nil, status.Errorf(codes.Internal, "the snapshot %s failed: %s", name, s.problem)
 	}
 	return &spec.CreateSnapshotResponse{Snapshot: s.Snapshot}, nil
+}
+
+// snapshotNamed returns the snapshot with a name, or nil. It looks at both backends, beginning
+// with that of a prefix.
+func (c *controller) snapshotNamed(ctx context.Context, name, first string) (*snapshot, error) {
+	prefixes := []string{blockPrefix, filesPrefix}
+	if first == filesPrefix {
+		slices.Reverse(prefixes)
+	}
+	for _, prefix := range prefixes {
+		all, err := c.backends[prefix].listSnapshots(ctx)
+		if err != nil && (prefix == first || !outOfReach(err)) {
+			return nil, err
+		}
+		if i := slices.IndexFunc(all, func(s *snapshot) bool { return s.name == name }); i >= 0 {
+			return all[i], nil
+		}
+	}
+	return nil, nil
 }
 
 func (c *controller) DeleteSnapshot(ctx context.Context, req *spec.DeleteSnapshotRequest) (*spec.DeleteSnapshotResponse, error) {

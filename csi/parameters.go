@@ -22,7 +22,7 @@ const (
 
 // kindParameters are the StorageClass parameters of each kind.
 var kindParameters = map[string][]string{
-	kindBlock:       {"kind", "type", "iops", "throughput", "encrypted", "key"},
+	kindBlock:       {"kind", "type", "iops", "iopsPerGB", "throughput", "encrypted", "key"},
 	kindAccessPoint: {"kind", "filesystem", "encrypted", "key"},
 	kindFilesystem:  {"kind", "throughput", "encrypted", "key"},
 }
@@ -35,7 +35,7 @@ var filesystemName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 // parameters are those of a StorageClass.
 type parameters struct {
 	kind, volumeType, filesystem, key string
-	iops, throughput                  uint32
+	iops, iopsPerGiB, throughput      uint32
 	encrypted                         bool
 	claim, namespace                  string
 }
@@ -57,6 +57,13 @@ func parseParameters(given map[string]string) (p parameters, err error) {
 	if p.iops, err = parseCount(given, "iops", `"6000"`); err != nil {
 		return p, err
 	}
+	p.iopsPerGiB, err = parseCount(given, "iopsPerGB", `"50"`)
+	if err != nil {
+		return p, err
+	}
+	if p.iops != 0 && p.iopsPerGiB != 0 {
+		return p, invalid("the StorageClass has both iops and iopsPerGB; remove one of them")
+	}
 	if p.throughput, err = parseCount(given, "throughput", `"250" for 250 MiB/s`); err != nil {
 		return p, err
 	}
@@ -75,7 +82,7 @@ func parseParameters(given map[string]string) (p parameters, err error) {
 func parseCount(given map[string]string, name, example string) (uint32, error) {
 	n, err := strconv.ParseUint(cmp.Or(strings.TrimSpace(given[name]), "0"), 10, 32)
 	if err != nil {
-		return 0, invalid("the StorageClass parameter %s is %q; use a whole number, such as %s", name, given[name], example)
+		return 0, invalid("the parameter %s is %q; use a whole number, such as %s", name, given[name], example)
 	}
 	return uint32(n), nil
 }
@@ -94,7 +101,7 @@ func sizeWithin(r *spec.CapacityRange, unit, least int64) (int64, error) {
 		return 0, invalid("the requested size is negative")
 	}
 	if want > maxBytes {
-		return 0, status.Errorf(codes.OutOfRange, "%d bytes are more than a volume can have", want)
+		return 0, status.Errorf(codes.OutOfRange, "%d bytes are more than the limit of 1 EiB, or 64 TiB for a block volume", want)
 	}
 	size := (cmp.Or(want, least, min(gib, limit)) + unit - 1) / unit * unit
 	if size < least {
@@ -152,7 +159,9 @@ func (p parameters) mismatch(has parameters) string {
 		return "type"
 	case p.iops != 0 && p.iops != has.iops:
 		return "iops"
-	case p.kind == kindBlock && p.throughput != 0 && p.throughput != has.throughput:
+	case p.iopsPerGiB != 0 && p.iopsPerGiB != has.iopsPerGiB:
+		return "iopsPerGB"
+	case p.throughput != 0 && p.throughput != has.throughput:
 		return "throughput"
 	}
 	return ""

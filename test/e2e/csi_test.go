@@ -304,7 +304,7 @@ func (c *csiCluster) requireNothingLeft(t *testing.T, dir string) {
 
 // sanitySkips are the reasons for which csi-sanity may skip a case: features that the driver does not claim.
 var sanitySkips = []string{
-	"ControllerPublishVolume", "ControllerUnpublishVolume", "Controller Publish", "Modify volume", "Modify Volume", "ControllerModifyVolume",
+	"ControllerPublishVolume", "ControllerUnpublishVolume", "Controller Publish",
 	"GroupControllerService", "SNAPSHOT_ACCESSIBILITY_CONSTRAINTS", "testnodevolumeattachlimit",
 }
 
@@ -313,14 +313,15 @@ func TestCSISanity(t *testing.T) {
 	sanity := strings.TrimSpace(program(t, "go", "tool", "-C", "../tools", "-n", "csi-sanity"))
 	// Growing a mounted ext4 needs CAP_SYS_RESOURCE, which many containers lack.
 	node := c.startNode(t, "worker", "--fs-type", "xfs")
-	for name, x := range map[string]struct{ access, parameters string }{
-		"Block": {"mount", "kind: block"}, "RawBlock": {"block", "encrypted: 'true'"},
-		"AccessPoint": {"mount", "{kind: access-point, filesystem: shared}"}, "Filesystem": {"mount", "{kind: filesystem, encrypted: 'true'}"},
+	for name, x := range map[string]struct{ access, parameters, mutable string }{
+		"Block": {"mount", "kind: block", "iops: '4000'"}, "RawBlock": {"block", "encrypted: 'true'", "type: unlimited"},
+		"AccessPoint": {"mount", "{kind: access-point, filesystem: shared}", "{}"}, "Filesystem": {"mount", "{kind: filesystem, encrypted: 'true'}", "{}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			require.NoError(t, os.WriteFile(dir+"/parameters", []byte(x.parameters), 0o600))
-			out, err := exec.CommandContext(t.Context(), sanity,
+			require.NoError(t, os.WriteFile(dir+"/mutable", []byte(x.mutable), 0o600))
+			out, err := exec.CommandContext(t.Context(), sanity, "--csi.testvolumemutableparameters="+dir+"/mutable",
 				"--csi.endpoint="+node.endpoint(), "--csi.controllerendpoint="+c.controller.endpoint(), "--csi.mountdir="+dir+"/mount", "--csi.stagingdir="+dir+"/staging",
 				"--csi.testvolumeaccesstype="+x.access, "--csi.testvolumeparameters="+dir+"/parameters", "--ginkgo.no-color", "--ginkgo.junit-report="+dir+"/report",
 			).CombinedOutput()

@@ -146,7 +146,7 @@ csi:
   # An entry can also have default, reclaimPolicy, volumeBindingMode and mountOptions.
   storageClasses:
     - name: cairn-block
-      # Optional: type, iops, throughput, encrypted, key and csi.storage.k8s.io/fstype.
+      # Optional: type, iops or iopsPerGB, throughput, encrypted, key and csi.storage.k8s.io/fstype.
       parameters: { kind: block }
     - name: cairn-files
       # Each claim is a directory with a quota. With {kind: filesystem}, it is a whole filesystem.

@@ -2,7 +2,8 @@
 {{- $name := printf "%s-csi-controller" (include "cairn.name" .) }}
 {{- $secret := .Values.cluster.enabled | ternary $name .Values.csi.external.controllerSecret }}
 {{- $controller := .Values.csi.controller }}
-{{- $sidecars := dict "provisioner" (list "--extra-create-metadata" "--default-fstype=ext4") "resizer" list }}
+{{- /* The sidecars turn VolumeAttributesClasses on where the API exists. A feature gate would break older clusters. */}}
+{{- $sidecars := dict "provisioner" (list "--extra-create-metadata" "--default-fstype=ext4") "resizer" (list "--handle-volume-inuse-error=false") }}
 {{- if include "cairn.snapshots" . }}
 {{- $_ := set $sidecars "snapshotter" (list "--feature-gates=CSIVolumeGroupSnapshot=false") }}
 {{- end }}
