@@ -18,7 +18,8 @@ func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.A
 		return b.answerShrink(cancel, &in.InHeader, s, out)
 	}
 	if in.Flags()&fuse.FUSE_GETATTR_FH != 0 { // read(2) begins so
-		b.pages.reader(b.inode(in.NodeId), in.Pid)
+		b.pages.holdReader(b.inode(in.NodeId), in.Pid)
+		defer b.pages.held.Delete(in.Pid)
 	}
 	paused := false
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) error {
@@ -38,6 +39,7 @@ func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.A
 	if paused { // the reply would raise the size over pages that are not dropped yet
 		return statusRestart
 	}
+	b.pages.admit(b.inode(in.NodeId), &in.InHeader)
 	return status
 }
 

@@ -193,7 +193,7 @@ func (c *connection) serve(m *message) {
 	if m.header().Opcode == opRelease { // until it is answered it may be resent, so its place stays taken
 		defer c.open.remove((*fuse.ReleaseIn)(unsafe.Pointer(m.header())).Fh)
 	}
-	if op := m.header().Opcode; op == opRead || op == opWrite {
+	if op := m.header().Opcode; op == opRead || op == opWrite || op == opGetattr {
 		defer c.pages.answered(m.header().Unique)
 	}
 	var n int

@@ -19,7 +19,7 @@
 // unless [mount.File.Kept] says that they are right. For what is mapped, the kernel is told
 // what has changed elsewhere. No read waits for that: the kernel takes the locks
 // of pages to forget them, and holds these for reads. The zeros that pad a cached page never come to lie
-// below the kernel's size of the file: see padding.go and shrink.go.
+// below the kernel's size of the file: see padding.go, readers.go and shrink.go.
 //
 // The one exception is a directory's attributes, which are good for two ticks of the
 // kernel's clock. Whoever comes by a path asks for them anew all the same; but a process that

@@ -54,6 +54,12 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	} else {
 		b.pages.writer(h.ino, in.Pid)
 	}
+	if !direct && in.WriteFlags&fuse.WRITE_CACHE == 0 && len(p) > 0 {
+		p = p[:b.pages.intact(h.ino, in, p)]
+		if len(p) == 0 {
+			return 0, fuse.EINTR
+		}
+	}
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		if n, err = h.Write(ctx, p, off); n > 0 {
 			return nil
@@ -67,7 +73,8 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	case !direct:
 		b.pages.wrote(h.ino, int64(in.Offset), in.Pid)
 	case off < 0 || off%int64(os.Getpagesize()) != 0: // only a write that starts inside a page can follow a partial one
-		b.pages.dropTail(h.ino, in.Offset)
+		release := b.pages.excludeReaders(h.ino)
+		defer release()
 	}
 	b.pages.unpad(h.ino, in, n, direct)
 	return uint32(n), status

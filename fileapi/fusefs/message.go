@@ -11,6 +11,7 @@ import (
 // What the kernel's requests are called in linux/fuse.h, as far as it matters here.
 const (
 	opForget      = 2
+	opGetattr     = 3
 	opReadlink    = 5
 	opUnlink      = 10
 	opRmdir       = 11

@@ -21,7 +21,7 @@ const (
 	maxRecentThreads = 32
 )
 
-// reply is the answer to a short read, or to a write.
+// reply is the answer to a short read, a write or a GETATTR.
 type reply struct {
 	thread uint32
 	end    uint64
@@ -35,7 +35,7 @@ func (p *pages) newReply(in *fuse.InHeader, end uint64) *reply {
 	return r
 }
 
-// answered is called when the kernel has got the reply to a read or write, or will get none.
+// answered is called when the kernel has got a [reply], or will get none.
 func (p *pages) answered(unique uint64) {
 	r, ok := p.replies.LoadAndDelete(unique)
 	if ok {
@@ -88,7 +88,9 @@ func (p *pages) reader(n machine.Ino, thread uint32) {
 func (p *pages) writer(n machine.Ino, thread uint32) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.fileLocked(n).writers.add(thread)
+	f := p.fileLocked(n)
+	f.writers.add(thread)
+	f.unused = false
 }
 
 // letUsersRun waits for readers that have found a page and have not compared it with the size yet, because
@@ -98,7 +100,7 @@ func (p *pages) letUsersRun(f *cachedFile) {
 	p.mu.Lock()
 	users := slices.Concat(f.writers, f.readers)
 	p.mu.Unlock()
-	letRun(users...)
+	letRun(slices.DeleteFunc(users, p.isHeld)...)
 }
 
 // readOutcome is what becomes of a read into the page cache.
@@ -228,22 +230,9 @@ func (p *pages) grew(n machine.Ino, end uint64) {
 
 func (p *pages) grewLocked(f *cachedFile, end uint64) {
 	f.most = max(f.most, end)
+	f.extent = max(f.extent, end)
 	f.written = p.events.Add(1)
 	f.placed = f.written
-}
-
-// dropTail is called after a write that bypasses the page cache, and before unpad. It drops the pages from
-// the write's offset on, or all of a file that may be shorter than the kernel thinks. Unlike dropPadding it
-// waits for reads: a reader that sleeps on one page holds those before it.
-func (p *pages) dropTail(n machine.Ino, off uint64) {
-	p.mu.Lock()
-	f := p.fileLocked(n)
-	shrunk := f.shrunk
-	p.mu.Unlock()
-	if shrunk {
-		off = 0
-	}
-	p.kernel.unlessPaused(func() { p.kernel.dropPages(uint64(n), int64(off)) })
 }
 
 // unpad is called before a write of n bytes is answered, which raises the kernel's size to their end. It

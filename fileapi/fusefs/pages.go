@@ -22,8 +22,8 @@ import (
 // attributes of all requests in flight, including that reply. It asks for them again, and finds the
 // size that it already has.
 //
-// This host's writes through the page cache need none of that. See padding.go for reads and writes, and
-// shrink.go for how a size is lowered.
+// This host's writes through the page cache need none of that. See padding.go for reads and writes,
+// readers.go for how readers are held back, and shrink.go and cleared.go for how a size is lowered.
 
 // Shared is a [Filesystem] whose files other hosts change in place. Its attributes have the version of
 // a file's data.
@@ -57,7 +57,12 @@ type cachedFile struct {
 	dropper         uint32 // the thread for which pages were dropped; 0: several
 
 	readers, writers recentThreads
-	link             string // where borrow found a descriptor last
+	link             string   // where borrow found a descriptor last
+	admitted         []*reply // to the latest GETATTRs
+	unused           bool     // nothing has used the page cache since excludeReaders
+
+	extent    uint64 // the size according to the last attributes and this host's changes since
+	clearings []*clearing
 
 	most    uint64        // the kernel's size is no larger
 	shrunk  bool          // it may have been lowered since the pages were dropped
@@ -91,6 +96,7 @@ type pages struct {
 
 	replies sync.Map // by request: *reply that is not sent yet
 	shrinks sync.Map // by thread: *shrink
+	held    sync.Map // by thread: its read(2) waits for attributes
 
 	mu    sync.Mutex
 	files map[machine.Ino]*cachedFile // those that the kernel has
@@ -116,7 +122,9 @@ func (p *pages) show(a *machine.Attr, began ticket) bool {
 		return true
 	}
 	f := p.claim(a, began, false)
-	return f == nil || p.refresh(f, a, began)
+	done := f == nil || p.refresh(f, a, began)
+	p.mayLower(a, began)
+	return done
 }
 
 // refresh drops the pages of a claimed file and sets its size. The result is false if a pause intervened.
@@ -151,10 +159,13 @@ func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 // any. That ends soon, because each new read(2) waits for the refresh.
 func (p *pages) empty(f *cachedFile, resized bool) bool {
 	return p.kernel.unlessPaused(func() {
+		if resized { // a reader whose page is dropped would read it again
+			p.awaitReaders(f)
+		}
 		for range maxDrops {
 			p.mu.Lock()
 			fills, resizes := f.fills, slices.Clone(f.resizes)
-			readers, writers := slices.Clone(f.readers), slices.Clone(f.writers)
+			writers := slices.Clone(f.writers)
 			resized = resized || f.shrunk
 			f.shrunk = false
 			p.mu.Unlock()
@@ -172,8 +183,8 @@ func (p *pages) empty(f *cachedFile, resized bool) bool {
 			if blocked { // perhaps on a page that somebody else is dropping
 				time.Sleep(pollStep)
 			}
-			letWake(readers...)
-			p.letUsersRun(f)
+			p.awaitReaders(f)
+			letRun(writers...)
 			// This waits for the reads that they have sent meanwhile. And one that was left beyond a lower
 			// size has got a page of zeros without a request.
 			p.kernel.dropPages(uint64(f.ino), 0)
@@ -219,12 +230,8 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := p.fileLocked(a.Ino)
-	for f.refreshing != nil {
-		done := f.refreshing
-		p.mu.Unlock()
-		<-done
-		p.mu.Lock()
-	}
+	p.awaitRefreshLocked(f)
+	f.unused = false
 	switch {
 	case f.truncated > began.event, f.updated > began.event && a.Data < f.data: // the kernel has newer attributes
 	case f.opens == 0:
@@ -263,6 +270,9 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	f := p.fileLocked(n)
 	f.shrunk = f.shrunk || size < f.most
 	f.size = size
+	f.extent = size
+	// A concurrent stat may have taken this truncation for another host's.
+	f.clearings = slices.DeleteFunc(f.clearings, func(c *clearing) bool { return c.call == nil && c.from == size })
 	if size > 0 {
 		f.padLocked(size)
 	}
@@ -283,6 +293,7 @@ func (p *pages) read(n machine.Ino) {
 	defer p.mu.Unlock()
 	f := p.fileLocked(n)
 	f.reread = f.exposed
+	f.unused = false
 }
 
 // wrote is called before a write through the page cache is answered. The kernel puts the bytes into
@@ -328,6 +339,7 @@ func (p *pages) closed(n machine.Ino) {
 	if f.opens == 0 {
 		f.readers, f.writers = nil, nil
 		f.link, f.write, f.short = "", nil, nil
+		f.clearings = nil
 	}
 }
 

@@ -160,6 +160,7 @@ func (b *bridge) answerShrink(cancel <-chan struct{}, in *fuse.InHeader, s *shri
 	}
 	out.Size = size
 	f.padLocked(out.Size)
+	f.addClearingLocked(out.Size, s.kernelCall)
 	f.shrunk = true
 	s.entered.Store(true)
 	return fuse.OK

@@ -59,30 +59,51 @@ func letRun(threads ...uint32) {
 		}
 	}
 	for t, used := range runnable {
-		limit := maxRunnableWait
-		if used == 0 {
-			limit = unmeasuredWait
-		}
-		for threadState(t) == stateRunnable && cpuTime(t) < used+enoughCPU && time.Since(began) < limit {
+		for threadState(t) == stateRunnable && !hasRun(t, used, began) {
 			time.Sleep(pollStep)
 		}
 	}
 }
 
-// waitsForPage reports whether a thread sleeps on the lock of a page, as far as the kernel tells.
-func waitsForPage(thread uint32) bool {
-	function, _ := os.ReadFile(fmt.Sprintf("/proc/%d/wchan", thread))
-	return bytes.Contains(function, []byte("folio_wait")) || bytes.Contains(function, []byte("wait_on_page"))
+// hasRun reports whether the wait for a runnable thread is over. It began when the thread had used some CPU time.
+func hasRun(thread uint32, used time.Duration, began time.Time) bool {
+	limit := maxRunnableWait
+	if used == 0 {
+		limit = unmeasuredWait
+	}
+	return thread == uint32(unix.Gettid()) || cpuTime(thread) >= used+enoughCPU || time.Since(began) >= limit
 }
 
-// letWake returns when none of the threads still sleeps on the page that it sleeps on now. That can outlast
-// the dropping of the page, because its lock wakes nobody behind a thread that wants to take it.
-func letWake(threads ...uint32) {
+// waitsForPage reports whether a blocked thread sleeps on the lock of a page. The kernel does not tell that
+// of a thread that is still on a run queue, or of another user's.
+func waitsForPage(thread uint32) (page, known bool) {
+	function, _ := os.ReadFile(fmt.Sprintf("/proc/%d/wchan", thread))
+	page = bytes.Contains(function, []byte("folio_wait")) || bytes.Contains(function, []byte("wait_on_page"))
+	return page, len(function) > len("0")
+}
+
+// letRead returns when a thread has left the read(2) that it may be in, or waits for a reply. It gets on
+// from page to page, so no single observation of it proves that. left tells it from the thread's requests.
+func letRead(thread uint32, left func() bool) {
+	if left() {
+		return
+	}
 	began := time.Now()
-	for _, t := range threads {
-		used := cpuTime(t)
-		for waitsForPage(t) && cpuTime(t) == used && time.Since(began) < maxPageWait {
-			time.Sleep(pollStep)
+	used := cpuTime(thread)
+	for ; !left(); time.Sleep(pollStep) {
+		switch threadState(thread) {
+		case stateRunnable:
+			if hasRun(thread, used, began) {
+				return
+			}
+		case stateBlocked:
+			page, known := waitsForPage(thread)
+			if known && !page || time.Since(began) > maxPageWait {
+				return
+			}
+			used = cpuTime(thread)
+		default:
+			return
 		}
 	}
 }
@@ -91,7 +112,7 @@ func letWake(threads ...uint32) {
 // that holds this lock can wait for the effect, though not for the return.
 type kernelCall struct {
 	thread  atomic.Uint32
-	entered atomic.Bool // only a page can block it from now on
+	entered atomic.Bool // it waits for no reply from now on
 	blocked atomic.Bool
 	done    chan struct{}
 }
@@ -136,6 +157,7 @@ func (k *kernelCall) effective() bool { return k.returned() || k.blocked.Load() 
 
 // awaitEffect waits until a call returns or blocks. The result is false if a pause intervened.
 func (c *connection) awaitEffect(k *kernelCall) bool {
+	unblocked := time.Now()
 	for wait := pollStep; !k.effective(); wait = min(2*wait, drainStep) {
 		select {
 		case <-k.done:
@@ -145,7 +167,13 @@ func (c *connection) awaitEffect(k *kernelCall) bool {
 		if c.isPaused() {
 			return false
 		}
-		if k.entered.Load() && threadState(k.thread.Load()) == stateBlocked {
+		if !k.entered.Load() || threadState(k.thread.Load()) != stateBlocked {
+			unblocked = time.Now()
+			continue
+		}
+		// Before its effect the call can block briefly, as on a page fault.
+		page, _ := waitsForPage(k.thread.Load())
+		if page || time.Since(unblocked) > maxPageWait {
 			k.blocked.Store(true)
 		}
 	}
