@@ -105,7 +105,7 @@ func (n *Node) openClients(writer uint32) {
 	n.worker = worker.Start(worker.Config{
 		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.data,
 		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log, Killpoint: n.opts.Killpoint,
-		Space: n.space, Repackers: repackers,
+		Space: n.space, Repackers: repackers, HoldScans: n.missingMirrorDisk, HoldAll: n.mayBeOldCopy,
 	})
 	n.onClose(func() error { n.worker.Close(); return nil })
 }

@@ -62,6 +62,7 @@ type diskPath struct {
 	openErr error // of the last attempt to open found
 	retryAt time.Time
 	touched <-chan struct{} // of a write that was given up; see checkResponds
+	opening *opening        // that was not waited for
 
 	journalWaits bool // the open disk got errHistoryUnknown
 }
@@ -128,9 +129,14 @@ var errEmpty = errors.New("the directory is empty or does not exist")
 // identify reads which disk is at a path. It writes nothing. A disk of another cluster is an
 // error.
 func (n *Node) identify(p *diskPath) error {
-	id, err := n.opts.Volume(p.Path).Identify()
+	id, err := n.identifyVolume(p.Path)
+	if errors.Is(err, errNoResponse) {
+		p.empty = false
+		return err
+	}
 	if id != p.found {
 		p.openErr = nil
+		n.dropOpening(p)
 	}
 	p.found, p.empty = id, store.Is(err, store.KindNotFound)
 	switch {
@@ -149,7 +155,7 @@ func (n *Node) copiedElsewhere(p *diskPath) bool {
 		if other == p {
 			return false
 		}
-		id, err := n.opts.Volume(other.Path).Identify()
+		id, err := n.identifyVolume(other.Path)
 		return err == nil && id.UUID == p.found.UUID
 	})
 }
@@ -298,6 +304,7 @@ func (n *Node) diskByUUID(uuid []byte) *pb.DiskRow {
 }
 
 func (n *Node) rejectDisk(ctx context.Context, p *diskPath, why error) {
+	n.dropOpening(p)
 	if n.leaveOut(p, why) {
 		n.reject(ctx, Rejection{Action: "AttachDisk", Node: n.id.Name, Addr: n.cfg.Advertise, Path: p.Path, Err: conflict("attach disk", why, "")})
 	}

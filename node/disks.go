@@ -32,6 +32,7 @@ func (n *Node) openDisks() error {
 	n.onClose(func() error { return n.data.Close(!n.killed.Load()) })
 	n.holders = journal.NewServer(n.fabric, cmp.Or(n.opts.MetaFS, vfs.Default), filepath.Join(n.cfg.Dir, "journals"), n.log)
 	n.onClose(func() error { return n.holders.Close(!n.killed.Load()) })
+	n.onClose(n.dropOpenings)
 	for _, p := range n.paths.all {
 		err := n.identify(p)
 		if p.empty && (n.cfg.FormatEmptyDisks || n.id.NewDir && within(n.cfg.Dir, p.Path)) {
@@ -83,24 +84,14 @@ func (n *Node) attach(p *diskPath) error { return n.attachWith(p, false) }
 
 // attachWith is attach; with ignoreMark it also opens a disk that is marked as failed.
 func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
-	uuid, path := p.found.UUID, p.Path
-	if err := n.checkResponds(p); err != nil {
-		return p.failedToOpen(err)
-	}
-	marked, err := n.hasFailed(uuid)
+	o, err := n.openDisk(p, ignoreMark)
 	if err != nil {
 		return p.failedToOpen(err)
 	}
-	d, err := n.opts.Volume(p.Path).Open(disk.Options{
-		Capacity: p.Bytes, VerifyOneIn: verifyOneIn, Tables: n.paths.tables, IgnoreMark: ignoreMark, Killpoint: n.opts.Killpoint,
-		Marked: marked, OnMark: func() { n.recordFailure(uuid, path) },
-	})
-	if err != nil {
-		return p.failedToOpen(err)
-	}
-	if marked { // the superblock has the mark now, until the disk is verified
-		if err := n.forgetFailure(uuid); err != nil {
-			return p.failedToOpen(errors.Join(err, d.Close()))
+	d := o.disk
+	if o.marked { // the superblock has the mark now, until the disk is verified
+		if err := n.forgetFailure(p.found.UUID); err != nil {
+			return p.failedToOpen(errors.Join(err, n.holders.Remove(d), d.Close()))
 		}
 	}
 	if st, err := d.Stats(); err == nil && st.Rebuilt {
@@ -108,7 +99,11 @@ func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
 	}
 	p.open = d
 	n.data.Add(d, p.Path, diskClass(p.Class))
-	switch err := n.openJournal(p); {
+	if o.journalErr == nil {
+		n.markGivenUp(d.FS()) // a recovery may have run while the disk was opening
+	}
+	p.journalWaits = errors.Is(o.journalErr, errHistoryUnknown)
+	switch err := o.journalErr; {
 	case store.Is(err, store.KindUnknownFormat):
 		return err
 	case diskfs.Transient(err):
@@ -119,18 +114,6 @@ func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
 	}
 	p.problem, p.openErr = "", nil
 	return nil
-}
-
-func (n *Node) openJournal(p *diskPath) error {
-	if diskClass(p.Class) == placement.DiskArchive {
-		return nil // it takes no journal
-	}
-	err := n.checkDiskHistory(p.open.FS())
-	p.journalWaits = errors.Is(err, errHistoryUnknown)
-	if err != nil {
-		return err
-	}
-	return n.holders.Add(p.open)
 }
 
 // failedToOpen records an error and when to try again, and returns it.
@@ -190,7 +173,7 @@ func (n *Node) adoptDisks(r *pb.RegisterReply) error {
 // disksAt describes the disks that a node which wants to join has at its paths.
 func disksAt(paths []config.Disk) (rows []*pb.DiskRow) {
 	for _, p := range paths {
-		if id, err := disk.Identify(p.Path); err == nil { // the node reports the others when it runs
+		if id, err := identifyAt(p.Path); err == nil { // the node reports the others when it runs
 			rows = append(rows, &pb.DiskRow{Id: uint32(id.Disk), Uuid: id.UUID[:]})
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
-	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
@@ -71,7 +70,7 @@ func (id *Identity) certify(ca *pki.CA, now time.Time) error {
 
 // unclaimed refuses a disk that a cluster has adopted.
 func unclaimed(path string) error {
-	id, err := disk.Identify(path)
+	id, err := identifyAt(path)
 	switch {
 	case store.Is(err, store.KindNotFound):
 		return nil

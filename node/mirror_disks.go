@@ -2,11 +2,10 @@ package node
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
-	"time"
-
-	"golang.org/x/sync/singleflight"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/node/config"
@@ -15,26 +14,21 @@ import (
 	"github.com/cairn-storage/cairn/node/mirror"
 )
 
-// lookTimeout is how long the mirror waits for a superblock.
-const lookTimeout = 10 * time.Second
-
 // driveOf is replaced by tests, whose directories share a device.
 var driveOf = data.DriveOf
-
-// looks keeps a path that hangs from holding more than one thread.
-var looks singleflight.Group
 
 // foundDisk is what is found at a path.
 type foundDisk struct {
 	disk.Identity
-	drive  uint64
-	marked bool // as failed, in the superblock
+	drive   uint64
+	marked  bool // as failed, in the superblock
+	pointer bool // it has one that can be read
 }
 
 // look reads the superblock at a path, and gives up on one that hangs.
 func look(path string) (foundDisk, error) {
 	driveOf := driveOf // the read may outlast its caller
-	read := looks.DoChan(path, func() (any, error) {
+	return readDisk(path, func() (foundDisk, error) {
 		id, err := disk.Identify(path)
 		s := foundDisk{Identity: id}
 		if err == nil {
@@ -43,14 +37,17 @@ func look(path string) (foundDisk, error) {
 		if err == nil {
 			s.drive, err = driveOf(path)
 		}
+		if err == nil {
+			s.pointer, err = mirror.HasPointer(path)
+		}
 		return s, err
 	})
-	select {
-	case r := <-read:
-		return r.Val.(foundDisk), r.Err
-	case <-time.After(lookTimeout):
-		return foundDisk{}, errNoResponse
-	}
+}
+
+// MayHaveMirror reports whether a disk has a metadata mirror or knows of one, or does not respond.
+func MayHaveMirror(d config.Disk) bool {
+	_, err := readDisk(d.Path, func() (os.FileInfo, error) { return os.Stat(mirror.LockPath(d.Path)) })
+	return err == nil || errors.Is(err, errNoResponse)
 }
 
 // disksOf returns the configured disks that are mounted and formatted, and belong to the cluster.
@@ -90,6 +87,9 @@ func (n *Node) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
 			continue
 		}
 		found, err := disksOf([]config.Disk{configured}, n.id.Cluster)
+		if err == nil {
+			found, err = n.admitted(found)
+		}
 		if err != nil {
 			return nil, err
 		}

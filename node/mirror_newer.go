@@ -3,21 +3,28 @@ package node
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/raftlog"
+	"github.com/cairn-storage/cairn/store"
 )
 
-// A directory that was put back from a backup is older than its mirror, which then has the only copy
-// of all later changes. The node does not start if it can see that. If the mirror turns up later, it
-// is kept and reported.
+// A directory that was put back from a backup lacks later changes, and would have their data
+// collected. So a disk is admitted before it is opened or gets a pointer: its progress file and its
+// mirrors are compared with the directory. If they are newer, the node does not start, or stops.
+// The disk is left as it is, so that the next start finds the same.
 
-// newerMark is a file in a mirror that was found to be newer than the directory.
-const newerMark = "NEWER"
+var (
+	errOutOfDate = errors.New("is out of date")
+	// errNotCompared keeps a mirror of which neither the log nor a record says that it is older.
+	errNotCompared = errors.New("the mirror cannot be compared with the directory")
+)
 
 // mirroredMeta returns the copy of DIR/meta in a mirror.
 func (n *Node) mirroredMeta(dir string) string {
@@ -25,67 +32,181 @@ func (n *Node) mirroredMeta(dir string) string {
 }
 
 // checkMirrorIsNotNewer refuses a directory that is older than the mirror that the pointers name.
-// It returns the name of that mirror if it cannot be read.
-func (n *Node) checkMirrorIsNotNewer(disks []mirror.Disk) (unread string, err error) {
-	name, dir, err := mirror.Locate(disks)
+func (n *Node) checkMirrorIsNotNewer(disks []mirror.Disk) error {
+	_, dir, err := mirror.Locate(disks)
 	if err != nil || dir == "" {
-		return name, err
+		return err
 	}
-	length, err := raftgroup.LogLength(n.mirroredMeta(dir), n.id.Incarnation)
-	if diskfs.Exhausted(err) {
-		return "", err
+	incarnation := n.id.Incarnation
+	lag, err := readDisk(mirror.DiskOf(dir), func() (raftgroup.MirrorLag, error) {
+		return raftgroup.CompareWithMirror(metaDir(n.cfg), n.mirroredMeta(dir), incarnation)
+	})
+	switch {
+	case errors.Is(err, errNoResponse): // it is compared when it is admitted
+		return nil
+	case err != nil:
+		return err
+	case !lag.Old:
+		return lag.CatchUp()
 	}
-	if err != nil || length == 0 {
-		return name, nil
-	}
-	old, err := raftgroup.CatchUpWithMirror(metaDir(n.cfg), n.mirroredMeta(dir))
-	if err != nil || !old {
-		return "", err
-	}
-	return "", conflict("open metadata", fmt.Errorf("%s is out of date: its metadata mirror has later changes", n.cfg.Dir),
+	return conflict("open metadata", fmt.Errorf("%s %w: its metadata mirror has later changes", n.cfg.Dir, errOutOfDate),
 		"start the node with the directory that it last ran from; if that is lost, mount all disks and move "+
 			filepath.Join(n.cfg.Dir, identityFile)+" away to start from the metadata mirror")
 }
 
-// protectNewerMirrors keeps the mirrors from being deleted whose logs are longer than that of the
-// directory was when it went on without them. It runs before the log is opened.
-func (n *Node) protectNewerMirrors(unread string) error {
-	incarnation := n.id.Incarnation
-	atStart, err := raftgroup.LogLength(metaDir(n.cfg), incarnation)
-	if diskfs.Exhausted(err) { // the host reports a damaged log
+// admitAtStart runs before the log is opened, and so before it grows.
+func (n *Node) admitAtStart(disks []mirror.Disk) error {
+	length, err := raftgroup.LogLength(metaDir(n.cfg), n.id.Incarnation)
+	if diskfs.Exhausted(err) {
 		return err
 	}
-	r, err := n.loadMirrorRecord()
+	if err != nil { // the host reports a damaged log
+		length = 0
+	}
+	n.admissions, err = loadAdmissions(n.cfg.Dir, n.id.Incarnation, length)
 	if err != nil {
 		return err
 	}
-	if _, known := r.Unread[unread]; unread != "" && !known && r.Owner != "" && atStart > 0 {
-		if r.Unread == nil {
-			r.Unread = map[string]uint64{}
+	if _, err := n.admitted(disks); err != nil {
+		return err
+	}
+	create := length > 0 && len(n.id.Seeds) == 0 && version.Active(n.id.ClusterVersion) >= version.V4
+	if err := n.admissions.save(create); err != nil { // a full disk must not stop the start
+		n.log.Warn("cannot record which disks the node has started with", "err", err)
+	}
+	return nil
+}
+
+// admitted admits the disks, and leaves out those that cannot be read.
+func (n *Node) admitted(disks []mirror.Disk) (passed []mirror.Disk, err error) {
+	for _, d := range disks {
+		found, err := look(d.Path)
+		if err == nil {
+			err = n.admitDisk(d.Path, found.UUID)
 		}
-		r.Unread[unread] = atStart
-		if err := n.saveMirrorRecord(r); err != nil {
-			return err
+		switch {
+		case err == nil:
+			passed = append(passed, d)
+		case errors.Is(err, errOutOfDate), diskfs.Exhausted(err):
+			return nil, err
 		}
 	}
-	n.mirror.Protect(func(dir string) (bool, error) {
-		mark := filepath.Join(dir, newerMark)
-		if _, err := os.Stat(mark); !errors.Is(err, os.ErrNotExist) {
-			return err == nil, err
+	return passed, nil
+}
+
+// admitDisk fails unless the disk at a path knows of no change that the directory lacks.
+func (n *Node) admitDisk(path string, uuid [16]byte) error {
+	a := n.admissions
+	if a == nil {
+		return nil
+	}
+	hasLog := a.atStart > 0 || n.id.Fresh // the host reports one that is lost
+	if hasLog && !a.has(uuid) {
+		newer, err := readDisk(path, func() ([]string, error) { return n.newerOn(a, path, uuid) })
+		if err != nil {
+			return err
 		}
-		own, known := r.Unread[filepath.Base(dir)]
-		if !known {
-			own = atStart
+		// Another goroutine may have admitted the disk meanwhile, and written to it.
+		if len(newer) > 0 && !a.has(uuid) {
+			return n.stopOutOfDate(newer)
 		}
-		length, err := raftgroup.LogLength(n.mirroredMeta(dir), incarnation)
-		if err != nil || length <= own {
-			return false, err
-		}
-		n.log.Error("a metadata mirror has changes that the node's directory lacks, and is kept; see `cairn status`", "mirror", dir)
-		if n.ClusterVersion() < version.V4 {
-			return true, nil
-		}
-		return true, writeDurably(mark, nil)
-	})
+	}
+	a.add(path, uuid)
 	return nil
+}
+
+// newerOn returns the mirrors and the progress file of a disk that are ahead of the directory.
+func (n *Node) newerOn(a *admissions, path string, uuid [16]byte) (newer []string, err error) {
+	dirs, err := mirror.Generations(path)
+	if diskfs.Transient(err) {
+		return nil, err
+	}
+	for _, dir := range dirs {
+		ahead, err := n.isAhead(a, dir, uuid)
+		if diskfs.Transient(err) { // a damaged one is kept; see mirrorIsNewer
+			return nil, err
+		}
+		if ahead {
+			newer = append(newer, dir)
+		}
+	}
+	file := filepath.Join(path, progressName(a.incarnation))
+	length, err := readProgress(file)
+	if length > a.limit(uuid) {
+		newer = append(newer, file)
+	}
+	return newer, err
+}
+
+// isAhead reports whether the mirror of an earlier process has a write that the directory lacks.
+func (n *Node) isAhead(a *admissions, dir string, uuid [16]byte) (bool, error) {
+	end, err := raftgroup.LogEnd(n.mirroredMeta(dir), a.incarnation)
+	if err != nil || end.Frame == 0 {
+		return false, err
+	}
+	if end.Frame > a.atStart {
+		return true, nil
+	}
+	has, err := raftgroup.LogHas(metaDir(n.cfg), end)
+	switch {
+	case err == nil:
+		return !has, nil
+	case end.Frame > a.limit(uuid):
+		return true, nil
+	case errors.Is(err, raftlog.ErrReclaimed):
+		return false, errNotCompared
+	}
+	return false, err
+}
+
+// mirrorIsNewer is the test of [mirror.FS.Protect]. A mirror may have become readable since its
+// disk was admitted.
+func (n *Node) mirrorIsNewer(dir string) (bool, error) {
+	found, err := look(mirror.DiskOf(dir))
+	if err != nil {
+		return false, err
+	}
+	// The mirror of a later restore has another log, and so no length to compare.
+	_, era, err := survivingDisks(&config.Config{Disks: []config.Disk{{Path: mirror.DiskOf(dir)}}}, n.id)
+	if err != nil || era > max(n.id.Era, store.Era(n.root.View().Cluster().Era)) {
+		return false, errors.Join(errNotCompared, err)
+	}
+	ahead, err := n.isAhead(n.admissions, dir, found.UUID)
+	if ahead {
+		return true, n.stopOutOfDate([]string{dir})
+	}
+	if errors.Is(err, errNotCompared) && n.ClusterVersion() >= version.V4 { // the limit is on record
+		return false, nil
+	}
+	return false, err
+}
+
+// stopOutOfDate has the node acknowledge no more changes and stop. It returns the reason.
+func (n *Node) stopOutOfDate(newer []string) error {
+	err := conflict("open metadata",
+		fmt.Errorf("%s %w: it lacks changes that are recorded in %s", n.cfg.Dir, errOutOfDate, strings.Join(newer, " and ")),
+		"start the node with the directory that it last ran from; if that is lost or damaged, keep all disks as they are, "+
+			`and follow "An old copy of the directory" in docs/operate/failures.md`)
+	n.fatal(err)
+	n.mirror.Halt(err)
+	return err
+}
+
+// missingMirrorDisk fails while a disk that may have a newer mirror has not been seen since the start.
+func (n *Node) missingMirrorDisk() error {
+	if !n.mirroredBefore || !n.soleVoter() {
+		return nil
+	}
+	for _, d := range n.cfg.Disks {
+		if !n.admissions.hasPath(d.Path) {
+			return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start; mount it, or run `cairn disk replace`", d.Path)
+		}
+	}
+	return nil
+}
+
+// mayBeOldCopy reports whether nothing vouches for the directory: a mirror may be away, and the
+// other disks have no progress files yet.
+func (n *Node) mayBeOldCopy() bool {
+	return n.ClusterVersion() < version.V4 && n.missingMirrorDisk() != nil
 }

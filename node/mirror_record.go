@@ -1,123 +1,128 @@
 package node
 
 import (
+	"bytes"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
-	"time"
+	"slices"
+	"sync"
 
-	"github.com/cairn-storage/cairn/internal/version"
-	"github.com/cairn-storage/cairn/node/mirror"
+	"github.com/cairn-storage/cairn/node/raftgroup"
 )
 
 // mirrorRecordFile is written from cluster version 4 on: release 0.2.0 would not keep it current.
 const mirrorRecordFile = "mirror.json"
 
-// mirrorRecord is what the directory knows of its last mirror. It decides whether the node may
-// start while the mirror cannot be read.
+// mirrorRecord says how much of the directory's Raft log each disk can have seen. The log of an old
+// copy grows while a disk is away, so its present length does not tell.
 type mirrorRecord struct {
-	mirror.Stamp
-	Named bool `json:"named"` // pointers may still call the mirror exact
-	// Unread has the mirrors that could not be read at a start, with the length of the log then.
-	Unread map[string]uint64 `json:"unread,omitempty"`
+	Owner   string            `json:"owner"`             // the incarnation
+	Since   uint64            `json:"since"`             // the limit of disks that are not listed
+	Away    map[string]uint64 `json:"away,omitempty"`    // by UUID: the length at the first start without it
+	Current []string          `json:"current,omitempty"` // the UUIDs that the last process admitted
 }
 
-func ownerOf(id *Identity) string { return hex.EncodeToString(id.Incarnation[:]) }
+// admissions are the disks that this process has compared with its directory; see admitDisk.
+type admissions struct {
+	path        string
+	incarnation raftgroup.Incarnation
+	atStart     uint64       // the length of the log; 0 if there was none
+	limits      mirrorRecord // as of the start, when all disks count as away
 
-func (n *Node) mirrorRecordPath() string { return filepath.Join(n.cfg.Dir, mirrorRecordFile) }
+	saving sync.Mutex
+	saved  []byte // the file's contents
 
-// loadMirrorRecord returns a record without an owner if there is none.
-func (n *Node) loadMirrorRecord() (r mirrorRecord, err error) {
-	b, err := os.ReadFile(n.mirrorRecordPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return r, nil
+	mu       sync.Mutex
+	admitted map[string]bool // by UUID
+	paths    map[string]bool // at which a disk was admitted
+}
+
+// loadAdmissions reads the record in dir. One of another log is ignored.
+func loadAdmissions(dir string, inc raftgroup.Incarnation, length uint64) (*admissions, error) {
+	a := &admissions{
+		path: filepath.Join(dir, mirrorRecordFile), incarnation: inc, atStart: length,
+		limits:   mirrorRecord{Owner: hex.EncodeToString(inc[:]), Since: length, Away: map[string]uint64{}},
+		admitted: map[string]bool{}, paths: map[string]bool{},
 	}
+	b, err := os.ReadFile(a.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return a, nil
+	}
+	var r mirrorRecord
 	if err == nil {
 		err = json.Unmarshal(b, &r)
 	}
 	if err != nil {
-		return r, fmt.Errorf("read %s (remove it if it is damaged): %w", n.mirrorRecordPath(), err)
+		return nil, fmt.Errorf("read %s (remove it if it is damaged): %w", a.path, err)
 	}
-	return r, nil
+	if r.Owner != a.limits.Owner || length == 0 {
+		return a, nil
+	}
+	a.saved = b
+	a.limits.Since = r.Since
+	maps.Copy(a.limits.Away, r.Away)
+	for _, uuid := range r.Current {
+		a.limits.Away[uuid] = length
+	}
+	return a, nil
 }
 
-func (n *Node) saveMirrorRecord(r mirrorRecord) error {
-	b, err := json.Marshal(r)
-	if err != nil {
-		return err
+// limit returns the greatest length of the log that earlier processes can have shown a disk.
+func (a *admissions) limit(uuid [16]byte) uint64 {
+	length, listed := a.limits.Away[hex.EncodeToString(uuid[:])]
+	if !listed {
+		length = a.limits.Since
 	}
-	return writeDurably(n.mirrorRecordPath(), b)
+	return min(length, a.atStart)
 }
 
-// nextMirrorStamp records the stamp of a mirror that is about to be attached.
-func (n *Node) nextMirrorStamp(id *Identity) (mirror.Stamp, error) {
-	if n.ClusterVersion() < version.V4 {
-		return mirror.Stamp{}, nil
-	}
-	r, err := n.loadMirrorRecord()
-	if err != nil {
-		return mirror.Stamp{}, err
-	}
-	r.Stamp = mirror.Stamp{Owner: ownerOf(id), Number: max(r.Number+1, uint64(time.Now().UnixMilli()))}
-	return r.Stamp, n.saveMirrorRecord(r)
+func (a *admissions) has(uuid [16]byte) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.admitted[hex.EncodeToString(uuid[:])]
 }
 
-// recordMirror notes whether pointers name a mirror.
-func (n *Node) recordMirror(named bool) {
-	r, err := n.loadMirrorRecord()
-	if err == nil && r.Owner != "" && r.Named != named {
-		r.Named = named
-		err = n.saveMirrorRecord(r)
-	}
-	if err != nil {
-		n.log.Warn("cannot record the state of the metadata mirror", "err", err)
-	}
+func (a *admissions) hasPath(path string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.paths[path]
 }
 
-// hadMirror reports whether the directory was ever mirrored, as far as it knows.
-func (n *Node) hadMirror() bool {
-	r, _ := n.loadMirrorRecord() // one that cannot be read says nothing
-	return r.Owner != ""
+func (a *admissions) add(path string, uuid [16]byte) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.admitted[hex.EncodeToString(uuid[:])] = true
+	a.paths[path] = true
 }
 
-// invalidateMirror is [mirror.Invalidate], and records it if it has reached a pointer.
-func (n *Node) invalidateMirror(disks []mirror.Disk) error {
-	if err := mirror.Invalidate(disks); err != nil {
-		return err
-	}
-	found, stamp, err := mirror.Newest(disks)
-	if found && stamp.Owner == "" {
-		n.recordMirror(false)
-	}
-	return err
-}
-
-// checkMirrorRecord refuses to start if a mirror that is away would later pass for exact although
-// it is not, or would be deleted although it is newer than the directory.
-func (n *Node) checkMirrorRecord(disks []mirror.Disk) error {
-	r, err := n.loadMirrorRecord()
-	if err != nil || r.Owner != ownerOf(n.id) {
-		return err
-	}
-	found, stamp, err := mirror.Newest(disks)
-	if err != nil {
-		return err
-	}
-	if r.Named && !found {
-		return conflict("open metadata", errors.New("all disks that know of the metadata mirror are missing, so it cannot be marked as out of date"),
-			"mount at least one of the node's disks; if all are lost for good, remove "+n.mirrorRecordPath())
-	}
-	if stamp.Owner != r.Owner || stamp.Number <= r.Number {
+// save makes the admissions durable. Without create it only updates a record that exists.
+func (a *admissions) save(create bool) error {
+	a.saving.Lock()
+	defer a.saving.Unlock()
+	if a.saved == nil && !create {
 		return nil
 	}
-	if readable, _ := mirror.Find(disks); readable != nil {
-		return nil // checkMirrorIsNotNewer has compared them
+	r := a.limits
+	a.mu.Lock()
+	r.Current = slices.Sorted(maps.Keys(a.admitted))
+	a.mu.Unlock()
+	r.Away = maps.Clone(r.Away)
+	for _, uuid := range r.Current {
+		delete(r.Away, uuid)
 	}
-	return conflict("open metadata", fmt.Errorf("%s is out of date: the node has since made a newer metadata mirror, which cannot be read", n.cfg.Dir),
-		"mount all disks, and start the node with the directory that it last ran from; if that and the mirror are lost, remove "+
-			n.mirrorRecordPath()+" to go on without the later changes")
+	b, err := json.Marshal(r)
+	if err != nil || bytes.Equal(b, a.saved) {
+		return err
+	}
+	if err := writeDurably(a.path, b); err != nil {
+		return err
+	}
+	a.saved = b
+	return nil
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
-	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -64,16 +63,19 @@ func (n *Node) openMirror() error {
 		return conflict("open metadata", fmt.Errorf("%s is out of date: the node has since run from a copy of its metadata mirror", n.cfg.Dir),
 			"start the node with the directory that it last ran from; if that is lost, keep this one and start it with a new, empty directory, into which it restores the mirror")
 	}
-	unread, err := n.checkMirrorIsNotNewer(disks)
-	if err != nil {
+	if err := n.checkMirrorIsNotNewer(disks); err != nil {
 		return err
 	}
-	if err := n.checkMirrorRecord(disks); err != nil {
-		return err
+	if len(n.id.Seeds) == 0 { // for other nodes, only the replicas tell whether it is a sole voter
+		if err := n.checkEnoughDisks(disks); err != nil {
+			return err
+		}
 	}
+	n.mirroredBefore = slices.ContainsFunc(disks, hasPointer)
 	n.mirror = mirror.New(n.cfg.Dir, n.log, n.diskHangs)
+	n.mirror.Protect(n.mirrorIsNewer)
 	n.onClose(n.mirror.Close)
-	return n.protectNewerMirrors(unread)
+	return n.admitAtStart(disks)
 }
 
 // diskHangs reports whether the probe of the disk at a path has stalled.
@@ -138,6 +140,21 @@ func (n *Node) renewMirror() error {
 	if err != nil {
 		return err
 	}
+	if n.admissions.incarnation != n.id.Incarnation {
+		n.admissions, err = loadAdmissions(n.cfg.Dir, n.id.Incarnation, n.host.LogLength())
+		if err != nil {
+			return err
+		}
+	}
+	disks, err = n.admitted(disks)
+	if err != nil {
+		return err
+	}
+	if n.soleVoter() {
+		if err := n.checkEnoughDisks(disks); err != nil {
+			return err
+		}
+	}
 	if err := n.markFailed(disks); err != nil {
 		return err
 	}
@@ -148,8 +165,8 @@ func (n *Node) renewMirror() error {
 	if err == nil || diskfs.Exhausted(err) {
 		return err
 	}
-	return conflict("open metadata", fmt.Errorf("no data disk can record that the metadata mirror is out of date: %w", err),
-		"make one of the node's disks writable; if all have failed for good, unmount them and remove "+n.mirrorRecordPath())
+	return conflict("open metadata", fmt.Errorf("too few data disks can record that the metadata mirror is out of date: %w", err),
+		"make the node's disks writable; if they have failed for good, mount empty ones in their place and start once with --format-empty-disks")
 }
 
 // hostFS returns the file system of the Raft host; nil is the operating system's.
@@ -183,20 +200,14 @@ func (n *Node) attachMirror(disks []mirror.Disk) error {
 		}
 	}
 	if len(able) == 0 {
-		if n.hadMirror() || wouldAllowMirror(disks, drive) {
+		if n.mirroredBefore || wouldAllowMirror(disks, drive) {
 			n.mirror.Explain(mirror.ErrTooFewDisks)
 		}
 		return mirror.ErrTooFewDisks
 	}
-	stamp, err := n.nextMirrorStamp(id)
-	if err != nil {
-		n.mirror.Explain(err)
-		return err
-	}
 	for _, d := range able {
-		err = n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: id.MirrorRestores, Stamp: stamp})
+		err = n.mirror.Attach(d, disks, mirror.Contents{Names: mirroredNames, Identity: identity, Restores: id.MirrorRestores})
 		if err == nil {
-			n.recordMirror(true)
 			break
 		}
 		n.log.Warn("cannot mirror the metadata", "err", err)
@@ -241,7 +252,11 @@ type mirrorWatch struct {
 func (n *Node) keepMirrored(ctx context.Context) {
 	var w mirrorWatch
 	for ; ctx.Err() == nil; retry.Sleep(ctx, pathInterval) {
-		if err := n.followMirror(&w); err != nil && !diskfs.Exhausted(err) {
+		err := n.followMirror(&w)
+		if errors.Is(err, errOutOfDate) {
+			return
+		}
+		if err != nil && !diskfs.Exhausted(err) {
 			n.log.Error("cannot invalidate an old metadata mirror", "err", err)
 		}
 	}
@@ -326,9 +341,6 @@ func (n *Node) mirrorState() (mirrored bool, problem string) {
 	if err != nil {
 		problem = err.Error()
 	}
-	if kept := n.mirror.Kept(); len(kept) > 0 {
-		problem = health.NewerMirror + kept[0]
-	}
 	return at != "" && err == nil, problem
 }
 
@@ -353,7 +365,16 @@ func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
 	if cfg.Adopt(id.Name, id.Zone); id.Name != cfg.Name {
 		return false, conflict("start", fmt.Errorf("the disks belong to node %s, not to %s", id.Name, cfg.Name), "use that name, or other disks")
 	}
-	if err := checkDisksUnused(slices.Concat(cfg.Disks, id.AddedDisks)); err != nil {
+	found, err = confirmMirror(cfg, id)
+	if found == nil {
+		return false, err
+	}
+	id, err = parseIdentity(found.Identity, "the metadata mirror")
+	if err != nil {
+		return false, err
+	}
+	// The record of an old copy would take the disks for newer than the mirror.
+	if err := os.RemoveAll(filepath.Join(cfg.Dir, mirrorRecordFile)); err != nil {
 		return false, err
 	}
 	if err := durable.MkdirAll(vfs.Default, cfg.Dir, 0o700); err != nil {

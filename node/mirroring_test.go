@@ -5,13 +5,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -26,10 +26,15 @@ import (
 
 // startOnDrives starts nodes whose disks each count as a drive of their own.
 func startOnDrives(t *testing.T, disks int, names ...string) *processes {
+	return startOnDrivesAt(t, 0, disks, names...)
+}
+
+func startOnDrivesAt(t *testing.T, limit version.Cluster, disks int, names ...string) *processes {
 	original := driveOf
 	t.Cleanup(func() { driveOf = original })
 	driveOf = func(path string) (uint64, error) { return uint64(crc32.ChecksumIEEE([]byte(path))), nil }
 	return startProcessesWith(t, func(cfg *config.Config) {
+		cfg.MaxVersion = limit
 		cfg.Disks = nil
 		for range disks {
 			cfg.Disks = append(cfg.Disks, config.Disk{Path: t.TempDir(), Bytes: 1 << 30, Class: "ssd"})
@@ -92,7 +97,7 @@ func TestAnOldCopyOfTheDirectoryLeavesTheMirrorAlone(t *testing.T) {
 	disks, err := disksOf(cfg.Disks, nil)
 	require.NoError(t, err)
 	old := &Node{cfg: cfg, id: id}
-	_, err = old.checkMirrorIsNotNewer(disks)
+	err = old.checkMirrorIsNotNewer(disks)
 	require.ErrorContains(t, err, "has later changes")
 
 	require.NoError(t, os.Remove(filepath.Join(cfg.Dir, identityFile)))
@@ -232,35 +237,4 @@ func TestMirrorAvoidsFailedDisks(t *testing.T) {
 	mirrored, problem := c.nodes[0].mirrorState()
 	require.False(t, mirrored)
 	require.Contains(t, problem, "working disks")
-}
-
-func TestStartWhileTheMirrorIsAway(t *testing.T) {
-	c := startOnDrives(t, 2, "a1")
-	cfg := c.cfgs[0]
-	await(t, c.nodes[0].Ready())
-	var records [][]byte
-	var at string
-	for range 2 {
-		c.stops[0]()
-		c.start(0)
-		awaitMirror(t, c.nodes[0], true)
-		at, _ = c.nodes[0].mirror.Disk()
-		record, err := os.ReadFile(c.nodes[0].mirrorRecordPath())
-		require.NoError(t, err)
-		records = append(records, record)
-	}
-	c.stops[0]()
-	id, err := LoadIdentity(cfg.Dir)
-	require.NoError(t, err)
-	disks, err := disksOf(cfg.Disks, nil)
-	require.NoError(t, err)
-	others := slices.DeleteFunc(disks, func(d mirror.Disk) bool { return d.Path == at })
-	n := &Node{cfg: cfg, id: id}
-
-	require.NoError(t, n.checkMirrorRecord(others), "a node starts without the mirror's disk")
-	require.ErrorContains(t, n.checkMirrorRecord(nil), "cannot be marked as out of date")
-	require.NoError(t, os.WriteFile(n.mirrorRecordPath(), records[0], 0o600))
-	require.ErrorContains(t, n.checkMirrorRecord(others), "newer metadata mirror")
-	require.NoError(t, n.invalidateMirror(others))
-	require.NoError(t, n.checkMirrorRecord(nil))
 }

@@ -66,6 +66,9 @@ type Node struct {
 	mirror     *mirror.FS // nil unless the node may have the only copy of the metadata
 	rejections rejections
 
+	admissions     *admissions // nil if mirror is
+	mirroredBefore bool        // a disk had a mirror's pointer at the start
+
 	incarnation string // in hex
 
 	// The parts below need the root and exist once ready is closed.
@@ -194,6 +197,7 @@ func (n *Node) open(ctx context.Context) error {
 	n.running.Go(func() { n.watchFallbacks(ctx) })
 	if n.mirror != nil {
 		n.running.Go(func() { n.keepMirrored(ctx) })
+		n.running.Go(func() { n.keepProgress(ctx) })
 	}
 	if n.opts.Credentials != nil {
 		n.publishCA()

@@ -52,16 +52,13 @@ func TestCertificatesAreRenewed(t *testing.T) {
 	require.ErrorContains(t, err, "public key", "it is let in, and refused only a request without a key")
 }
 
-// configOf describes a node that listens at a free port.
+// configOf describes a node that listens at a port of its own.
 func configOf(t *testing.T, dir, name, zone string) *config.Config {
 	cfg := config.Default()
 	cfg.Name, cfg.Zone, cfg.Dir = name, zone, filepath.Join(dir, name)
 	cfg.S3, cfg.Admin = "", ""
 	cfg.Disks = []config.Disk{{Path: filepath.Join(cfg.Dir, "disk"), Bytes: 1 << 30}}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	cfg.Listen = l.Addr().String()
-	require.NoError(t, l.Close())
+	cfg.Listen = holdPort(t)
 	cfg.Complete()
 	return &cfg
 }

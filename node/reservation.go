@@ -36,12 +36,24 @@ func Reserve(cfg *config.Config) (*Reservation, error) {
 		return nil, err
 	}
 	for _, d := range cfg.Disks {
-		if err := r.Add(d.Path); err != nil {
+		if err := r.addDisk(d.Path); err != nil {
 			r.Release()
 			return nil, err
 		}
 	}
 	return r, nil
+}
+
+// addDisk is Add, but leaves out a disk that hangs. That is locked when it is opened.
+func (r *Reservation) addDisk(path string) error {
+	one := &Reservation{infos: slices.Clone(r.infos)}
+	_, err := readDiskOrUndo(path, func() (*Reservation, error) { return one, one.Add(path) }, (*Reservation).Release)
+	if errors.Is(err, errNoResponse) {
+		return nil
+	}
+	r.dirs = append(r.dirs, one.dirs...)
+	r.infos = one.infos
+	return err
 }
 
 // Add reserves one more directory, unless it is reserved already.
@@ -116,10 +128,11 @@ func checkUnused(path string) error {
 	return nil
 }
 
-// checkDisksUnused is checkUnused for each disk.
+// checkDisksUnused is checkUnused for each disk that responds.
 func checkDisksUnused(disks []config.Disk) error {
 	for _, d := range disks {
-		if err := checkUnused(d.Path); err != nil {
+		_, err := readDisk(d.Path, func() (any, error) { return nil, checkUnused(d.Path) })
+		if err != nil && !errors.Is(err, errNoResponse) {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package health
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/node/root"
@@ -44,20 +43,10 @@ func findProtection(v *view) []Condition {
 	return slices.Concat(findFewVoters(v), findNarrowCodes(v), findOutgrownWide(v), findBrokenMirror(v))
 }
 
-// NewerMirror, followed by a path, is the mirror problem of a node that has found a mirror with
-// changes that its directory lacks.
-const NewerMirror = "a newer mirror is kept in "
-
 func findBrokenMirror(v *view) (out []Condition) {
 	for _, n := range v.Nodes {
 		problem := v.ReportOf(n.Id).GetMirrorProblem()
-		if path, newer := strings.CutPrefix(problem, NewerMirror); newer {
-			out = append(out, Condition{
-				Name: "metadata-out-of-date", Severity: Critical, Affected: []string{n.Name},
-				What: fmt.Sprintf("%s was started without its metadata mirror %s, which has changes that its directory lacks", n.Name, path),
-				Next: "if the directory was put back from a backup, stop the node and follow \"One machine\" in docs/operate/failures.md; if the node only lost power, or to go on without those changes, move that folder off the disk",
-			})
-		} else if problem != "" && v.Metadata.reads.Disks == 0 {
+		if problem != "" && v.Metadata.reads.Disks == 0 {
 			out = append(out, Condition{
 				Name: "metadata-on-one-device", Severity: Warning, Affected: []string{n.Name},
 				What: fmt.Sprintf("the only copy of the metadata is in the directory of %s: %s", n.Name, problem),

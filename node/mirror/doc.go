@@ -18,7 +18,8 @@
 // sequence number counts. Before the first change that the mirror misses is acknowledged, the
 // pointers say that no generation is exact, or the generation has lost its identity. So [Find] never
 // returns an old state. A pointer that cannot be read for lack of descriptors is an error, not absent.
-// If no disk can record that, every sync fails from then on.
+// Of three or more disks, two must store such a revocation, and the caller of [Find] must pass all
+// but one. If the mirror cannot be revoked, every sync fails from then on.
 //
 // A generation of an earlier process is deleted only if it is known to hold nothing that the
 // directory lacks; see [FS.Protect].

@@ -32,14 +32,13 @@ type FS struct {
 	current atomic.Pointer[generation] // nil: there is no mirror
 	stall   atomic.Pointer[stall]
 
-	unrevoked atomic.Pointer[error]          // the result of all syncs; see revokeOrHalt
-	newer     func(dir string) (bool, error) // see Protect
-	made      sync.Map                       // the names of this process's generations
+	halted atomic.Pointer[error]          // the result of all syncs; see Halt
+	newer  func(dir string) (bool, error) // see Protect
+	made   sync.Map                       // the names of this process's generations
 
 	mu      sync.Mutex     // never held during I/O
 	overdue map[string]int // by disk path: operations that were given up and have not returned
 	open    map[*file]bool // for writing
-	kept    []string       // see Kept
 	problem error          // why there is no mirror
 }
 
@@ -102,7 +101,7 @@ func (m *FS) synced(original func() error, copy func(*generation) error) error {
 // sync is synced for a call on whose success a change may be acknowledged.
 func (m *FS) sync(original func() error, copy func(*generation) error) error {
 	err := m.synced(original, copy)
-	if halted := m.unrevoked.Load(); halted != nil {
+	if halted := m.halted.Load(); halted != nil {
 		return *halted
 	}
 	return err

@@ -32,8 +32,6 @@ type Contents struct {
 	Identity []byte
 	// Restores counts how often the directory was restored from a mirror; see [Restores].
 	Restores uint64
-	// Stamp goes into the pointers; see [Newest].
-	Stamp Stamp
 }
 
 const identityName = "identity"
@@ -44,8 +42,9 @@ var ErrTooFewDisks = errors.New("a mirror needs working disks on two devices bes
 // generation is one attached mirror.
 type generation struct {
 	disk    Disk
-	all     []Disk   // that have pointers
-	names   []string // see Contents
+	all     []Disk          // that have pointers
+	told    map[string]bool // the paths that were ever among all
+	names   []string        // see Contents
 	pointer pointer
 	// root keeps operations on the disk even if it is unmounted lazily.
 	root   *os.Root
@@ -82,7 +81,8 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 	if err != nil {
 		return m.failed(to, err)
 	}
-	g := &generation{disk: to, all: all, names: c.Names, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores, Stamp: c.Stamp}}
+	g := &generation{disk: to, told: map[string]bool{}, names: c.Names, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
+	g.pointFrom(all)
 	m.made.Store(g.pointer.Generation, true)
 	path := filepath.Join(to.Path, folder, g.pointer.Generation)
 	tree := treeCopy{from: m.dir, names: c.Names, visited: func() { g.copied.Add(1) }}
@@ -114,6 +114,14 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 	return nil
 }
 
+// pointFrom sets the disks that get pointers.
+func (g *generation) pointFrom(all []Disk) {
+	g.all = all
+	for _, d := range all {
+		g.told[d.Path] = true
+	}
+}
+
 func (g *generation) open(path string) (err error) {
 	if err := errors.Join(ignoreExisting(os.Mkdir(filepath.Dir(path), 0o700)), os.Mkdir(path, 0o700)); err != nil {
 		return err
@@ -131,10 +139,10 @@ func (g *generation) open(path string) (err error) {
 	return err
 }
 
-// revoke makes sure that the generation is never restored. If no disk takes a pointer, it removes
+// revoke makes sure that the generation is never restored. If too few disks take a pointer, it removes
 // the generation's identity, which works without descriptors and on a full or unmounted disk.
 func (m *FS) revoke(g *generation) error {
-	err := writePointers(m.MarkHung(g.all), pointer{Restores: g.pointer.Restores}, Disk{})
+	err := storePointers(m.MarkHung(g.all), pointer{Restores: g.pointer.Restores}, Disk{}, revocationQuorum(len(g.told)))
 	if err == nil {
 		return nil
 	}
@@ -149,17 +157,20 @@ func (m *FS) revoke(g *generation) error {
 	return err
 }
 
-var errNotRevoked = errors.New("no data disk can record that the metadata mirror is out of date")
+var errNotRevoked = errors.New("too few data disks can record that the metadata mirror is out of date")
 
 // revokeOrHalt is revoke for a generation that misses the next change. If it fails, so does every
 // later sync: a restore would take the generation for exact, and lose what was acknowledged.
 func (m *FS) revokeOrHalt(g *generation) error {
 	err := m.revoke(g)
 	if err != nil {
-		m.unrevoked.Store(new(fmt.Errorf("%w, so no change is accepted; bring back the node's disks and start it again", errNotRevoked)))
+		m.Halt(fmt.Errorf("%w, so no change is accepted; bring back the node's disks and start it again", errNotRevoked))
 	}
 	return err
 }
+
+// Halt has every later sync fail, so that no more changes are acknowledged.
+func (m *FS) Halt(why error) { m.halted.CompareAndSwap(nil, &why) }
 
 // switchTo completes a generation and makes it the mirror, while no file changes.
 func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
@@ -209,7 +220,7 @@ func (m *FS) Repoint(all []Disk) {
 	g := m.current.Load()
 	var err error
 	if g != nil {
-		g.all = all
+		g.pointFrom(all)
 		err = writePointers(m.MarkHung(all), g.pointer, g.disk)
 	}
 	m.changes.Unlock()
@@ -225,13 +236,6 @@ func (m *FS) Repoint(all []Disk) {
 // missing. That one is kept, because they may still be readable.
 func (m *FS) Check(disks []Disk, dirDrive uint64) {
 	g := m.current.Load()
-	if len(m.Kept()) > 0 { // the operator may have moved them away
-		var inUse string
-		if g != nil {
-			inUse = g.pointer.Generation
-		}
-		m.removeOthers(disks, inUse)
-	}
 	if g == nil {
 		return
 	}

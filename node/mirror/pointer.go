@@ -32,7 +32,6 @@ type pointer struct {
 	Generation string `json:"generation,omitempty"` // empty: none
 	Key        []byte `json:"key,omitempty"`        // absent on the drive of the generation
 	Restores   uint64 `json:"restores,omitempty"`
-	Stamp      Stamp  `json:"stamp,omitzero"`
 
 	unread error // a lack of resources kept it from being read
 }
@@ -110,6 +109,11 @@ func readPointer(d Disk) (p pointer) {
 // writePointers stores a pointer on all disks. It fails unless one on another drive than that of
 // the mirror has it. Those come first, so the newest pointer never lacks its key.
 func writePointers(disks []Disk, p pointer, mirror Disk) error {
+	return storePointers(disks, p, mirror, 1)
+}
+
+// storePointers is writePointers, and needs so many disks.
+func storePointers(disks []Disk, p pointer, mirror Disk, need int) error {
 	newest, err := newestPointer(disks)
 	if err != nil {
 		return err
@@ -125,9 +129,12 @@ func writePointers(disks []Disk, p pointer, mirror Disk) error {
 			others = append(others, d)
 		}
 	}
-	err = errors.New("no other disk has stored the mirror's pointer")
+	err = errors.New("too few disks have stored the mirror's pointer")
 	for _, result := range eachDisk(others, p.write) {
 		if result == nil {
+			need--
+		}
+		if need == 0 {
 			keyless := p
 			keyless.Key = nil
 			eachDisk(same, keyless.write)
@@ -177,37 +184,56 @@ func (p pointer) write(d Disk) error {
 	})
 }
 
+// revocationQuorum returns how many disks must store a revocation if total disks may name the
+// mirror. A restore reads at least two disks, and all but one.
+func revocationQuorum(total int) int {
+	if total > 2 {
+		return 2
+	}
+	return 1
+}
+
 // Invalidate makes sure that no mirror on the disks is restored. Call it before the directory is
 // changed without a mirror.
-func Invalidate(disks []Disk) error {
-	p, err := newestPointer(disks)
-	if p.Generation == "" {
-		return err
-	}
-	err = writePointers(disks, pointer{Restores: p.Restores}, Disk{})
-	if err != nil { // the disks may be full, and a generation without its identity is never restored
-		for _, removed := range eachDisk(disks, func(d Disk) error {
-			path := filepath.Join(d.Path, folder, p.Generation, identityName)
-			return errors.Join(os.Remove(path), syncParents(path))
-		}) {
-			if removed == nil {
-				return nil
-			}
+func Invalidate(disks []Disk) error { return InvalidateAmong(disks, 0) }
+
+// InvalidateAmong is [Invalidate] for a sole voter with total disks, of which some may be missing.
+// It also replaces the pointers of disks that have missed an earlier revocation.
+func InvalidateAmong(disks []Disk, total int) error {
+	pointers := eachDisk(disks, readPointer)
+	var named pointer
+	for _, p := range pointers {
+		if p.unread != nil {
+			return p.unread
 		}
+		if p.Generation != "" && p.Sequence > named.Sequence {
+			named = p
+		}
+	}
+	if named.Generation == "" {
+		return nil
+	}
+	need := revocationQuorum(total)
+	revocations := slices.DeleteFunc(pointers, func(p pointer) bool { return p.Sequence <= named.Sequence })
+	err := storePointers(disks, pointer{}, Disk{}, need)
+	if err == nil || len(revocations) >= need {
+		return nil
+	}
+	// The disks may be full, and a generation without its identity is never restored.
+	removals := eachDisk(disks, func(d Disk) error {
+		path := filepath.Join(d.Path, folder, named.Generation, identityName)
+		return errors.Join(ignoreMissing(os.Remove(path)), syncParents(path))
+	})
+	if slices.Contains(removals, nil) {
+		return nil
 	}
 	return err
 }
 
-// Stamp tells the mirrors of a directory apart. The directory stores it before a pointer has it.
-type Stamp struct {
-	Owner  string `json:"owner"`
-	Number uint64 `json:"number"` // rises with each mirror
-}
-
-// Newest reports whether any disk has a pointer, and returns the stamp of the mirror that is exact.
-func Newest(disks []Disk) (found bool, s Stamp, err error) {
-	p, err := newestPointer(disks)
-	return p.Sequence > 0, p.Stamp, err
+// HasPointer reports whether the disk at a path has a readable pointer. It has no time limit.
+func HasPointer(path string) (bool, error) {
+	p := readPointer(Disk{Path: path})
+	return p.Sequence > 0, p.unread
 }
 
 // ReadRestores returns how often the directory was restored from the disks. A directory that knows

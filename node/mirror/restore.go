@@ -27,8 +27,17 @@ func Find(disks []Disk) (*Found, error) {
 		return nil, err
 	}
 	problem := errors.New("the disk that holds it is missing")
-	for _, d := range disks {
+	type reading struct {
+		disk   Disk
+		sealed []byte
+		err    error
+	}
+	readings := eachDisk(disks, func(d Disk) reading {
 		sealed, err := os.ReadFile(filepath.Join(d.Path, folder, p.Generation, identityName))
+		return reading{d, sealed, err}
+	})
+	for _, r := range readings {
+		d, sealed, err := r.disk, r.sealed, r.err
 		if diskfs.Exhausted(err) {
 			return nil, err
 		}
@@ -84,6 +93,10 @@ func (f *Found) Restore(dir string, names []string) (restores uint64, err error)
 	}
 	defer to.Close()
 	if err := (treeCopy{from: f.Dir(), to: to, names: names}).all(); err != nil {
+		return 0, err
+	}
+	// The copy takes files that are gone for deleted, also if their disk was unmounted.
+	if _, err := os.Stat(filepath.Join(f.Dir(), identityName)); err != nil {
 		return 0, err
 	}
 	f.pointer.Restores++

@@ -12,65 +12,53 @@ import (
 // reports, without an error, that it has nothing which the directory lacks. Call it before Attach.
 func (m *FS) Protect(newer func(dir string) (bool, error)) { m.newer = newer }
 
-// Kept returns the folders of the generations that were found to be newer than the directory.
-func (m *FS) Kept() []string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.Clone(m.kept)
+// Generations returns the folders of all mirrors on the disk at a path. It has no time limit.
+func Generations(path string) (dirs []string, err error) {
+	entries, err := os.ReadDir(filepath.Join(path, folder))
+	for _, e := range entries {
+		if e.IsDir() {
+			dirs = append(dirs, filepath.Join(path, folder, e.Name()))
+		}
+	}
+	return dirs, ignoreMissing(err)
 }
 
-// leftovers are the generations that are not in use.
-type leftovers struct{ obsolete, newer []string }
+// DiskOf returns the path of the disk that has a mirror's folder.
+func DiskOf(dir string) string { return filepath.Dir(filepath.Dir(dir)) }
 
 // removeOthers deletes all generations but one, and those that are protected. What fails is left for
 // the next time. Only those that are listed before it returns are deleted: a disk that answers later
 // may have a newer one.
 func (m *FS) removeOthers(disks []Disk, keep string) {
 	disks = Responding(m.MarkHung(disks))
-	found := map[string]leftovers{}
-	for _, one := range eachDisk(disks, func(d Disk) map[string]leftovers {
-		return map[string]leftovers{d.Path: m.leftoversOn(d, keep)}
+	found := map[string][]string{}
+	for _, one := range eachDisk(disks, func(d Disk) map[string][]string {
+		return map[string][]string{d.Path: m.obsoleteOn(d, keep)}
 	}) {
 		maps.Copy(found, one)
 	}
-	var kept []string
-	for _, d := range disks {
-		kept = append(kept, found[d.Path].newer...)
-	}
-	m.mu.Lock()
-	m.kept = kept
-	m.mu.Unlock()
 	eachDisk(disks, func(d Disk) (err error) {
-		for _, dir := range found[d.Path].obsolete {
+		for _, dir := range found[d.Path] {
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
 		return err
 	})
 }
 
-func (m *FS) leftoversOn(d Disk, except string) (l leftovers) {
-	entries, _ := os.ReadDir(filepath.Join(d.Path, folder))
-	for _, e := range entries {
-		if !e.IsDir() || e.Name() == except {
-			continue
+func (m *FS) obsoleteOn(d Disk, except string) []string {
+	dirs, _ := Generations(d.Path) // the others are left for the next time
+	return slices.DeleteFunc(dirs, func(dir string) bool {
+		if filepath.Base(dir) == except {
+			return true
 		}
-		dir := filepath.Join(d.Path, folder, e.Name())
-		switch newer, err := m.isNewer(dir); {
-		case newer:
-			l.newer = append(l.newer, dir)
-		case err == nil:
-			l.obsolete = append(l.obsolete, dir)
-		}
-	}
-	return l
+		newer, err := m.isNewer(dir)
+		return newer || err != nil
+	})
 }
 
 func (m *FS) isNewer(dir string) (bool, error) {
 	if _, own := m.made.Load(filepath.Base(dir)); own || m.newer == nil {
 		return false, nil
-	}
-	if slices.Contains(m.Kept(), dir) {
-		return true, nil
 	}
 	return m.newer(dir)
 }

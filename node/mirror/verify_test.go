@@ -54,7 +54,7 @@ func TestNoSyncSucceedsBesideAMirrorThatCannotBeRevoked(t *testing.T) {
 	require.ErrorIs(t, f.Sync(), errNotRevoked)
 	require.ErrorIs(t, f.SyncData(), errNotRevoked)
 	require.NoError(t, f.Close())
-	h.fs.unrevoked.Store(nil) // the database has no guard, and is closed next
+	h.fs.halted.Store(nil) // the database has no guard, and is closed next
 }
 
 func TestOnlyGenerationsThatAreKnownToBeOlderAreDeleted(t *testing.T) {
@@ -74,9 +74,50 @@ func TestOnlyGenerationsThatAreKnownToBeOlderAreDeleted(t *testing.T) {
 	requireEntries(t, h.disks[0], 1)
 	require.NoDirExists(t, path("older"))
 	require.DirExists(t, path("unreadable"))
-	require.Equal(t, []string{path("newer")}, h.fs.Kept())
+	require.DirExists(t, path("newer"))
+}
 
-	require.NoError(t, os.Remove(path("newer")))
-	h.fs.Check(h.disks, 0)
-	require.Empty(t, h.fs.Kept())
+// hide makes the disks look unmounted until show is called.
+func hide(t *testing.T, disks ...Disk) (show func()) {
+	move := func(from, to string) {
+		for _, d := range disks {
+			require.NoError(t, os.Rename(filepath.Join(d.Path, from), filepath.Join(d.Path, to)))
+		}
+	}
+	move(folder, "away")
+	return func() { move("away", folder) }
+}
+
+// The other two would restore the mirror without that disk.
+func TestOneDiskOfThreeCannotRevoke(t *testing.T) {
+	h := newHost(t)
+	require.NoError(t, h.fs.Attach(h.disks[0], h.disks, contents))
+	hide(t, h.disks[:2]...)
+	require.Error(t, InvalidateAmong(h.disks[2:], 3))
+	h.fs.Repoint(h.disks[2:])
+	g := h.fs.current.Swap(nil)
+	require.NoError(t, g.close())
+	require.Error(t, h.fs.revoke(g))
+}
+
+func TestDisksThatReturnGetTheRevocation(t *testing.T) {
+	h := newHost(t)
+	require.NoError(t, h.fs.Attach(h.disks[0], h.disks, contents))
+	show := hide(t, h.disks[:2]...)
+	require.NoError(t, Invalidate(h.disks))
+	show()
+	require.NoError(t, Invalidate(h.disks))
+	found, err := Find(h.disks[:2])
+	require.NoError(t, err)
+	require.Nil(t, found)
+}
+
+func TestRestoreFailsIfTheMirrorDisappears(t *testing.T) {
+	h := newHost(t)
+	require.NoError(t, h.fs.Attach(h.disks[0], h.disks, contents))
+	found, err := Find(h.disks)
+	require.NoError(t, err)
+	hide(t, h.disks[0])
+	_, err = found.Restore(t.TempDir(), contents.Names)
+	require.ErrorIs(t, err, os.ErrNotExist)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,12 +24,52 @@ type End struct {
 
 // ReadEnd finds the last frame of the log in a directory of the operating system. It changes nothing.
 func ReadEnd(dir string) (end End, err error) {
-	names, err := vfs.Default.List(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return end, nil
-	}
+	segs, err := readHeaders(dir)
 	if err != nil {
 		return end, err
+	}
+	// The newest segment may be empty, and the one before it may have only one frame.
+	for _, s := range segs[max(0, len(segs)-3):] {
+		if err := s.withFile(dir, func() error { return end.advance(s, math.MaxUint64) }); err != nil {
+			return end, err
+		}
+	}
+	return end, nil
+}
+
+// ErrReclaimed says that a log has gone past a frame and no longer stores it.
+var ErrReclaimed = errors.New("the frame was reclaimed")
+
+// In reports whether the log in a directory, which may be open, has the same frame.
+func (e End) In(dir string) (bool, error) {
+	segs, err := readHeaders(dir)
+	if err != nil {
+		return false, err
+	}
+	for i, s := range slices.Backward(segs) {
+		if s.first > e.Frame {
+			continue
+		}
+		var own End
+		if err := s.withFile(dir, func() error { return own.advance(s, e.Frame) }); err != nil {
+			return false, err
+		}
+		if own.Frame < e.Frame && i < len(segs)-1 {
+			break
+		}
+		return own.Frame == e.Frame && own.sum == e.sum, nil
+	}
+	return false, ErrReclaimed
+}
+
+// readHeaders returns the segments in a directory, oldest first.
+func readHeaders(dir string) ([]*segment, error) {
+	names, err := vfs.Default.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 	var segs []*segment
 	for _, name := range names {
@@ -45,17 +86,11 @@ func ReadEnd(dir string) (end End, err error) {
 			return err
 		})
 		if err != nil {
-			return end, err
+			return nil, err
 		}
 	}
 	slices.SortFunc(segs, func(a, b *segment) int { return cmp.Compare(a.seq, b.seq) })
-	// The newest segment may be empty, and the one before it may have only one frame.
-	for _, s := range segs[max(0, len(segs)-3):] {
-		if err := s.withFile(dir, func() error { return end.advance(s) }); err != nil {
-			return end, err
-		}
-	}
-	return end, nil
+	return segs, nil
 }
 
 // withFile has the segment's file open for reading while read runs.
@@ -73,11 +108,11 @@ func (s *segment) withFile(dir string, read func() error) (err error) {
 	return read()
 }
 
-// advance moves the end over the frames of a segment.
-func (e *End) advance(s *segment) error {
+// advance moves the end over the frames of a segment, up to frame last.
+func (e *End) advance(s *segment, last uint64) error {
 	r := &reader{f: s.f}
 	off := int64(blockSize)
-	for next := s.first; ; next++ {
+	for next := s.first; next <= last; next++ {
 		number, payload, ok, err := frameAt(r, s, off)
 		if err != nil || !ok || number != next {
 			return err
@@ -90,6 +125,7 @@ func (e *End) advance(s *segment) error {
 		*e = End{Frame: number, sum: binary.BigEndian.Uint32(sum), sumBefore: e.sum, in: s, at: span{off, off + frameHeader + int64(size)}}
 		off += framed(size)
 	}
+	return nil
 }
 
 // Follows reports whether the log is another one with exactly one more frame.

@@ -60,3 +60,26 @@ func TestALogDoesNotFollowOneThatWentAnotherWay(t *testing.T) {
 	require.False(t, longer.Follows(shorter))
 	require.Zero(t, endOf(t, filepath.Join(t.TempDir(), "missing")).Frame)
 }
+
+func TestALogHasItsEarlierEndsUntilTheyAreReclaimed(t *testing.T) {
+	dir := t.TempDir()
+	l, err := Open(dir, Options{SegmentBytes: 64 << 10})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, l.Close()) }()
+	var ends []End
+	for index := uint64(1); index <= 30; index++ {
+		require.NoError(t, l.Append(1, false, []Entry{{Index: index, Term: 1, Data: make([]byte, 20<<10)}}).Wait())
+		require.NoError(t, l.Cut(1, index).Wait())
+		ends = append(ends, endOf(t, dir))
+	}
+	for _, end := range ends {
+		has, err := end.In(dir)
+		require.True(t, has || err == ErrReclaimed, "frame %d: %v", end.Frame, err)
+	}
+	last := ends[len(ends)-1]
+	for _, other := range []End{{Frame: last.Frame, sum: last.sum + 1}, {Frame: last.Frame + 100}} {
+		has, err := other.In(dir)
+		require.NoError(t, err)
+		require.False(t, has)
+	}
+}

@@ -84,6 +84,7 @@ type Log struct {
 type Stats struct {
 	Syncs   uint64 // of files
 	Written uint64 // bytes
+	Frame   uint64 // the number of the last durable frame
 	Size    int64  // of the files in use, bytes
 	Live    int64  // of the entries and values in them, bytes
 }

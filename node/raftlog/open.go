@@ -204,6 +204,7 @@ func (l *Log) settle(last span) error {
 			return err
 		}
 	}
+	l.stats.Frame = l.nextFrame - 1
 	return l.writeHeader(s, true)
 }
 

@@ -132,6 +132,7 @@ func (l *Log) commitFrame(buf []byte) error {
 	defer l.mu.Unlock()
 	l.stats.Syncs++
 	l.stats.Written += uint64(len(whole))
+	l.stats.Frame = l.nextFrame - 1
 	if err := l.applyLocked(s, at, payload); err != nil {
 		return err
 	}

@@ -25,6 +25,12 @@ const scanInterval = 24 * time.Hour
 // diskPass looks through the shards on this node's disks: for orphans where
 // this node is the first live holder, and for shards that belong elsewhere.
 func (w *Worker) diskPass(ctx context.Context) (complete bool) {
+	if w.cfg.HoldScans != nil {
+		if err := w.cfg.HoldScans(); err != nil {
+			w.orphanScan.SetError(err)
+			return false
+		}
+	}
 	if err := w.cfg.Root.Sync(ctx); err != nil {
 		w.orphanScan.SetError(err)
 		return false // an old map is no ground to delete anything

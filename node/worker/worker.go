@@ -36,6 +36,11 @@ type Config struct {
 
 	Repackers map[store.Kind]store.Repacker
 
+	// HoldScans returns why the disks may have blobs that the metadata does not know of. HoldAll
+	// reports whether nothing at all may be collected. Both may be nil.
+	HoldScans func() error
+	HoldAll   func() bool
+
 	Killpoint killpoint.Hook // nil but in tests
 }
 
@@ -177,8 +182,11 @@ func (w *Worker) leaderPass(ctx context.Context) {
 	wg.Wait()
 }
 
-// onHold reports whether the rows are those of a restore or a recovery that nobody has accepted.
-func (w *Worker) onHold() bool { return w.cfg.Root.View().Cluster().CollectionHeld }
+// onHold reports whether the rows are those of a restore or a recovery that nobody has accepted,
+// or may be an old copy.
+func (w *Worker) onHold() bool {
+	return w.cfg.Root.View().Cluster().CollectionHeld || w.cfg.HoldAll != nil && w.cfg.HoldAll()
+}
 
 func (w *Worker) forget(id raftgroup.GroupID) {
 	w.mu.Lock()

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"syscall"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
-	"github.com/cairn-storage/cairn/node/mirror"
 )
 
 // port is an address that a process is going to listen on, and for whom.
@@ -25,7 +23,7 @@ func clusterPort(cfg *config.Config) port { return port{"other nodes", cfg.Liste
 // reserveToRun is reserve with all ports of a node.
 func reserveToRun(cfg *config.Config, create bool) (*node.Reservation, error) {
 	_, err := node.LoadIdentity(cfg.Dir)
-	if err != nil && !create && !slices.ContainsFunc(cfg.Disks, mayHaveMirror) {
+	if err != nil && !create && !slices.ContainsFunc(cfg.Disks, node.MayHaveMirror) {
 		return nil, err // there is no node to run
 	}
 	return reserve(cfg, create, clusterPort(cfg), port{"the admin API", cfg.Admin}, port{"S3", cfg.S3}, port{"NBD", cfg.NBD}, port{"mounts", cfg.Files})
@@ -37,11 +35,6 @@ func reserveToJoin(cfg *config.Config, once bool) (*node.Reservation, error) {
 		return reserve(cfg, true)
 	}
 	return reserveToRun(cfg, true)
-}
-
-func mayHaveMirror(d config.Disk) bool {
-	_, err := os.Stat(mirror.LockPath(d.Path))
-	return err == nil
 }
 
 // reserve is the first step of a command that changes a node's directory or disks. It locks them,

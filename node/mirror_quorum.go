@@ -1,0 +1,83 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/mirror"
+)
+
+// A revocation reaches two disks or the mirror itself, and a restore reads all disks but one. So a
+// restore sees every revocation. With format_empty_disks the operator has said that a disk which
+// is not there will not return.
+
+const lostDisksHint = "mount the disks, and check that the node's user can read them; " +
+	"if they are lost for good, mount empty ones in their place and start once with --format-empty-disks"
+
+// checkEnoughDisks refuses the start of a sole voter whose disks can neither show that the directory
+// is current nor revoke its mirror.
+func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
+	if n.id.NewDir || n.cfg.FormatEmptyDisks {
+		return nil
+	}
+	missing := missingPaths(n.Disks(), disks)
+	alone := len(n.id.Seeds) == 0
+	switch {
+	case len(disks) == 0 && len(missing) == 1 && alone:
+	case len(disks) == 0 && len(missing) > 1:
+	case len(disks) == 1 && len(missing) > 1 && hasPointer(disks[0]):
+	default:
+		return nil
+	}
+	return conflict("open metadata",
+		fmt.Errorf("no disk of this node can be read at %s, so %s may be out of date, and new writes could be lost", strings.Join(missing, ", "), n.cfg.Dir),
+		lostDisksHint)
+}
+
+// invalidateMirror revokes the mirror of a sole voter.
+func (n *Node) invalidateMirror(disks []mirror.Disk) error {
+	if n.cfg.FormatEmptyDisks || !n.soleVoter() {
+		return mirror.Invalidate(disks)
+	}
+	return mirror.InvalidateAmong(disks, len(n.Disks()))
+}
+
+// confirmMirror looks for the mirror again with the disks that only its identity lists, and fails
+// if the missing disks may have revoked it.
+func confirmMirror(cfg *config.Config, id *Identity) (*mirror.Found, error) {
+	all := slices.Clone(cfg.Disks)
+	for _, d := range id.AddedDisks {
+		if !slices.ContainsFunc(all, d.SamePath) {
+			all = append(all, d)
+		}
+	}
+	if err := checkDisksUnused(all); err != nil {
+		return nil, err
+	}
+	disks, err := disksOf(all, id.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	readable := slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return !hasPointer(d) })
+	if missing := missingPaths(all, readable); len(missing) > 1 && !cfg.FormatEmptyDisks {
+		return nil, conflict("read the metadata mirror",
+			fmt.Errorf("it may be out of date, and %s cannot be read to check that", strings.Join(missing, ", ")), lostDisksHint)
+	}
+	return mirror.Find(disks)
+}
+
+func hasPointer(d mirror.Disk) bool {
+	found, _ := look(d.Path) // one that cannot be read has none
+	return found.pointer
+}
+
+func missingPaths(configured []config.Disk, present []mirror.Disk) (paths []string) {
+	for _, c := range configured {
+		if !slices.ContainsFunc(present, func(d mirror.Disk) bool { return d.Path == c.Path }) {
+			paths = append(paths, c.Path)
+		}
+	}
+	return paths
+}
