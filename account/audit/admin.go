@@ -27,6 +27,10 @@ func (r *Record) AdminRoute() string {
 // ownRoutes create resources only in the root account.
 var ownRoutes = []string{"POST /v1/volumes", "POST /v1/snapshots"}
 
+// pairRoutes name two resources, which may be of different accounts. The record of a failed call lists
+// only the recipient's.
+var pairRoutes = []string{"POST /v1/files/{fs}/shares", "POST /v1/files/{fs}/replication", "DELETE /v1/files/{fs}/buckets/{bucket}"}
+
 // clusterPaths begin the paths of the routes whose parameters name nothing of an account.
 var clusterPaths = []string{
 	"/v1/apply", "/v1/backup", "/v1/ca", "/v1/disks", "/v1/metrics-token", "/v1/nodes", "/v1/plan", "/v1/recover", "/v1/restore",
@@ -67,7 +71,8 @@ func (r *Record) Confine() bool {
 			own = false
 		}
 	}
-	if own && (len(r.Resources) > 0 || r.ErrorCode == "" && slices.Contains(ownRoutes, route)) {
+	incomplete := r.ErrorCode != "" && slices.Contains(pairRoutes, route)
+	if own && !incomplete && (len(r.Resources) > 0 || r.ErrorCode == "" && slices.Contains(ownRoutes, route)) {
 		return true
 	}
 	r.ErrorMessage = ""

@@ -104,6 +104,8 @@ func (i *Identity) combine(r *Request, says [4]Verdict) Verdict {
 	switch {
 	case i.Session != nil && !i.sessionMay(r.Action):
 		return Verdict{policy.Silent, LayerCredentials}
+	case says[3].Decision == policy.Silent && i.KeyHasPolicy() && strings.HasPrefix(r.Action, "sts:"):
+		return says[3] // a role that trusts the user is no way out of the key's policy
 	case home && resource == policy.Allow:
 		return says[0]
 	case home && resource == policy.AllowRole:

@@ -56,6 +56,11 @@ type Principal struct {
 // Root reports whether the identity administers the cluster: it is the root of [RootAccount].
 func (i *Identity) Root() bool { return i.DisplayName == RootAccount && i.Principal == nil }
 
+// KeyHasPolicy reports whether the identity is a user whose access key is limited by a policy of its own.
+func (i *Identity) KeyHasPolicy() bool {
+	return i.Principal != nil && i.Principal.Type == TypeUser && i.Principal.SessionPolicies != nil
+}
+
 // AccountID returns the number of the identity's account; "" for a service.
 func (i *Identity) AccountID() string {
 	if i.Service != nil {

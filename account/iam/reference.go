@@ -125,6 +125,9 @@ func (s *Service) enter(ctx context.Context, who *Identity) (err error) {
 	if session.Name == "" {
 		return nil
 	}
+	if who.KeyHasPolicy() { // the session's policies would replace the key's
+		return &store.Error{Op: "resolve session", Kind: store.KindDenied, Reason: ReasonToken, Hint: "an access key with its own policy cannot have federated sessions; use another key"}
+	}
 	if who.Principal == nil {
 		who.Principal = &Principal{Policies: []Source{*builtIn()[managed.Prefix+"/AdministratorAccess"]}}
 	}

@@ -54,6 +54,20 @@ func AsCluster(ctx context.Context) context.Context {
 	return context.WithValue(ctx, asCluster{}, overruled{who, ok})
 }
 
+type acrossAccounts struct{}
+
+// AcrossAccounts returns a context whose caller, which it must already have, administers other accounts.
+// Their keys count as shared with that caller, so their policies can only deny, and a bare alias is
+// one of the resource's owner. The caller's own policies and those of its account's keys hold.
+func AcrossAccounts(ctx context.Context) context.Context {
+	who, _, _ := iam.CallerOf(ctx)
+	return context.WithValue(ctx, acrossAccounts{}, who)
+}
+
+func actsAcrossAccounts(ctx context.Context, who *iam.Identity) bool {
+	return ctx.Value(acrossAccounts{}) == who
+}
+
 // callerOf returns who uses keys in ctx; ok is false if it is the cluster. A client's request
 // that has no caller is an anonymous one.
 func callerOf(ctx context.Context) (who *iam.Identity, from *iam.Origin, ok bool) {
@@ -120,6 +134,9 @@ func (k *Key) permit(ctx context.Context, u Use) error {
 	r, err := k.Request(u, who, from)
 	if err != nil {
 		return err
+	}
+	if k.Owner != who.CanonicalID && slices.Contains(shared, u.Action) && actsAcrossAccounts(ctx, who) {
+		r.Granted = max(r.Granted, policy.AllowAccount)
 	}
 	if v := who.Decide(r); !v.Allowed() {
 		return denied(errors.New(who.Sentence(r, v)))

@@ -46,7 +46,8 @@ func ParseName(s string) (n Name, err error) {
 }
 
 // Resolve returns the id of the key that a service is to use, of a name that [ParseName] reads.
-// A bare alias is one of the caller's account; if ctx has no caller of an account, the owner's.
+// A bare alias is one of the caller's account; if ctx has no caller of an account, or is one of
+// [AcrossAccounts], the owner's.
 // Behind an account's own aliases come the cluster's. The default key of a service is made when
 // it is first asked for. Whether the caller may use the key is decided when it does.
 func (s *Service) Resolve(ctx context.Context, owner, name string) (string, error) {
@@ -54,7 +55,7 @@ func (s *Service) Resolve(ctx context.Context, owner, name string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	if who, _, _ := callerOf(ctx); who != nil && who.Service == nil {
+	if who, _, _ := callerOf(ctx); who != nil && who.Service == nil && !actsAcrossAccounts(ctx, who) {
 		owner = who.CanonicalID
 	}
 	k, err := s.Find(ctx, owner, n)

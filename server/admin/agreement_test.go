@@ -11,7 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/client"
 )
 
-var policySeed = flag.Uint64("policy-seed", 0, "the seed of TestAPIsAgreeOnDenials; 0: a random one")
+var policySeed = flag.Uint64("policy-seed", 0, "the seed of the tests that draw policies; 0: a random one")
 
 // target is a resource that one call may use up.
 type target struct{ name, id, arn string }
@@ -238,15 +238,19 @@ func (d drawer) resourceStatement() object {
 	return s
 }
 
-// The AWS API is the reference. Each call gets a resource of its own, and all are alike.
-func TestAPIsAgreeOnDenials(t *testing.T) {
-	t.Parallel()
+func seeded(t *testing.T) *rand.Rand {
 	seed := *policySeed
 	if seed == 0 {
 		seed = rand.Uint64()
 	}
 	t.Logf("repeat with -policy-seed=%d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	return rand.New(rand.NewPCG(seed, 0))
+}
+
+// The AWS API is the reference. Each call gets a resource of its own, and all are alike.
+func TestAPIsAgreeOnDenials(t *testing.T) {
+	t.Parallel()
+	random := seeded(t)
 	w := newWorld(t)
 	// named has the policy of user, except that cairn:* takes the place of "*".
 	user, named := w.root.newUser(t), w.root.newUser(t)

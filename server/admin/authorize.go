@@ -7,12 +7,12 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"strings"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -40,11 +40,20 @@ func (m authorizingMux) Handle(pattern string, h http.Handler) {
 			writeError(w, err)
 			return
 		}
-		if c.usesKeys && c.who != nil && !c.abroad {
-			r = r.WithContext(iam.WithCaller(r.Context(), c.Acting, c.origin))
+		if c.usesKeys && c.who != nil {
+			r = r.WithContext(c.asKeyUser(r.Context()))
 		}
 		h.ServeHTTP(w, r)
 	})
+}
+
+// asKeyUser returns a context in which KMS decides each use of a key for the caller.
+func (c *check) asKeyUser(ctx context.Context) context.Context {
+	ctx = iam.WithCaller(ctx, c.Acting, c.origin)
+	if c.abroad {
+		return kms.AcrossAccounts(ctx)
+	}
+	return ctx
 }
 
 // needs finds the resources of a request and checks the AWS actions on them, with the same
@@ -65,7 +74,7 @@ type check struct {
 	action   string   // the AWS action that the request performs; needs may choose another
 	further  []string // others that it performs, which get audit records of their own
 	usesKeys bool     // the handler uses KMS keys, whose policies must admit the caller
-	abroad   bool     // a resource belongs to another account, whose keys the cluster uses instead
+	abroad   bool     // a resource belongs to another account
 	report   bool     // see [permission]
 	blind    bool     // the caller may change other accounts, but not read them; see [check.widenChange]
 
@@ -134,25 +143,24 @@ func (c *check) noteResources(p permission) error {
 
 // mayHave refuses control of the cluster to a caller from whom IAM keeps access keys. Whoever
 // controls the cluster can act as the root user and as every other user, so a denial for any one
-// user closes the routes that amount to root.
+// user, of any account, closes the routes that amount to root.
 func (c *check) mayHave(p power) error {
-	if p == powerResource {
+	var q *iam.Request
+	switch p {
+	case powerCluster:
+		q = c.Acting.BarredFromKeys(c.origin)
+	case powerRoot:
+		q = c.Acting.LacksForRoot(c.origin, nil)
+	}
+	if q == nil {
 		return nil
 	}
-	for _, arn := range []string{iam.RootARN(c.who.AccountID()), iamARN(c.who.CanonicalID, "user/*")} {
-		q := &iam.Request{Action: "iam:CreateAccessKey", Resource: arn, Owner: c.who.CanonicalID, Origin: c.origin}
-		q.Every = p == powerRoot && strings.HasSuffix(arn, "*")
-		v := c.Acting.Decide(q)
-		hint := "this call controls the whole cluster, so it is only for those who may create access keys"
-		if v.By == iam.LayerCredentials {
-			hint += "; use an access key, a role, or GetSessionToken with an MFA code"
-		}
-		barred := v.Decision == policy.Deny || v.By == iam.LayerCredentials
-		if barred || p == powerRoot && !v.Allowed() {
-			return denied(c.refusal(q.Every, v, c.who.Sentence(q, v)), hint)
-		}
+	v := c.Acting.Decide(q)
+	hint := "this call controls the whole cluster, so it is only for those who may create access keys"
+	if v.By == iam.LayerCredentials {
+		hint += "; use an access key, a role, or GetSessionToken with an MFA code"
 	}
-	return nil
+	return denied(c.refusal(q.Every, v, c.who.Sentence(q, v)), hint)
 }
 
 // ask refuses a caller who may not do what q asks. For a caller with access to every account, the

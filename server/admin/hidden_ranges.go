@@ -90,7 +90,7 @@ func (c *check) maySeeNames(kind store.Kind, name string) bool {
 			return false
 		}
 		f, err := files.Find(c.ctx, strings.TrimPrefix(name, rangePrefixes[kind]))
-		return err == nil && c.askEFS(f, "", efs+"ClientMount") == nil
+		return err == nil && c.askEFS(f, "", efs+"ClientMount", efs+"ClientRootAccess") == nil
 	}
 	return true
 }

@@ -3,8 +3,10 @@ package admin
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/api/iamapi"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
@@ -105,6 +107,12 @@ func (s *Server) importKey(r *http.Request) (any, error) {
 	var req client.ImportAccessKeyRequest
 	if err := readBody(r, &req); err != nil {
 		return nil, err
+	}
+	if req.Account == iam.RootAccount && strings.HasPrefix(req.ID, iamapi.TokenKeyPrefix) {
+		return nil, &store.Error{
+			Op: "import access key", Kind: store.KindInvalid,
+			Hint: "IDs that begin with " + iamapi.TokenKeyPrefix + " are reserved for the nodes' admin tokens; choose another ID",
+		}
 	}
 	k, err := s.cfg.IAM.AddKey(r.Context(), req.Account, req.ID, req.Secret)
 	k.Secret = ""

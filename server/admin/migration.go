@@ -40,6 +40,7 @@ func (s *Server) importIAM(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	recordingOf(r).noteImport(root, &req)
 	return s.entities.Load().Import(r.Context(), root, &req)
 }
 

@@ -234,13 +234,13 @@ func onDevice(c *check) error {
 
 // importActions are what an import can do, by the type of the entity.
 var importActions = [][2]string{
-	{"policy", "CreatePolicy CreatePolicyVersion"},
+	{"policy", "CreatePolicy CreatePolicyVersion DeletePolicyVersion"},
 	{"group", "CreateGroup AttachGroupPolicy DetachGroupPolicy AddUserToGroup RemoveUserFromGroup"},
-	{"user", "CreateUser AttachUserPolicy DetachUserPolicy CreateAccessKey DeleteAccessKey"},
+	{"user", "CreateUser TagUser AttachUserPolicy DetachUserPolicy CreateAccessKey UpdateAccessKey DeleteAccessKey"},
 }
 
 func onImportedUsers(c *check) error {
-	if c.who == nil { // the audit does not list the entities
+	if c.who == nil { // the handler notes the import for the audit
 		return nil
 	}
 	b, err := c.peek(maxIAMImport)

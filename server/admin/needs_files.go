@@ -110,7 +110,11 @@ func onChangedFilesystem(c *check) error {
 		c.action = actions[0]
 		c.further = actions[1:]
 	}
-	return onFilesystem(c.further...)(c)
+	err := onFilesystem(c.further...)(c)
+	if err != nil || body.TrashDays == nil {
+		return err
+	}
+	return c.onTrashPeriod(*body.TrashDays)
 }
 
 // onDeletedFilesystem also needs the deletion of what goes with it: its mount targets, access
@@ -176,17 +180,7 @@ func onExposedDirectory(c *check) error {
 	if err := cmp.Or(c.onBucketCreation(body.Bucket, f.Owner), c.askEFS(f, "", guard.ActionMount, guard.ActionWrite)); err != nil {
 		return err
 	}
-	if body.UID == nil {
-		directory, err := files.Directory(c.ctx, f, body.Path)
-		if err != nil {
-			return err
-		}
-		body.UID = &directory.UID
-	}
-	if *body.UID != 0 {
-		return nil
-	}
-	return c.askEFS(f, "", guard.ActionRoot)
+	return c.onBucketUser(files, f, &body)
 }
 
 func onNewReplica(c *check) error {
@@ -202,9 +196,9 @@ func onNewReplica(c *check) error {
 	if err := c.askEFS(f, "", c.action, efs+"ReplicationRead"); err != nil {
 		return err
 	}
-	replica, err := findInScope(c.r, files, body.To)
+	replica, err := files.Find(c.ctx, body.To)
 	if err == nil {
-		return cmp.Or(c.mayCopy(f.Owner, replica.Owner), c.onOverwrittenFilesystem(files, replica))
+		return cmp.Or(c.reach(replica.Owner), c.mayCopy(f.Owner, replica.Owner), c.onOverwrittenFilesystem(files, replica))
 	}
 	if !store.Is(err, store.KindNotFound) {
 		return err
@@ -229,7 +223,7 @@ func (c *check) onOverwrittenFilesystem(files *gateway.Files, f *catalog.Filesys
 	return nil
 }
 
-// onNewShare needs what a mount would if the share is a copy of other files.
+// onNewShare needs what a superuser's mount would if the share is a copy, which keeps the files' owners.
 func onNewShare(c *check) error {
 	var body client.CreateShareRequest
 	if err := c.body(&body); err != nil {
@@ -240,7 +234,7 @@ func onNewShare(c *check) error {
 		return err
 	}
 	c.usesKeys = true
-	err = c.askEFS(f, "", c.action)
+	err = cmp.Or(c.askEFS(f, "", c.action), c.onAdoptedDirectory(files, f, body.Name))
 	if err != nil || body.From == nil {
 		return err
 	}
@@ -250,10 +244,10 @@ func onNewShare(c *check) error {
 	}
 	body.From.Filesystem = source.ID()
 	c.pinBody(&body)
-	return cmp.Or(c.mayCopy(source.Owner, f.Owner), c.askEFS(source, "", guard.ActionMount), c.askEFS(f, "", guard.ActionWrite))
+	return cmp.Or(c.mayCopy(source.Owner, f.Owner), c.askEFS(source, "", guard.ActionMount, guard.ActionRoot), c.askEFS(f, "", guard.ActionWrite, guard.ActionRoot))
 }
 
-// onDeletedShare needs the deletion of the access point, and of the files under it.
+// onDeletedShare needs the deletion of the access point, and of the files under it, whoever owns them.
 func onDeletedShare(c *check) error {
 	_, f, err := c.filesystem()
 	if err != nil {
@@ -263,6 +257,7 @@ func onDeletedShare(c *check) error {
 	if err != nil {
 		return err
 	}
+	c.usesKeys = true
 	point := catalog.AccessPoint{ID: "*"} // an interrupted deletion may have left only the files
 	for _, p := range settings.AccessPoints {
 		if p.Token == c.r.PathValue("share") {
@@ -270,5 +265,5 @@ func onDeletedShare(c *check) error {
 		}
 	}
 	q := iam.Request{Action: c.action, Resource: f.AccessPointARN(c.s.cfg.Region, point.ID), Owner: f.Owner, Keys: iam.Keys{}.ResourceTags(catalog.TagMap(point.Tags))}
-	return cmp.Or(c.ask(q), c.askEFS(f, point.ID, guard.ActionWrite))
+	return cmp.Or(c.ask(q), c.askEFS(f, point.ID, guard.ActionWrite, guard.ActionRoot))
 }

@@ -60,7 +60,8 @@ func onVolume(more ...string) needs {
 	}
 }
 
-// onDeletedVolume also needs the detachments that force implies.
+// onDeletedVolume also needs the action of a disconnection with force, which cuts off NBD clients.
+// An attached volume is never deleted.
 func onDeletedVolume(c *check) error {
 	v, err := c.volume()
 	if err != nil {
@@ -71,13 +72,7 @@ func onDeletedVolume(c *check) error {
 	if err != nil || c.r.URL.Query().Get("force") != "true" {
 		return err
 	}
-	const detach = "ec2:DetachVolume"
-	for _, a := range v.Attachments {
-		if err := cmp.Or(c.askEC2(detach, permit.Volume(region, v)), c.askEC2(detach, permit.Instance(region, v.User, a.Host))); err != nil {
-			return err
-		}
-	}
-	return nil
+	return c.askEC2(actionDetach, permit.Volume(region, v))
 }
 
 func onModifiedVolume(c *check) error {

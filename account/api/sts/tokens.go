@@ -70,6 +70,9 @@ func (s *service) getFederationToken(q *access.Request, in *federationTokenInput
 	if err := longTerm(q); err != nil {
 		return nil, err
 	}
+	if q.Who.KeyHasPolicy() {
+		return nil, denied("Cannot call %s with an access key that has its own policy. Use GetSessionToken or another key.", q.Operation)
+	}
 	session, err := labels{RoleSessionName: in.Name, Tags: in.Tags}.session(q.Origin.Time)
 	if err != nil {
 		return nil, err

@@ -131,13 +131,9 @@ func (q *Question) askForRootKey(x *Explanation) *Explanation {
 	if err != nil {
 		return x
 	}
-	r := iam.Request{
-		Action: q.Action, Resource: "arn:aws:iam::" + q.Who.AccountID() + ":user/*", Owner: q.Who.CanonicalID, Every: true, Origin: q.Origin,
-	}
-	acting := *q
-	acting.Who = access.Acting
-	if acting.Ask(r).Allowed {
+	lacking := access.Acting.LacksForRoot(q.Origin, q.Keys)
+	if lacking == nil {
 		return x
 	}
-	return q.Ask(r, "A root user's key gives control of all users, so it needs iam:CreateAccessKey on every user too.")
+	return q.Ask(*lacking, "A root user's key gives control of all users, so it needs iam:CreateAccessKey on every user too.")
 }
