@@ -35,12 +35,17 @@ func (p *principal) postLate(t *testing.T, path, body string, meanwhile func()) 
 	r.Header.Set("Expect", "100-continue") // so the body starts only once the server reads it
 	transport := &http.Transport{ExpectContinueTimeout: time.Minute}
 	defer transport.CloseIdleConnections()
+	responded := make(chan struct{})
+	defer func() { // a refusal can arrive while meanwhile still runs
+		close(responded)
+		<-resume
+	}()
 	go func() {
 		defer close(resume)
 		select {
 		case <-paused:
 			meanwhile()
-		case <-t.Context().Done():
+		case <-responded:
 		}
 	}()
 	return receive(t, &http.Client{Transport: transport}, r)
