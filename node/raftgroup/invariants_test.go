@@ -40,6 +40,7 @@ func TestABrokenInvariantHaltsTheReplica(t *testing.T) {
 				session := NewSession(1)
 				c.add1(session, "a")
 				c.converge()
+				synctest.Wait() // no vote or append is under way
 				leader := c.leader()
 				f, _ := c.followers(leader)
 				g := f.g
@@ -96,8 +97,11 @@ func TestATermBelowTheStoredVoteIsRaised(t *testing.T) {
 		defer c.close()
 		c.startAll()
 		c.add1(NewSession(1), "a")
+		// A majority commits without the third replica, which may still be casting its vote.
+		c.converge()
 		f, _ := c.followers(c.leader())
 		c.partition(f, true)
+		synctest.Wait()
 		voted := f.g.raft.CurrentTerm() + 1
 		require.NoError(t, f.g.stab.setVote(voted, "9/other"))
 		c.crash(f)
