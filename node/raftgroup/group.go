@@ -34,6 +34,8 @@ type Group struct {
 	mutedAt atomic.Uint64 // while muted: what was lost lies at or below this index
 	wasOut  atomic.Bool   // while muted: a later configuration without its vote was applied
 
+	askedIn atomic.Uint64 // while muted: the term whose leader was asked where its log ends
+
 	yielding atomic.Bool // it hands over because its disk is full
 
 	rewinding atomic.Bool // a rewind of group time runs in the background

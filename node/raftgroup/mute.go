@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/hashicorp/raft"
@@ -137,6 +138,25 @@ func (g *Group) mute(m mark, index, term uint64) error {
 	g.muted.Store(true)
 	g.mutedAt.Store(lostAt)
 	return nil
+}
+
+// boundLoss lowers mutedAt to the end of the leader's log, in the background and once a term. After a
+// recovery from a shorter log, the group may not reach the lost index for a long time. The leader is
+// asked after the loss, so whatever follows the end of its log also follows the loss.
+func (g *Group) boundLoss(leader raft.ServerID, term uint64) {
+	if g.askedIn.Swap(term) == term {
+		return
+	}
+	g.tasks.run(func() {
+		ctx, cancel := context.WithTimeout(g.ctx, 10*g.h.opts.HeartbeatTimeout)
+		defer cancel()
+		s, err := g.askStanding(ctx, leader, methodStanding)
+		if err != nil || s.Term != term {
+			g.askedIn.CompareAndSwap(term, 0) // the next append asks again
+			return
+		}
+		g.mutedAt.Store(min(g.mutedAt.Load(), s.LastIndex))
+	})
 }
 
 func hasVoter(c raft.Configuration, m Member) bool {

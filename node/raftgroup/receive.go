@@ -80,6 +80,9 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 	if !r.Success && !r.NoRetryBackoff && r.Term == c.req.Term {
 		return nil, store.Errorf(store.KindUnavailable, "raft call", "group %d could not store the entries", t.g.id)
 	}
+	if r.Success && t.g.muted.Load() {
+		t.g.boundLoss(from, c.req.Term)
+	}
 	cond := condition{muted: t.g.muted.Load(), full: t.h.space.full.Load(), leaving: t.h.leaving.Load()}
 	return &fabric.Message{Head: encodeAppendReply(r, cond)}, nil
 }
