@@ -64,6 +64,7 @@ func readSteps(t *testing.T, r release) script {
 type session struct {
 	t       *testing.T
 	cluster *cluster
+	server  string // the binary of the nodes
 	admin   *adminProxy
 	release surface
 	values  map[string]string
@@ -84,7 +85,7 @@ func sessionKinds() []string {
 func newSession(t *testing.T, client, server string, names surface) *session {
 	dir := filepath.Join(t.TempDir(), "cluster")
 	c, dev := startDev(t, server, dir, "--egress-allow", "127.0.0.1")
-	s := &session{t: t, cluster: c, admin: newAdminProxy(t, dir, names.names("route")), release: names, seen: surface{}}
+	s := &session{t: t, cluster: c, server: server, admin: newAdminProxy(t, dir, names.names("route")), release: names, seen: surface{}}
 	c.binary = client
 	c.cli = c.with("CAIRN_ADMIN="+s.admin.dir, "AWS_SHARED_CREDENTIALS_FILE=one/credentials")
 	s.seen.add("output cairn dev", jsonFields("", dev.events[0], nil)...)
@@ -156,6 +157,10 @@ func (s *session) execute(st step, words []string) result {
 		text, err := json.Marshal(s.cluster.start(s.t, st.options["until"], words[1:]...).events)
 		require.NoError(s.t, err)
 		return result{stdout: string(text)}
+	case s.commandOf(words) == "cairn restore": // it writes a node's directory, so it takes the node's binary
+		offline := s.cluster.cli
+		offline.binary = s.server
+		return offline.try(s.t, append(words[1:], "--json")...)
 	case words[0] == "cairn":
 		return s.cluster.try(s.t, append(words[1:], "--json")...)
 	case words[0] == "aws": // aws SERVICE METHOD PATH [FILE]
