@@ -2,8 +2,10 @@ package sse
 
 import (
 	"context"
+	"time"
 
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/store"
@@ -28,6 +30,54 @@ func (k *Keys) WaitReplicated(ctx context.Context) error {
 		return nil
 	}
 	return k.replicated(ctx)
+}
+
+// newKeyAge is how long a node that is down keeps objects from moving to a version of a KMS key.
+const newKeyAge = 24 * time.Hour
+
+// moveTarget names the key versions that an object needs after a move, and did not need before.
+type moveTarget struct {
+	key           string
+	keyVersion    uint32
+	bucket        uint64
+	bucketVersion uint32
+}
+
+// awaitMovable has the keys of an object's next envelope replicated. New keys need every node.
+func (k *Keys) awaitMovable(ctx context.Context, b *bucket.Bucket, before, after []byte) error {
+	from, err := decodeEnvelope(before)
+	if err != nil {
+		return err
+	}
+	to, err := decodeEnvelope(after)
+	if err != nil {
+		return err
+	}
+	var target moveTarget
+	isNew := to.version != from.version
+	if isNew {
+		target.bucket, target.bucketVersion = b.ID, to.version
+	}
+	if to.Mode == KMS {
+		key, err := k.kms.Get(ctx, to.KeyID)
+		if err != nil {
+			return ofKMS(err)
+		}
+		target.key, target.keyVersion = key.ID, key.Version
+		made := key.Created
+		for _, r := range key.Rotations {
+			made = max(made, r.At)
+		}
+		isNew = isNew || clustertime.Since(made.Std()) < newKeyAge
+	}
+	if _, passed := k.movable.Load(target); passed {
+		return nil
+	}
+	if err := k.WaitReplicated(ctx); err != nil && (isNew || ctx.Err() != nil) {
+		return err
+	}
+	k.movable.Store(target, true)
+	return nil
 }
 
 // CheckBucket returns why this node cannot unwrap all versions of a bucket's key, or nil.

@@ -1,8 +1,11 @@
 package sse
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -90,4 +93,33 @@ func TestTheWrongRootKeyAddsNoVersion(t *testing.T) {
 	_, err = wrong.Erase(ctx, wrong.now(t))
 	require.ErrorContains(t, err, "does not have the root key")
 	require.Equal(t, before, right.now(t).Doc(bucket.FieldKeys))
+}
+
+func TestNoObjectMovesToANewKeyThatCanBeLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(store.Epoch2020.Add(time.Hour)))
+		ctx, mem := t.Context(), memstore.New()
+		k := New(mem, cluster)
+		nodeDown := store.Errorf(store.KindUnavailable, "replicate keys", "a node is down")
+		replicated := error(nodeDown)
+		k.Follow(nil, func(context.Context) error { return replicated })
+		o := must(k.Generate(ctx, newBucket(t, mem, bucket.Docs{}), "x", choices[0]))
+		key := must(k.kms.Create(ctx, kms.Spec{Owner: k.now(t).Owner}))
+		move := func() error {
+			_, err := k.Change(ctx, k.now(t), "x", &o, Choice{Info: Info{Mode: KMS, KeyID: key.ID}})
+			return err
+		}
+		require.ErrorIs(t, move(), nodeDown)
+		replicated = nil
+		require.NoError(t, move())
+		replicated = nodeDown
+		require.NoError(t, move(), "every node has had the key")
+
+		must(k.kms.Rotate(ctx, key.ID))
+		require.ErrorIs(t, move(), nodeDown)
+		time.Sleep(newKeyAge + time.Hour)
+		require.NoError(t, move())
+		must(k.Rotate(ctx, k.now(t)))
+		require.ErrorIs(t, move(), nodeDown)
+	})
 }

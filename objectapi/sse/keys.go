@@ -6,6 +6,7 @@ import (
 	"crypto/md5"
 	"crypto/sha256"
 	"slices"
+	"sync"
 
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
@@ -25,6 +26,8 @@ type Keys struct {
 	// Set by Follow.
 	generation kms.Generation
 	replicated func(context.Context) error
+
+	movable sync.Map // has each moveTarget that awaitMovable has passed
 }
 
 // New returns the keys of the buckets among names. Behind the given root keys, which every
@@ -58,9 +61,14 @@ func (k *Keys) Generate(ctx context.Context, b *bucket.Bucket, name string, c Ch
 	return k.wrap(ctx, b, name, c, newSecret())
 }
 
-// Change wraps the key of an object for another choice. Its data stays as it is.
+// Change wraps the key of an object for another choice. Its data stays as it is. It fails with
+// [store.KindUnavailable] while a recovery could keep the change and lose a new key.
 func (k *Keys) Change(ctx context.Context, b *bucket.Bucket, name string, o *Object, c Choice) (Object, error) {
-	return k.wrap(ctx, b, name, c, o.secret)
+	moved, err := k.wrap(ctx, b, name, c, o.secret)
+	if err != nil {
+		return Object{}, err
+	}
+	return moved, k.awaitMovable(ctx, b, o.Envelope, moved.Envelope)
 }
 
 func (k *Keys) wrap(ctx context.Context, b *bucket.Bucket, name string, c Choice, secret [xgcm.KeySize]byte) (o Object, err error) {
