@@ -200,6 +200,9 @@ func (n *Node) exchange(ctx context.Context, addr string) {
 		n.fence.check(err)
 	}
 	if err != nil {
+		if err := n.checkPeerIsNotRestored(call, addr); err != nil && !n.expelled.Swap(true) {
+			n.fatal(err)
+		}
 		return
 	}
 	defer reply.Release()

@@ -104,11 +104,15 @@ func (f *fence) Handle(m fabric.Method, h fabric.Handler) {
 	})
 }
 
-// openFence puts the fence around the node's transport, unless the node itself is removed.
+// openFence puts the fence around the node's transport, unless the node itself is removed or
+// is from before a restore.
 func (n *Node) openFence() error {
 	if slices.Contains(n.id.Removed, n.id.Node) {
 		_, givenUp := n.id.GivenUp[n.id.Node]
 		return n.expelledError(givenUp)
+	}
+	if err := n.checkIdentityIsCurrent(); err != nil {
+		return err
 	}
 	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel}
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))

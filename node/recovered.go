@@ -20,7 +20,7 @@ import (
 // savedKeysFile is the file in the node's directory for [root.SavedKeys].
 const savedKeysFile = "saved-keys"
 
-// serveRecovery lets the node take part in recoveries, and follows up on them.
+// serveRecovery lets the node take part in recoveries, and follows up on them and on restores.
 func (n *Node) serveRecovery(ctx context.Context) {
 	recovery.Survivor{
 		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.recordedEra,
@@ -31,6 +31,10 @@ func (n *Node) serveRecovery(ctx context.Context) {
 	n.running.Go(func() { n.notifyGivenUp(ctx) })
 	n.running.Go(func() { n.followSightings(ctx) })
 	n.running.Go(func() { n.mustStart(ctx, n.followGenerations) })
+	n.running.Go(func() { n.mustStart(ctx, n.watchRestoredDisks) })
+	if f, ok := n.opts.Fabric.(openFabric); ok {
+		f.HandleOpen(methodGeneration, n.serveGeneration)
+	}
 }
 
 // beginEra records a generation, unless that is 0. The logs are about to get commands of cluster
@@ -75,6 +79,7 @@ func (n *Node) recordEra(era store.Era) {
 	if recorded, err := n.recordedEra(); err != nil || recorded < era {
 		if err := n.amend(func(id *Identity) { id.beginEra(era) }); err != nil {
 			n.log.Warn("cannot record the generation", "err", err)
+			return // disks that are ahead of the directory would keep it from starting
 		}
 	}
 	for _, d := range n.Disks() {

@@ -17,6 +17,10 @@ const spareWriters = 15
 // writerNumber returns this process's writer number. It comes from the root group once the node
 // is registered and the cluster formed. Without a quorum it is a spare one.
 func (n *Node) writerNumber(ctx context.Context) (uint32, error) {
+	mark, _ := n.latestRestore() // watchRestoredDisks gets to those that hang
+	if err := n.checkMapIsCurrent(ctx, mark); err != nil {
+		return 0, err
+	}
 	for {
 		select {
 		case <-n.registered:
