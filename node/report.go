@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
@@ -19,7 +21,7 @@ func (n *Node) serveReport(ctx context.Context) {
 		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
 		Incarnation: n.id.Incarnation, Stalls: n.startWriteProbes(ctx).stalls,
 		Host: n.host, Groups: n.Groups, Disks: n.data.ByID, Journal: n.holders.Stats, View: n.root.View(),
-		Owed: n.owed, Mirror: n.mirrorState,
+		Owed: n.owed, Mirror: n.mirrorState, Uncompared: n.uncompared,
 		Complete: func(r *pb.ReportReply) {
 			r.SplitFrom = n.fence.givenUp.splitFrom()
 			n.completeReport(r)
@@ -51,6 +53,14 @@ func (n *Node) serveReport(ctx context.Context) {
 		},
 	})
 	n.onClose(server.Close)
+}
+
+// uncompared reports whether a disk may be an old image that lacks shards without knowing it.
+func (n *Node) uncompared(d *disk.Disk) bool {
+	if n.ClusterVersion() < version.V4 || n.data.IsNew(d) {
+		return false
+	}
+	return !n.isReady() || !n.scrubber.Compared(d)
 }
 
 // owed returns what the groups that this node leads owe, as far as it has looked.

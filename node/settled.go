@@ -16,6 +16,9 @@ func Settled(nodes []*Node) bool {
 	if len(nodes) == 0 {
 		return true
 	}
+	if slices.ContainsFunc(nodes, func(n *Node) bool { return n.isReady() && n.scrubber.Starting() }) {
+		return false // the status does not count on its disks yet
+	}
 	view := nodes[0].Root().View()
 	for _, row := range view.Groups() {
 		members := view.GroupNodes(row.Id)

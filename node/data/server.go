@@ -82,6 +82,7 @@ type member struct {
 	hang     *hangState
 	class    placement.DiskClass
 	id       placement.DiskID // 0 until the root has given it a number
+	isNew    bool             // it had none when it was added
 }
 
 // NewServer registers the calls. Disks are added one by one.
@@ -106,6 +107,7 @@ func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 	ctx, cancel := context.WithCancel(s.life)
 	stopped := make(chan struct{})
 	m := &member{Disk: d, path: path, hang: &hangState{}, class: class, id: d.Identity().Disk, stop: func() { cancel(); <-stopped }}
+	m.isNew = m.id == 0
 	scope := ""
 	if s.Simulated {
 		scope = fmt.Sprint(s.self)
@@ -177,6 +179,13 @@ func (s *Server) Adopt(d *disk.Disk, cluster [16]byte, id placement.DiskID) erro
 		}
 	}
 	return nil
+}
+
+// IsNew reports whether a disk had no number when it was added, and so had never held a shard.
+func (s *Server) IsNew(d *disk.Disk) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.ContainsFunc(s.disks, func(m *member) bool { return m.Disk == d && m.isNew })
 }
 
 // Disks returns the open disks in the order they were added.

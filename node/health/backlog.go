@@ -19,6 +19,8 @@ type backlog struct {
 
 	damaged      map[placement.PGID]uint16 // a bit for each slot with a bad shard
 	damagedDisks map[placement.DiskID]bool // of nodes of 0.2.0, which do not name the slots
+
+	uncompared []placement.DiskID // may be old images, which lack any number of shards
 }
 
 func (f *Facts) backlog() *backlog {
@@ -38,6 +40,9 @@ func (f *Facts) backlog() *backlog {
 		r := f.diskReport(d)
 		for pg, slots := range r.GetDamagedSlots() {
 			b.damaged[placement.PGID(pg)] |= uint16(slots)
+		}
+		if r.GetUncompared() {
+			b.uncompared = append(b.uncompared, placement.DiskID(d.Id))
 		}
 		if r.GetBad() > 0 && len(r.DamagedSlots) == 0 {
 			b.damagedDisks[placement.DiskID(d.Id)] = true
@@ -91,6 +96,11 @@ func (f *Facts) backlogSource(g *pb.GroupRow) (best *pb.ReplicaReport, current b
 // damagedIn returns the slots of a placement group that have a bad shard, or may have one.
 func (b *backlog) damagedIn(pg *placement.PG) uint16 {
 	return b.damaged[pg.ID] | slotsOn(pg, func(d placement.DiskID) bool { return b.damagedDisks[d] })
+}
+
+// uncomparedIn returns the slots of a placement group whose disks may be old images.
+func (b *backlog) uncomparedIn(pg *placement.PG) uint16 {
+	return slotsOn(pg, func(d placement.DiskID) bool { return slices.Contains(b.uncompared, d) })
 }
 
 // unlistedIn returns the slots of a placement group that blobs may lack without being listed.

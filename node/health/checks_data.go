@@ -37,6 +37,9 @@ func findRedundancy(v *view) (out []Condition) {
 			}
 			if v.outlook.allServe() {
 				c.Next = "wait while the shards are rebuilt or moved; `cairn status` shows the progress and what it waits for"
+				if n := len(v.outlook.backlog.uncompared); n > 0 {
+					c.Next = fmt.Sprintf("wait until the check of %s for missing shards ends; it follows each start", counted(n, "disk"))
+				}
 			}
 			out = append(out, c)
 		}

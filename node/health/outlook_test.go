@@ -93,6 +93,7 @@ func TestWorstDataLimitsThePromise(t *testing.T) {
 			leader.Backlog, leader.Owed = nil, &pb.OwedReport{DebtsByLeft: map[uint32]uint64{2: 1}, DebtsByDisk: map[uint32]uint64{2: 1}}
 		},
 		"damage of 0.2.0": func(f *Facts) { f.Reports[2].Disks[0].Bad = 1 },
+		"uncompared disk": func(f *Facts) { f.Reports[2].Disks[0].Uncompared = true },
 		"hung disk":       func(f *Facts) { f.Reports[2].Stalls = []*pb.StallReport{{Disk: 2, ForMs: 10_000}} },
 		"failed disk":     func(f *Facts) { f.Reports[2].Disks[0].Failed = true },
 	} {

@@ -26,30 +26,36 @@ type comparison struct {
 }
 
 // compare marks the shards of a group that the disk lacks. Holders that do not answer
-// are added to silent, and those in it are not asked.
-func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[placement.DiskID]error) (last error) {
+// are added to silent, and those in it are not asked. enough is set if nothing else failed, and
+// at least half of the other holders, rounded down, have answered.
+func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[placement.DiskID]error) (enough bool, last error) {
 	topo, err := c.cfg.Root.View().Topology()
 	if err != nil {
-		return err
+		return false, err
 	}
 	x := comparison{
 		comparer: c, pg: pg, slot: uint8(slices.Index(pg.Holders, c.id)), seen: map[disk.HourDigest]bool{},
 	}
 	own, err := c.disk.SlotDigest(ctx, uint32(pg.ID), pg.Encoding.Index(int(x.slot)))
 	if err != nil {
-		return err
+		return false, err
 	}
 	for _, h := range own {
 		x.seen[h] = true
 	}
+	asked, answered, failed := 0, 0, false
 	for _, other := range pg.Holders {
 		if node, ok := topo.NodeOf(other); ok && other != c.id && topo.Counted(other) {
+			asked++
 			if err := x.with(ctx, node.ID, other, silent); err != nil {
 				last = fmt.Errorf("compare with disk %d of %s: %w", other, node.Name, err)
+				failed = failed || silent[other] == nil
+				continue
 			}
+			answered++
 		}
 	}
-	return last
+	return last == nil || !failed && answered >= max(asked/2, 1), last
 }
 
 // with looks through the hours in which another holder has other blobs.

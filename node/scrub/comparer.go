@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -33,6 +34,10 @@ type comparer struct {
 
 	compared map[placement.PGID]time.Time // owned by run
 
+	opened  time.Time
+	tried   atomic.Bool // compareOpened has made one attempt
+	current atomic.Bool // it has succeeded
+
 	mu             sync.Mutex
 	asked, running bool
 	done, total    int // groups
@@ -41,7 +46,7 @@ type comparer struct {
 }
 
 func newComparer(cfg Config, id placement.DiskID, d *disk.Disk) *comparer {
-	return &comparer{cfg: cfg, id: id, disk: d, wake: make(alarm, 1), compared: map[placement.PGID]time.Time{}}
+	return &comparer{cfg: cfg, id: id, disk: d, opened: time.Now(), wake: make(alarm, 1), compared: map[placement.PGID]time.Time{}}
 }
 
 func (c *comparer) locked(f func()) {
@@ -89,7 +94,7 @@ func (c *comparer) round(ctx context.Context) (oldest time.Time, last error) {
 	silent := map[placement.DiskID]error{}
 	for _, pg := range groups {
 		if at := c.compared[pg.ID]; time.Since(at) >= CompareInterval {
-			if err := c.compare(ctx, pg, silent); err != nil {
+			if _, err := c.compare(ctx, pg, silent); err != nil {
 				last = fmt.Errorf("placement group %d: %w", pg.ID, err)
 				continue
 			}

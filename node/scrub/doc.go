@@ -31,8 +31,8 @@
 // concludes anything about another's disk, and nothing is ever deleted here.
 //
 // A group whose comparison was not complete is tried again within an hour. Nothing but the
-// marks is stored: all groups are compared a minute after a restart, as the disk may have
-// come back as an older image of itself.
+// marks is stored: all groups are compared when a disk is opened, as it may have come back
+// as an older image of itself, and again a minute later, when the other holders are back too.
 //
 // # Journals
 //

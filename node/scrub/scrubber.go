@@ -43,7 +43,7 @@ type Config struct {
 	Clock  func() time.Time          // the one that Host has
 }
 
-// Scrubber scrubs the disks and the metadata of a node. It owns three goroutines for each
+// Scrubber scrubs the disks and the metadata of a node. It owns up to four goroutines for each
 // disk, and one that schedules the comparisons of the groups that the node leads.
 type Scrubber struct {
 	cfg    Config
@@ -89,6 +89,7 @@ func (s *Scrubber) Refresh() {
 		j := jobs{newReader(d, s.cfg.Interval, s.cfg.Filler.Mend), newComparer(s.cfg, id, d), newJournalScrub(s.cfg, id), stop}
 		s.disks[id] = j
 		s.done.Go(func() { j.reader.run(ctx) })
+		s.done.Go(func() { j.comparer.compareOpened(ctx) })
 		s.done.Go(func() { j.comparer.run(ctx) })
 		s.done.Go(func() { j.journal.run(ctx) })
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -140,4 +141,20 @@ func TestUnmountedMetadataComesBack(t *testing.T) {
 	got, err := getAt(c.Cluster, "b1", c.ns, "before", patience)
 	require.NoError(t, err)
 	require.Equal(t, "before", got)
+}
+
+// A data disk comes back without its newest shard. At no moment may the status count on that shard.
+func TestOldDiskImageIsNotCountedOn(t *testing.T) {
+	t.Parallel()
+	c := startWithBucket(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
+	path, image := c.DiskPath("c1"), filepath.Join(t.TempDir(), "image")
+	restart(c.Cluster, "c1", func() { require.NoError(t, os.CopyFS(image, os.DirFS(path))) })
+	blob := c.object("newest", 1<<20)
+	all := c.slots(blob)
+	c.Stop("c1")
+	require.NoError(t, os.RemoveAll(path))
+	require.NoError(t, os.Rename(image, path))
+	c.Restart("c1")
+	c.await(func() bool { return health.Compute(factsOf(c.Cluster)).Verdict == health.Healthy })
+	require.Equal(t, all, c.slots(blob))
 }
