@@ -143,16 +143,27 @@ func (t *directories) addLocked(n machine.Ino, node uint64) *directory {
 // enterLocked counts a reply that gives the kernel a node, and returns its id.
 func (t *directories) enterLocked(d *directory, at place) uint64 {
 	d.Lookups++
-	all := t.byIno[d.ino]
-	i := slices.Index(all, d)
-	copy(all[1:], all[:i])
-	all[0] = d
+	t.preferLocked(d)
 	if d.move != nil { // whether the kernel takes the place is not known yet
 		t.recordLocked(d)
 	} else {
 		t.placeLocked(d, at)
 	}
 	return d.Node
+}
+
+// preferLocked makes a node the one that lookups of its directory get.
+func (t *directories) preferLocked(d *directory) {
+	all := t.byIno[d.ino]
+	i := slices.Index(all, d)
+	copy(all[1:], all[:i])
+	all[0] = d
+}
+
+// isLatestLocked reports whether no other node has taken the place of one.
+func (t *directories) isLatestLocked(node uint64) bool {
+	d := t.byNode[node]
+	return d == nil || !d.Removed && t.byIno[d.ino][0] == d
 }
 
 func (t *directories) placeLocked(d *directory, at place) {

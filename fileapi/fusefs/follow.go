@@ -3,6 +3,7 @@ package fusefs
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -21,7 +22,8 @@ import (
 
 // getcwd(3) and ".." make no request, and no notice moves a directory. The kernel learns a new place only
 // from a lookup of the new path. So when another host moves a directory that is in use (a working
-// directory, an open one, or one above these), the server looks that path up itself.
+// directory, an open one, one with an O_PATH descriptor, or one above these),
+// the server looks that path up itself.
 //
 // If a program's lookup comes first, it gets the directory's own node id too. Should the kernel fail
 // to move the directory then, it repeats the call once. The repetition waits for the server's lookup,
@@ -41,12 +43,14 @@ const (
 
 // move is an attempt to have the kernel move a directory. directories.mu guards it.
 type move struct {
-	to      place    // where the server's lookup found it
-	mover   uint32   // the thread that makes that lookup
-	callers []uint32 // threads that have got the node id meanwhile
-	parents []uint64 // under which they got it
-	renamed bool     // this host has renamed the directory meanwhile
-	done    chan struct{}
+	to          place    // where the server's lookup found it
+	mover       uint32   // the thread that makes that lookup
+	callers     []uint32 // threads that have got the node id meanwhile
+	parents     []uint64 // under which they got it
+	renamed     bool     // this host has renamed the directory meanwhile
+	arrived     bool     // the kernel has it at its true place
+	unreachable bool     // the server cannot walk to it
+	done        chan struct{}
 }
 
 // outdated reports whether the kernel may have been given another place than the server's lookup found.
@@ -58,13 +62,15 @@ func (m *move) outdated() bool {
 type follower struct {
 	bridge *bridge
 	*directories
-	dir    string
-	device func() uint64
-	active atomic.Bool // there was a request since the last check
-	woken  chan struct{}
+	dir     string
+	device  func() uint64
+	active  atomic.Bool // there was a request since the last check
+	woken   chan struct{}
+	renames renameGate
 
 	// directories.mu guards these.
 	moves []*directory
+	paths []uint64        // the nodes that had O_PATH descriptors at the last search
 	life  context.Context // nil: it is stopped
 	end   context.CancelFunc
 	tasks *sync.WaitGroup
@@ -133,6 +139,7 @@ func (f *follower) stir() {
 }
 
 func (f *follower) run(life context.Context) {
+	var searchAt time.Time
 	for idle, pause := followIdle, followEvery; life.Err() == nil; idle++ {
 		if idle >= followIdle {
 			select {
@@ -146,6 +153,9 @@ func (f *follower) run(life context.Context) {
 		if f.active.Swap(false) {
 			idle = 0
 		}
+		if time.Now().After(searchAt) {
+			searchAt = f.searchDescriptors(life)
+		}
 		began := time.Now()
 		used := f.used(followOpen)
 		pause = max(followEvery, followShare*time.Since(began))
@@ -155,7 +165,36 @@ func (f *follower) run(life context.Context) {
 	}
 }
 
-// used returns the working directories, at most so many open ones, and those above them. The value is
+// searchDescriptors updates f.paths, and returns when to do so again.
+func (f *follower) searchDescriptors(ctx context.Context) time.Time {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	began := threadTime()
+	paths := pathDescriptors(ctx, f.device(), numbered("/proc")...)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.paths = paths
+	return time.Now().Add(followShare * (threadTime() - began))
+}
+
+// addDescriptorsOf adds those of one thread to f.paths. A search of all processes would take too long for a lookup.
+func (f *follower) addDescriptorsOf(thread uint32) {
+	paths := pathDescriptors(context.Background(), f.device(), fmt.Sprintf("/proc/%d", thread))
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.paths = append(f.paths, paths...)
+	slices.Sort(f.paths)
+	f.paths = slices.Compact(f.paths)
+}
+
+// threadTime returns the processor time that this thread has used.
+func threadTime() time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // Linux always has this clock
+	return time.Duration(t.Nano())
+}
+
+// used returns the working directories, at most so many with a descriptor, and those above them. The value is
 // true if the kernel is known to have lost the name.
 func (f *follower) used(open int) map[*directory]bool {
 	nodes := workingDirectories(f.device())
@@ -171,18 +210,31 @@ func (f *follower) used(open int) map[*directory]bool {
 			}
 		}
 	}
-	for node, nameless := range nodes {
+	discover := func(node uint64) {
 		if n := f.bridge.inode(node); f.byNode[node] == nil && n != f.bridge.root && !n.Past() {
 			f.discoverLocked(n, node)
 		}
+	}
+	for node, nameless := range nodes {
+		discover(node)
 		add(node, nameless)
 	}
+	described := make(map[uint64]bool)
+	for _, node := range f.paths {
+		if n := f.bridge.inode(node); n == n.Home() {
+			discover(node)
+			described[node] = true
+		}
+	}
 	for d := range f.open {
+		described[d.Node] = true
+	}
+	for node := range described {
 		if open == 0 {
 			break
 		}
 		open--
-		add(d.Node, false)
+		add(node, false)
 	}
 	return used
 }
@@ -218,7 +270,10 @@ func (f *follower) found(n machine.Ino, at place, thread uint32) uint64 {
 	if d := f.unmovedLocked(n, at.parent); d != nil && !f.movesLocked(n) {
 		return f.enterLocked(d, at)
 	}
+	isOpen := slices.ContainsFunc(f.byIno[n], func(d *directory) bool { return d.Opens > 0 })
 	f.mu.Unlock()
+	opens := isOpen && opening(thread)
+	f.addDescriptorsOf(thread)
 	used := f.used(math.MaxInt)
 	f.mu.Lock()
 	for _, d := range f.byIno[n] {
@@ -240,6 +295,9 @@ func (f *follower) found(n machine.Ino, at place, thread uint32) uint64 {
 		}
 		if d.move == nil {
 			return f.enterLocked(d, at)
+		}
+		if opens && d.Opens > 0 && d.Parent != at.parent && f.isLatestLocked(at.parent) { // see opendir.go
+			break
 		}
 		if !slices.Contains(d.move.callers, thread) {
 			d.move.callers = append(d.move.callers, thread)
@@ -264,6 +322,7 @@ func (f *follower) await(thread uint32) {
 	}
 	done := f.moves[i].move.done
 	f.mu.Unlock()
+	defer f.renames.close()()
 	select {
 	case <-done:
 	case <-time.After(moveTime): // the thread may hold a lock that the server's lookup needs
@@ -281,18 +340,21 @@ func (f *follower) moveLocked(d *directory) {
 		f.mu.Lock()
 		m.mover = uint32(unix.Gettid())
 		f.mu.Unlock()
-		moved := f.lookUp(life, d.ino)
+		err := f.lookUp(life, d.ino)
 
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		d.move = nil
+		m.unreachable = err != nil && !errors.Is(err, unix.ESTALE)
 		f.moves = slices.DeleteFunc(f.moves, func(x *directory) bool { return x == d })
 		close(m.done)
 		switch {
 		case f.byNode[d.Node] != d, d.Removed: // it was forgotten or removed meanwhile
-		case moved && m.to.parent != 0 && !m.outdated():
+		case err == nil && m.to.parent != 0 && !m.outdated():
 			d.Astray = false
 			f.placeLocked(d, m.to)
+			f.preferLocked(d)
+			m.arrived = true
 		case len(m.callers) > 0 || m.to.parent != 0:
 			d.Astray = true
 			f.recordLocked(d)
@@ -300,22 +362,24 @@ func (f *follower) moveLocked(d *directory) {
 	})
 }
 
-// lookUp has the kernel walk the path of a directory, and reports whether it has arrived.
-func (f *follower) lookUp(ctx context.Context, n machine.Ino) bool {
+// lookUp has the kernel walk the path of a directory. After ESTALE another attempt may arrive.
+func (f *follower) lookUp(ctx context.Context, n machine.Ino) error {
 	path, ok := f.pathOf(ctx, n)
 	if !ok {
-		return false
+		return unix.ENOENT
 	}
 	ctx, cancel := context.WithTimeout(ctx, moveTime)
 	defer cancel()
 	for pause := retry.Exponential(time.Millisecond, moveTime/8); ; {
 		var s unix.Statx_t
 		err := unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC|unix.AT_NO_AUTOMOUNT|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO, &s)
-		if err == nil {
-			return s.Ino == uint64(n)
-		}
-		if !errors.Is(err, unix.ESTALE) && !errors.Is(err, unix.EINTR) || pause.Wait(ctx) != nil {
-			return false
+		switch {
+		case err == nil && s.Ino != uint64(n):
+			return unix.ENOENT
+		case !errors.Is(err, unix.ESTALE) && !errors.Is(err, unix.EINTR):
+			return err
+		case pause.Wait(ctx) != nil:
+			return unix.ESTALE
 		}
 	}
 }

@@ -165,6 +165,9 @@ func (b *bridge) Rename(cancel <-chan struct{}, in *fuse.RenameIn, name, to stri
 	}
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		r, err := b.fs.Rename(ctx, x)
+		if b.dirs != nil {
+			b.dirs.renames.renamed(in.Pid)
+		}
 		if err != nil || b.dirs == nil {
 			return err
 		}

@@ -14,20 +14,35 @@ import (
 )
 
 // The kernel keeps the flocks of a directory to itself, and separately for each node. So only one
-// node of a directory may be open at a time. An open directory gets an alias only if the kernel could
-// not move it, and an open of that alias fails with ESTALE, on which the kernel walks the path again.
+// node of a directory may be open at a time. An open of an alias therefore waits until the open node has
+// been moved, and then fails with ESTALE, on which the kernel walks the path again.
+//
+// The kernel does that once in a call, and a move that fails in the lookup would use it up. So a lookup for
+// an open gets the alias straight away. Unlike a lookup, the open holds no lock that the move needs.
+
+// bringBackTime is how long an open waits for the move.
+const bringBackTime = 30 * time.Second
 
 // countedDir is the file handle of a directory whose opens are counted. Older releases use 0 for all.
 const countedDir = 1
 
 // OpenDir allows to read a directory; the kernel has checked whether the caller may.
-func (b *bridge) OpenDir(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
+func (b *bridge) OpenDir(cancel <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
 	if b.dirs == nil {
 		return fuse.OK
 	}
 	counted, other := b.dirs.opened(in.NodeId)
 	if other != nil {
-		b.dirs.bringBack(other)
+		defer b.dirs.renames.close()()
+		deadline := time.Now().Add(bringBackTime)
+		for _, d := range append([]*directory{other}, b.dirs.openBelow(in.NodeId)...) {
+			for !b.dirs.bringBack(d) && time.Now().Before(deadline) {
+				if interrupt(cancel).Err() != nil && dying(in.Pid) {
+					return fuse.EINTR
+				}
+				time.Sleep(10 * time.Millisecond)
+			}
+		}
 		counted, other = b.dirs.opened(in.NodeId) // RELEASEDIR comes after close(2) has returned
 	}
 	if other != nil {
@@ -92,19 +107,36 @@ func (t *directories) released(node uint64) {
 	t.recordLocked(d)
 }
 
-// bringBack has the kernel move a node to the directory's path, and waits for the attempt.
-func (f *follower) bringBack(d *directory) {
+// openBelow returns the open directories whose ".." is a node.
+func (t *directories) openBelow(node uint64) (below []*directory) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for d := range t.open {
+		if d.Parent == node {
+			below = append(below, d)
+		}
+	}
+	return below
+}
+
+// bringBack has the kernel move a node to the directory's path, and waits for the attempt. It returns
+// false if another attempt may help.
+func (f *follower) bringBack(d *directory) bool {
 	f.mu.Lock()
-	if d.move == nil && f.life != nil {
+	if f.life == nil || d.Removed || f.byNode[d.Node] != d {
+		f.mu.Unlock()
+		return true
+	}
+	if d.move == nil {
 		f.moveLocked(d)
 	}
 	m := d.move
 	f.mu.Unlock()
-	if m == nil {
-		return
-	}
 	select {
 	case <-m.done:
 	case <-time.After(2 * moveTime):
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return m.arrived || m.unreachable
 }

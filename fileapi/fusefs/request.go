@@ -41,6 +41,9 @@ const (
 // look every step whether the caller is about to die.
 func (b *bridge) do(h *fuse.InHeader, cancel <-chan struct{}, f func(context.Context) error) fuse.Status {
 	b.dirs.stir()
+	if b.dirs != nil {
+		b.dirs.renames.pass(h.Pid)
+	}
 	b.running.begin(h)
 	defer b.running.end(h)
 	err := f(interrupt(cancel))
