@@ -141,6 +141,9 @@ type RestoredFiles struct {
 	// Left counts other deletions below the path, which stay in the trash: earlier ones,
 	// other versions of a name, and temporary files.
 	Left int `json:"left,omitempty"`
+	// Uncertain lists names that are restored although they may have been deleted before the
+	// removal began, because the deleting process is unknown. They never fail the call.
+	Uncertain []RestoredName `json:"uncertain,omitempty"`
 }
 
 // RestoredName is a name that a restore brings back or skips.
@@ -148,7 +151,7 @@ type RestoredName struct {
 	Path   string `json:"path"`
 	Type   string `json:"type"`
 	Bytes  uint64 `json:"bytes"`
-	Reason string `json:"reason,omitempty"` // why it is skipped
+	Reason string `json:"reason,omitempty"` // why it is skipped, or when an uncertain one was deleted
 	// Source is set for a name that stays in the trash because it may not belong to the
 	// restore. A restore of this path to a new one fetches it.
 	Source string `json:"source,omitempty"`

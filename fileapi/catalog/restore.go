@@ -22,15 +22,16 @@ const restoreAtOnce = 16
 
 // Why a name is skipped.
 const (
-	reasonExists    = "the name is taken"
-	reasonDirectory = "its directory was not restored"
-	reasonGone      = "it has left the trash, or its directory was removed"
-	reasonExpired   = "names may be missing from it, because earlier deletions have left the trash"
-	reasonEarlier   = "it was deleted shortly before, and may be part of the removal"
-	reasonVersion   = "another version of it was deleted first"
-	reasonDatabase  = "its database was not restored"
-	reasonRecovery  = "as a SQLite recovery file, it could undo committed transactions"
-	reasonForeign   = "a SQLite recovery file of another database is at its destination"
+	reasonExists     = "the name is taken"
+	reasonDirectory  = "its directory was not restored"
+	reasonGone       = "it has left the trash, or its directory was removed"
+	reasonExpired    = "names may be missing from it, because earlier deletions have left the trash"
+	reasonEarlier    = "it was deleted shortly before, and may be part of the removal"
+	reasonVersion    = "another version of it was deleted first"
+	reasonDatabase   = "its database was not restored"
+	reasonRecovery   = "as a SQLite recovery file, it could undo committed transactions"
+	reasonForeign    = "a SQLite recovery file at its destination may be of another database"
+	reasonLeftBehind = "this SQLite recovery file is still at the old path, and the database may need a copy of it"
 )
 
 // RestoreOptions say what [Catalog.Restore] takes out of the trash.
@@ -48,6 +49,9 @@ type Restored struct {
 	Names   []RestoredName
 	Skipped []RestoredName
 	Left    int // other deletions below the path, which stay in the trash
+	// Uncertain are names that come back although they may have been deleted before the removal began,
+	// because the process that deleted them is unknown. The oldest deletion is first.
+	Uncertain []RestoredName
 }
 
 // RestoredName is a name at its destination.

@@ -39,10 +39,12 @@ type restorePlan struct {
 	fs   *Filesystem
 	rows *machine.Client
 
-	byName    map[place][]*Removed     // the deletions of regular files, in their order
-	selected  map[*Removed]bool        // what the options select, before the rules for versions and recovery files
-	databases map[string]*machine.Attr // the planned regular files, by source; any of them may be one
+	byName    map[place][]*Removed       // the deletions of regular files, in their order
+	byDir     map[machine.Ino][]*Removed // all deletions, in their order
+	selected  map[*Removed]bool          // what the options select, before the rules for versions and recovery files
+	databases map[string]*machine.Attr   // the planned regular files, by source; any of them may be one
 	doubtful  []doubt
+	uncertain []*Removed // see [Restored.Uncertain]
 
 	steps   []*step                // directories before what is in them
 	dirs    map[string]machine.Ino // by destination; 0: a step creates it
@@ -108,7 +110,10 @@ func (p *restorePlan) warnOfExpiry() {
 }
 
 func (p *restorePlan) destination(x *Removed) string {
-	return path.Join(p.To, strings.TrimPrefix(x.Path, p.Path))
+	if p.Path == "/" {
+		return path.Join(p.To, x.Path)
+	}
+	return p.To + strings.TrimPrefix(x.Path, p.Path) // which may be the suffix of a recovery file
 }
 
 func (p *restorePlan) sinceTime() bool { return !p.RestoreOptions.At.IsZero() }
@@ -186,6 +191,7 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 	}
 	r := removalOf(top, tree)
 	p.Restored.At = r.began
+	p.uncertain = r.uncertain
 	p.Left = len(tree) - len(r.undone)
 	for _, x := range r.doubtful {
 		p.doubtful = append(p.doubtful, doubt{x, reasonEarlier})
@@ -258,7 +264,7 @@ func (p *restorePlan) place(ctx context.Context, chosen []*Removed) error {
 			continue
 		}
 		slices.SortStableFunc(versions, compareRemovals)
-		withheld, err := p.withholdRecoveryFile(ctx, versions[len(versions)-1])
+		withheld, err := p.withholdRecoveryFile(ctx, versions)
 		if err != nil {
 			return err
 		}
@@ -273,6 +279,7 @@ func (p *restorePlan) place(ctx context.Context, chosen []*Removed) error {
 		}
 	}
 	p.keepMtimes(chosen)
+	p.listUncertain()
 	return p.listDoubtful(ctx)
 }
 

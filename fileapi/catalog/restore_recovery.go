@@ -5,24 +5,29 @@ import (
 	"context"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/sqlitefile"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // SQLite's recovery files are exempt from the rules that select deletions, since either mistake loses
 // transactions. One comes back only with its database, and only if it was there with that state of it.
 
-// indexFiles fills p.byName from the trash.
+// indexFiles fills p.byName and p.byDir from the trash.
 func (p *restorePlan) indexFiles() {
 	p.byName = map[place][]*Removed{}
+	p.byDir = map[machine.Ino][]*Removed{}
 	for i := range p.trash {
 		x := &p.trash[i]
+		p.byDir[x.Dir] = append(p.byDir[x.Dir], x)
 		if x.Attr.Type == machine.TypeFile {
 			at := place{x.Dir, x.Name}
 			p.byName[at] = append(p.byName[at], x)
 		}
+	}
+	for _, all := range p.byDir {
+		slices.SortStableFunc(all, compareInDirectory)
 	}
 	for _, versions := range p.byName {
 		slices.SortStableFunc(versions, compareInDirectory)
@@ -65,29 +70,24 @@ func (p *restorePlan) databaseOf(ctx context.Context, x *Removed) (*machine.Attr
 	return p.databases[sqlitefile.Database(x.Path)], nil
 }
 
-// withholdRecoveryFile reports whether a deleted file is a recovery file, and so is not restored by itself.
-// If its database is not restored either, it is listed unless SQLite was done with it.
-func (p *restorePlan) withholdRecoveryFile(ctx context.Context, x *Removed) (bool, error) {
+// withholdRecoveryFile reports whether the deletions of a path are of a recovery file, which is not restored by
+// itself. If its database is not restored either, it is listed unless SQLite was done with each version.
+func (p *restorePlan) withholdRecoveryFile(ctx context.Context, versions []*Removed) (bool, error) {
+	x := versions[len(versions)-1]
 	database, err := p.databaseOf(ctx, x)
-	if err != nil || database == nil {
+	if err != nil {
 		return false, err
 	}
+	if database == nil && (!x.Locked || x.Path == p.Path) {
+		return false, nil
+	}
+	database = cmp.Or(database, &machine.Attr{}) // it was renamed
 	judged := p.databases[sqlitefile.Database(x.Path)] != nil
-	done := spent(x, database) && (database.Links > 0 || x.Creates)
-	if x.Path == p.Path || !judged && !done {
+	needed := slices.ContainsFunc(versions, func(r *Removed) bool { return !finished(r, database) })
+	if x.Path == p.Path || !judged && needed {
 		p.doubtful = append(p.doubtful, doubt{x, reasonRecovery})
 	}
 	return true, nil
-}
-
-// spent reports whether a recovery file holds nothing that its database needs, or shows that SQLite deleted it.
-// SQLite writes the database just before it deletes a journal or a WAL.
-func spent(x *Removed, database *machine.Attr) bool {
-	switch suffix := x.Name[len(sqlitefile.Database(x.Name)):]; {
-	case x.Attr.Size == 0, suffix == sqlitefile.Index, suffix == sqlitefile.Journal && x.Creates:
-		return true
-	}
-	return database.Mtime >= x.Attr.Mtime && time.Duration(x.Attr.Ctime-database.Mtime) <= unknownPause
 }
 
 // addWithRecoveryFiles plans the step for a deletion, and those for its recovery files.
@@ -113,27 +113,61 @@ func (p *restorePlan) addWithRecoveryFiles(ctx context.Context, x *Removed) erro
 	}
 	p.databases[x.Path] = &x.Attr
 	for _, suffix := range sqlitefile.Suffixes {
-		r, sure := p.recoveryFile(x, suffix)
-		if r == nil {
-			continue
-		}
-		r.Path = x.Path + suffix
-		if !sure {
-			p.doubtful = append(p.doubtful, doubt{r, reasonRecovery})
-			continue
-		}
-		if p.selected[r] {
-			p.Left--
-		}
-		if err := p.add(ctx, &step{path: s.path + suffix, from: &r.Removal, database: s.path}); err != nil {
+		if err := p.addRecoveryFile(ctx, x, s.path, suffix); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// addRecoveryFile plans or lists a recovery file of a database that is restored to a path.
+func (p *restorePlan) addRecoveryFile(ctx context.Context, database *Removed, to, suffix string) error {
+	left, err := p.leftBehind(ctx, database, to, suffix)
+	if err != nil {
+		return err
+	}
+	if left != nil {
+		p.Skipped = append(p.Skipped, RestoredName{Path: to + suffix, Type: left.Type, Bytes: left.Mapped, Reason: reasonLeftBehind})
+		return nil
+	}
+	r, v := p.recoveryFile(database, suffix)
+	if v == spent {
+		return nil
+	}
+	r.Path = database.Path + suffix
+	if v == unclear {
+		p.doubtful = append(p.doubtful, doubt{r, reasonRecovery})
+		return nil
+	}
+	if p.selected[r] {
+		p.Left--
+	}
+	return p.add(ctx, &step{path: to + suffix, from: &r.Removal, database: to})
+}
+
+// inPlace reports whether a destination is the very name that was deleted.
+func (p *restorePlan) inPlace(x *Removed, to string) bool {
+	return p.dirs[path.Dir(to)] == x.Dir && path.Base(to) == x.Name
+}
+
+// leftBehind returns the journal or WAL that a database had and that was never deleted, if the database is
+// restored to another place. Otherwise it returns nil.
+func (p *restorePlan) leftBehind(ctx context.Context, x *Removed, to, suffix string) (*machine.Attr, error) {
+	if suffix == sqlitefile.Index || p.inPlace(x, to) || p.paths.removed[x.Dir] != nil || len(x.Name+suffix) > machine.MaxName {
+		return nil, nil
+	}
+	r, err := p.rows.Lookup(ctx, &machine.Caller{}, x.Dir, x.Name+suffix)
+	if store.Is(err, store.KindNotFound) || store.ReasonOf(err) == machine.ReasonStale {
+		return nil, nil
+	}
+	if err != nil || r.Type != machine.TypeFile || r.Size == 0 || !existedWith(r, x) {
+		return nil, err
+	}
+	return r, nil
+}
+
 // hasForeignRecoveryFile reports whether a deleted file's destination is free, but has a journal or a WAL
-// beside it that was not there when the file was deleted.
+// beside it that may be of another database.
 func (p *restorePlan) hasForeignRecoveryFile(ctx context.Context, x *Removed, to string) (bool, error) {
 	for _, suffix := range []string{sqlitefile.Journal, sqlitefile.WAL} {
 		if len(path.Base(to)+suffix) > machine.MaxName {
@@ -143,7 +177,14 @@ func (p *restorePlan) hasForeignRecoveryFile(ctx context.Context, x *Removed, to
 		if err != nil {
 			return false, err
 		}
-		if r != nil && r.Type == machine.TypeFile && r.Size > 0 && (to != x.Path || r.Btime > x.Attr.Ctime) {
+		if r == nil || r.Type != machine.TypeFile || r.Size == 0 {
+			continue
+		}
+		own, err := p.owns(ctx, x, to, r)
+		if err != nil {
+			return false, err
+		}
+		if !own {
 			taken, err := p.lookup(ctx, to)
 			return taken == nil, err
 		}
@@ -151,42 +192,19 @@ func (p *restorePlan) hasForeignRecoveryFile(ctx context.Context, x *Removed, to
 	return false, nil
 }
 
-// recoveryFile returns the recovery file that a database had when it was deleted, or nil. If sure is false,
-// the evidence does not show whether SQLite or the removal has deleted it.
-func (p *restorePlan) recoveryFile(database *Removed, suffix string) (r *Removed, sure bool) {
-	versions := p.byName[place{database.Dir, database.Name + suffix}]
-	after := slices.IndexFunc(versions, func(x *Removed) bool { return compareInDirectory(x, database) > 0 })
-	if after < 0 {
-		after = len(versions)
-	} else if outlived(versions[after], database) {
-		r = versions[after]
-		committed := suffix == sqlitefile.Journal && r.Creates && !sameProcess(r, database)
-		if committed {
-			return nil, false
-		}
-		return r, true
+// owns reports whether a recovery file at a deleted database's destination is its own. A program that has both
+// open goes on writing it, so a later change counts against it only if another file may have had either name.
+func (p *restorePlan) owns(ctx context.Context, x *Removed, to string, r *machine.Attr) (bool, error) {
+	if !p.inPlace(x, to) || !existedWith(r, x) {
+		return false, nil
 	}
-	if after == 0 {
-		return nil, false
+	if r.Ctime <= deletedAt(x) {
+		return true, nil
 	}
-	r = versions[after-1]
-	together := pause(r, database) <= unknownPause || samePass(r, database)
-	byRemover := together && sameProcess(r, database) && !r.Creates
-	// A WAL only repeats what the database has, unless that was written later. A journal undoes it.
-	harmless := r.Attr.Size == 0 || suffix == sqlitefile.Index || suffix == sqlitefile.WAL && database.Attr.Mtime <= r.Attr.Ctime
-	switch {
-	case !byRemover && spent(r, &database.Attr), !together && !p.selected[r]:
-		return nil, false
-	default:
-		return r, together && harmless
+	dir, err := p.rows.Attr(ctx, x.Dir)
+	if err != nil {
+		return false, err
 	}
+	last := p.byDir[x.Dir][len(p.byDir[x.Dir])-1]
+	return !x.Replaced && p.onlyDeletions(x, last) && dir.Mtime <= deletedAt(last), nil
 }
-
-// outlived reports whether a file that was deleted after a database existed together with it. That is the
-// usual order, since `rm` goes by age or by name.
-func outlived(r, database *Removed) bool {
-	return r.Attr.Btime <= database.Attr.Ctime || samePass(r, database) && !r.Creates
-}
-
-// samePass reports whether one process has deleted two names of a directory after the same listing.
-func samePass(a, b *Removed) bool { return sameProcess(a, b) && a.Listed != 0 && a.Listed == b.Listed }

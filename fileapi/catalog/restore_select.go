@@ -88,10 +88,11 @@ func temporary(x *Removed, since store.Time) bool {
 
 // removal is the deletions that make up the removal of a file or a tree.
 type removal struct {
-	undone   []*Removed
-	doubtful []*Removed // earlier ones that may be part of it
-	began    store.Time // with the first of undone
-	earliest store.Time // at which it can have begun, if its first deletions have left the trash
+	undone    []*Removed
+	uncertain []*Removed // those of undone that may have come before it
+	doubtful  []*Removed // earlier ones that may be part of it
+	began     store.Time // with the first of undone
+	earliest  store.Time // at which it can have begun, if its first deletions have left the trash
 }
 
 // removalOf finds the removal of top. tree has top and all that was ever deleted below it, the oldest first.
@@ -116,6 +117,7 @@ func removalOf(top *Removed, tree []*Removed) removal {
 	emptiedByOthers := !own.hasFiles() || own.onlyHidden(top.Attr.Ino)
 	several := own.hasFiles()
 	joining := emptiedByOthers
+	listed := passOver(own, top.Attr.Ino)
 	var out removal
 	for _, r := range runs {
 		switch gap := pause(r.last(), first); {
@@ -127,8 +129,11 @@ func removalOf(top *Removed, tree []*Removed) removal {
 		case joining && gap <= unknownPause && (r.trees() > 1 || !several):
 			join(r)
 			several = several || r.trees() > 1 && r.hasFiles()
+		case !identified(top) && listed != 0 && sameProcess(r.last(), top) && r.last().Step > listed: // it may have been suspended
+			joining = false
+			out.doubtful = append(out.doubtful, r...)
 		case gap > processPause:
-		case emptiedByOthers, top.Process == 0, sameProcess(r.last(), top) && len(r) >= removalBatch/2:
+		case emptiedByOthers, !identified(top), sameProcess(r.last(), top) && len(r) >= removalBatch/2:
 			joining = false
 			out.doubtful = append(out.doubtful, r...)
 		}
@@ -143,6 +148,7 @@ func removalOf(top *Removed, tree []*Removed) removal {
 			out.undone = append(out.undone, x)
 		}
 	}
+	out.uncertain = uncertainOf(out.undone, own.certain(top))
 	return out
 }
 
@@ -178,7 +184,7 @@ func runsOf(top *Removed, tree []*Removed) []run {
 // splitRuns divides the deletions of one process, the last one first.
 func splitRuns(all []*Removed, top machine.Ino) (runs []run) {
 	longest := processPause
-	if all[0].Process == 0 {
+	if !identified(all[0]) {
 		longest = unknownPause
 	}
 	listed := passOver(all, top)
@@ -188,7 +194,7 @@ func splitRuns(all []*Removed, top machine.Ino) (runs []run) {
 		next := all[max(i-1, 0)]
 		ends := pause(x, next) > longest
 		if listed != 0 && next.Step > listed {
-			ends = x.Step < listed
+			ends = x.Step < listed || ends && !identified(x)
 		}
 		at := place{x.Dir, x.Name}
 		if again := seen[at]; again != nil && compareRemovals(x, again) < 0 { // one removal takes each name once

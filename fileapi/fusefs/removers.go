@@ -51,12 +51,12 @@ func (r *removers) create(process uint32, dir machine.Ino) {
 
 // remove records that a process removes a name from a directory.
 func (r *removers) remove(process uint32, dir machine.Ino) machine.Remover {
-	if process == 0 {
-		return machine.Remover{}
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.listingLocked(lister{process, dir})
+	if process == 0 {
+		return machine.Remover{Process: machine.HiddenProcess, Step: r.nextLocked(), Listed: l.step}
+	}
 	return machine.Remover{Process: process, Step: r.nextLocked(), Listed: l.step, Creates: l.creates}
 }
 

@@ -120,7 +120,7 @@ func rowFormats() []wiretest.Format {
 		rowFormat("snapshot", &snapshotRec{300, 2, 1, 4, "name", true}),
 		rowFormat("trash time", &trashTimeRec{1, 2, false}), rowFormat("removed", &trashRec{Root, "name", nil}),
 		rowFormat("upgraded trash time", &trashTimeRec{1, 2, true}),
-		rowFormat("removed after the upgrade", &trashRec{Root, "name", &Circumstances{1, Remover{2, 300, 299, true}, 4, -5, true}}),
+		rowFormat("removed after the upgrade", &trashRec{Root, "name", &Circumstances{1, Remover{2, 300, 299, true}, 4, -5, true, false}}),
 		rowFormat("replica", testReplica()), rowFormat("meter", &Meter{1, -2, -3, -4, 5}),
 		rowFormat("lifecycle", &Lifecycle{testRules, 1, 2, Tiers{3, 4, 5}, 6, Tiers{7, 8, 9}, 10, 11, "no space"}),
 		bornFormat("entry behind a snapshot", &entryRec{Root + 1, TypeFile, 3}, 300),

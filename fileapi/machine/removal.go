@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/sqlitefile"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -29,6 +30,10 @@ type Remover struct {
 	Creates bool
 }
 
+// HiddenProcess stands for all the processes that a mount cannot tell apart, as those outside its PID
+// namespace. Listed is then the last listing by any of them, and Creates is false.
+const HiddenProcess = 1<<32 - 1
+
 func (r *Remover) wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.Process)
 	wire.Uvarint(c, &r.Step)
@@ -38,13 +43,16 @@ func (r *Remover) wire(c *wire.Coder) {
 
 // Circumstances say how a name came into the trash.
 //
-// Format: uvarint session, process, step, listed | u8 creates | uvarint delay | i64 the directory's mtime | u8 replaced.
+// Format: uvarint session, process, step, listed | u8 creates | uvarint delay | i64 the directory's mtime | u8 replaced, locked.
 type Circumstances struct {
 	Session SessionID // 0: there was none, as for S3
 	Remover
 	Delay    uint32 // for how many milliseconds the mount had queued the removal
 	DirMtime int64  // of the directory, before the removal
 	Replaced bool   // by a rename or an upload
+	// Locked says that the name is that of a SQLite recovery file, and that the session had a write lock on
+	// its database. SQLite has one whenever it deletes such a file, unless it is told to use no locks.
+	Locked bool
 }
 
 func (h *Circumstances) wire(c *wire.Coder) {
@@ -52,16 +60,31 @@ func (h *Circumstances) wire(c *wire.Coder) {
 	h.Remover.wire(c)
 	wire.Uvarint(c, &h.Delay)
 	wire.U64(c, &h.DirMtime)
-	c.Bool(&h.Replaced)
+	c.Bools(&h.Replaced, &h.Locked)
 }
 
 // maxDelay bounds [Circumstances.Delay], which a mount with a wrong clock would inflate.
 const maxDelay = 5 * time.Second
 
-func (c *change) circumstances(p *place, at store.Time) *Circumstances {
+func (c *change) circumstances(p *place, at store.Time) (*Circumstances, error) {
 	delay := int64(at) - time.Duration(c.now).Milliseconds()
 	delay = min(max(delay, 0), maxDelay.Milliseconds())
-	return &Circumstances{Session: c.who.Session, Remover: p.remover, Delay: uint32(delay), DirMtime: p.dirMtime, Replaced: p.replaced}
+	locked, err := c.holdsDatabaseOf(p)
+	return &Circumstances{Session: c.who.Session, Remover: p.remover, Delay: uint32(delay), DirMtime: p.dirMtime, Replaced: p.replaced, Locked: locked}, err
+}
+
+// holdsDatabaseOf returns [Circumstances.Locked] for a name.
+func (c *change) holdsDatabaseOf(p *place) (bool, error) {
+	name := sqlitefile.Database(p.name)
+	if name == "" {
+		return false, nil
+	}
+	database, err := c.entry(p.dir.Ino, name)
+	if err != nil || database == nil {
+		return false, err
+	}
+	r, err := c.locks(database.ino)
+	return slices.ContainsFunc(r.held, func(l Lock) bool { return l.Write && l.Session == c.who.Session }), err
 }
 
 // counted reports whether an inode is in the totals of its directories and its owner.

@@ -105,7 +105,10 @@ func (c *change) discard(x *inode, p *place) (kept bool, err error) {
 	}
 	r := &trashRec{dir: p.dir.Ino, name: p.name}
 	if t.upgraded {
-		r.how = c.circumstances(p, at)
+		r.how, err = c.circumstances(p, at)
+		if err != nil {
+			return false, err
+		}
 	}
 	row := linkRow(at, x.Ino, r.dir, r.name)
 	if x.Links == 0 {

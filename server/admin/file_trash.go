@@ -95,6 +95,7 @@ func (s *Server) restoreFile(r *http.Request) (any, error) {
 		return nil, err
 	}
 	out := client.RestoredFiles{Inodes: len(done.Names), At: done.At.Std(), Skipped: restoredNames(done.Skipped), Left: done.Left}
+	out.Uncertain = restoredNames(done.Uncertain)
 	if q.DryRun {
 		out.Plan = restoredNames(done.Names)
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"path"
 	"slices"
 
@@ -129,9 +130,18 @@ func restoreFile(v *visit) (*action, error) {
 	req := client.RestoreFileRequest{Path: v.query("path")}
 	return v.onFilesystem("/trash", func(f *client.Filesystem) *action {
 		return &action{title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns to its place, as it was just before its removal began."), plan: fixed(step{
-			command: sh("cairn fs restore", f.Name, req.Path), done: "Restored " + req.Path + ".", run: func() error { return failure(v.Admin.RestoreFile(v.ctx, f.ID, req)) },
+			command: sh("cairn fs restore", f.Name, req.Path), done: "Restored " + req.Path + ".", run: func() error { return unlessUncertain(v.Admin.RestoreFile(v.ctx, f.ID, req)) },
 		})}
 	})
+}
+
+// unlessUncertain returns the error of a restore, or one that says that it may have brought back too much.
+func unlessUncertain(r *client.RestoredFiles, err error) error {
+	if err != nil || len(r.Uncertain) == 0 {
+		return err
+	}
+	return &refusal{http.StatusConflict, fmt.Sprintf("The directory was restored, but the process that removed it is unknown. "+
+		"Check it for files that were deleted just before, such as %s.", r.Uncertain[0].Path)}
 }
 
 func emptyTrash(v *visit) (*action, error) {

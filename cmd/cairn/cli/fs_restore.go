@@ -78,6 +78,11 @@ func (o *fsRestoreOptions) run(ctx context.Context, name, path string) error {
 	if err == nil && len(r.Skipped) > 0 {
 		fmt.Fprintf(o.err, "%d names were skipped; if a name is taken, rename what has it or restore it with --to\n", len(r.Skipped))
 		o.printFetchCommands(name, r.Skipped)
+	}
+	if err == nil && len(r.Uncertain) > 0 {
+		fmt.Fprintln(o.err, "the deleting process is unknown, so the uncertain names may have been deleted before the removal began; check them, and delete those that do not belong (--at TIME needs no guess)")
+	}
+	if err == nil && len(r.Skipped)+len(r.Uncertain) > 0 {
 		return silentError{exitFailed}
 	}
 	return err
@@ -156,11 +161,14 @@ func snapshotNames(all []backup.Name) []client.RestoredName {
 }
 
 func (o *fsRestoreOptions) print(r *client.RestoredFiles) {
-	if len(r.Plan)+len(r.Skipped) > 0 {
+	if len(r.Plan)+len(r.Skipped)+len(r.Uncertain) > 0 {
 		printTable(o.out, func(w *tabwriter.Writer) {
 			fmt.Fprintln(w, "ACTION\tTYPE\tDATA\tPATH")
 			for _, x := range r.Plan {
 				fmt.Fprintf(w, "restore\t%s\t%s\t%s\n", x.Type, size(x.Bytes), plain(x.Path))
+			}
+			for _, x := range r.Uncertain {
+				fmt.Fprintf(w, "uncertain\t%s\t%s\t%s (%s)\n", x.Type, size(x.Bytes), plain(x.Path), plain(x.Reason))
 			}
 			for _, x := range r.Skipped {
 				fmt.Fprintf(w, "skip\t%s\t%s\t%s (%s)\n", x.Type, size(x.Bytes), plain(x.Path), plain(x.Reason))
