@@ -23,6 +23,18 @@ type caller struct {
 	awaited id // the attempt that was last in the way
 	since   time.Time
 	backoff retry.Backoff
+	waiting func() // is called before each wait; may be nil
+
+	request   id
+	urgent    store.Col // see [Protocol.DoFirst]; 0: it is not
+	reserved  []span
+	reserveAt time.Time // no reservation is sent before
+}
+
+// newCaller returns the caller of a request that begins now. Call releaseTurn at its end.
+func (p *Protocol) newCaller(ctx context.Context, call store.Call) *caller {
+	now := time.Now()
+	return &caller{ctx: ctx, p: p, call: call, request: newID(store.TimeOf(now)), reserveAt: now.Add(reserveEvery)}
 }
 
 // do sends a command to the range of an address. reply may be nil.
@@ -44,10 +56,15 @@ func (c *caller) ask(address string, op opcode, q, reply wirer) error {
 
 // await gives an intent time to end, or ends it if it has had enough.
 func (c *caller) await(l *locked) error {
-	if c.awaited != l.id {
+	if c.waiting != nil {
+		c.waiting()
+	}
+	if c.awaited != l.id || c.since.IsZero() {
 		c.awaited, c.since, c.backoff = l.id, time.Now(), retry.Jittered(firstPause, mostPause, 0.5)
 	}
-	if time.Since(c.since) >= c.p.Patience {
+	overdue := time.Since(c.since) >= c.p.Patience
+	c.keepTurn(l)
+	if overdue && !l.reserved() && c.urgent == 0 {
 		return c.resolve(l.holder, []span{point(ownColumns, l.address)})
 	}
 	return c.backoff.Wait(c.ctx)

@@ -2,8 +2,8 @@ package intent
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/store"
@@ -23,11 +23,19 @@ func (p *Protocol) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte,
 	if !store.Is(err, store.KindConflict) {
 		return reply, err
 	}
-	c, began := &caller{ctx: ctx, p: p, call: call}, store.TimeOf(time.Now())
+	c := p.newCaller(ctx, call)
+	defer c.releaseTurn()
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	c.waiting = sync.OnceFunc(func() {
+		beside.Go(func() { p.Waiting(running, call, cmd) })
+	})
 	for {
 		var m missing
 		if details(err, reasonMissing, &m) {
-			a := &attempt{caller: c, cmd: cmd, ballot: ballot{holder: holder{id{began, rand.Uint64()}, string(call.Key)}}}
+			a := &attempt{caller: c, cmd: cmd, ballot: ballot{holder: holder{newID(c.request.began), string(call.Key)}}}
 			reply, err = a.run(&m)
 			a.end(err)
 		}
@@ -44,6 +52,23 @@ func (p *Protocol) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte,
 	}
 }
 
+// DoFirst runs a command that changes one row of a column in its home, before all attempts that wait to lock
+// that row. It ends no intent, so it never waits for another range.
+func (p *Protocol) DoFirst(ctx context.Context, call store.Call, cmd []byte, col store.Col) ([]byte, error) {
+	c := &caller{ctx: ctx, p: p, call: call, request: newID(0), urgent: col}
+	defer c.releaseTurn()
+	for {
+		reply, err := call.Send(ctx, call.Key, cmd)
+		var l locked
+		if !details(err, reasonLocked, &l) {
+			return reply, err
+		}
+		if err := c.await(&l); err != nil {
+			return nil, err
+		}
+	}
+}
+
 // attempt is one try to commit a command with rows of other ranges.
 type attempt struct {
 	*caller
@@ -54,6 +79,7 @@ type attempt struct {
 	asked  []span // the locks that it may have
 	staged uint32 // how many parts it may have staged
 	sent   bool   // a commit may be on its way
+	timed  bool   // first was taken after the last read
 }
 
 func (a *attempt) run(m *missing) ([]byte, error) {
@@ -94,25 +120,54 @@ func (a *attempt) gather(r *rehearsal, m *missing) error {
 		if err != nil {
 			return err
 		}
-		var locks, reads []span
-		for _, s := range append(needs, sure...) {
-			if !a.p.allows(a.locks, s) {
-				locks = append(locks, a.p.lockFor(s))
-			}
-			if !s.write {
-				reads = append(reads, a.pages.unknown(s)...)
-			}
-		}
-		if len(locks)+len(reads) == 0 {
-			return nil
-		}
-		if err := a.lock(joined(locks)); err != nil {
-			return err
-		}
-		if err := a.fetch(&a.pages, askRows{spans: reads}); err != nil {
+		done, err := a.acquire(append(needs, sure...))
+		if done || err != nil {
 			return err
 		}
 	}
+}
+
+// acquire takes a step in locking and reading spans. It reports whether the attempt had them all before.
+func (a *attempt) acquire(needs []span) (done bool, err error) {
+	var locks, reads []span
+	needsTime := false
+	for _, s := range needs {
+		switch {
+		case a.p.allows(a.locks, s):
+		case s.col != a.p.Unlocked || s.hi != after(s.lo):
+			locks = append(locks, a.p.lockFor(s))
+		case !s.write:
+			needsTime = true
+		case a.timed:
+			locks = append(locks, s)
+		default: // the write may come from comparing the row with another group's time, or with an earlier one
+			return false, a.readTime()
+		}
+		if !s.write {
+			reads = append(reads, a.pages.unknown(s)...)
+		}
+	}
+	if len(locks)+len(reads) == 0 {
+		if needsTime && a.first == 0 {
+			return false, a.readTime()
+		}
+		return true, nil
+	}
+	if err := a.lock(joined(locks)); err != nil {
+		return false, err
+	}
+	reads = append(reads, a.pages.drop(a.p.Unlocked)...)
+	a.timed = false
+	return false, a.fetch(&a.pages, askRows{spans: joined(reads)})
+}
+
+// readTime takes the time of the first range, with a prepare that locks nothing.
+func (a *attempt) readTime() error {
+	var r reached
+	err := a.do(string(a.p.FirstKey), opPrepare, &prepare{holder: a.holder}, &r)
+	a.first = r.at
+	a.timed = true
+	return err
 }
 
 // lock takes locks, range by range.

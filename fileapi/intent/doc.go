@@ -18,7 +18,11 @@
 // # Conflicts
 //
 // A request that meets a lock fails without effect, and its node repeats it. Of two coordinators that hold locks the
-// older waits and the younger starts again, so there is no deadlock and each comes first in the end.
+// older waits and the younger starts again, so there is no deadlock.
+//
+// Locks that overlap in time could keep a request out for ever. So one that has waited for a second and meets the lock of a
+// younger one reserves that key: until it ends, no younger attempt gets a lock there. The reservation of a node that has
+// died expires. Rows whose writers must not wait for readers at all are in [Protocol.Unlocked].
 //
 // # Crashes
 //

@@ -18,12 +18,14 @@ func allFormats(t require.TestingT) []wiretest.Format {
 		opCommit: &commit{ballot{who, 3}, 1, 2, encode(&loan{locks, rows, 300}), []byte("command")},
 		opAbort:  &abort{who}, opFinish: &finish{who.id, changes, true}, opForget: &forget{who},
 		queryRange: &askRange{true}, queryRows: &askRows{locks, 16, true}, queryDecision: &askDecision{who, 300},
+		opReserve:     &reserve{who.id, locks},
 		queryWithRows: &withRows{rows, []byte("query")},
 	}
 	require.Len(t, samples, len(commands.Kinds)+len(queries.Kinds), "a sample of each")
 	all := append(wiretest.Messages(&commands, samples, open, message), wiretest.Messages(&queries, samples, open, message)...)
 	return append(all,
 		wiretest.Row[wirer]("intents", &intents{{who, locks}}, encode, decode),
+		wiretest.Row[wirer]("reservations", &reservations{{who.id, locks, 300}}, encode, decode),
 		wiretest.Row[wirer]("fence", &fence{300, []id{who.id}}, encode, decode),
 		wiretest.Row[wirer]("decision", &decision{locks, changes}, encode, decode))
 }

@@ -152,9 +152,13 @@ func (x *prepare) apply(p *Protocol, tx store.Txn, at store.Time) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
+	reserved, err := p.reservations(tx, at)
+	if err != nil {
+		return nil, err
+	}
 	locks, _ := divide(x.locks, rangeOf(tx))
 	for _, s := range locks {
-		if err := p.check(l, x.id, s); err != nil {
+		if err := cmp.Or(reserved.check(x.id, s), p.check(l, x.id, s)); err != nil {
 			return encode(&reached{rangeOf(tx), at, store.AppendError(nil, err)}), nil
 		}
 	}
@@ -239,5 +243,9 @@ func (p *Protocol) Merge(tx store.Txn, at []byte) error {
 	p.putIntents(tx, p.rangeKey(tx), all)
 	tx.Delete(p.Intents, at, fenceSuffix)
 	tx.Put(p.Intents, p.rangeKey(tx), fenceSuffix, encode(merged))
-	return nil
+	_, reserved, err := tx.Get(p.Intents, at, reservationsSuffix)
+	if reserved { // otherwise it writes exactly what earlier releases do
+		tx.Delete(p.Intents, at, reservationsSuffix)
+	}
+	return err
 }

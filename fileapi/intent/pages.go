@@ -151,3 +151,14 @@ func (c *cursor) Close() error {
 	}
 	return c.err
 }
+
+// drop removes the pages of a column, and returns their spans.
+func (ps *pages) drop(col store.Col) (spans []span) {
+	for _, p := range *ps {
+		if p.col == col {
+			spans = append(spans, p.span)
+		}
+	}
+	*ps = slices.DeleteFunc(*ps, func(p page) bool { return p.col == col })
+	return spans
+}

@@ -1,6 +1,7 @@
 package intent
 
 import (
+	"context"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/wire"
@@ -17,6 +18,10 @@ type Protocol struct {
 	Own func(store.Col) bool
 	// Timed reports whether a column's suffixes depend on the time, so that a rehearsal cannot tell them.
 	Timed func(store.Col) bool
+	// Unlocked is a column under FirstKey whose single rows are read without a lock, so that readers never delay
+	// a writer. A command sees such a row as it was at some time after it took its last lock. It must be
+	// correct with that unless it also writes the row, which locks it as usual.
+	Unlocked store.Col
 
 	// Run applies a command of the machine, and Answer answers a query.
 	Run    func(t *Txn, at store.Time, cmd []byte) ([]byte, error)
@@ -25,6 +30,8 @@ type Protocol struct {
 	Write func(tx store.Txn, col store.Col, key, suffix, value []byte) error
 	// Dangling reports whether a query's error may come from seeing two ranges at different instants.
 	Dangling func(error) bool
+	// Waiting runs beside a command that has met a lock. It must return when ctx ends, which it does with the command.
+	Waiting func(ctx context.Context, call store.Call, cmd []byte)
 
 	// Patience is how long a request waits for an intent before it ends that.
 	Patience time.Duration
@@ -63,6 +70,7 @@ const (
 	opAbort   opcode = 4
 	opFinish  opcode = 5
 	opForget  opcode = 6
+	opReserve opcode = 7
 
 	queryRange    opcode = 128
 	queryRows     opcode = 129
@@ -89,6 +97,7 @@ var commands = wire.Table[opcode, command]{
 		opAbort:   {Name: "abort intent", Make: func() command { return &abort{} }},
 		opFinish:  {Name: "finish intent", Make: func() command { return &finish{} }},
 		opForget:  {Name: "forget intent", Make: func() command { return &forget{} }},
+		opReserve: {Name: "reserve rows", Make: func() command { return &reserve{} }},
 	},
 }
 

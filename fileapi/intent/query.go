@@ -21,7 +21,8 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 	if !store.Is(err, store.KindConflict) {
 		return reply, err
 	}
-	c := &caller{ctx: ctx, p: p, call: call}
+	c := p.newCaller(ctx, call)
+	defer c.releaseTurn()
 	var needs []span
 	for round, doubted := 0, 0; ; {
 		var m missing

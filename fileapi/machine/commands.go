@@ -60,6 +60,7 @@ const (
 	opLinkUnnamed opcode = 41
 	opKeepAlive   opcode = 42
 	opProtect     opcode = 43
+	opTouch       opcode = 44
 
 	opOpenSession  opcode = 48
 	opRenew        opcode = 49
@@ -215,6 +216,7 @@ var commands = wire.Table[opcode, command]{
 		opRenew:        {Name: "renew session", Frees: true, Make: func() command { return &Renew{} }},
 		opKeepAlive:    {Name: "renew session", Frees: true, Make: func() command { return &KeepAlive{} }},
 		opProtect:      {Name: "renew session", Frees: true, Make: func() command { return &Protect{} }},
+		opTouch:        {Name: "touch session", Frees: true, Make: func() command { return &touch{} }},
 		opCloseSession: {Name: "close session", Frees: true, Make: func() command { return &CloseSession{} }},
 		opAnnounce:     {Name: "announce open files", Frees: true, Make: func() command { return &Announce{} }},
 		opReap:         {Name: "reap", Frees: true, Make: func() command { return &reap{} }},
@@ -308,7 +310,7 @@ var administrative = []opcode{
 	opFollow, opNext, opMakeReplica, opAttend, opReceive, opReveal, opRelease, opSpend,
 	opSetRules, opPass, opMoveChunk, opSettle,
 	opClaimCompaction, opIndexBlobs, opSweep, opDropCandidates, opRelocate,
-	opDivide, opSurvey, opTidy, opConclude,
+	opDivide, opSurvey, opTidy, opConclude, opTouch,
 }
 
 // Administrative reports whether a command is for those who run the cluster. Whoever
@@ -329,13 +331,13 @@ var _ version.Gated = (*Machine)(nil)
 
 // Requires implements [version.Gated].
 func (*Machine) Requires(cmd []byte) version.Cluster {
-	if needsUpgradedRemovals(cmd) {
+	if needsUpgradedRemovals(cmd) || intent.Reserves(cmd) {
 		return version.V4
 	}
 	if _, op := open(cmd); op == opMakeUnnamed || op == opLinkUnnamed || op == opKeepAlive || op >= opDivide || intent.Owns(cmd) {
 		return version.V3
 	}
-	if _, op := open(cmd); op == opProtect {
+	if _, op := open(cmd); op == opProtect || op == opTouch {
 		return version.V4
 	}
 	return 0

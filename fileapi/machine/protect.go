@@ -59,7 +59,7 @@ func (x *Protect) apply(c *change) (wirer, error) {
 			c.putSession(x.Replaces, old)
 		}
 	}
-	return out, c.eachHeldAtRoot(x.Session, heldRecall, func(k heldKind, _ Ino) (bool, error) {
+	return out, c.ignoringLocks(Root).eachHeldAtRoot(x.Session, heldRecall, func(k heldKind, _ Ino) (bool, error) {
 		out.Recalled = k == heldRecall
 		return true, nil
 	})

@@ -19,6 +19,10 @@ var protocol = &intent.Protocol{
 	Run:   runInRanges, Answer: answerInRanges, Write: arrive,
 	Dangling: func(err error) bool { return store.ReasonOf(err) == ReasonStale || store.Is(err, store.KindCorrupt) },
 	Patience: 3 * time.Second,
+	// A command that takes an ended session for alive only waits for it. One that copies a session's
+	// row locks the list of its copies first, without which the session cannot end.
+	Unlocked: colSession,
+	Waiting:  touchWhileWaiting,
 }
 
 // ofInode reports whether a column's rows belong to the inode of their key.
@@ -71,6 +75,14 @@ func arrive(tx store.Txn, col store.Col, key, suffix, value []byte) error {
 
 // local reports whether an inode's rows are in the range in which the request runs.
 func (v view) local(n Ino) bool { return v.ranges == nil || v.ranges.Local(n.Key()) }
+
+// ignoringLocks returns a view for hints about the rows of an inode. In its range it waits for no intent.
+func (v view) ignoringLocks(n Ino) view {
+	if v.ranges == nil || !v.local(n) {
+		return v
+	}
+	return view{rd: v.ranges.Reader, layout: v.layout}
+}
 
 // ref takes in a new blob. Only the group that has its key can order that against the orphan scan.
 func (c *change) ref(home Ino, blob store.BlobID) error {
@@ -160,6 +172,9 @@ func (*Machine) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte, er
 		return call.Send(ctx, call.Key, cmd)
 	}
 	c, op := open(cmd)
+	if op == opTouch {
+		return protocol.DoFirst(ctx, call, cmd, colSession)
+	}
 	if call.Key = homeKey(call.Key); (op == opBatch || op == opCommit) && inoOf(call.Key) == Root { // as older mounts send all
 		if _, x, err := commands.Read(c, op); err == nil {
 			call.Key = homeKey(x.(interface{ home() Ino }).home().Key())

@@ -34,6 +34,8 @@ type rangeHost struct {
 	steps int                      // of the intent protocol
 	step  func(n int) error        // may be nil; with an error the coordinator is dead
 	asked func()                   // before each query; may be nil
+	// sending is called before any command is sent, and may be nil.
+	sending func(ctx context.Context, key, cmd []byte) error
 }
 
 func (h *rangeHost) Ask(ctx context.Context, call store.Call, query []byte) ([]byte, error) {
@@ -53,6 +55,14 @@ func (h *rangeHost) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, erro
 func (h *rangeHost) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte, error) {
 	send := call.Send
 	call.Send = func(ctx context.Context, key, msg []byte) ([]byte, error) {
+		h.mu.Lock()
+		sending := h.sending
+		h.mu.Unlock()
+		if sending != nil {
+			if err := sending(ctx, key, msg); err != nil {
+				return nil, err
+			}
+		}
 		if intent.Owns(msg) {
 			h.mu.Lock()
 			h.steps++

@@ -64,7 +64,7 @@ func (c *change) admit(x command) error {
 	switch x.(type) {
 	case *Attend, *Receive, *Reveal, *Release, *MakeReplica:
 	case *ClaimCompaction, *indexBlobs, *DropCandidates, *Relocate, *Discard: // they change no file
-	case *OpenSession, *Renew, *KeepAlive, *Protect, *Report, *CloseSession, *Announce, *SetLock, *Lease, *Yield, *Format, *SetUserLimit, *DeleteSnapshot, *Spend, *reap, *sweep:
+	case *OpenSession, *Renew, *KeepAlive, *Protect, *touch, *Report, *CloseSession, *Announce, *SetLock, *Lease, *Yield, *Format, *SetUserLimit, *DeleteSnapshot, *Spend, *reap, *sweep:
 		c.view = c.as(s.base)
 	default:
 		return hinted(refuse(store.KindDenied, ReasonReadOnly, "a replica of another filesystem"),

@@ -15,7 +15,7 @@ func TestCommandsThatNeedV3(t *testing.T) {
 		switch op {
 		case opMakeUnnamed, opLinkUnnamed, opKeepAlive, opDivide, opReserveIn, opSurvey, opTidy, opConclude:
 			want = version.V3
-		case opProtect, opUpgradeRemovals, opRestoreName, opCopyDirectory:
+		case opProtect, opTouch, opUpgradeRemovals, opRestoreName, opCopyDirectory:
 			want = version.V4
 		}
 		require.Equal(t, want, New().Requires(message(op, samples[op])), commands.Kinds[op].Name)

@@ -38,7 +38,15 @@ func (s *session) stir() {
 func (s *session) keepAlive(ctx context.Context, x machine.Renew, former machine.SessionID) (*machine.Protected, error) {
 	idle := !s.rest.stirred.Swap(false) && !s.fs.leases.any() && s.fs.locks.none()
 	s.rest.asleep.Store(false)
-	r, err := s.sendRenewal(ctx, &machine.Protect{KeepAlive: machine.KeepAlive{Renew: x, Idle: idle}, Replaces: former})
+	var r *machine.Protected
+	began := time.Now()
+	err := s.renewDuring(ctx, x.Session, func(ctx context.Context, _ machine.SessionID) (err error) { // the first Protect needs other ranges
+		r, err = s.sendRenewal(ctx, &machine.Protect{KeepAlive: machine.KeepAlive{Renew: x, Idle: idle}, Replaces: former})
+		return err
+	})
+	if err == nil && time.Since(began) >= s.fs.cfg.Lease/6 { // a plain renewal may have ended the rest
+		r.Rest = 0
+	}
 	if err == nil && r.Rest > 0 {
 		if s.rest.asleep.Store(true); s.rest.stirred.Load() {
 			s.stir()

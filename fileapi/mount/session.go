@@ -76,7 +76,9 @@ func (s *session) note(was, number machine.SessionID, began time.Time, now store
 	}
 	s.number, s.said = number, now
 	s.recordLocked()
-	s.until = began.Add(s.fs.cfg.Lease)
+	if until := began.Add(s.fs.cfg.Lease); was != number || until.After(s.until) { // renewals can overtake each other
+		s.until = until
+	}
 	s.clock.observe(began, now.Std().UnixNano())
 	close(s.renewed)
 	s.renewed = make(chan struct{})

@@ -1,0 +1,148 @@
+package intent
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/wire"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	// reservationTime is how long a reservation counts unless it is repeated, in milliseconds of group time.
+	reservationTime = 9000
+	// reserveEvery is how long a request waits before it reserves, and before it repeats that.
+	reserveEvery = time.Second
+	// anyColumn stands in a reservation for all columns.
+	anyColumn store.Col = 0
+)
+
+// reservation keeps younger attempts from locking the rows that a request waits for. It only decides who
+// comes first, so losing one, as in a split or a merge, is safe.
+type reservation struct {
+	id    id
+	spans []span
+	at    store.Time
+}
+
+// reservations is the row of [Protocol.Intents] with reservationsSuffix. It needs cluster version 4.
+//
+// Format 1: u8 format | uvarint reservations, each uvarint began, u64 random, uvarint spans, uvarint ms.
+type reservations []reservation
+
+var reservationsSuffix = []byte{2}
+
+func (l *reservations) wire(c *wire.Coder) {
+	wire.List(c, (*[]reservation)(l), maxList, func(r *reservation) {
+		r.id.wire(c)
+		wireSpans(c, &r.spans)
+		wire.Uvarint(c, &r.at)
+	})
+}
+
+// reservations returns those of a range that count at a time.
+func (p *Protocol) reservations(rd store.Reader, at store.Time) (reservations, error) {
+	var l reservations
+	_, err := load(rd, p.Intents, p.rangeKey(rd), reservationsSuffix, &l)
+	expired := func(r reservation) bool { return at < r.at || at >= r.at+reservationTime }
+	return slices.DeleteFunc(l, expired), err
+}
+
+// check returns an error if a request older than self has reserved a part of a lock.
+func (l reservations) check(self id, lock span) error {
+	for _, r := range l {
+		for _, s := range r.spans {
+			if r.id.began < self.began && s.overlaps(lock.interval) && (s.col == anyColumn || s.col == lock.col) {
+				return conflict(reasonLocked, &locked{holder{id{began: r.id.began}, bottom}, s.lo})
+			}
+		}
+	}
+	return nil
+}
+
+// reserved reports whether a request met a reservation, and so there is no intent that it could end.
+func (l *locked) reserved() bool { return l.id.random == 0 }
+
+// newID returns an id that [locked.reserved] does not take for a reservation.
+func newID(began store.Time) id { return id{began, rand.Uint64() | 1} }
+
+// reserve replaces a request's reservation in a range. Without spans it removes that.
+type reserve struct {
+	id    id
+	spans []span
+}
+
+func (x *reserve) wire(c *wire.Coder) {
+	x.id.wire(c)
+	wireSpans(c, &x.spans)
+}
+
+func (x *reserve) apply(p *Protocol, tx store.Txn, at store.Time) ([]byte, error) {
+	l, err := p.reservations(tx, at)
+	if err != nil {
+		return nil, err
+	}
+	l = slices.DeleteFunc(l, func(r reservation) bool { return r.id == x.id })
+	if spans, _ := divide(x.spans, rangeOf(tx)); len(spans) > 0 {
+		l = append(l, reservation{x.id, spans, at})
+	}
+	if len(l) == 0 {
+		tx.Delete(p.Intents, p.rangeKey(tx), reservationsSuffix)
+	} else {
+		tx.Put(p.Intents, p.rangeKey(tx), reservationsSuffix, encode(&l))
+	}
+	return encode(&reached{rangeOf(tx), at, nil}), nil
+}
+
+// Reserves reports whether a command is a reservation, which needs cluster version 4.
+func Reserves(cmd []byte) bool {
+	if !Owns(cmd) {
+		return false
+	}
+	_, op := open(cmd)
+	return op == opReserve
+}
+
+// keepTurn reserves the key of a lock that has overtaken the request, and repeats the earlier reservations.
+// An older lock is no reason: its home may be unavailable, and a reservation would make others wait for that too.
+func (c *caller) keepTurn(l *locked) {
+	if time.Now().Before(c.reserveAt) {
+		return
+	}
+	switch {
+	case c.urgent != 0:
+		c.reserved = []span{point(c.urgent, l.address)}
+	case !l.reserved() && l.id.began > c.request.began:
+		key := interval{l.address[:KeySize], nextKey(l.address)}
+		c.reserved = joined(append(c.reserved, span{col: anyColumn, interval: key}))
+	}
+	if len(c.reserved) > 0 {
+		c.sendReservation(&reserve{c.request, c.reserved})
+		c.reserveAt = time.Now().Add(reserveEvery)
+	}
+}
+
+// releaseTurn removes the reservations of a request that has ended.
+func (c *caller) releaseTurn() {
+	if len(c.reserved) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), cleanupTime)
+	defer cancel()
+	c.ctx = ctx
+	c.sendReservation(&reserve{id: c.request})
+}
+
+// sendReservation sends x to the ranges of c.reserved. It ignores errors, such as that of an older cluster
+// version: the request can succeed without a reservation, and one that is left expires.
+func (c *caller) sendReservation(x *reserve) {
+	for spans := c.reserved; len(spans) > 0; {
+		var r reached
+		if c.do(spans[0].lo, opReserve, x, &r) != nil {
+			return
+		}
+		_, spans = divide(spans, r.interval)
+	}
+}
