@@ -14,6 +14,7 @@
 //	volume          reads, writes and flushes a volume at its owner
 //	volume/wal      the replicated write-ahead log of one volume, and its recovery
 //	volume/overlay  the in-memory index of writes that are not flushed yet
+//	volume/guestfs  recognizes the journal and metadata writes of ext4 and XFS, for a full cluster
 //	crypt           encryption at rest
 //	qos             the IOPS and throughput limits of volume types
 //

@@ -20,7 +20,7 @@ type format struct {
 	size    func(head []byte) int64
 	mkfs    []string // without the device
 	grow    func(device, dir string) []string
-	options []string // of mount
+	options []string // of mount; those of a claim follow, and override them
 }
 
 var formats = map[string]*format{
@@ -32,8 +32,9 @@ var formats = map[string]*format{
 			}
 			return (int64(le.Uint32(super[0x150:]))<<32 | int64(le.Uint32(super[4:]))) << (10 + le.Uint32(super[0x18:]))
 		},
-		mkfs: []string{"mkfs.ext4", "-q", "-F", "-m", "0", "-b", "4096", "-E", "nodiscard,lazy_journal_init"},
-		grow: func(device, _ string) []string { return []string{"resize2fs", device} },
+		mkfs:    []string{"mkfs.ext4", "-q", "-F", "-m", "0", "-b", "4096", "-E", "nodiscard,lazy_journal_init"},
+		grow:    func(device, _ string) []string { return []string{"resize2fs", device} },
+		options: []string{"discard"},
 	},
 	"xfs": {
 		size: func(head []byte) int64 {
@@ -44,7 +45,7 @@ var formats = map[string]*format{
 		},
 		mkfs:    []string{"mkfs.xfs", "-q", "-f", "-K"},
 		grow:    func(_, dir string) []string { return []string{"xfs_growfs", "-d", dir} },
-		options: []string{"nouuid"}, // a clone has the UUID of its source
+		options: []string{"discard", "nouuid"}, // a clone has the UUID of its source
 	},
 }
 

@@ -22,6 +22,8 @@ type Cache struct {
 	rows  [shards]*sieve[rowKey, *chunk]
 	dirty *pool
 	ids   atomic.Uint64
+
+	reserve reserveUsage
 }
 
 // pageKey names a page of a blob. Neither ever changes, so pages need no care when

@@ -117,7 +117,12 @@ type copier struct {
 	from  map[store.BlobID]store.Ref
 	// copied, if set, is given each copy after the rows were told of it.
 	copied func(context.Context, store.Placed)
+	// freed counts the dead pages of the sparse blobs that were taken. No more are taken once it
+	// reaches enough, unless that is 0.
+	freed, enough int
 }
+
+func (c *copier) hasEnough() bool { return c.enough > 0 && c.freed >= c.enough }
 
 // chunk adds the pages of a chunk.
 func (c *copier) chunk(ctx context.Context, number uint32) error {
@@ -150,6 +155,14 @@ func (c *copier) sparseBelow(ctx context.Context, percent int) error {
 			return err
 		}
 		for _, b := range p.Blobs {
+			if c.hasEnough() {
+				return c.finish(ctx)
+			}
+			dead := int(b.Ref.Len) / c.pages.Size(1)
+			for _, m := range b.Pages {
+				dead -= m.Pages
+			}
+			c.freed += dead
 			if err := c.add(ctx, b.Ref, b.Pages); err != nil {
 				return err
 			}

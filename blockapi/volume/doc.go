@@ -59,6 +59,11 @@
 // is gone, the flush keeps what it has made, and the holes of later trims are applied ahead
 // of it. Without room for a journal, a request is acknowledged by its flush.
 //
+// Some writes are admitted to the reserve as well, so that a filesystem can mount and delete:
+// its journal and metadata (package guestfs), overwrites, and a few small writes. Each
+// [purpose] leaves a part of the reserve to the next, and each volume has a share
+// ([reserveUsage]). An owner in another process counts the share anew; the parts still hold.
+//
 // # Goroutines and locks
 //
 // image.mu guards the layers and all that the flush changes. It is held for microseconds,

@@ -3,7 +3,6 @@ package volume
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
@@ -26,64 +25,9 @@ const (
 	tightPercent = 85
 )
 
-// admission is the state by which a volume copes with a lack of space.
-type admission struct {
-	inFlight atomic.Int64 // bytes of the admitted writes that have not returned
-
-	compact   chan struct{} // wakes the compactor
-	tight     atomic.Uint64 // one more than the flush count at which a write asked for compaction
-	compacted atomic.Uint64 // the same, of the last request that was carried out
-}
-
 // pageBytes returns the size of the pages that a write touches.
 func pageBytes(off, n int64) int64 {
 	return ((off+n+machine.PageSize-1)/machine.PageSize - off/machine.PageSize) * machine.PageSize
-}
-
-// admit returns when the cluster has room for a write of n bytes, which it adds to
-// space.inFlight. An acknowledged write must be flushable, so this is where a volume runs
-// out of space. While anything may still free space, the write waits; then the error is
-// [store.KindNoSpace].
-func (v *Volume) admit(ctx context.Context, n int64) error {
-	s := capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached)
-	for {
-		others := v.space.inFlight.Add(n) - n
-		if !s.Known || uint64(dirtyFactor*v.cache.dirty.used.Load()+others+n+copyRoom) <= s.Writable {
-			return nil
-		}
-		v.mu.Lock()
-		full, flushes := v.flush.full != nil, v.flush.count
-		buffered := v.log.Last() > v.flush.done
-		v.mu.Unlock()
-		need, compacted := n, v.space.compacted.Load() > flushes
-		if !compacted {
-			need += copyRoom
-		}
-		if !full && !buffered && uint64(others+need) <= s.Writable {
-			return nil // the buffers of other volumes fit into the reserve
-		}
-		v.space.inFlight.Add(-n)
-		switch {
-		case !full && (buffered || others > 0 && uint64(need) <= s.Writable):
-			v.urge() // overwritten blobs are freed by the flush
-		case !full && !compacted:
-			v.space.tight.Store(flushes + 1)
-			v.wakeCompactor()
-		default:
-			s = capacity.Of(ctx, v.cfg.Store, v.family, capacity.Current)
-			if s.Known && s.Reclaimable == 0 && (full || s.Writable < uint64(n)) && ctx.Err() == nil {
-				return v.noSpace()
-			}
-		}
-		select {
-		case <-time.After(spaceRetry):
-		case <-v.lost:
-			return v.served()
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		s = capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached)
-	}
 }
 
 func (v *Volume) noSpace() error {
@@ -108,14 +52,40 @@ func (v *Volume) wakeCompactor() {
 // compactForSpace copies the family's sparse blobs without waiting for the next regular
 // compaction. It keeps no blob from being reclaimed: one that dies needs no copy.
 func (v *Volume) compactForSpace(ctx context.Context) error {
-	asked, percent := v.space.tight.Load(), sparsePercent
+	tight, thorough := v.space.tight.asked.Load(), v.space.thorough.asked.Load()
+	s := capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached)
+	percent := sparsePercent
 	// Copies need room too, so they begin before the last of it is gone.
-	if asked > v.space.compacted.Load() || capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached).Writable < flushBytes {
+	if tight > v.space.tight.done.Load() || s.Writable < flushBytes {
 		percent = tightPercent
 	}
-	defer v.space.compacted.Store(asked)
 	c := copier{image: &v.image, from: make(map[store.BlobID]store.Ref), copied: v.discardIfUnused}
-	for c.limit = v.pages.Most(); ; c.limit /= 2 { // a smaller copy may still fit
+	err := c.sparseThatFit(ctx, percent)
+	v.space.tight.done.Store(tight)
+	if thorough <= v.space.thorough.done.Load() {
+		return err
+	}
+	// Dense blobs are expensive to copy, so this stops when waiting writes have room.
+	c.enough = int(s.Reserve/4/machine.PageSize) + 1
+	for _, percent := range []int{90, 95, 100} {
+		if err == nil {
+			err = c.sparseThatFit(ctx, percent)
+		}
+	}
+	switch {
+	case err == nil && c.hasEnough(), store.Is(err, store.KindUnavailable), store.Is(err, store.KindTimeout):
+		v.space.thorough.asked.Store(0) // there may be more; a write that still waits asks again
+	default:
+		v.space.thorough.done.Store(thorough)
+	}
+	return err
+}
+
+// sparseThatFit is sparseBelow with smaller copies if large ones find no space.
+func (c *copier) sparseThatFit(ctx context.Context, percent int) error {
+	freed := c.freed
+	for c.limit = c.pages.Most(); ; c.limit /= 2 {
+		c.freed = freed
 		if err := c.sparseBelow(ctx, percent); !store.Is(err, store.KindNoSpace) || c.limit <= machine.ChunkPages/4 {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/crypt"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volume/guestfs"
 	"github.com/cairn-storage/cairn/blockapi/volume/wal"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -101,6 +102,8 @@ func newVolume(cfg Config, family store.NS, b machine.Branch) *Volume {
 	v.lag = newMemory(maxLag, nil, v.lost)
 	v.flush.moved, v.flush.busy = make(chan struct{}), make(map[uint32]struct{})
 	v.direct.wanted, v.space.compact = make(chan struct{}, 1), make(chan struct{}, 1)
+	v.space.layout = newMemo[guestfs.Layout]()
+	v.space.retained = newMemo[int64]()
 	v.ctx, v.cancel = context.WithCancel(context.Background())
 	v.stalled = make(chan struct{}, 1)
 	return v

@@ -20,15 +20,19 @@ func (v *Volume) Write(ctx context.Context, p []byte, off int64, fua bool) error
 		defer arena.Put(p)
 		return &Unwritten{err, bytes.Clone(p)}
 	}
-	need := pageBytes(off, int64(len(p)))
-	if err := v.admit(ctx, need); err != nil {
+	inReserve, err := v.admit(ctx, p, off)
+	if err != nil {
 		defer arena.Put(p)
 		if lost := v.served(); lost != nil {
 			return &Unwritten{lost, bytes.Clone(p)}
 		}
 		return err
 	}
-	defer v.space.inFlight.Add(-need)
+	defer v.space.inFlight.Add(-pageBytes(off, int64(len(p))))
+	defer v.space.noteChange(off)
+	if inReserve { // only a flush may store it
+		return v.put(ctx, wal.Bytes(off, p, nil, v.freed), fua)
+	}
 	if len(p) >= directBytes {
 		v.direct.writers.Add(1)
 		defer v.direct.writers.Add(-1)
@@ -55,7 +59,9 @@ func (v *Volume) Zero(ctx context.Context, off, n int64, how nbd.ZeroMode) error
 	}
 	if v.short(ctx) {
 		defer v.urge() // it is the flush that frees the pages
+		defer v.space.endShortfall()
 	}
+	defer v.space.noteChange(off)
 	return v.put(ctx, wal.Zeroes(off, n, v.freed), how.FUA)
 }
 

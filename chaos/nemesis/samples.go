@@ -45,14 +45,20 @@ func (f *Fault) fileSample(mount string) sample {
 // volumeSampleSize is so large that a few writes use up what a journal has allocated in advance.
 const volumeSampleSize = 4 << 20
 
-// volumeSample creates a volume. Every attempt opens it anew; remove trims it first.
+// volumeSample creates a volume. Every attempt opens it anew; remove trims it first. A full
+// cluster accepts overwrites, so each write that follows a successful one goes to new pages.
 func (f *Fault) volumeSample(ctx context.Context) (sample, error) {
 	name, trimmed := f.sampleName(), false
+	var written int64
 	return sample{
 		kind: "a volume",
 		write: func(ctx context.Context) error {
 			return f.withVolume(ctx, name, func(c *nbd.Client) error {
-				return c.Write(bytes.Repeat(workload.Sample(), volumeSampleSize/workload.SampleSize), 0, true)
+				err := c.Write(bytes.Repeat(workload.Sample(), volumeSampleSize/workload.SampleSize), written, true)
+				if err == nil {
+					written += volumeSampleSize
+				}
+				return err
 			})
 		},
 		read: func(ctx context.Context) error {
@@ -75,7 +81,7 @@ func (f *Fault) volumeSample(ctx context.Context) (sample, error) {
 			_, err := f.witness().Cairn(ctx, "volume", "delete", name, "--force")
 			return err
 		},
-	}, f.cairn(ctx, "volume", "create", name, "--size", "1GiB")
+	}, f.cairn(ctx, "volume", "create", name, "--size", "64GiB")
 }
 
 func (f *Fault) withVolume(ctx context.Context, name string, use func(*nbd.Client) error) error {

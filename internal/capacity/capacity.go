@@ -22,6 +22,10 @@ type Space struct {
 	Reclaimable uint64
 	// Short reports that some disk is close to its reserve.
 	Short bool
+	// WithReserve is Writable for puts that may use the reserve, and Reserve is how much they have
+	// left at the moment when the cluster becomes full. Both may be 0 while there is plenty of room,
+	// and are 0 before cluster version 4.
+	WithReserve, Reserve uint64
 }
 
 // Freshness says how old a measurement may be.

@@ -23,6 +23,8 @@ type Cluster struct {
 	Reports  map[placement.NodeID]*Report
 	// Beat returns the last heartbeat of a disk, or nil. It stands in for a missing report.
 	Beat func(placement.DiskID) *pb.DiskBeat
+	// WithReserve says that the reports have the figures of the reserve.
+	WithReserve bool
 }
 
 // Figure is the space of a cluster at one moment.
@@ -51,14 +53,28 @@ func Compute(c Cluster) Figure {
 	}
 	f.Writable, f.Known = c.writable(policy, disks)
 	if !f.Known && policy.YieldsToCopies() {
-		copies, _ := placement.Select(c.Policies, store.ClassStandard, 1)
-		f.Writable, f.Known = c.writable(copies, disks)
+		policy, _ = placement.Select(c.Policies, store.ClassStandard, 1)
+		f.Writable, f.Known = c.writable(policy, disks)
 	}
 	var all bool
 	if f.fullGroups, all = c.fullGroups(); all {
 		f.Space = withFullMetadata(f.Space)
 	}
+	if c.WithReserve && (f.Short || len(f.fullGroups) > 0) {
+		f.WithReserve, _ = c.writable(policy, withRooms(disks, func(s disk.Space) disk.Rooms { return s.WithReserve }))
+		f.Reserve, _ = c.writable(policy, withRooms(disks, func(s disk.Space) disk.Rooms { return s.Reserve }))
+	}
 	return f
+}
+
+// withRooms returns the disks as if clients had other rooms.
+func withRooms(disks map[placement.DiskID]disk.Space, pick func(disk.Space) disk.Rooms) map[placement.DiskID]disk.Space {
+	out := make(map[placement.DiskID]disk.Space, len(disks))
+	for id, s := range disks {
+		rooms := pick(s)
+		out[id] = disk.Space{Room: rooms.Disk, Filesystem: s.Filesystem, FilesystemRoom: rooms.Filesystem}
+	}
+	return out
 }
 
 // writable returns the payload that a policy still takes. known is false if none of its groups has

@@ -109,3 +109,15 @@ func TestOneFullDiskEndsItsGroups(t *testing.T) {
 	c.Beat = func(placement.DiskID) *pb.DiskBeat { return &pb.DiskBeat{Health: uint32(data.Full)} } // it is suspended
 	requireWritable(t, 0, c)
 }
+
+func TestTheReserveIsMeasured(t *testing.T) {
+	c := cluster(t, []uint64{0, 0, 0}, first)
+	for _, r := range c.Reports {
+		r.Disks[0].Space = disk.EstimateSpace(1000*mib, 40*mib)
+	}
+	require.Zero(t, Compute(c).Reserve, "before cluster version 4")
+	c.WithReserve = true
+	requireWritable(t, 0, c)
+	require.InDelta(t, 2*10*mib, Compute(c).WithReserve, 16)
+	require.InDelta(t, 2*(20*mib+min(disk.MaxShard, 10*mib)), Compute(c).Reserve, 16)
+}

@@ -14,7 +14,8 @@
 // outage is not a lack of space.
 //
 // `cairn status`, df on a mount, the admission of volume writes and the throttling
-// of puts all use this figure.
+// of puts all use this figure. When space is short, the same filling also measures
+// the reserve, and what is left of it.
 //
 // # Reads
 //

@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -99,7 +100,9 @@ func (m *Meter) Space(ctx context.Context, ns store.NS, f capacity.Freshness) ca
 		}
 	}
 	out := s.Space
-	out.Writable -= min(m.put.Load()-s.put, out.Writable)
+	stored := m.put.Load() - s.put
+	out.Writable -= min(stored, out.Writable)
+	out.WithReserve -= min(stored, out.WithReserve)
 	if len(s.fullGroups) > 0 {
 		ranges := m.view.Ranges(ns)
 		if len(ranges) > 0 && !slices.ContainsFunc(ranges, func(r *pb.RangeRow) bool { return !s.fullGroups[r.Group] }) {
@@ -155,11 +158,16 @@ func (m *Meter) survey() {
 	}
 	nodes := m.nodes()
 	s := &survey{began: time.Now(), put: m.put.Load(), maxAge: max(maxAge, agePerNode*time.Duration(len(nodes)))}
-	reports := Ask(m.life, m.fabric, nodes)
+	withReserve := m.view.Version() >= version.V4
+	method, fields := MethodSpace, (*Report).wire
+	if withReserve {
+		method, fields = MethodReserve, (*Report).wireWithReserve
+	}
+	reports := askAll(m.life, m.fabric, nodes, method, fields)
 	if topo, err := m.view.Topology(); err == nil { // else the figure is not known
 		s.Figure = Compute(Cluster{
 			Topology: topo, Policies: m.view.Policies(), PGs: m.view.PGs(), Groups: m.view.Groups(),
-			Reports: reports, Beat: m.live.Disk,
+			Reports: reports, Beat: m.live.Disk, WithReserve: withReserve,
 		})
 	}
 	m.last.Store(s)

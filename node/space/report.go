@@ -16,6 +16,8 @@ import (
 const (
 	MethodSpace fabric.Method = 0x0640
 	MethodReads fabric.Method = 0x0641
+	// MethodReserve is MethodSpace with the figures of the reserve. It needs cluster version 4.
+	MethodReserve fabric.Method = 0x0642
 )
 
 const (
@@ -54,6 +56,16 @@ func (r *Report) wire(c *wire.Coder) {
 	})
 }
 
+func (r *Report) wireWithReserve(c *wire.Coder) {
+	r.wire(c)
+	for i := range r.Disks {
+		for _, rooms := range []*disk.Rooms{&r.Disks[i].WithReserve, &r.Disks[i].Reserve} {
+			wire.Uvarint(c, &rooms.Disk)
+			wire.Uvarint(c, &rooms.Filesystem)
+		}
+	}
+}
+
 // NodeReads are the reads that run on one node.
 type NodeReads struct {
 	Oldest time.Duration  // how long the oldest wide read has run; 0 if there is none
@@ -69,6 +81,9 @@ func (r *NodeReads) wire(c *wire.Coder) {
 func Serve(f fabric.Fabric, space func() *Report, reads func() *NodeReads) {
 	f.Handle(MethodSpace, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
 		return reply(space().wire), nil
+	})
+	f.Handle(MethodReserve, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+		return reply(space().wireWithReserve), nil
 	})
 	f.Handle(MethodReads, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
 		return reply(reads().wire), nil

@@ -228,6 +228,26 @@ func TestAFullVolumeCanBeTrimmed(t *testing.T) {
 	}
 }
 
+// Objects fill the cluster, and a volume then overwrites three times what the reserve holds.
+func TestAFullClusterAcceptsOverwritesOfAVolume(t *testing.T) {
+	t.Parallel()
+	const size = 256 << 10
+	c, cl := smallCluster(t, testcluster.Options{DiskBytes: 48 * megabyte})
+	d := openNewVolume(t, c)
+	require.NoError(t, d.Write(t.Context(), numbered(0, 1, size), 0, true))
+	var err error
+	for i := 0; err == nil; i++ {
+		err = putFilled(cl, fmt.Sprint("k", i), size, 1)
+	}
+	requireInsufficientStorage(t, err)
+	reserve := capacity.Of(t.Context(), c.Node("a1").Store(), 0, capacity.Current).Reserve
+	require.Positive(t, reserve)
+	for n := range 3 * reserve / size {
+		require.NoError(t, d.Write(t.Context(), numbered(0, n+2, size), 0, true), "overwrite %d", n)
+	}
+	require.Equal(t, store.KindNoSpace, store.KindOf(d.Write(t.Context(), numbered(1, 1, megabyte), megabyte, true)))
+}
+
 func newFilesystem(t *testing.T, c *testcluster.Cluster) store.NS {
 	st := c.Node("a1").Store()
 	row, err := st.CreateName(t.Context(), store.Name{Kind: store.NameFilesystem, Name: "fs", Owner: "o"})

@@ -40,6 +40,16 @@ type Space struct {
 	Short bool
 	// Compactable is what [Disk.Reclaim] would free. It is 0 unless the disk is Short.
 	Compactable uint64
+	// WithReserve is the room for writes that may use the reserve. Reserve is what they have left
+	// at the moment when Room becomes 0.
+	WithReserve, Reserve Rooms
+}
+
+// Rooms is a room of a disk, and the same for all disks on its filesystem together.
+type Rooms struct{ Disk, Filesystem uint64 }
+
+func roomsOf(disk, filesystem int64) Rooms {
+	return Rooms{uint64(max(disk, 0)), uint64(max(filesystem, 0))}
 }
 
 // EstimateSpace returns the space of a disk of which only capacity and free bytes are known.
@@ -49,9 +59,15 @@ func EstimateSpace(capacity, free int64) Space {
 
 func (r room) space() Space {
 	margin := r.capacity*reservePercent/100 + nextShard(r.capacity)
-	fsRoom := max(r.fsFree-max(margin, r.clientFloor()+nextShard(r.capacity)), 0)
-	own := min(max(r.free-margin, 0), fsRoom)
-	return Space{Room: uint64(own), FilesystemRoom: uint64(fsRoom), Short: own < r.capacity/100*shortPercent}
+	fsRoom := r.fsFree - max(margin, r.clientFloor()+nextShard(r.capacity))
+	own := min(r.free-margin, fsRoom) // negative inside the reserve
+	kept := r.capacity * privilegedPercent / 100
+	fsPrivileged := r.fsFree - max(kept, r.floor/2)
+	ownPrivileged := min(r.free-kept, fsPrivileged)
+	return Space{
+		Room: uint64(max(own, 0)), FilesystemRoom: uint64(max(fsRoom, 0)), Short: max(own, 0) < r.capacity/100*shortPercent,
+		WithReserve: roomsOf(ownPrivileged, fsPrivileged), Reserve: roomsOf(ownPrivileged-own, fsPrivileged-own),
+	}
 }
 
 // Space measures the disk. One that cannot be measured has no room.

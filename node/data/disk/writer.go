@@ -202,11 +202,20 @@ func (w *writer) makeRoom(r *write) error {
 		w.placed -= r.size()
 		return err
 	}
-	if w.seg != nil && (w.off == segmentHeader || alignUp(w.off, r.dataLen)+r.size() <= w.d.opts.SegmentBytes) {
+	if w.seg != nil && (w.off == segmentHeader || alignUp(w.off, r.dataLen)+r.size() <= w.segmentBytes(r)) {
 		return nil
 	}
 	w.commitRun()
 	return w.roll()
+}
+
+// segmentBytes returns the size at which r closes the active segment. Small dead shards keep their
+// space until their segment is closed, and a whole segment of them would take most of the reserve.
+func (w *writer) segmentBytes(r *write) int64 {
+	if r.priority == privileged && w.room.space().Room == 0 {
+		return w.d.opts.SegmentBytes / 32
+	}
+	return w.d.opts.SegmentBytes
 }
 
 // roll starts a new segment.
