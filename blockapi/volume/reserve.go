@@ -20,8 +20,13 @@ const (
 	journalWrite                 // likewise
 )
 
-// smallBytes is the most that a smallWrite adds.
-const smallBytes = 128 << 10
+const (
+	// smallBytes is the most that a smallWrite adds.
+	smallBytes = 128 << 10
+	// replayFactor is how much metadata the replay of a journal is taken to add for each of its
+	// bytes. XFS logs only a part of each inode.
+	replayFactor = 6
+)
 
 // demand is what a write asks of the reserve. All sizes are in bytes.
 type demand struct {
@@ -31,17 +36,18 @@ type demand struct {
 	// changes have a meaning. It is known only for data.
 	retained int64
 	reserve  int64 // the size of the whole reserve
+	replay   int64 // to leave for replaying the journal, after a journalWrite
 }
 
 func (d *demand) isData() bool { return d.purpose < metadataWrite }
 
 // share is how much the journal and the metadata of one volume may grow. A small reserve
 // serves fewer volumes, since a mount alone may take megabytes.
-func (d *demand) share() int64 { return max(d.reserve/16, min(d.reserve/3, 64<<20)) }
+func (d *demand) share() int64 { return max(d.reserve/8, min(d.reserve/2, 128<<20)) }
 
 // dataShare limits each of these for one volume: the growth by small writes, the growth of its
 // snapshots, and the data that is not flushed.
-func (d *demand) dataShare() int64 { return d.share() / 4 }
+func (d *demand) dataShare() int64 { return d.share() / 8 }
 
 // floor is the part of the reserve that the write must leave, however many volumes write.
 // Overwrites leave dead pages that only their own volume compacts, so a write stops
@@ -54,9 +60,9 @@ func (d *demand) floor(compacted bool) int64 {
 	case d.purpose == smallWrite:
 		return 3 * eighth
 	case d.purpose == overwrite, !compacted:
-		return 2 * eighth
+		return max(2*eighth, eighth+d.replay)
 	}
-	return eighth
+	return eighth + d.replay
 }
 
 // volumeKey names a volume among all families.
@@ -71,6 +77,8 @@ type usage struct {
 	metadata int64 // the journal included
 	// journalLimit is the value of metadata above which journal writes are rejected.
 	journalLimit int64
+	journal      int64 // its growth since the last rejection
+	credit       int64 // of metadata that replays may add without coming closer to journalLimit
 	retained     int64 // the lowest demand.retained so far
 }
 
@@ -82,7 +90,7 @@ func (u *usage) allows(d *demand) bool {
 	case metadataWrite:
 		return d.growth == 0 || u.metadata+d.growth <= d.share()
 	case journalWrite:
-		return u.metadata+d.growth <= u.journalLimit
+		return u.metadata+d.growth <= min(u.journalLimit, max(d.share(), u.metadata))
 	}
 	return false
 }
@@ -106,21 +114,25 @@ func (r *reserveUsage) ofLocked(k volumeKey, d *demand) *usage {
 		u = &usage{retained: math.MaxInt64}
 		r.volumes[k] = u
 	}
-	u.journalLimit = max(u.journalLimit, d.share()/4)
+	u.journalLimit = max(u.journalLimit, d.share()/6)
 	if d.purpose == smallWrite || d.purpose == overwrite {
 		u.retained = min(u.retained, d.retained)
 	}
 	return u
 }
 
-// allows reports whether a write is within its volume's share.
+// allows reports whether a write is within its volume's share, and sets d.replay.
 func (r *reserveUsage) allows(k volumeKey, d *demand) bool {
 	if d.purpose == bulkWrite {
 		return false
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.ofLocked(k, d).allows(d)
+	u := r.ofLocked(k, d)
+	if d.purpose == journalWrite {
+		d.replay = replayFactor * u.journal
+	}
+	return u.allows(d)
 }
 
 // take counts a write if it is within its volume's share, and reports whether it is.
@@ -133,15 +145,21 @@ func (r *reserveUsage) take(k volumeKey, d *demand) bool {
 		return false
 	case d.isData():
 		u.small += d.growth
+	case d.purpose == journalWrite:
+		u.metadata += d.growth
+		u.journal += d.growth
 	default:
 		u.metadata += d.growth
+		replayed := min(d.growth, u.credit)
+		u.credit -= replayed
+		u.journalLimit += replayed
 	}
 	return true
 }
 
 // rejected notes that a write fails. A failed journal write stops a filesystem whose metadata
 // keeps growing, while its share still has room to replay the journal and to delete. The
-// next mount gets half of that room.
+// next mount gets a sixth of that room.
 func (r *reserveUsage) rejected(k volumeKey, d *demand) {
 	if d.purpose != journalWrite {
 		return
@@ -149,9 +167,11 @@ func (r *reserveUsage) rejected(k volumeKey, d *demand) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	u := r.ofLocked(k, d)
+	u.credit = max(u.credit, replayFactor*u.journal)
+	u.journal = 0
 	if !u.allows(d) {
 		reached := max(u.journalLimit, u.metadata)
-		u.journalLimit = reached + max(d.share()-reached, 0)/2
+		u.journalLimit = reached + max(d.share()-reached, 0)/6
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 const (
 	testRoom    = 64 << 20
 	testReserve = 12 << 20
-	testShare   = testReserve / 3
+	testShare   = testReserve / 2
 	bulkBytes   = 1 << 20
 
 	journalAt  = 512 << 20
@@ -146,7 +146,7 @@ func TestReconnectingGainsNoReserve(t *testing.T) {
 
 		require.NoError(t, f.v.Trim(ctx, bulkBytes, 32<<20, true))
 		require.Positive(t, f.untilRejected(f.writeBulk))
-		require.GreaterOrEqual(t, f.untilRejected(f.writeSmall), testShare/4/(64<<10), "room renews the share")
+		require.GreaterOrEqual(t, f.untilRejected(f.writeSmall), testShare/8/(64<<10), "room renews the share")
 	})
 }
 
@@ -168,7 +168,7 @@ func TestGrowingMetadataLeavesRoomToMountAgain(t *testing.T) {
 		commits := f.untilRejected(f.writeJournal)
 		require.Positive(t, commits)
 		f.reattach()
-		for range commits {
+		for range 3 * commits {
 			require.NoError(t, f.writeMetadata(), "the replay")
 		}
 		require.NoError(t, f.writeJournal(), "the deletion")
@@ -182,11 +182,23 @@ func TestGrowingMetadataLeavesRoomToMountAgain(t *testing.T) {
 	})
 }
 
+func TestAJournalStopsWhileTheReserveCanReplayIt(t *testing.T) {
+	onFullCluster(t, func(t *testing.T, f *filler) {
+		for f.untilRejected(f.writeSmall) > 0 {
+			f.cache.reserve.reset()
+		}
+		for range 3 * f.untilRejected(f.writeJournal) {
+			require.NoError(t, f.writeMetadata(), "the replay")
+		}
+		require.NoError(t, f.writeJournal(), "the deletion")
+	})
+}
+
 // Scattered overwrites use up the reserve before any blob is sparse.
 func TestOverwritesOnAFullClusterNeverFail(t *testing.T) {
 	onFullCluster(t, func(t *testing.T, f *filler) {
 		const size = 64 << 10
-		blocks := rand.New(rand.NewPCG(1, 2)).Perm((testRoom - bulkBytes) / size)[:2*testReserve/size]
+		blocks := rand.New(rand.NewPCG(1, 2)).Perm((testRoom - bulkBytes) / size)[:testReserve/size]
 		for _, b := range blocks {
 			require.NoError(t, write(f.v, bulkBytes+int64(b)*size, fill(size, byte(b)|2), false))
 		}

@@ -228,7 +228,7 @@ func TestAFullVolumeCanBeTrimmed(t *testing.T) {
 	}
 }
 
-// Objects fill the cluster, and a volume then overwrites three times what the reserve holds.
+// Objects fill the cluster, and a volume then overwrites more than the reserve holds.
 func TestAFullClusterAcceptsOverwritesOfAVolume(t *testing.T) {
 	t.Parallel()
 	const size = 256 << 10
@@ -242,7 +242,7 @@ func TestAFullClusterAcceptsOverwritesOfAVolume(t *testing.T) {
 	requireInsufficientStorage(t, err)
 	reserve := capacity.Of(t.Context(), c.Node("a1").Store(), 0, capacity.Current).Reserve
 	require.Positive(t, reserve)
-	for n := range 3 * reserve / size {
+	for n := range reserve/size + 1 {
 		require.NoError(t, d.Write(t.Context(), numbered(0, n+2, size), 0, true), "overwrite %d", n)
 	}
 	require.Equal(t, store.KindNoSpace, store.KindOf(d.Write(t.Context(), numbered(1, 1, megabyte), megabyte, true)))

@@ -70,6 +70,8 @@ func (l *Layout) Classify(p []byte, off int64) Kind {
 	for block := range slices.Chunk(p, int(l.blockSize)) {
 		_, fixed := slices.BinarySearchFunc(l.fixed, off, span.compare)
 		switch {
+		case isEmptyLogRecord(block):
+			metadata++
 		case slices.ContainsFunc(l.journal, func(s span) bool { return s.compare(off) == 0 }):
 			journal++
 		case fixed, len(block) >= sectorSize && l.marked(block):

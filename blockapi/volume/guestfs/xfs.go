@@ -33,3 +33,11 @@ func xfsLayout(super []byte) Layout {
 	l.journal = []span{l.blocks(first, logBlocks)}
 	return l
 }
+
+// isEmptyLogRecord recognizes the records with which a mount clears 2 MiB of the log. They commit
+// nothing, and a replay needs them as it needs metadata.
+func isEmptyLogRecord(block []byte) bool {
+	const magic = 0xfeedbabe
+	be := binary.BigEndian
+	return len(block) >= sectorSize && be.Uint32(block) == magic && be.Uint32(block[12:]) == 0
+}
