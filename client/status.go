@@ -241,4 +241,8 @@ type Capacity struct {
 	Usable      uint64  `json:"usable"`      // payload that fits, in the standard code
 	Overhead    float64 `json:"overhead"`    // raw bytes per byte of payload, in the standard code
 	Reclaimable uint64  `json:"reclaimable"` // awaiting deletion or compaction
+	// UsableTotal is Usable and the payload of the used space together.
+	UsableTotal uint64 `json:"usable_total"`
+	// Provisioned is the sum of the sizes of all volumes. It is 0 while they cannot be listed.
+	Provisioned uint64 `json:"provisioned,omitempty"`
 }

@@ -83,6 +83,9 @@ func (s *Server) startVolumes() error {
 		IAM: s.iam, Keys: s.kms, Key: s.node.ClusterKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}
+	if set.MaxProvisionedPercent > 0 {
+		cfg.MaxProvisioned = s.maxProvisioned
+	}
 	if set.NBDTLS != (config.ClientTLS{}) {
 		cert, err := s.loadCertificate("nbd", set.NBDTLS.Cert, set.NBDTLS.Key)
 		if err != nil {
@@ -143,12 +146,23 @@ func (s *Server) startMonitor() (err error) {
 
 // measureSpace returns the raw bytes that are used, and those that the standard class can still take.
 func (s *Server) measureSpace(ctx context.Context) (used, writable float64, err error) {
+	space, err := s.clusterSpace(ctx)
+	return float64(space.Used), float64(space.Usable) * space.Overhead, err
+}
+
+// maxProvisioned returns the setting max_provisioned_percent in bytes.
+func (s *Server) maxProvisioned(ctx context.Context) (int64, error) {
+	space, err := s.clusterSpace(ctx)
+	limit := float64(space.UsableTotal) * float64(s.cfg.Settings.MaxProvisionedPercent) / 100
+	return int64(min(limit, 1<<62)), err
+}
+
+func (s *Server) clusterSpace(ctx context.Context) (health.Space, error) {
 	nodes := s.cfg.Nodes()
 	if len(nodes) == 0 {
-		return 0, 0, ErrNoNode
+		return health.Space{}, ErrNoNode
 	}
-	space := health.Compute(health.Collect(ctx, nodes[0].Fabric(), nodes[0].Root())).Space
-	return float64(space.Used), float64(space.Usable) * space.Overhead, nil
+	return health.Compute(health.Collect(ctx, nodes[0].Fabric(), nodes[0].Root())).Space, nil
 }
 
 func (s *Server) startS3() error {

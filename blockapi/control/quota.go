@@ -21,7 +21,7 @@ func itself(id catalog.VolumeID) subject {
 	return func(context.Context) (catalog.VolumeID, error) { return id, nil }
 }
 
-// withinQuota carries out a change that leaves a volume with a size in GiB, or refuses it
+// withinQuotaOf carries out a change that leaves a volume with a size in GiB, or refuses it
 // with [machine.ReasonQuota]. Volumes count with their whole size, whatever is written, unless
 // they are in the recycle bin.
 //
@@ -29,7 +29,7 @@ func itself(id catalog.VolumeID) subject {
 // time, under a lease that lets one change at a time through in the whole cluster. A change
 // has half the lease's time. So an account gets beyond its quota only if a command takes
 // effect more than the other half after its caller gave up, or if clocks differ by as much.
-func (s *Service) withinQuota(ctx context.Context, owner string, size uint32, volume subject, change func(context.Context) error) error {
+func (s *Service) withinQuotaOf(ctx context.Context, owner string, size uint32, volume subject, change func(context.Context) error) error {
 	var quota iam.Quota
 	if s.quota != nil {
 		var err error
@@ -75,6 +75,8 @@ func (s *Service) fits(ctx context.Context, owner string, quota iam.Quota, size 
 		switch {
 		case err != nil:
 			return err
+		case v.ID == id && owner == Operator && size <= v.provisioned():
+			return nil // a retry, and the cluster's limit moves with its free space
 		case v.ID == id:
 			exists = true
 		default:
@@ -84,6 +86,8 @@ func (s *Service) fits(ctx context.Context, owner string, quota iam.Quota, size 
 	switch {
 	case quota.Volumes != 0 && volumes > quota.Volumes && !exists:
 		return beyondQuota("the account's quota is %d volumes, and it has %d", quota.Volumes, volumes-1)
+	case owner == Operator && gib > quota.VolumeBytes>>30:
+		return overProvisioned(quota.VolumeBytes>>30, gib)
 	case quota.VolumeBytes != 0 && gib > quota.VolumeBytes>>30:
 		return beyondQuota("the account's quota is %d GiB of volumes, and it would have %d", quota.VolumeBytes>>30, gib)
 	}

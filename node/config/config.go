@@ -113,6 +113,10 @@ type Config struct {
 	// with neither. All nodes should have the same.
 	NewBuckets string `koanf:"new_buckets"`
 
+	// MaxProvisionedPercent limits the sizes of all volumes together, in percent of what the
+	// cluster can hold, unless it is 0. All nodes should have the same.
+	MaxProvisionedPercent int `koanf:"max_provisioned_percent"`
+
 	// DownOut is how long a node may be silent before its shards are rebuilt
 	// elsewhere.
 	DownOut time.Duration `koanf:"down_out"`

@@ -188,6 +188,10 @@ var descriptions = map[string]description{
 		summary: "access defaults of new buckets: `private` disables ACLs and blocks public access, `classic` does neither",
 		details: "`private` is what AWS does today; older programs may need `classic`.",
 	},
+	"max_provisioned_percent": {
+		summary: "limit on the sizes of all volumes together, in percent of what the cluster can hold",
+		details: "`0` is no limit. Give all nodes the same value.",
+	},
 	"down_out": {summary: "how long a node may be down before its shards and its Raft votes move to other nodes"},
 	"scrub_interval": {
 		summary: "period in which each disk reads and verifies all its data",

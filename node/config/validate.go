@@ -149,6 +149,9 @@ func (c *Config) checkBackup(ps *Problems) {
 }
 
 func (c *Config) checkTimes(ps *Problems) {
+	if c.MaxProvisionedPercent < 0 {
+		ps.addf("max_provisioned_percent", "max_provisioned_percent %d must not be negative", c.MaxProvisionedPercent)
+	}
 	if c.DownOut <= 0 {
 		ps.addf("down_out", "down_out %v must be greater than 0", c.DownOut)
 	}

@@ -19,6 +19,8 @@ type VolumeLosses struct {
 	Blocked    []string       // those of the Unowned whose journals name a blob that cannot be read
 	Unchecked  []string       // those of the Unowned whose journals could not be read to the end
 	Unknown    bool           // the metadata has not been read since nodes or disks came or went
+
+	Provisioned uint64 // the sum of their sizes in bytes, if the scan was for that
 }
 
 // LostDisks returns the disks that are marked out or retired, and cannot be read.

@@ -89,6 +89,7 @@ func (f *Facts) space(policies []Policy) Space {
 		}
 	}
 	s.Usable = f.writable()
+	s.UsableTotal = s.Usable + uint64(float64(s.Used)/s.Overhead)
 	return s
 }
 

@@ -181,6 +181,10 @@ type Space struct {
 	Overhead float64 `json:"overhead"` // raw bytes per byte of payload, standard code
 	// Reclaimable is what is not compacted yet, and what the delete queues take on the disks.
 	Reclaimable uint64 `json:"reclaimable"`
+	// UsableTotal is Usable and the payload of the used space together.
+	UsableTotal uint64 `json:"usable_total"`
+	// Provisioned is the sum of the sizes of all volumes. It is 0 while they cannot be listed.
+	Provisioned uint64 `json:"provisioned,omitempty"`
 }
 
 // Repairs are placement groups on their way to new disks. Done of Total groups

@@ -50,7 +50,7 @@ func (s *Server) status(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return health.Compute(f), nil
+	return s.statusOf(r.Context(), f), nil
 }
 
 func (s *Server) recentStatus(r *http.Request) (any, error) {
@@ -59,7 +59,7 @@ func (s *Server) recentStatus(r *http.Request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return health.Compute(s.collect(ctx, n)), nil
+		return s.statusOf(ctx, s.collect(ctx, n)), nil
 	})
 }
 

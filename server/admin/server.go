@@ -89,6 +89,7 @@ type Server struct {
 	block     atomic.Pointer[volumes] // nil until there are some
 	files     atomic.Pointer[gateway.Files]
 	losses    lossScanner
+	sizes     lossScanner // see statusOf
 
 	lastStatus recent.Value[any]
 
@@ -169,6 +170,7 @@ func (s *Server) Close() error {
 	}
 	s.lastStatus.Stop()
 	s.losses.stop()
+	s.sizes.stop()
 	s.tokenKeys.close()
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
 		err = errors.Join(err, serr)

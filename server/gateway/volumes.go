@@ -46,6 +46,8 @@ type VolumesConfig struct {
 	Logger            *slog.Logger
 	Requests          *slog.Logger // gets a line for each request of the APIs
 	Registerer        prometheus.Registerer
+	// MaxProvisioned returns the limit on the sizes of all volumes together, in bytes; nil: none.
+	MaxProvisioned func(context.Context) (int64, error)
 }
 
 // Volumes are the volumes that a process serves, over NBD and to the APIs about them.
@@ -113,8 +115,15 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	return nil
 }
 
-// quota returns that of an account. One that is gone has none.
+// quota returns that of an account, or for the operator that of the cluster. An account that is gone has none.
 func (cfg *VolumesConfig) quota(ctx context.Context, owner string) (iam.Quota, error) {
+	if owner == control.Operator {
+		if cfg.MaxProvisioned == nil {
+			return iam.Quota{}, nil
+		}
+		limit, err := cfg.MaxProvisioned(ctx)
+		return iam.Quota{VolumeBytes: max(limit, 1)}, err // 0 would be no limit
+	}
 	s, err := cfg.IAM.Settings(ctx, owner)
 	if store.Is(err, store.KindNotFound) {
 		err = nil

@@ -147,6 +147,10 @@ func renderWork(b *textBuffer, s *client.Status, p paint) {
 	if s.Capacity.Reclaimable > 0 {
 		fmt.Fprintf(b, "         about %s of the used space is reclaimable: see deletes and compact\n", size(s.Capacity.Reclaimable))
 	}
+	if c := s.Capacity; c.Provisioned > 0 && c.UsableTotal > 0 {
+		fmt.Fprintf(b, "         %s of volumes are provisioned, %.0f%% of the %s that the cluster can hold\n",
+			size(c.Provisioned), 100*float64(c.Provisioned)/float64(c.UsableTotal), size(c.UsableTotal))
+	}
 	renderReencoding(b, s.Reencoding, p)
 	r := s.Repairs
 	if r.SlotsMoving+r.SlotsLost == 0 {
