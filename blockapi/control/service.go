@@ -49,7 +49,8 @@ type Config struct {
 	Keys   *kms.Service
 	Host   Host
 	Logger *slog.Logger
-	// Quota returns that of an account, by its canonical id; nil: none has one.
+	// Quota returns that of an account, by its canonical id, or for [Operator] that of the
+	// cluster; nil: none has one.
 	Quota func(ctx context.Context, owner string) (iam.Quota, error)
 	// Registerer has the service's metrics while that runs; nil: none.
 	Registerer prometheus.Registerer

@@ -56,6 +56,9 @@ func newEnv(t testing.TB) *env {
 	volumes := control.New(control.Config{
 		Store: e.mem, Keys: controltest.Keys(e.mem), Host: e.host, Logger: log,
 		Quota: func(ctx context.Context, owner string) (iam.Quota, error) {
+			if owner == control.Operator {
+				return iam.Quota{}, nil
+			}
 			s, _ := users.Settings(ctx, owner)
 			return s.Quota, nil
 		},

@@ -120,6 +120,8 @@ type copier struct {
 	// freed counts the dead pages of the sparse blobs that were taken. No more are taken once it
 	// reaches enough, unless that is 0.
 	freed, enough int
+	// room, unless 0, skips blobs with as many live pages: a copy of a part would free nothing.
+	room int
 }
 
 func (c *copier) hasEnough() bool { return c.enough > 0 && c.freed >= c.enough }
@@ -158,11 +160,14 @@ func (c *copier) sparseBelow(ctx context.Context, percent int) error {
 			if c.hasEnough() {
 				return c.finish(ctx)
 			}
-			dead := int(b.Ref.Len) / c.pages.Size(1)
+			live := 0
 			for _, m := range b.Pages {
-				dead -= m.Pages
+				live += m.Pages
 			}
-			c.freed += dead
+			if c.room > 0 && live >= c.room {
+				continue
+			}
+			c.freed += int(b.Ref.Len)/c.pages.Size(1) - live
 			if err := c.add(ctx, b.Ref, b.Pages); err != nil {
 				return err
 			}

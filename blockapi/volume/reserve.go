@@ -50,19 +50,19 @@ func (d *demand) share() int64 { return max(d.reserve/8, min(d.reserve/2, 128<<2
 func (d *demand) dataShare() int64 { return d.share() / 8 }
 
 // floor is the part of the reserve that the write must leave, however many volumes write.
-// Overwrites leave dead pages that only their own volume compacts, so a write stops
+// Overwrites leave dead pages that only their own volume compacts, so data stops
 // early unless the volume has none.
 func (d *demand) floor(compacted bool) int64 {
 	eighth := d.reserve / 8
 	switch {
-	case d.isData() && !compacted:
+	case !d.isData():
+		return eighth + d.replay
+	case !compacted:
 		return max(4*eighth, copyRoom)
 	case d.purpose == smallWrite:
 		return 3 * eighth
-	case d.purpose == overwrite, !compacted:
-		return max(2*eighth, eighth+d.replay)
 	}
-	return eighth + d.replay
+	return 2 * eighth
 }
 
 // volumeKey names a volume among all families.

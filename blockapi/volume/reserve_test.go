@@ -103,6 +103,7 @@ func (f *filler) reattach() {
 
 func (f *filler) left() int64 {
 	require.NoError(f.t, f.v.flushTo(ctx, f.v.log.Last()))
+	time.Sleep(time.Second) // for the compaction that follows
 	return int64(f.meter.Space(ctx, f.ns, capacity.Current).WithReserve)
 }
 

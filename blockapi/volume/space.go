@@ -67,6 +67,7 @@ func (v *Volume) compactForSpace(ctx context.Context) error {
 	}
 	// Dense blobs are expensive to copy, so this stops when waiting writes have room.
 	c.enough = int(s.Reserve/4/machine.PageSize) + 1
+	c.room = int((s.WithReserve+s.Reclaimable)/machine.PageSize) + 1
 	for _, percent := range []int{90, 95, 100} {
 		if err == nil {
 			err = c.sparseThatFit(ctx, percent)

@@ -14,23 +14,23 @@ import (
 )
 
 func TestOverProvisioningIsShownAndLimited(t *testing.T) {
-	c := startCluster(t, testproc.Options{Zones: 1, Nodes: 1, Settings: []string{"max_provisioned_percent: 400"}})
+	c := startCluster(t, testproc.Options{Zones: 1, Nodes: 1, Settings: []string{"max_provisioned_percent: 1000"}})
 	n := c.Node("a1")
-	var status client.Status
-	shows := func(text string) func() bool {
-		return func() bool {
-			out, _ := n.Cairn(t.Context(), "status") // the exit code is the verdict
-			return strings.Contains(string(out), text)
-		}
+	shown := func() bool {
+		out, err := n.Cairn(t.Context(), "status")
+		return err == nil && strings.Contains(string(out), "1 GiB of volumes are provisioned")
 	}
+	var status client.Status
+	measured := func() bool {
+		out, err := n.Cairn(t.Context(), "status", "--json")
+		return err == nil && json.Unmarshal(out, &status) == nil && status.Capacity.Usable > 0
+	}
+	require.Eventually(t, measured, 2*time.Minute, 100*time.Millisecond)
 	_, err := n.Cairn(t.Context(), "volume", "create", "small", "--size", "1GiB")
 	require.NoError(t, err)
-	require.Eventually(t, shows("1 GiB of volumes are provisioned"), 2*time.Minute, 100*time.Millisecond)
+	require.Eventually(t, shown, 2*time.Minute, 100*time.Millisecond)
 
-	out, _ := n.Cairn(t.Context(), "status", "--json")
-	require.NoError(t, json.Unmarshal([]byte(out), &status))
-	require.EqualValues(t, 1<<30, status.Capacity.Provisioned)
-	gib := 5*status.Capacity.Raw>>30 + 1
+	gib := 11*status.Capacity.Raw>>30 + 1
 	if gib > 16<<10 {
 		t.Skip("no single volume exceeds the limit on a disk of this size")
 	}
