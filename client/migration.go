@@ -55,6 +55,10 @@ type ImportIAMRequest struct {
 	// are not in the request lose their access keys.
 	Path   string `json:"path"`
 	DryRun bool   `json:"dry_run"`
+	// KeepEdits leaves the entities alone that were changed after their import. It needs a node of 0.3.0 or later.
+	KeepEdits bool `json:"keep_edits,omitempty"`
+	// ListChanges asks for [IAMImport.Changed]. It needs a node of 0.3.0 or later.
+	ListChanges bool `json:"list_changes,omitempty"`
 	// NoDelete keeps the access keys that only an earlier import had. It needs a node of 0.3.0 or later.
 	NoDelete bool             `json:"no_delete,omitempty"`
 	Policies []ImportedPolicy `json:"policies"`
@@ -106,6 +110,10 @@ type IAMImport struct {
 	Kept int `json:"kept,omitempty"`
 	// Renamed are the entities whose names IAM does not allow.
 	Renamed []RenamedEntity `json:"renamed,omitempty"`
+	// Edited are the entities, such as "user ann", that stay as somebody changed them after an earlier import.
+	Edited []string `json:"edited,omitempty"`
+	// Changed are the entities that the import adds or changes, if the request asks for them.
+	Changed []string `json:"changed,omitempty"`
 }
 
 // RenamedEntity is a user, group or policy that was imported under another name.

@@ -17,6 +17,8 @@ type Entity struct {
 	Path    string // begins and ends with "/"
 	Created time.Time
 	Tags    map[string]string `json:",omitempty"`
+	// Imported is a digest of the entity as an import left it; see [Service.MarkImported].
+	Imported string `json:",omitempty"`
 }
 
 // Permissions are the policies of a user, group or role.

@@ -1,8 +1,11 @@
 package iam
 
 import (
+	"context"
+	"crypto/subtle"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -18,6 +21,22 @@ func (s *Service) UserKeyAttrs(account store.Name, user *Entity, id, secret stri
 	}
 	row.Sealed = s.seal(boundKey(id, user.ID), account.ID, secret)
 	return Encode(row), nil
+}
+
+// HasSecret reports whether the row of an access key has the given secret.
+func (s *Service) HasSecret(id string, row KeyRow, secret string) bool {
+	_, stored, err := s.open(store.Name{Name: boundKey(id, row.UserID), Attrs: row.Sealed})
+	return err == nil && subtle.ConstantTimeCompare([]byte(stored), []byte(secret)) == 1
+}
+
+// MarkImported sets [Entity.Imported], except below cluster version 4. The caller stores the entity.
+func (s *Service) MarkImported(ctx context.Context, e *Entity, digest string) error {
+	err := s.require(ctx, "record an import", version.V4)
+	if store.ReasonOf(err) == version.Reason {
+		return nil
+	}
+	e.Imported = digest
+	return err
 }
 
 func checkChosenKey(id, secret string) error {

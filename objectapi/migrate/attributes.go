@@ -19,6 +19,18 @@ type attributes struct {
 	tags      string // a sorted query string
 	retention retention
 	hold      bool
+
+	// Only of a source's version.
+	released    bool // its hold is OFF, which differs from never having had one
+	tagsUnknown bool
+}
+
+func newAttributes(tags, mode, until, hold string) attributes {
+	return attributes{tags: sortedTags(tags), retention: newRetention(mode, until), hold: strings.EqualFold(hold, "ON"), released: strings.EqualFold(hold, "OFF")}
+}
+
+func (a attributes) equal(o attributes) bool {
+	return a.tags == o.tags && a.retention == o.retention && a.hold == o.hold
 }
 
 type retention struct{ mode, until string }
@@ -47,7 +59,7 @@ func sortedTags(tags string) string {
 
 func importedAttributes(v *version) attributes {
 	i := v.Imported
-	return attributes{sortedTags(i.Tags), newRetention(i.Mode, i.Until), i.Hold == "ON"}
+	return newAttributes(i.Tags, i.Mode, i.Until, i.Hold)
 }
 
 // listedAttributes returns those of a source's version, if its listing has them.
@@ -56,7 +68,7 @@ func listedAttributes(v *version) (a attributes, known bool) {
 		return a, false
 	}
 	h := v.listedHeaders()
-	return attributes{sortedTags(v.UserTags), newRetention(h.Get(modeHeader), h.Get(untilHeader)), strings.EqualFold(h.Get(holdHeader), "ON")}, true
+	return newAttributes(v.UserTags, h.Get(modeHeader), h.Get(untilHeader), h.Get(holdHeader)), true
 }
 
 const (
@@ -89,6 +101,7 @@ func (b *bucket) readAttributes(ctx context.Context, v *version, mayHaveTags boo
 		Tags                          []struct{ Key, Value string } `xml:"TagSet>Tag"`
 		Mode, RetainUntilDate, Status string
 	}
+	denied := false
 	for subresource, wanted := range map[string]bool{"tagging": mayHaveTags, "retention": b.locked, "legal-hold": b.locked} {
 		if !wanted {
 			continue
@@ -97,15 +110,24 @@ func (b *bucket) readAttributes(ctx context.Context, v *version, mayHaveTags boo
 		switch code := codeOf(err); {
 		case code == "NoSuchKey" || code == "NoSuchVersion":
 			return attributes{}, errChanged
+		case subresource == "tagging" && code == "AccessDenied":
+			denied = true
+			b.tagsDenied.Do(func() {
+				b.omit("tagging", "the source's key may not read the tags of its objects, so they are not copied")
+			})
 		case err != nil && !unset(err) && code != "NoSuchObjectLockConfiguration":
 			return attributes{}, fmt.Errorf("read its %s: %w", subresource, err)
+		case subresource == "tagging":
+			b.tagsRead.Store(true)
 		}
 	}
 	tags := url.Values{}
 	for _, t := range doc.Tags {
 		tags.Set(t.Key, t.Value)
 	}
-	return attributes{s3client.EncodeQuery(tags), newRetention(doc.Mode, doc.RetainUntilDate), doc.Status == "ON"}, nil
+	a := newAttributes(tags.Encode(), doc.Mode, doc.RetainUntilDate, doc.Status)
+	a.tagsUnknown = denied
+	return a, nil
 }
 
 // maxTagHeader bounds the tags that go with the data, in bytes: all headers may have 8 KiB.
@@ -137,16 +159,52 @@ func (b *bucket) update(ctx context.Context, x pair) error {
 		want.retention = have.retention
 	}
 	if err == nil {
+		want = b.limitUpdate(x, have, want)
 		err = b.setAttributes(ctx, x, have, want)
 	}
 	switch {
 	case err != nil:
-	case have == want:
+	case have.equal(want):
 		b.Progress.passed(x.from, &b.Progress.Unchanged)
 	default:
 		b.Progress.passed(x.from, &b.Progress.Updated)
 	}
 	return err
+}
+
+// limitUpdate returns want without the changes for which the source gives no evidence.
+func (b *bucket) limitUpdate(x pair, have, want attributes) attributes {
+	if want.tagsUnknown {
+		want.tags = have.tags
+	}
+	if have.hold && !want.hold && !want.released {
+		b.Report(b.about(x, "lock", "the source has no record of its legal hold, so the copy keeps it; set or release the hold in the source"))
+		want.hold = true
+	}
+	if b.record.Doubt != "" && !have.equal(want) {
+		b.Report(b.about(x, "restored", Withheld("its copy keeps its tags and locks", b.record.Doubt)))
+		return have
+	}
+	return want
+}
+
+// checkLock reports a copy that a client has changed, and that is less protected than its source.
+func (b *bucket) checkLock(ctx context.Context, x pair) error {
+	want, err := b.readAttributes(ctx, x.from, false)
+	if err != nil || !want.protected() {
+		return err
+	}
+	r := s3client.Request{Method: http.MethodHead, Bucket: b.target, Key: x.to.Key, Query: query("", "versionId", x.to.ID)}
+	h, err := b.do(ctx, b.cluster(), r, nil)
+	if err != nil {
+		return fmt.Errorf("read the locks of its copy: %w", err)
+	}
+	have := newAttributes("", h.Get(modeHeader), h.Get(untilHeader), h.Get(holdHeader))
+	weaker := have.retention.until < want.retention.until || have.retention.mode != want.retention.mode && have.retention.mode != "COMPLIANCE"
+	if want.hold && !have.hold || want.retention.binds() && weaker {
+		b.Report(b.about(x, "lock", "a client has changed its copy, which lacks the source's retention or legal hold; set that in the cluster"))
+	}
+	return nil
 }
 
 func (b *bucket) setAttributes(ctx context.Context, x pair, have, want attributes) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -30,9 +31,14 @@ type bucket struct {
 	adopted    bool   // see [Config.Adopt]
 	unrecorded bool   // runs that kept no record have copied versions, and perhaps settings
 	unproven   bool   // the copies may be from another source, so the run only adds versions
+	claimed    bool   // the run has; see [bucket.claim]
+	halted     bool   // a setting is withheld, which new versions may depend on
 
-	kms    sync.Once
-	failed atomic.Bool // a version has
+	kms        sync.Once
+	tagsDenied sync.Once
+	tagsRead   atomic.Bool // the source has answered a request for a version's tags
+	sawOlder   atomic.Bool // a version is older than the copy that it would replace
+	failed     atomic.Bool // a version has
 }
 
 func (b *bucket) reportKMS() {
@@ -49,6 +55,10 @@ func (b *bucket) request(method, subresource string, doc []byte) s3client.Reques
 // sourceSetting returns a setting of the source's bucket; nil if it has none.
 func (b *bucket) sourceSetting(ctx context.Context, subresource string) ([]byte, error) {
 	doc, err := b.read(ctx, b.From, s3client.Request{Bucket: b.name, Query: query(subresource)})
+	// A copy is removed only on S3's own word. Runs set Block Public Access without the source having it.
+	if unset(err) && !saysUnset(err) && b.recorded(subresource) != "" && subresource != "publicAccessBlock" {
+		return nil, fmt.Errorf("the source no longer tells its %s setting: %w", subresource, err)
+	}
 	if unset(err) || err == nil && (len(doc) == 0 || isListing(doc)) { // some stores list the bucket for a query that they do not know
 		return nil, nil
 	} else if err != nil {
@@ -95,6 +105,10 @@ func (b *bucket) run(ctx context.Context) error {
 		if err := step(ctx); err != nil {
 			return err
 		}
+		if b.halted {
+			b.omit("bucket", "the run stops at the setting that differs, so versions and other settings may be missing")
+			return nil
+		}
 	}
 	return nil
 }
@@ -103,6 +117,13 @@ func (b *bucket) run(ctx context.Context) error {
 // between leaves an empty bucket, which the next one adopts.
 func (b *bucket) create(ctx context.Context) error {
 	if !b.exists {
+		_, err := b.do(ctx, b.To, b.request(http.MethodGet, "location", nil), nil)
+		if err == nil {
+			return permanent{errors.New("somebody else created it in the cluster during this run; run the command again")}
+		}
+		if codeOf(err) != "NoSuchBucket" {
+			return fmt.Errorf("create the bucket: %w", err)
+		}
 		if err := b.write(ctx, b.request(http.MethodPut, "", nil)); err != nil && codeOf(err) != "BucketAlreadyOwnedByYou" {
 			return fmt.Errorf("create the bucket: %w", err)
 		}
@@ -111,7 +132,7 @@ func (b *bucket) create(ctx context.Context) error {
 	if b.unproven {
 		return nil
 	}
-	return b.saveRecord(ctx)
+	return b.claim(ctx)
 }
 
 // notCopied are the settings that name things outside the bucket, with what to do about each.
@@ -150,6 +171,9 @@ func (b *bucket) reportLeftBehind(ctx context.Context) error {
 	doc, err := b.readAdmin(ctx, "get-bucket-quota", "bucket", b.name)
 	if temporary(err) {
 		return err
+	}
+	if s3client.Status(err) == http.StatusForbidden {
+		b.omit("quota", "the source's key may not read its quota, so it is not known whether there is one")
 	}
 	if err == nil && json.Unmarshal(doc, &quota) == nil && max(quota.Quota, quota.Size) > 0 {
 		b.omit("quota", "its quota of %d bytes is not copied; Cairn has quotas for accounts", max(quota.Quota, quota.Size))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
@@ -28,7 +29,7 @@ func (b *bucket) carry(ctx context.Context, name string, translate func([]byte) 
 	if err == nil {
 		err = b.apply(ctx, name, doc)
 	}
-	if err == nil || temporary(err) {
+	if err == nil || temporary(err) || superseded(err) {
 		return err
 	}
 	b.omit(name, "its %s setting is not copied: %v", name, err)
@@ -52,6 +53,7 @@ func (b *bucket) apply(ctx context.Context, name string, want []byte) error {
 	isDefault := have == nil || current == digestOf(name, defaults[name])
 	switch {
 	case want != nil && current == digestOf(name, want):
+	case want != nil && name == "policy" && policy.Unordered(have) == policy.Unordered(want):
 	case want == nil && isDefault:
 		current = ""
 	case b.unproven:
@@ -60,6 +62,10 @@ func (b *bucket) apply(ctx context.Context, name string, want []byte) error {
 		return b.keepSetting(ctx, name, want != nil)
 	case want == nil && b.NoDelete:
 		b.note("its %s setting is kept because of --no-delete", name)
+		return nil
+	case b.record.Doubt != "":
+		b.halted = true
+		b.omit("restored", "%s", Withheld("its "+name+" setting differs from the source's and is kept", b.record.Doubt))
 		return nil
 	default:
 		current, err = b.replace(ctx, name, want)

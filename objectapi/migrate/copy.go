@@ -48,6 +48,11 @@ func (b *bucket) copy(ctx context.Context, x pair) (err error) {
 	switch {
 	case x.replaces != nil && b.unproven:
 		return errConflict
+	case x.goesBack() && !b.SourceIsCurrent:
+		b.sawOlder.Store(true)
+		b.Progress.passed(x.from, &b.Progress.Kept)
+		b.Report(b.about(x, "restored", Withheld("its copy is kept", "that is newer")))
+		return nil
 	case x.replaces != nil && importedAttributes(x.replaces).protected():
 		b.Progress.passed(x.from, &b.Progress.Unchanged)
 		b.Report(b.about(x, "lock", "it is replaced in the source, and its older copy is kept because of a retention or legal hold"))
@@ -111,7 +116,7 @@ func (t *transfer) run(ctx context.Context) error {
 		t.twice = true
 		err = send(ctx)
 	}
-	if err != nil || t.sent == t.want {
+	if err != nil || t.sent.equal(t.want) {
 		return err
 	}
 	x := t.pair
@@ -133,6 +138,7 @@ func (t *transfer) sendWhole(ctx context.Context) error {
 		}
 		defer func() { resp.Body.Close() }()
 		r := t.clusterRequest(http.MethodPut, t.pair, "")
+		t.setCondition(r.Header)
 		if kms, err = t.describeObject(ctx, r.Header, resp.Header, resp.Header.Get("X-Amz-Tagging-Count") != ""); err != nil {
 			return err
 		}
@@ -152,6 +158,18 @@ func (t *transfer) sendWhole(ctx context.Context) error {
 		t.reportETag()
 	}
 	return err
+}
+
+// setCondition makes a write fail if another run has written the object since it was listed. A
+// claim does not stop the uploads that are already in flight.
+func (t *transfer) setCondition(h http.Header) {
+	switch {
+	case t.from.ID != nullID || !t.alone:
+	case t.replaces == nil || t.replaces.marker():
+		h.Set("If-None-Match", "*")
+	case t.replaces.ETag != "":
+		h.Set("If-Match", `"`+t.replaces.ETag+`"`)
+	}
 }
 
 func (t *transfer) reportETag() {
@@ -267,6 +285,7 @@ func (t *transfer) describeObject(ctx context.Context, to, from http.Header, may
 	} else if from.Get(encryptionHeader) != "" || t.defaultsToKMS {
 		to.Set(encryptionHeader, "AES256")
 	}
+	mayHaveTags = mayHaveTags || !t.tagsRead.Load() // AWS counts them only for a key that may read them
 	if t.want, err = t.attributesOf(ctx, t.from, mayHaveTags); err == nil {
 		t.sent = t.want.setHeaders(to)
 	}

@@ -4,6 +4,10 @@
 // A bucket records its source and the digests of the settings that runs gave it (origin.go,
 // carry.go). A run leaves another source's bucket alone, and a setting that a user has changed.
 //
+// A run claims each bucket in that record, and the cluster then rejects the requests of earlier runs
+// (record.go). The record also keeps any reason to think that the source has lost something. While
+// there is one, runs copy only newer versions (doubt.go).
+//
 // A run keeps no other state. It lists both sides in key order, compares the versions of one key at a
 // time, and copies, updates or removes the differences. A run that was killed is resumed by the
 // next one, and memory does not grow with the number of keys.

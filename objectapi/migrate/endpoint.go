@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -148,4 +149,10 @@ func unset(err error) bool {
 	status := s3client.Status(err)
 	return status == http.StatusNotFound && codeOf(err) != "NoSuchBucket" || status == http.StatusNotImplemented ||
 		status == http.StatusMethodNotAllowed
+}
+
+// saysUnset reports whether such an error has one of S3's codes for a missing setting, unlike a proxy's 404.
+func saysUnset(err error) bool {
+	code := codeOf(err)
+	return strings.HasPrefix(code, "NoSuch") || strings.Contains(code, "ConfigurationNotFound")
 }

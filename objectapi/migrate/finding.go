@@ -24,7 +24,7 @@ type Finding struct {
 var Omissions = []string{
 	"bucket", "object", "changed", "conflict", "deleted", "lock", "tagging",
 	"versioning", "object-lock", "policy", "lifecycle", "cors", "encryption", "publicAccessBlock",
-	"notification", "replication", "website", "logging", "acl", "quota", "iam",
+	"notification", "replication", "website", "logging", "acl", "quota", "iam", "source", "restored",
 }
 
 // Subject returns the bucket, the object or the name of the entity.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -28,6 +29,7 @@ const DefaultMaxDelete = 30
 type Config struct {
 	From, To s3client.Client   // see [Source] and [Destination]
 	Host     string            // of the source, with its port
+	Key      string            // the access key of From
 	Buckets  []string          // empty: all
 	Rename   map[string]string // the names that buckets get in the cluster
 	// Adopt are buckets that the user declares to be copies of the source's, with all their settings.
@@ -35,6 +37,8 @@ type Config struct {
 	Parallel int // how many transfers run at once
 	DryRun   bool
 	NoDelete bool
+	// SourceIsCurrent is the user's word that the source has lost nothing; see [Migration.Doubt].
+	SourceIsCurrent bool
 	// MaxDelete is how many percent of a bucket's copies a run may remove; 0: [DefaultMaxDelete].
 	MaxDelete int
 	// Report is called, concurrently, for everything that is not carried over as it is.
@@ -46,7 +50,11 @@ type Migration struct {
 	Config
 	Progress Progress
 
-	minio          bool // the source is
+	minio          bool        // the source is
+	hidesBuckets   bool        // it may, from this key
+	listsTags      bool        // its listings have the tags of all versions
+	server         serverState // at the start of the run
+	sourceDoubt    string
 	buckets        []*bucket
 	foreign        []string
 	renamed        map[string]string
@@ -79,7 +87,15 @@ func Prepare(ctx context.Context, cfg Config) (*Migration, error) {
 			return nil, &store.Error{Op: "find bucket", Kind: store.KindNotFound, Resource: name, Hint: "the source has no such bucket; name none to migrate all"}
 		}
 	}
+	if m.minio {
+		if err := m.inspectMinIO(ctx, all); err != nil {
+			return nil, err
+		}
+	}
 	if err := m.match(ctx, ours, theirs, all); err != nil {
+		return nil, err
+	}
+	if err := m.assess(ctx); err != nil {
 		return nil, err
 	}
 	return m, nil
@@ -106,11 +122,12 @@ func (m *Migration) sourceBuckets(ctx context.Context) (map[string]string, error
 	}
 	theirs = map[string]string{} // the key is for the named buckets only
 	for _, name := range m.Buckets {
-		_, err := m.do(ctx, m.From, s3client.Request{Method: http.MethodGet, Bucket: name, Query: query("", "max-keys", "1")}, nil)
+		h, err := m.do(ctx, m.From, s3client.Request{Method: http.MethodGet, Bucket: name, Query: query("", "max-keys", "1")}, nil)
 		if err != nil {
 			return nil, explainSource("list the source's bucket "+name, err)
 		}
 		theirs[name] = ""
+		m.minio = h.Get("Server") == "MinIO"
 	}
 	return theirs, nil
 }
@@ -188,13 +205,15 @@ func (m *Migration) Run(ctx context.Context) error {
 			}
 		}
 	}
-	return nil
+	return m.recheckMinIO(ctx)
 }
 
 func (m *Migration) bucketFailed(ctx context.Context, b *bucket, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case superseded(err):
+		return fmt.Errorf("another run has taken over the bucket %s; let it end, then run the command again", b.target)
 	case temporary(err):
 		return &store.Error{Op: "migrate", Kind: store.KindUnavailable, Resource: b.name, Err: err, Hint: "run the command again to continue"}
 	}

@@ -53,9 +53,11 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 		case decided:
 		case r.Bucket != "":
 			isCopy = fromHere && listed && created == r.Created
+			if isCopy {
+				m.sourceDoubt = cmp.Or(m.sourceDoubt, m.doubtSince(r, m.server))
+			}
 			if all && fromHere && !listed {
-				m.Report(Finding{Bucket: r.Bucket, Omission: "deleted", Problem: "the source no longer has it, and the cluster still serves its copy; " +
-					"remove that with `aws s3 rb --force s3://" + name + "`"})
+				m.reportUnlisted(r.Bucket, name)
 			}
 		case all || sources[name] != "":
 			migrated, err := m.looksMigrated(ctx, name)
@@ -76,6 +78,14 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 	}
 	m.otherSource = m.otherSource || vanished && !sameSource
 	return nil
+}
+
+func (m *Migration) reportUnlisted(name, target string) {
+	advice := "if it was deleted on purpose, remove that with `aws s3 rb --force s3://" + target + "`"
+	if m.hidesBuckets {
+		advice = "check with the root key whether it still exists"
+	}
+	m.Report(Finding{Bucket: name, Omission: "deleted", Problem: "the source no longer lists it, and the cluster still serves its copy; " + advice})
 }
 
 // chooseNames sets m.renamed from the configuration and from earlier runs. It returns the source's

@@ -239,6 +239,7 @@ func (t *transfer) complete(ctx context.Context, id string, etags []string) erro
 	}
 	r := t.clusterRequest(http.MethodPost, t.pair, "")
 	r.Query.Set("uploadId", id)
+	t.setCondition(r.Header)
 	r.Document = w.Bytes()
 	return t.write(ctx, r)
 }

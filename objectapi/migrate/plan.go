@@ -14,6 +14,12 @@ type pair struct {
 	from, to *version
 	id       machine.VersionID // for a copy that is still to be made
 	replaces *version          // the earlier null version that such a copy takes the place of
+	alone    bool              // neither side has any other version of the key
+}
+
+// goesBack reports whether the copy would replace a newer one.
+func (p pair) goesBack() bool {
+	return p.replaces != nil && p.from.Modified.UnixMilli() < p.replaces.Modified.UnixMilli()
 }
 
 // plan is what differs between the two sides in one key.
@@ -71,7 +77,8 @@ func compare(source, cluster []version) (p plan) {
 			p.kept = append(p.kept, pair{from: v, to: changed[j]})
 		default:
 			last = idAfter(last, v)
-			p.copy = append(p.copy, pair{from: v, id: last, replaces: replaced})
+			alone := len(source) == 1 && (len(cluster) == 0 || len(cluster) == 1 && replaced != nil)
+			p.copy = append(p.copy, pair{from: v, id: last, replaces: replaced, alone: alone})
 		}
 	}
 	slices.Reverse(p.copy)
@@ -81,6 +88,21 @@ func compare(source, cluster []version) (p plan) {
 		}
 	}
 	return p
+}
+
+// yieldToClient keeps a key's current version current if a client wrote it. It takes the copies that
+// would hide it out of the plan, and reports a conflict that p.kept does not have.
+func (p *plan) yieldToClient(source, cluster []version) (conflict bool) {
+	if len(source) == 0 || len(cluster) == 0 || cluster[0].Imported != nil {
+		return false
+	}
+	current := &cluster[0]
+	kept := slices.IndexFunc(p.kept, func(x pair) bool { return x.to == current })
+	if kept >= 0 && p.kept[kept].from.sameAs(current) || current.marker() && source[0].marker() {
+		return false
+	}
+	p.copy = slices.DeleteFunc(p.copy, func(x pair) bool { return !x.from.Modified.Before(current.Modified) })
+	return kept < 0
 }
 
 // idAfter returns the id of a version that follows last: u64 time | u16 rank | u16 hash. The rank

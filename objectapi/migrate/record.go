@@ -2,10 +2,13 @@ package migrate
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"github.com/cairn-storage/cairn/internal/outbound"
 	"github.com/cairn-storage/cairn/internal/s3client"
@@ -35,6 +38,20 @@ func (m *Migration) readRecord(ctx context.Context, name string) (r wire.Record,
 		return r, fmt.Errorf("read where the cluster's bucket %s came from: %w", name, err)
 	}
 	return r, nil
+}
+
+// claim fences earlier runs off the bucket. It fails if another has done so since the record was read.
+func (b *bucket) claim(ctx context.Context) error {
+	b.record.Run++
+	b.record.Nonce = rand.Text()
+	b.claimed = !b.DryRun
+	return b.saveRecord(ctx)
+}
+
+// superseded reports whether err says that another run has claimed the bucket.
+func superseded(err error) bool {
+	e, ok := errors.AsType[*s3client.Error](err)
+	return ok && e.Message == wire.Superseded
 }
 
 // saveRecord stores the record. A cluster that cannot keep one has each run look at the versions instead.
@@ -74,10 +91,13 @@ func (b *bucket) recordSetting(ctx context.Context, name, digest string) error {
 
 // cluster returns a client of the cluster to which the bucket's policy does not apply, if a run copied it.
 func (b *bucket) cluster() s3client.Client {
-	policy := b.policy
+	policy, claimed, run := b.policy, b.claimed, b.record.Run
 	return s3client.Client{Endpoint: b.To.Endpoint, Transport: outbound.Doer(func(r *http.Request) (*http.Response, error) {
 		if policy != "" {
 			r.Header.Set(wire.PolicyHeader, policy)
+		}
+		if claimed {
+			r.Header.Set(wire.RunHeader, strconv.FormatUint(run, 10))
 		}
 		return b.To.Transport.RoundTrip(r)
 	})}

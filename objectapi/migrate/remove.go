@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,7 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 )
 
-// fewRemovals is how many a run makes whatever their share.
+// fewRemovals is how many a run makes whatever their share, unless they would empty a bucket.
 const fewRemovals = 10
 
 // TooMany reports whether removing some of all the versions or users that earlier runs made exceeds [Config.MaxDelete].
@@ -28,6 +29,9 @@ func (m *Migration) TooMany(some, all int64) bool {
 type removals struct {
 	// Counted by the goroutine that lists.
 	copies, gone int64
+	late         int64 // copies that the source listed out of order
+
+	served atomic.Int64 // entries of the file that the source still has
 
 	mu      sync.Mutex // for the following
 	file    *os.File
@@ -51,6 +55,7 @@ func (r *removals) observe(p plan, again bool) {
 	}
 	if again {
 		r.gone -= staying
+		r.late += staying
 		return
 	}
 	r.copies += staying
@@ -90,7 +95,12 @@ func (r *removals) close() {
 // removeAll removes the copies, unless they are too many or must stay.
 func (b *bucket) removeAll(ctx context.Context, r *removals) error {
 	keep := b.NoDelete || b.unproven
-	if !keep && b.TooMany(r.gone, r.copies) {
+	if !keep && r.gone > 0 && b.record.Doubt != "" {
+		b.omit("restored", "%s", Withheld(fmt.Sprintf("%d versions that the source no longer lists are kept", r.gone), b.record.Doubt))
+		keep = true
+	}
+	emptied := r.gone > 2 && r.gone == r.copies && b.MaxDelete < 100
+	if !keep && (emptied || b.TooMany(r.gone, r.copies)) {
 		b.omit("deleted", "the source no longer lists %d of the %d versions that earlier runs copied, so none is removed; if they were deleted on purpose, give --max-delete 100", r.gone, r.copies)
 		keep = true
 	}
@@ -117,18 +127,19 @@ func (b *bucket) removeAll(ctx context.Context, r *removals) error {
 			continue
 		}
 		x := pair{to: &version{Key: entry.Key, ID: entry.ID, Imported: &entry.Imported}}
-		tasks.Go(func() error { return b.settle(ctx, x, b.remove(ctx, x, entry.Replaced)) })
+		tasks.Go(func() error { return b.settle(ctx, x, b.remove(ctx, x, entry.Replaced, &r.served)) })
 	}
 	tasks.Go(ctx.Err)
 	return tasks.Wait()
 }
 
-// remove deletes a version from the cluster that the source no longer has.
-func (b *bucket) remove(ctx context.Context, x pair, replaced bool) error {
+// remove deletes a version from the cluster that the source no longer has, or counts it in served.
+func (b *bucket) remove(ctx context.Context, x pair, replaced bool, served *atomic.Int64) error {
 	if id := x.to.Imported.Source; !replaced && id != machine.ExpiredSource {
 		_, err := b.do(ctx, b.From, b.sourceRequest(http.MethodHead, &version{Key: x.to.Key, ID: id}, ""), nil)
 		switch status := s3client.Status(err); {
 		case err == nil, status == http.StatusMethodNotAllowed: // which is the response for a delete marker
+			served.Add(1)
 			return nil
 		case status != http.StatusNotFound:
 			return fmt.Errorf("ask the source whether it is deleted: %w", err)

@@ -16,6 +16,9 @@ import (
 
 // syncVersioning fails the bucket if it cannot be locked, since its versions would lose their protection.
 func (b *bucket) syncVersioning(ctx context.Context) error {
+	if b.versioning == "" && b.SourceIsCurrent && !b.unproven {
+		return b.recordSetting(ctx, "versioning", "")
+	}
 	if b.versioning == "" {
 		return nil
 	}

@@ -24,7 +24,7 @@ var errChanged = permanent{errors.New("it changed in the source")}
 var errConflict = permanent{errors.New("the cluster has another object in its place, which is not from this source and is kept")}
 
 func (b *bucket) sourceListing() *listing {
-	return &listing{Migration: b.Migration, store: b.From, bucket: b.name, versions: b.versioning != "", metadata: b.minio}
+	return &listing{Migration: b.Migration, store: b.From, bucket: b.name, versions: b.versioning != "", metadata: b.listsTags}
 }
 
 func (b *bucket) clusterListing() *listing {
@@ -42,13 +42,27 @@ func (b *bucket) syncObjects(ctx context.Context) error {
 		return b.join(listing, func(source, cluster []version, again bool) {
 			p := compare(source, cluster)
 			stale.observe(p, again)
+			if p.yieldToClient(source, cluster) {
+				b.Report(b.about(pair{from: &source[0]}, "conflict", errConflict.Error()))
+			}
 			b.start(listing, tasks, p, stale)
 		})
 	})
 	if err := tasks.Wait(); err != nil {
 		return err
 	}
-	return b.removeAll(ctx, stale)
+	if !b.unproven && (stale.gone > 0 || b.sawOlder.Load()) {
+		if err := b.reassess(ctx); err != nil {
+			return err
+		}
+	}
+	if err := b.removeAll(ctx, stale); err != nil {
+		return err
+	}
+	if skipped := stale.served.Load() - stale.late; skipped > 0 {
+		b.omit("changed", "the source serves %d versions that it did not list, so its listing may lack others; if they were written meanwhile, run the command again", skipped)
+	}
+	return nil
 }
 
 // join calls visit for each key of either side. again says that it has already passed the cluster's versions of that key.
@@ -103,10 +117,12 @@ func (b *bucket) start(ctx context.Context, tasks *errgroup.Group, p plan, stale
 		b.Progress.passed(x.from, &b.Progress.Unchanged)
 		if !x.from.sameAs(x.to) {
 			b.Report(b.about(x, "conflict", errConflict.Error()))
+		} else if b.locked && !x.from.marker() {
+			tasks.Go(func() error { return b.settle(ctx, x, b.checkLock(ctx, x)) })
 		}
 	}
 	for _, x := range p.present {
-		if a, known := listedAttributes(x.from); x.from.marker() || known && a == importedAttributes(x.to) {
+		if a, known := listedAttributes(x.from); x.from.marker() || known && a.equal(importedAttributes(x.to)) {
 			b.Progress.passed(x.from, &b.Progress.Unchanged)
 		} else {
 			tasks.Go(func() error { return b.settle(ctx, x, b.update(ctx, x)) })
@@ -148,7 +164,7 @@ func (b *bucket) settle(ctx context.Context, x pair, err error) error {
 		b.Report(b.about(x, "conflict", err.Error()))
 		return nil
 	case s3client.Status(err) != 0 && outbound.Classify(s3client.Status(err), codeOf(err)) == outbound.Setup,
-		temporary(err) && b.failuresInARow.Add(1) >= maxFailuresInARow:
+		superseded(err), temporary(err) && b.failuresInARow.Add(1) >= maxFailuresInARow:
 		return err
 	}
 	b.failed.Store(true)

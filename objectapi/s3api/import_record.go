@@ -1,18 +1,45 @@
 package s3api
 
 import (
+	"cmp"
+	"strconv"
+
 	"github.com/cairn-storage/cairn/objectapi/authz"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
+var migrationRecord = bucket.Setting[wire.Record]{Field: bucket.FieldMigration, Parse: func(doc []byte) (*wire.Record, error) {
+	r := &wire.Record{}
+	return r, s3xml.Unmarshal(doc, wire.RecordRoot, r)
+}}
+
 var migrationSetting = setting[wire.Record]{
-	Setting: bucket.Setting[wire.Record]{Field: bucket.FieldMigration, Parse: func(doc []byte) (*wire.Record, error) {
-		r := &wire.Record{}
-		return r, s3xml.Unmarshal(doc, wire.RecordRoot, r)
-	}},
-	root: wire.RecordRoot,
+	Setting: migrationRecord,
+	root:    wire.RecordRoot,
+	check: func(_ *request, now *bucket.Bucket, r *wire.Record) error {
+		stored, err := migrationRecord.Of(now)
+		if err == nil && !r.Follows(cmp.Or(stored, &wire.Record{})) {
+			return s3err.Msg(s3err.InvalidBucketState, wire.Superseded)
+		}
+		return err
+	},
+}
+
+// checkMigrationRun rejects a request of a migration if a later run has claimed the bucket.
+func (q *request) checkMigrationRun() error {
+	header := q.header(wire.RunHeader)
+	if header == "" || q.b == nil {
+		return nil
+	}
+	run, _ := strconv.ParseUint(header, 10, 64) // anything else counts as the oldest run
+	stored, err := migrationRecord.Of(q.b)
+	if stored != nil && stored.Run > run {
+		return s3err.Msg(s3err.InvalidBucketState, wire.Superseded)
+	}
+	return err
 }
 
 // getMigration returns a bucket's [wire.Record], which is empty if it has none.

@@ -58,6 +58,7 @@ func (m *migration) try(ctx context.Context) (*migrate.Progress, error) {
 	o := m.options
 	run, err := migrate.Prepare(ctx, migrate.Config{
 		Parallel: 4, DryRun: m.dryRun, Host: o.Host, Rename: o.Rename, Adopt: o.Adopt, NoDelete: o.NoDelete, MaxDelete: o.MaxDelete,
+		SourceIsCurrent: o.SourceIsCurrent,
 		From: s3client.Client{Transport: outbound.Doer(func(r *http.Request) (*http.Response, error) {
 			if r.Method != get && r.Method != head {
 				m.old.t.Errorf("the source got %s %s", r.Method, r.URL)
@@ -314,6 +315,8 @@ func TestMigrationDoesNotTrustTheListing(t *testing.T) {
 		}
 	}
 	require.Equal(t, [3]int64{}, m.run())
+	require.Len(t, m.findings, 1)
+	require.Contains(t, m.findings[0].Problem, "serves 1 versions")
 	m.requireSame("bkt")
 }
 

@@ -95,6 +95,9 @@ func (q *request) run() error {
 	if err := q.authorize(); err != nil {
 		return q.fail(err)
 	}
+	if err := q.checkMigrationRun(); err != nil {
+		return q.fail(err)
+	}
 	if err := q.chargePublic(); err != nil {
 		return q.fail(err)
 	}

@@ -259,4 +259,14 @@ func TestMigrateFromMinIO(t *testing.T) {
 	want := old.access()
 	require.Greater(t, len(want), 80)
 	require.Equal(t, want, root.access())
+
+	// An older archive does not bring a disabled user back.
+	newer := filepath.Join(t.TempDir(), "newer.zip")
+	mc.run(t, "admin", "user", "disable", "old", "bob")
+	mc.run(t, "admin", "cluster", "iam", "export", "old", "--output", newer)
+	m.migrate(t, "--iam", newer, "bulk")
+	out, _, err = m.try(t, "bulk")
+	require.EqualError(t, err, "exit status 1")
+	require.Contains(t, out, `"omission":"restored"`)
+	require.Equal(t, http.StatusForbidden, root.as(keyOf("bob")).s3(http.MethodGet, "/bulk", "").status)
 }

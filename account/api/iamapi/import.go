@@ -45,6 +45,9 @@ type importer struct {
 	// A dry run commits nothing, so these remember the keys and entities that it would have added.
 	keys   map[string]bool
 	drafts map[*kind]int
+	// The keys that the current transaction writes, and whether one gets another secret.
+	written   map[string]iam.KeyRow
+	newSecret bool
 }
 
 // Import makes an account's users, groups and policies below req.Path equal to those of req. Each
@@ -53,7 +56,8 @@ type importer struct {
 // Nobody gains a permission by what is left out: a group or user that names a skipped entity is
 // skipped too, because that may have denied something. A user below the path that is skipped or
 // not in req loses its imported keys. Entities outside the path are never changed, and the keys,
-// policies and groups that somebody gave an imported entity stay. See [importer.chooseNames] for names.
+// policies and groups that somebody gave an imported entity stay. An entity whose imported parts
+// somebody has edited is left as it is if req.KeepEdits is set. See [importer.chooseNames] for names.
 func (a *API) Import(ctx context.Context, root *iam.Identity, req *admin.ImportIAMRequest) (*admin.IAMImport, error) {
 	if !importedPath.MatchString(req.Path) {
 		return nil, store.Errorf(store.KindInvalid, "import users", `the path %.80q must be printable ASCII between two "/"`, req.Path)
@@ -99,11 +103,13 @@ func (m *importer) transact(change func(*call) error) error {
 // put creates or updates one entity, which fill completes, and counts it or says why it is skipped.
 func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entity) error) error {
 	var e *entity
+	var changed bool
 	err := m.transact(func(c *call) (err error) {
 		if e, err = m.open(c, k, m.names[k.word+"/"+name]); err != nil {
 			return err
 		}
-		if err := fill(c, e); err != nil {
+		changed, err = m.refill(c, e, fill)
+		if err != nil {
 			return err
 		}
 		if e.stored.ID == 0 {
@@ -112,6 +118,13 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 		c.save(e)
 		return nil
 	})
+	if errors.Is(err, errEdited) {
+		m.result.Edited = append(m.result.Edited, k.word+" "+name)
+		err = nil
+	}
+	if changed && m.ListChanges {
+		m.result.Changed = append(m.result.Changed, k.word+" "+name)
+	}
 	if why, skipped := errors.AsType[notImported](err); skipped {
 		m.result.Skipped = append(m.result.Skipped, admin.SkippedEntity{Kind: k.word, Name: name, Reason: string(why)})
 		return nil
@@ -216,7 +229,9 @@ func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) error {
 				return err
 			}
 			limits.Switches = own.Switches
+			m.newSecret = m.newSecret || !c.api.iam.HasSecret(k.ID, own.KeyRow, k.Secret)
 		}
+		m.written[k.ID] = limits
 		if row.Attrs, err = c.api.iam.UserKeyAttrs(c.account, e.Entity, k.ID, k.Secret, limits); err != nil {
 			return notImported(err.Error())
 		}
@@ -269,6 +284,9 @@ func (m *importer) revokeOthers() error {
 		err = errors.Join(err, m.transact(func(c *call) error {
 			if u := c.named(users, name); u != nil && u.Path == m.Path {
 				m.keepKeys(c, u, nil)
+				if !m.NoDelete {
+					u.Imported = "" // the loss of its keys is no edit
+				}
 				c.save(u)
 			}
 			return nil

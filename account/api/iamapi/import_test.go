@@ -152,3 +152,32 @@ func TestAnImportKeepsWhatOthersGaveAUser(t *testing.T) {
 	require.Equal(t, 1, c.imports(req).Revoked)
 	require.Equal(t, []string{own}, c.do("ListAccessKeys", "UserName=ann").all("AccessKeyId"))
 }
+
+func TestAnImportDoesNotUndoEdits(t *testing.T) {
+	for _, edit := range [][]string{
+		{"UpdateAccessKey", "UserName=ann", "AccessKeyId=ann", "Status=Inactive"},
+		{"DeleteAccessKey", "UserName=ann", "AccessKeyId=ann"},
+		{"RemoveUserFromGroup", "UserName=ann", "GroupName=careful"},
+	} {
+		c, req := newClient(t), importRequest()
+		c.imports(req)
+		c.do(edit[0], edit[1:]...)
+		req.KeepEdits = true
+		edited := c.rights("ann")
+		for _, req.DryRun = range []bool{true, false} {
+			require.Equal(t, []string{"user ann"}, c.imports(req).Edited)
+			require.Equal(t, edited, c.rights("ann"))
+			require.NotEmpty(t, c.rights("reader"))
+		}
+	}
+}
+
+func TestAnImportListsItsChanges(t *testing.T) {
+	c, req := newClient(t), importRequest()
+	c.imports(req)
+	req.DryRun, req.ListChanges = true, true
+	require.Empty(t, c.imports(req).Changed)
+	req.Policies[0].Document = allow("s3:GetObject")
+	req.Users[0].Keys[0].Secret = "an older secret"
+	require.Equal(t, []string{"policy all", "user ann"}, c.imports(req).Changed)
+}

@@ -26,7 +26,7 @@ type migrateOptions struct {
 	from, archive, profile, region, account string
 	rename, adopt, accept                   []string
 	parallel, maxDelete                     int
-	dryRun, noDelete                        bool
+	dryRun, noDelete, sourceIsCurrent       bool
 }
 
 func newMigrateCommand(g *global) *cobra.Command {
@@ -63,6 +63,7 @@ the source works in the cluster. Otherwise it lists the omissions and exits with
 	f.StringArrayVar(&o.adopt, "adopt", nil, "treat the cluster's bucket and all its settings as a copy of this bucket of the source; can be repeated (default none)")
 	f.StringArrayVar(&o.accept, "accept", nil, "omission that does not make the run incomplete, as KIND or KIND:NAME; can be repeated (default none)")
 	f.BoolVar(&o.noDelete, "no-delete", false, "keep the versions, settings and access keys that the source no longer has")
+	f.BoolVar(&o.sourceIsCurrent, "source-is-current", false, "follow a source that has restarted, lost a drive or looks restored from a backup")
 	f.IntVar(&o.maxDelete, "max-delete", migrate.DefaultMaxDelete, "percentage of a bucket's copies, or of the imported users, above which a run removes none")
 	return c
 }
@@ -124,6 +125,7 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 		From: migrate.Source(from.String(), cmp.Or(o.region, regionOf(from), source.Region, "us-east-1"), source.Credentials),
 		To:   migrate.Destination(api.Client, o.account), Buckets: buckets, Parallel: o.parallel, DryRun: o.dryRun, Report: report.add,
 		Host: from.Host, Rename: renamed, Adopt: o.adopt, NoDelete: o.noDelete, MaxDelete: o.maxDelete,
+		Key: key, SourceIsCurrent: o.sourceIsCurrent,
 	})
 	if err != nil {
 		return err

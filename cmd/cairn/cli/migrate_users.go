@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/migrate"
@@ -26,10 +27,25 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 	req.Account, req.Path, req.NoDelete = account, "/migrated/"+m.Host+"/", m.NoDelete
 	defer showProgress(g.err, func() string { return fmt.Sprintf("importing %d users", len(req.Users)) })()
 
-	req.DryRun = true
+	stale := m.CheckArchive(ctx, archive) && !m.SourceIsCurrent
+	req.DryRun, req.ListChanges = true, stale || m.Doubt() != ""
+	req.KeepEdits = true
 	result, err := api.ImportIAM(ctx, req)
+	if err != nil && strings.Contains(err.Error(), `unknown field "keep_edits"`) { // a node of 0.2.0
+		req.KeepEdits = false
+		result, err = api.ImportIAM(ctx, req)
+	}
 	if err != nil {
 		return err
+	}
+	doubt := m.Doubt()
+	if stale && result.Earlier > 0 {
+		doubt = cmp.Or(doubt, "the archive may be older than that of an earlier run")
+	}
+	if differing := len(result.Changed) + result.Revoked; differing > 0 && doubt != "" {
+		what := fmt.Sprintf("%d users, groups or policies differ from the archive and are not changed", differing)
+		report.add(migrate.Finding{Entity: "users", Omission: "restored", Problem: migrate.Withheld(what, doubt)})
+		return nil
 	}
 	noneInCommon := result.Revoked > 0 && result.Revoked == result.Earlier && m.MaxDelete < 100
 	if noneInCommon || m.TooMany(int64(result.Revoked), int64(result.Earlier)) {
@@ -46,6 +62,9 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 	}
 	for _, s := range result.Skipped {
 		report.omitEntity(s.Kind+" "+s.Name, "it is not copied: "+s.Reason)
+	}
+	for _, entity := range result.Edited {
+		report.omitEntity(entity, "it was changed in the cluster and no longer follows the archive; undo that change, or make it in the source too")
 	}
 	for _, r := range result.Renamed {
 		report.noteEntity(r.Kind+" "+r.Name, "its name in Cairn is "+r.As)

@@ -10,6 +10,8 @@ import (
 	"path"
 	"strings"
 	"time"
+
+	"github.com/cairn-storage/cairn/account/iam/policy"
 )
 
 // maxFile bounds one file of an archive when unpacked, in bytes.
@@ -69,6 +71,17 @@ func ParseArchive(zipped []byte) (*Archive, error) {
 // HasUsers reports whether anybody but the root user has access.
 func (a *Archive) HasUsers() bool {
 	return len(a.users)+len(a.serviceAccounts)+len(a.externalPolicies) > 0
+}
+
+// Equal reports whether two archives have the same users, keys, groups and policies.
+func (a *Archive) Equal(other *Archive) bool { return a.contents() == other.contents() }
+
+func (a *Archive) contents() string {
+	doc, _ := json.Marshal(map[string]any{ // all of it was read from JSON
+		"policies": a.policies, "users": a.users, "groups": a.groups, "serviceAccounts": a.serviceAccounts,
+		"userPolicies": a.userPolicies, "groupPolicies": a.groupPolicies, "externalPolicies": a.externalPolicies,
+	})
+	return policy.Unordered(doc)
 }
 
 func readArchive(z *zip.Reader) (*Archive, error) {

@@ -14,6 +14,11 @@ const (
 	// PolicyHeader has the [Digest] of a bucket policy that a migration copied. If that is the
 	// bucket's policy, and the caller may replace it, it does not apply to the request.
 	PolicyHeader = "X-Amz-Cairn-Import-Policy"
+
+	// RunHeader has the sender's [Record.Run]. The request fails if a later run has claimed the bucket.
+	RunHeader = "X-Amz-Cairn-Import-Run"
+	// Superseded is the message of that error, and of a record that does not follow the stored one.
+	Superseded = "Another run of the migration has taken over the bucket."
 )
 
 // Record says where a bucket was migrated from, and which of its settings came from there.
@@ -22,6 +27,17 @@ type Record struct {
 	Bucket   string    // its name there
 	Created  string    // when the source says that it was made; empty if it does not
 	Settings []Setting `xml:"Setting"`
+
+	Run   uint64 // counts the runs that have claimed the bucket
+	Nonce string // tells two runs apart that claim the same number
+
+	Started int64  // when the source last started, in Unix milliseconds; 0 if it does not tell
+	Doubt   string // why the source may have lost something; it stays until the user denies that
+}
+
+// Follows reports whether r may replace the stored record: it is from the same run, or from the next.
+func (r *Record) Follows(stored *Record) bool {
+	return r.Run == stored.Run+1 || r.Run == stored.Run && r.Nonce == stored.Nonce
 }
 
 // Setting is a setting as a migration left it.
