@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path"
 	"runtime"
 	"strconv"
 	"sync/atomic"
@@ -112,7 +113,8 @@ func letRead(thread uint32, left func() bool) {
 // that holds this lock can wait for the effect, though not for the return.
 type kernelCall struct {
 	thread  atomic.Uint32
-	entered atomic.Bool // it waits for no reply from now on
+	listed  atomic.Uint32 // its number in /proc, which may be that of another PID namespace
+	entered atomic.Bool   // it waits for no reply from now on
 	blocked atomic.Bool
 	done    chan struct{}
 }
@@ -132,7 +134,24 @@ func (k *kernelCall) run(call func()) {
 	_ = unix.PthreadSigmask(unix.SIG_BLOCK, &signals, &before) // it fails only for wrong arguments
 	defer func() { _ = unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil) }()
 	k.thread.Store(uint32(unix.Gettid()))
+	k.listed.Store(listedThread())
 	call()
+}
+
+// listedThread returns the number of the calling thread in /proc, or 0 if it has none.
+func listedThread() uint32 {
+	link, _ := os.Readlink("/proc/thread-self")
+	thread, _ := strconv.ParseUint(path.Base(link), 10, 32)
+	return uint32(thread)
+}
+
+// mayBeBlocked is also true for a thread that cannot be observed.
+func (k *kernelCall) mayBeBlocked() bool {
+	if !k.entered.Load() {
+		return false
+	}
+	state := threadState(k.listed.Load())
+	return state == stateBlocked || state == 0
 }
 
 // send is run for a notice.
@@ -167,12 +186,12 @@ func (c *connection) awaitEffect(k *kernelCall) bool {
 		if c.isPaused() {
 			return false
 		}
-		if !k.entered.Load() || threadState(k.thread.Load()) != stateBlocked {
+		if !k.mayBeBlocked() {
 			unblocked = time.Now()
 			continue
 		}
 		// Before its effect the call can block briefly, as on a page fault.
-		page, _ := waitsForPage(k.thread.Load())
+		page, _ := waitsForPage(k.listed.Load())
 		if page || time.Since(unblocked) > maxPageWait {
 			k.blocked.Store(true)
 		}

@@ -20,3 +20,11 @@ func TestKernelCallGetsNoSignals(t *testing.T) {
 		require.NotZero(t, mask&(1<<(s-1)), s)
 	}
 }
+
+// The call may wait for a page of the request that awaits it.
+func TestCallThatCannotBeObservedIsNotAwaitedForEver(t *testing.T) {
+	k := newKernelCall()
+	k.entered.Store(true)
+	require.True(t, new(connection).awaitEffect(k))
+	k.run(func() { require.EqualValues(t, stateRunnable, threadState(k.listed.Load())) })
+}
