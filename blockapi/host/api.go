@@ -56,11 +56,22 @@ func (h *Host) Reload(ctx context.Context, id catalog.VolumeID) error {
 		h.expel(ctx, id) // first, so that nobody waits for requests of theirs that get nowhere
 	}
 	if row.Volume.Owner != "" { // else the next owner reads the row
-		if err := h.control(ctx, id, opReload, nil, nil); err != nil {
+		if err := h.reloadOwner(ctx, id, row.Volume.Epoch); err != nil {
 			return err
 		}
 	}
 	return h.advance(ctx, id, machine.ModificationCompleted)
+}
+
+// reloadOwner has the owner of an epoch, or a later one, read the volume's row. This process may
+// still know an earlier owner, which would respond although another one serves the clients.
+func (h *Host) reloadOwner(ctx context.Context, id catalog.VolumeID, epoch uint64) error {
+	p := h.use(id)
+	defer h.unuse(p)
+	if err := p.retire(ctx, epoch-1); err != nil {
+		return err
+	}
+	return p.do(ctx, &request{op: opReload})
 }
 
 // advance takes a modification to a state, unless it is there or there is none.
