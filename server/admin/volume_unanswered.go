@@ -25,7 +25,7 @@ func (s *Server) unanswered(owner string, answers []host.Presence) (names []stri
 		}
 	}
 	for _, row := range cluster.View().Nodes() {
-		state, _ := cluster.Live().Node(placement.NodeID(row.Id))
+		state := cluster.Live().Presumed(placement.NodeID(row.Id))
 		if !answered[row.Name] && (state != root.Down || row.Name == s.nodeOf(owner)) {
 			names = append(names, row.Name)
 		}
