@@ -142,6 +142,7 @@ func (v *Volume) attach(ctx context.Context, address string) (*link, error) {
 		c.Abort()
 		return nil, err
 	}
+	v.heedClaim(info.Route.Claim)
 	v.retire = 0
 	v.cfg.Logger.Info("connected", "node", address, "epoch", info.Route.Epoch, "size", info.Size)
 	v.mu.Lock()

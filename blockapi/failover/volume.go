@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/nbd"
@@ -33,6 +34,8 @@ type Config struct {
 	Renew    func(context.Context) error
 	ReadOnly bool
 	Logger   *slog.Logger
+	// Claim is the [Status.Claim] of an earlier process whose device this one resumes, or nil.
+	Claim *nbd.Claim
 
 	// Tests shorten these.
 	probeEvery, silentFor, stalledFor, rejectedFor time.Duration
@@ -46,6 +49,10 @@ type Status struct {
 	ReadOnly bool
 	Server   string   // empty while there is no connection
 	Servers  []string // all that are known
+
+	// These are of the time when the volume was opened.
+	Claim      *nbd.Claim
+	OtherHosts []string // see [nbd.Route.Hosts]
 }
 
 // Volume is an open volume or snapshot. Its methods may be called concurrently.
@@ -57,6 +64,7 @@ type Volume struct {
 
 	renewing atomic.Bool // Config.Renew is running
 	expired  atomic.Bool // its last call could not reach the cluster
+	fenced   atomic.Bool // see heedClaim
 
 	// Only the goroutine that connects writes these.
 	export string // by ID after the first response
@@ -90,6 +98,10 @@ func Open(ctx context.Context, cfg Config) (*Volume, error) {
 	}
 	first, err := v.first(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if err := v.survey(ctx, first); err != nil {
+		first.probes.Close()
 		return nil, err
 	}
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -160,6 +172,9 @@ func (v *Volume) do(ctx context.Context, changes int, request func(*nbd.Client) 
 		l, err := v.connection(ctx)
 		if err != nil {
 			return err
+		}
+		if v.fenced.Load() {
+			return syscall.EPERM
 		}
 		if !v.begin(l, changes) {
 			continue

@@ -98,6 +98,9 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	f.encryption = &v.Encryption
 	f.reverted = v.Reverted
 	e.route(peer, f, id.String(), v.Created)
+	if f.info.Route != nil {
+		f.info.Route.Claim = claimOf(&v.Reservations, host)
+	}
 	f.info.Rotational = v.Type.Rotational()
 	return f, nil
 }
@@ -137,8 +140,11 @@ func (e exports) Describe(ctx context.Context, peer nbd.Peer, name string) (nbd.
 	}
 	if peer.Failover != nil && f.snapshot == nil {
 		e.host.probes.note(f.volume, f.host)
+		if peer.Failover.ListHosts {
+			f.info.Route.Hosts, err = e.host.connectedHosts(ctx, f.volume)
+		}
 	}
-	return f.info, nil
+	return f.info, err
 }
 
 // Snapshots implements [nbd.Exports]: those that the export came from, and that were never
@@ -170,6 +176,9 @@ func (e exports) Snapshots(ctx context.Context, peer nbd.Peer, name string) (out
 // client was not there yet to be expelled.
 func (e exports) confirm(ctx context.Context, peer nbd.Peer, f *found) error {
 	now, err := e.find(ctx, peer, f.info.Name)
+	if err == nil && f.info.Route != nil {
+		f.info.Route.Claim = now.info.Route.Claim // it must not be older than the epoch
+	}
 	if err == nil && now.attachment != f.attachment {
 		return errDetached
 	}

@@ -101,10 +101,14 @@ func (c *Client) greet(secure *tls.Config) error {
 }
 
 // askAbout sends INFO or GO.
-func (c *Client) askAbout(opt option, export string) error {
+func (c *Client) askAbout(opt option, export string, wanted ...infoType) error {
 	c.info = Info{}
 	name := append(binary.BigEndian.AppendUint32(nil, uint32(len(export))), export...)
-	return c.ask(opt, binary.BigEndian.AppendUint16(name, 0))
+	data := binary.BigEndian.AppendUint16(name, uint16(len(wanted)))
+	for _, t := range wanted {
+		data = binary.BigEndian.AppendUint16(data, uint16(t))
+	}
+	return c.ask(opt, data)
 }
 
 // ask sends an option and reads all replies to it.

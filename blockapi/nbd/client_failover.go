@@ -76,6 +76,14 @@ func (n *Negotiator) Describe(ctx context.Context, export string) (Info, error) 
 	return n.c.info, err
 }
 
+// Hosts returns some of the hosts that are connected to an export.
+func (n *Negotiator) Hosts(ctx context.Context, export string) ([]string, error) {
+	if err := n.step(ctx, func() error { return n.ask(optInfo, export, infoHosts) }); err != nil {
+		return nil, err
+	}
+	return n.c.info.Route.Hosts, nil
+}
+
 // Attach ends the negotiation. See [Failover] for retire.
 func (n *Negotiator) Attach(ctx context.Context, export string, retire uint64) (*Client, Info, error) {
 	err := n.step(ctx, func() error {
@@ -91,8 +99,8 @@ func (n *Negotiator) Attach(ctx context.Context, export string, retire uint64) (
 	return n.c, n.c.info, nil
 }
 
-func (n *Negotiator) ask(opt option, export string) error {
-	err := n.c.askAbout(opt, export)
+func (n *Negotiator) ask(opt option, export string, wanted ...infoType) error {
+	err := n.c.askAbout(opt, export, wanted...)
 	if err == nil && n.c.info.Route == nil {
 		return ErrNoFailover
 	}

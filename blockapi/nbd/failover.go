@@ -12,6 +12,7 @@ import (
 const (
 	optFailover option   = 0x43410001 // data: u64 Retire
 	infoRoute   infoType = 0x4341     // data: a Route in JSON
+	infoHosts   infoType = 0x4342     // only requested: the Route is to have its Hosts
 )
 
 // Failover is an extension that lets a client abandon a connection at any time and resend its
@@ -27,6 +28,8 @@ type Failover struct {
 	// Retire is the newest epoch that must be over before GO succeeds, or 0 for none. A
 	// number beyond the current epoch ends the current one.
 	Retire uint64
+	// ListHosts asks for [Route.Hosts], which takes a call to every server.
+	ListHosts bool
 }
 
 // Route is what INFO and GO add for a client with [Failover].
@@ -43,6 +46,20 @@ type Route struct {
 	// Servers are the addresses at which the export is served. The list is empty until the
 	// server has asked the others.
 	Servers []string `json:"servers,omitempty"`
+	// Hosts are some of the hosts that are connected to the export.
+	Hosts []string `json:"hosts,omitempty"`
+	// Claim is nil for a snapshot, and from servers of release 0.2.0.
+	Claim *Claim `json:"claim,omitempty"`
+}
+
+// Claim tells a client whether the CSI driver has reserved the export for others.
+type Claim struct {
+	// Generation changes with the export's registrations, and so whenever pods get it.
+	Generation uint32 `json:"generation"`
+	// Holder is the host whose pods use the export, unless the client's host holds it too.
+	Holder string `json:"holder,omitempty"`
+	// Idle is set if pods have used the export, and none does now.
+	Idle bool `json:"idle,omitempty"`
 }
 
 // maxServers keeps a [Route] within the size of an option reply.

@@ -83,6 +83,9 @@ func (n *negotiation) infoOrGo(ctx context.Context, data []byte) error {
 	if err != nil {
 		return err
 	}
+	if n.peer.Failover != nil {
+		n.peer.Failover.ListHosts = wanted[infoHosts]
+	}
 	var a *attachment
 	if n.opt == optGo {
 		a, err = n.attach(ctx, name)

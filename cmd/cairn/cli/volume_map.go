@@ -26,8 +26,6 @@ type mapOptions struct {
 	server, profile, certificates, driver string
 	nodes                                 []string
 	readOnly, foreground, wait            bool
-
-	others []string // the hosts that were connected to the volume when it was looked up
 }
 
 func newVolumeMapCommand(g *global) *cobra.Command {
@@ -66,6 +64,9 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 			if err := needRoot("map " + o.name); err != nil {
 				return err
 			}
+			if err := checkNotOfDriver("map", o.name); err != nil {
+				return err
+			}
 			switch role := os.Getenv(mapRoleVariable); {
 			case role == mapWorker || role == mapSuccessor:
 				return g.serveMapping(c.Context(), &o, role == mapSuccessor)
@@ -98,6 +99,16 @@ func parseMapName(arg string) (name, host string, err error) {
 		return "", "", usagef("%q is not VOLUME or VOLUME@SNAPSHOT: use names of letters, digits and \"._-\", or IDs", name)
 	}
 	return name, host, nil
+}
+
+// checkNotOfDriver fails if a device belongs to the CSI driver, and the caller is somebody else.
+// A pod's raw device need not be open, and would lead to the next volume that gets its number.
+func checkNotOfDriver(op, name string) error {
+	d, exists := blockdev.Find(name)
+	if !exists || !csi.IsIncarnation(readMapState(name).Host) || os.Getenv(csi.DriverVariable) != "" {
+		return nil
+	}
+	return &store.Error{Op: op, Resource: name, Kind: store.KindConflict, Err: fmt.Errorf("pods use it on this host, at %s", d.Path), Hint: "stop them first"}
 }
 
 func needRoot(op string) error {
@@ -173,6 +184,9 @@ mounted or open. It does not need the cluster.`,
 				return notMapped(name)
 			}
 			if err := needRoot("unmap " + name); err != nil {
+				return err
+			}
+			if err := checkNotOfDriver("unmap", name); err != nil && !force {
 				return err
 			}
 			if err := unmapVolume(c.Context(), name, force); err != nil {

@@ -32,7 +32,7 @@ const mapCallTime = 10 * time.Second
 // an earlier worker stands in for an admin API that is down. openVolume notes in it the endpoints,
 // and whether it uses TLS.
 func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState, log *slog.Logger) (*failover.Volume, error) {
-	cfg := failover.Config{Export: o.name, Host: o.host, ReadOnly: o.readOnly, Logger: log}
+	cfg := failover.Config{Export: o.name, Host: o.host, ReadOnly: o.readOnly, Logger: log, Claim: state.Claim}
 	for _, node := range o.nodes {
 		if _, _, err := net.SplitHostPort(node); err != nil {
 			node = net.JoinHostPort(strings.Trim(node, "[]"), "10809")
@@ -51,12 +51,6 @@ func (g *global) openVolume(ctx context.Context, o *mapOptions, state *mapState,
 				return nil, noNBD()
 			}
 			listed, cfg.Servers, secure = v, []string{u.Host}, u.Scheme == "nbds"
-			o.others = nil
-			for _, c := range v.Connections {
-				if !strings.Contains(o.name, "@") && !slices.Contains(o.others, c.Host) {
-					o.others = append(o.others, c.Host)
-				}
-			}
 			if secure && o.certificates == "" {
 				if state.Endpoints, err = certificateEndpoints(ctx, api); err != nil {
 					return nil, err

@@ -47,7 +47,7 @@ func (g *global) serveMapping(ctx context.Context, o *mapOptions, successor bool
 	var recorded mapState
 	record := func() error {
 		st := v.Status()
-		s := mapState{Identity: st.Identity, Host: o.host, Node: st.Server, Nodes: st.Servers, TLS: previous.TLS, Endpoints: previous.Endpoints, Worker: os.Getpid()}
+		s := mapState{Identity: st.Identity, Claim: st.Claim, Host: o.host, Node: st.Server, Nodes: st.Servers, TLS: previous.TLS, Endpoints: previous.Endpoints, Worker: os.Getpid()}
 		if s.Worker == recorded.Worker && s.Node == recorded.Node && slices.Equal(s.Nodes, recorded.Nodes) {
 			return nil
 		}
@@ -71,7 +71,7 @@ func (g *global) serveMapping(ctx context.Context, o *mapOptions, successor bool
 	}
 	log.Info("mapped", "device", server.Path, "resumed", resume)
 	m := mappingOf(server.Device)
-	m.OtherHosts = o.others
+	m.OtherHosts = v.Status().OtherHosts
 	if err := writeJSON(g.out, m); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/blockapi/blockdev"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
 // mapStateDir has two files for each mapped volume: NAME.lock, which its supervisor holds, and
@@ -48,6 +49,8 @@ type mapState struct {
 	// Endpoints issue client certificates. They are known only from the admin API.
 	Endpoints []string `json:"endpoints,omitempty"`
 	Worker    int      `json:"worker_pid,omitempty"`
+	// Claim lets the next worker tell whether pods have used the volume since it was mapped.
+	Claim *nbd.Claim `json:"claim,omitempty"`
 }
 
 func mappingOf(d blockdev.Device) *mapping {

@@ -1,0 +1,53 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/nbd"
+)
+
+// A reservation key of the CSI driver is the host's [hostID] with a state in the two lowest bits;
+// see csi/incarnation.go.
+const (
+	driverStates = 3
+	driverIdle   = 2
+)
+
+// claimOf describes a volume's reservations to a client on host.
+func claimOf(r *machine.Reservations, host string) *nbd.Claim {
+	claim := &nbd.Claim{Generation: r.Generation}
+	idle := false
+	for _, h := range r.Hosts {
+		ofDriver := h.Key&^driverStates == hostID(h.Host)&^driverStates
+		switch {
+		case !r.Holds(h.Host):
+		case ofDriver && h.Key&driverStates == driverIdle:
+			idle = true
+		case h.Host == host:
+			return &nbd.Claim{Generation: r.Generation}
+		case ofDriver:
+			claim.Holder = h.Host
+		}
+	}
+	claim.Idle = idle && claim.Holder == ""
+	return claim
+}
+
+// connectedHosts names hosts that are connected to a volume, few enough for an option reply.
+func (h *Host) connectedHosts(ctx context.Context, id catalog.VolumeID) (hosts []string, err error) {
+	const most = 4
+	all, err := h.Presences(ctx, id)
+	for _, p := range all {
+		for _, c := range p.Clients {
+			name := fmt.Sprintf("%.100s", c.Host)
+			if len(hosts) < most && !slices.Contains(hosts, name) {
+				hosts = append(hosts, name)
+			}
+		}
+	}
+	return hosts, err
+}
