@@ -189,6 +189,9 @@ func (b blockBackend) remove(ctx context.Context, h handle) error {
 	if err != nil {
 		return err
 	}
+	if err := checkDeletable(ctx, b.api, v, r); err != nil {
+		return err
+	}
 	unused := r.Type != "" && !slices.ContainsFunc(r.Hosts, inUse)
 	return b.api.DeleteVolume(ctx, v.ID, client.DeleteVolumeOptions{Force: unused})
 }

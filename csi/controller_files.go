@@ -196,7 +196,7 @@ func (b filesBackend) expand(ctx context.Context, h handle, to *spec.CapacityRan
 }
 
 func (b filesBackend) remove(ctx context.Context, h handle) error {
-	if err := b.api.DeleteShare(ctx, h.name, h.share); err != nil {
+	if err := b.api.DeleteUnusedShare(ctx, h.name, h.share); err != nil {
 		return err
 	}
 	return b.dropIfUnused(ctx, h)

@@ -63,8 +63,8 @@ func (s *steps) register(ctx context.Context, key string) {
 }
 
 // reserve makes this incarnation a holder of a reservation of type want. It starts from the state r,
-// which was read after the time asked. It inherits an unfinished mkfs from the holder.
-func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reservations, asked time.Time) (*client.Reservations, error) {
+// and inherits an unfinished mkfs from the holder.
+func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reservations) (*client.Reservations, error) {
 	rivals, err := n.rivals(volume, want, r)
 	if err != nil {
 		return nil, err
@@ -74,10 +74,11 @@ func (n *node) reserve(ctx context.Context, volume, want string, r *client.Reser
 		key = keyOf(n.incarnation, keyFormatting)
 	}
 	s := &steps{api: n.api, volume: volume, host: n.incarnation, kind: want, state: r}
-	// This comes before the wait. If a Cairn node was lost too, it takes the seconds of its failover.
+	// This comes before the wait. If a Cairn node was lost too, it lasts until the failover has ended.
+	// Until then the cluster may not hear a rival that lives.
 	s.register(ctx, key)
 	if s.err == nil {
-		s.err = n.awaitLost(ctx, volume, rivals, asked)
+		s.err = n.awaitLost(ctx, volume, rivals, time.Now())
 	}
 	holder := slices.IndexFunc(r.Hosts, func(h client.Registrant) bool { return h.Holds })
 	switch {
@@ -125,23 +126,78 @@ func (n *node) rivals(volume, want string, r *client.Reservations) (hosts []stri
 	return hosts, nil
 }
 
-// checkNoOtherUser fails while somebody uses a volume without the driver. A reservation would cut them off.
-func checkNoOtherUser(v *client.Volume, r *client.Reservations) error {
+// checkNoOtherUser fails while somebody may be using a volume without the driver. It starts from the
+// state v, and waits a while for Cairn nodes that do not answer and for mappings that may reconnect.
+func checkNoOtherUser(ctx context.Context, api *client.Client, v *client.Volume, r *client.Reservations) error {
+	if slices.ContainsFunc(r.Hosts, inUse) {
+		return nil // the reservation keeps them out
+	}
+	for end := time.Now().Add(lostAfter + unansweredPatience); ; {
+		err := otherUser(v, r)
+		if status.Code(err) != codes.Unavailable || !time.Now().Before(end) {
+			return err
+		}
+		if err := sleep(ctx, time.Second/2); err != nil {
+			return err
+		}
+		v, err = api.GetVolume(ctx, v.ID)
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// otherUser is one look of checkNoOtherUser. Hosts that are fenced do not count.
+func otherUser(v *client.Volume, r *client.Reservations) error {
+	hasAccess := func(host string) bool { return r.Type == "" || registrant(r, host).Holds }
 	for _, c := range v.Connections {
-		h := registrant(r, c.Host)
-		if c.Address != "" && (r.Type == "" || h.Holds && !inUse(h)) {
+		if c.Address != "" && hasAccess(c.Host) {
 			return status.Errorf(codes.FailedPrecondition, "the host %s uses the volume %s outside Kubernetes, from %s; unmap it there", c.Host, v.ID, c.Address)
 		}
+	}
+	for host, age := range v.Probes {
+		if age.Duration() < lostAfter && hasAccess(host) {
+			return status.Errorf(codes.Unavailable, "the host %s is connecting to the volume %s outside Kubernetes; unmap it there", host, v.ID)
+		}
+	}
+	if v.ServingNode != "" && len(v.Unanswered) > 0 {
+		return status.Errorf(codes.Unavailable, "the volume %s may be in use through the Cairn node %s, which does not answer; see `cairn status`", v.ID, v.Unanswered[0])
 	}
 	return nil
 }
 
-// awaitLost returns nil if all rivals are lost: an operator has declared it, or the cluster has
-// not heard from them. That takes an answer from the volume's owner, which sees every write.
+// checkDeletable fails while a volume may be in use. It asks for the same evidence as a takeover.
+func checkDeletable(ctx context.Context, api *client.Client, v *client.Volume, r *client.Reservations) error {
+	if err := checkNoOtherUser(ctx, api, v, r); err != nil {
+		return err
+	}
+	var holders []string
+	for _, h := range r.Hosts {
+		if inUse(h) {
+			holders = append(holders, h.Host)
+		}
+	}
+	if err := awaitSilence(ctx, api, v.ID, holders, time.Now()); err != nil {
+		return err
+	}
+	now, err := api.GetReservations(ctx, v.ID)
+	if err == nil && now.Generation != r.Generation {
+		return status.Errorf(codes.Aborted, "the reservation of the volume %s has just changed; the deletion will be retried", v.ID)
+	}
+	return err
+}
+
+// awaitLost returns nil if all rivals are lost: an operator has declared it, or they are silent.
 func (n *node) awaitLost(ctx context.Context, volume string, rivals []string, since time.Time) error {
 	watched := slices.DeleteFunc(slices.Clone(rivals), func(host string) bool {
 		return n.Lost != nil && n.Lost(ctx, nodeOf(host))
 	})
+	return awaitSilence(ctx, n.api, volume, watched, since)
+}
+
+// awaitSilence returns nil if the cluster does not hear from some hosts for [lostAfter]. That takes
+// an answer from the volume's owner, which sees every write.
+func awaitSilence(ctx context.Context, api *client.Client, volume string, watched []string, since time.Time) error {
 	if len(watched) == 0 {
 		return nil
 	}
@@ -152,13 +208,13 @@ func (n *node) awaitLost(ctx context.Context, volume string, rivals []string, si
 			return err
 		}
 		elapsed := time.Since(since)
-		v, err := n.api.GetVolume(ctx, volume)
+		v, err := api.GetVolume(ctx, volume)
 		if err != nil {
 			return err
 		}
 		for _, host := range watched {
 			if age, heard := v.Probes[host]; heard && age.Duration() < elapsed {
-				return status.Errorf(codes.FailedPrecondition, "the node %s is using the volume %s; it can move when the pods there have stopped", nodeOf(host), volume)
+				return status.Errorf(codes.FailedPrecondition, "the node %s is using the volume %s; stop the pods there first", nodeOf(host), volume)
 			}
 		}
 		switch {

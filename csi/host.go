@@ -106,17 +106,27 @@ func (h *host) takeTurn(id string) (*turn, error) {
 	if err != nil {
 		return nil, err
 	}
+	t := &turn{h, f}
+	if err := t.extend(id); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return t, nil
+}
+
+// extend waits for the lock of a name, and keeps it until the turn ends. A turn locks its handle
+// first, and then at most the ID of its volume, which two handles may name.
+func (t *turn) extend(name string) (err error) {
 	hash := fnv.New64a()
-	hash.Write([]byte(id))
+	hash.Write([]byte(name))
 	oneByte := &unix.Flock_t{Type: unix.F_WRLCK, Start: int64(hash.Sum64() >> 2), Len: 1}
 	for err = unix.EINTR; errors.Is(err, unix.EINTR); {
-		err = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLKW, oneByte)
+		err = unix.FcntlFlock(t.lock.Fd(), unix.F_OFD_SETLKW, oneByte)
 	}
 	if err != nil {
-		f.Close()
-		return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
+		return fmt.Errorf("lock %s: %w", t.lock.Name(), err)
 	}
-	return &turn{h, f}, nil
+	return nil
 }
 
 func (t *turn) end() {

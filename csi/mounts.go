@@ -31,6 +31,16 @@ func mountAt(path string) (*mountinfo.Info, error) {
 
 func isReadOnly(m *mountinfo.Info) bool { return slices.Contains(strings.Split(m.Options, ","), "ro") }
 
+// isMountOf reports whether a mount is of the filesystem on a device.
+func isMountOf(m *mountinfo.Info, device string) bool {
+	var st unix.Stat_t
+	return unix.Stat(device, &st) == nil && unix.Mkdev(uint32(m.Major), uint32(m.Minor)) == st.Rdev
+}
+
+func containsMount(all []*mountinfo.Info, m *mountinfo.Info) bool {
+	return slices.ContainsFunc(all, func(x *mountinfo.Info) bool { return x.ID == m.ID })
+}
+
 // bindsOf returns the other mounts of a staged filesystem, or the mounts of a device's file.
 func bindsOf(source string, raw bool) ([]*mountinfo.Info, error) {
 	if raw {

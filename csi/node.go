@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
-	"github.com/moby/sys/mountinfo"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -105,29 +104,35 @@ func (n *node) NodeStageVolume(ctx context.Context, req *spec.NodeStageVolumeReq
 	}
 	return &spec.NodeStageVolumeResponse{}, n.inTurn(req.GetVolumeId(), func(t *turn, h handle) error {
 		_, err := n.stage(ctx, t, h, req.GetStagingTargetPath(), req.GetVolumeCapability(), req.GetSecrets())
-		if err == nil || status.Code(asStatus(err)) == codes.Unavailable {
+		switch code := status.Code(asStatus(err)); {
+		case code == codes.OK, code == codes.Unavailable:
 			return err
+		case code == codes.AlreadyExists, checkCapabilities(h.prefix, req.GetVolumeCapability()) != nil:
+			return err // what is staged belongs to another request
 		}
 		// After most errors the kubelet assumes that nothing is staged, and never unstages.
-		if used, failed := n.inUseHere(ctx, t, h, req.GetStagingTargetPath()); failed == nil && !used {
-			if failed := n.unstage(ctx, t, h, req.GetStagingTargetPath()); failed != nil {
-				return status.Errorf(codes.Unavailable, "%s; and cleaning up: %s", messageOf(err), messageOf(failed))
-			}
+		published, failed := t.isPublished(ctx, h, req.GetStagingTargetPath())
+		if failed == nil && !published {
+			failed = n.unstage(ctx, t, h, req.GetStagingTargetPath())
+		}
+		if failed != nil {
+			return status.Errorf(codes.Unavailable, "%s; and cleaning up: %s", messageOf(err), messageOf(failed))
 		}
 		return err
 	})
 }
 
-// inUseHere reports whether a volume is mounted or published on this node.
-func (n *node) inUseHere(ctx context.Context, t *turn, h handle, dir string) (bool, error) {
-	if m, err := mountAt(dir); m != nil || err != nil || h.prefix != blockPrefix {
-		return m != nil, err
+// isPublished reports whether a pod on this node has a volume.
+func (t *turn) isPublished(ctx context.Context, h handle, dir string) (bool, error) {
+	binds, err := bindsOf(dir, false)
+	if len(binds) > 0 || err != nil || h.prefix != blockPrefix {
+		return len(binds) > 0, err
 	}
 	m, err := t.mapping(ctx, h.name)
 	if m == nil {
 		return false, err
 	}
-	binds, err := bindsOf(m.Device, true)
+	binds, err = rawBindsOf(m.Device)
 	return len(binds) > 0, err
 }
 
@@ -173,32 +178,52 @@ func (n *node) NodePublishVolume(ctx context.Context, req *spec.NodePublishVolum
 		if err != nil {
 			return err
 		}
+		done, err := checkTarget(source, req.GetTargetPath(), c, readOnly)
+		if err != nil {
+			return err
+		}
 		if gid >= 0 && h.prefix != bucketPrefix && !readOnly {
 			if err := shareWithGroup(source, gid); err != nil {
 				return fmt.Errorf("give the volume to the group %d: %w", gid, err)
 			}
 		}
-		return t.publish(ctx, source, req.GetTargetPath(), c, readOnly)
+		if done {
+			return nil
+		}
+		return t.publish(ctx, source, req.GetTargetPath(), c.GetBlock() != nil, readOnly)
 	})
 }
 
-func (t *turn) publish(ctx context.Context, source, target string, c *spec.VolumeCapability, readOnly bool) error {
-	raw := c.GetBlock() != nil
-	binds, err := bindsOf(source, raw)
+// checkTarget fails if a volume cannot be published at target, and reports whether it is already.
+func checkTarget(source, target string, c *spec.VolumeCapability, readOnly bool) (done bool, err error) {
+	binds, err := bindsOf(source, false)
+	if c.GetBlock() != nil {
+		binds, err = rawBindsOf(source)
+	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	m, err := mountAt(target)
 	switch {
 	case err != nil:
-		return err
-	case m != nil && slices.ContainsFunc(binds, func(b *mountinfo.Info) bool { return b.ID == m.ID }):
+		return false, err
+	case m != nil && containsMount(binds, m):
 		if isReadOnly(m) != readOnly && !slices.Contains(c.GetMount().GetMountFlags(), "ro") {
-			return status.Errorf(codes.AlreadyExists, "the volume is already published at %s with another read-only setting", target)
+			return false, status.Errorf(codes.AlreadyExists, "the volume is already published at %s with another read-only setting", target)
 		}
-		return nil
+		return true, nil
 	case len(binds) > 0 && c.GetAccessMode().GetMode() == spec.VolumeCapability_AccessMode_SINGLE_NODE_SINGLE_WRITER:
-		return status.Errorf(codes.FailedPrecondition, "the volume is ReadWriteOncePod, and is in use at %s", binds[0].Mountpoint)
+		return false, status.Errorf(codes.FailedPrecondition, "the volume is ReadWriteOncePod, and is in use at %s", binds[0].Mountpoint)
+	}
+	return false, nil
+}
+
+func (t *turn) publish(ctx context.Context, source, target string, raw, readOnly bool) (err error) {
+	if raw && readOnly && sysfsValue(source, "ro") != "1" {
+		source, err = t.view(ctx, source)
+		if err != nil {
+			return err
+		}
 	}
 	if err := t.unmount(ctx, target); err != nil { // what an earlier staging has left
 		return err

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc/codes"
@@ -25,12 +24,35 @@ type mapping struct {
 	Driver string `json:"driver"`
 	State  string `json:"state"`
 	Bytes  int64  `json:"size_bytes"`
+
+	ReadOnly bool   `json:"read_only"`
+	Identity string `json:"identity"` // begins with the volume's ID and "/"
 }
 
 func (m *mapping) stopped() bool { return m.State == "stopped" }
 
+func (m *mapping) volumeID() string {
+	id, _, _ := strings.Cut(m.Identity, "/")
+	return id
+}
+
 // mapping returns a volume's device on this node, or nil.
 func (t *turn) mapping(ctx context.Context, volume string) (*mapping, error) {
+	return t.findMapping(ctx, func(m *mapping) bool { return m.Name == volume })
+}
+
+// otherHandle returns the device that this node has of a volume under another handle, or nil. Handles
+// name a volume by its name or its ID, and share one reservation. The answer holds until the turn ends.
+func (n *node) otherHandle(ctx context.Context, t *turn, volume, id string) (*mapping, error) {
+	if err := t.extend(id); err != nil {
+		return nil, err
+	}
+	return t.findMapping(ctx, func(m *mapping) bool {
+		return m.Name != volume && m.Host == n.incarnation && m.volumeID() == id
+	})
+}
+
+func (t *turn) findMapping(ctx context.Context, match func(*mapping) bool) (*mapping, error) {
 	out, err := t.run(ctx, nil, "cairn", "volume", "mapped", "--json")
 	if err != nil {
 		return nil, err
@@ -39,7 +61,7 @@ func (t *turn) mapping(ctx context.Context, volume string) (*mapping, error) {
 	if err := json.Unmarshal(out, &all); err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(all, func(m *mapping) bool { return m.Name == volume }); i >= 0 {
+	if i := slices.IndexFunc(all, match); i >= 0 {
 		return all[i], nil
 	}
 	return nil, nil
@@ -59,6 +81,9 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 	m, err := mountAt(dir)
 	if err != nil {
 		return "", err
+	}
+	if m != nil && !isMountOf(m, device) {
+		return "", status.Errorf(codes.FailedPrecondition, "%s is a mount of %s, not of the volume %s; delete the pods that use it here", dir, m.Source, volume)
 	}
 	if m == nil {
 		fsType, err := n.prepare(ctx, t, volume, device, cmp.Or(c.GetMount().GetFsType(), n.FSType), unfinished(r))
@@ -85,7 +110,6 @@ func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.
 	if multiNode(c) {
 		want = shared
 	}
-	asked := time.Now()
 	r, err = n.api.GetReservations(ctx, volume)
 	if err != nil {
 		return "", nil, err
@@ -98,13 +122,16 @@ func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.
 	if m != nil {
 		host = m.Host // an earlier release has mapped it by the node's name
 	}
-	held := r.Type == want && inUse(registrant(r, host))
+	holds := inUse(registrant(r, host))
+	held := holds && r.Type == want
 	switch {
 	case m == nil:
 	case n.mappedByHand(m, r):
 		return "", nil, status.Errorf(codes.FailedPrecondition, "the volume %s was mapped by hand on this node, at %s; run `cairn volume unmap %[1]s` there", volume, m.Device)
+	case holds && (!held || m.ReadOnly && !readerOnly(c)):
+		return "", nil, status.Errorf(codes.AlreadyExists, "the volume %s is staged on this node with another access mode, or read-only; stop its pods here first", volume)
 	case held && !m.stopped():
-		return m.Device, r, nil
+		return m.Device, r, checkAccessType(m, dir, c)
 	case !held || m.Driver != "nbd": // only an NBD device can be resumed
 		// The kernel's cache of the device is out of date, and must be gone before this node may write.
 		if err := t.detach(ctx, volume, dir, m); err != nil {
@@ -119,12 +146,9 @@ func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.
 	if err != nil {
 		return "", nil, err
 	}
-	if !held {
-		if err := checkNoOtherUser(v, r); err != nil {
-			return "", nil, err
-		}
+	if !held || m == nil { // an earlier attempt may have stopped between the steps
 		host = n.incarnation
-		r, err = n.reserve(ctx, volume, want, r, asked)
+		r, err = n.acquire(ctx, t, volume, want, v)
 		if err != nil {
 			return "", nil, err
 		}
@@ -140,6 +164,44 @@ func (n *node) attach(ctx context.Context, t *turn, volume, dir string, c *spec.
 		return "", nil, err
 	}
 	return m.Device, r, nil
+}
+
+// acquire reserves a volume, unless somebody else uses it.
+func (n *node) acquire(ctx context.Context, t *turn, volume, want string, v *client.Volume) (*client.Reservations, error) {
+	other, err := n.otherHandle(ctx, t, volume, v.ID)
+	if err != nil {
+		return nil, err
+	}
+	if other != nil {
+		return nil, status.Errorf(codes.FailedPrecondition, "this node uses the volume %s as %s%s; give its PersistentVolumes the same volumeHandle", volume, blockPrefix, other.Name)
+	}
+	if slices.Contains(v.Unanswered, v.ServingNode) {
+		_, _ = n.api.GetVolumeContent(ctx, volume, n.incarnation) // even a denied read replaces a dead owner
+	}
+	r, err := n.api.GetReservations(ctx, volume)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkNoOtherUser(ctx, n.api, v, r); err != nil {
+		return nil, err
+	}
+	return n.reserve(ctx, volume, want, r)
+}
+
+// checkAccessType fails if a device would be used raw and as a filesystem at once.
+func checkAccessType(m *mapping, dir string, c *spec.VolumeCapability) error {
+	if c.GetBlock() != nil {
+		staged, err := mountAt(dir)
+		if staged == nil {
+			return err
+		}
+		return status.Errorf(codes.AlreadyExists, "the volume %s is staged as a filesystem; stop its pods here first", m.Name)
+	}
+	raw, err := rawBindsOf(m.Device)
+	if len(raw) == 0 {
+		return err
+	}
+	return status.Errorf(codes.AlreadyExists, "the volume %s is published as a raw device; stop its pods here first", m.Name)
 }
 
 // mappedByHand reports whether a device on this node is not the driver's. Release 0.2.0 maps by the
@@ -158,23 +220,41 @@ func (n *node) unstageBlock(ctx context.Context, t *turn, volume, dir string) er
 	if err != nil {
 		return err
 	}
-	host := n.incarnation
-	if m != nil && !IsIncarnation(m.Host) {
+	if m == nil {
+		if err := t.detach(ctx, volume, dir, nil); err != nil {
+			return err
+		}
+		return n.releaseUnmapped(ctx, t, volume)
+	}
+	if !IsIncarnation(m.Host) {
 		r, err := n.api.GetReservations(ctx, volume)
 		if ignoreNotFound(err) != nil {
 			return err
 		}
 		if err == nil && n.mappedByHand(m, r) {
-			return n.release(ctx, volume, host)
+			return n.releaseUnmapped(ctx, t, volume)
 		}
 	}
-	if m != nil {
-		host = m.Host
+	if err := t.extend(m.volumeID()); err != nil {
+		return err
 	}
 	if err := t.detach(ctx, volume, dir, m); err != nil {
 		return err
 	}
-	return n.release(ctx, volume, host)
+	return n.release(ctx, volume, m.Host)
+}
+
+// releaseUnmapped gives up a volume that has no device of the driver, unless it has under another handle.
+func (n *node) releaseUnmapped(ctx context.Context, t *turn, volume string) error {
+	v, err := n.api.GetVolume(ctx, volume)
+	if err != nil {
+		return ignoreNotFound(err)
+	}
+	other, err := n.otherHandle(ctx, t, volume, v.ID)
+	if err != nil || other != nil {
+		return err
+	}
+	return n.release(ctx, volume, n.incarnation)
 }
 
 // mapFlags returns how `cairn volume map` reaches a volume.
@@ -199,7 +279,7 @@ func (t *turn) detach(ctx context.Context, volume, dir string, m *mapping) error
 	if m != nil {
 		// The bind mount of a device's file does not keep it busy, and would lead to the next
 		// volume that gets its number.
-		raw, err := bindsOf(m.Device, true)
+		raw, err := rawBindsOf(m.Device)
 		if err != nil {
 			return err
 		}
@@ -210,56 +290,13 @@ func (t *turn) detach(ctx context.Context, volume, dir string, m *mapping) error
 		if all := append(raw, mounted...); len(all) > 0 {
 			return status.Errorf(codes.FailedPrecondition, "the volume %s is still published at %s", volume, all[0].Mountpoint)
 		}
+		if err := t.removeViews(ctx, m.Device); err != nil {
+			return err
+		}
 	}
 	if err := t.unmount(ctx, dir); err != nil {
 		return err
 	}
 	_, err := t.run(ctx, nil, "cairn", "volume", "unmap", volume)
 	return ignoreNotFound(err)
-}
-
-func (n *node) NodeExpandVolume(ctx context.Context, req *spec.NodeExpandVolumeRequest) (*spec.NodeExpandVolumeResponse, error) {
-	if err := required("volume path", req.GetVolumePath()); err != nil {
-		return nil, err
-	}
-	resp := &spec.NodeExpandVolumeResponse{CapacityBytes: req.GetCapacityRange().GetRequiredBytes()}
-	return resp, n.inTurn(req.GetVolumeId(), func(t *turn, h handle) error {
-		published, err := publishedAt(req.GetVolumePath())
-		if h.prefix != blockPrefix { // the quota applies at once
-			return err
-		}
-		m, err := t.awaitSize(ctx, h.name, resp.GetCapacityBytes())
-		if err != nil {
-			return err
-		}
-		resp.CapacityBytes = m.Bytes
-		if published == nil || formats[published.FSType] == nil { // a raw device
-			return nil
-		}
-		dir := req.GetVolumePath()
-		if isReadOnly(published) {
-			dir = cmp.Or(req.GetStagingTargetPath(), dir)
-		}
-		return t.grow(ctx, m.Device, dir)
-	})
-}
-
-// awaitSize waits until a device has followed its volume's growth.
-func (t *turn) awaitSize(ctx context.Context, volume string, bytes int64) (*mapping, error) {
-	for end := time.Now().Add(30 * time.Second); ; {
-		m, err := t.mapping(ctx, volume)
-		switch {
-		case err != nil:
-			return nil, err
-		case m == nil:
-			return nil, status.Errorf(codes.NotFound, "the volume %s is not staged on this node", volume)
-		case m.Bytes >= bytes:
-			return m, nil
-		case time.Now().After(end):
-			return nil, status.Errorf(codes.Unavailable, "%s still has %d bytes, and its state is %s; see /var/log/cairn/volume-%s.log on the node", m.Device, m.Bytes, m.State, volume)
-		}
-		if err := sleep(ctx, 250*time.Millisecond); err != nil {
-			return nil, err
-		}
-	}
 }

@@ -122,24 +122,32 @@ func (n *node) unstageFiles(ctx context.Context, t *turn, dir string) error {
 	return os.RemoveAll(n.secretDir(dir))
 }
 
-// commitAndUnmount does not wait long for the mount's process to end. That lasts for as long as any
-// container has a private copy of the mount, as monitoring agents do.
+// commitAndUnmount waits for the mount's process to end, and so for its session, which would keep
+// the claim from being deleted. The process lasts for as long as any container has a private copy of
+// the mount, as monitoring agents do. Removing the directory takes those copies away.
 func (t *turn) commitAndUnmount(ctx context.Context, dir string) error {
+	const patience = 30 // seconds after the unmount; a container may have a file open
 	done := make(chan error, 1)
 	go func() {
 		_, err := t.run(ctx, nil, "cairn", "umount", dir)
 		done <- err
 	}()
-	for gone := false; ; {
+	for waited := 0; waited < patience; {
 		select {
 		case err := <-done:
 			return err
-		case <-time.After(2 * time.Second):
+		case <-time.After(time.Second):
 		}
-		if gone {
-			return nil
+		if m, err := mountAt(dir); m != nil || err != nil {
+			continue
 		}
-		m, err := mountAt(dir)
-		gone = m == nil && err == nil
+		waited++
+		if os.Remove(dir) != nil {
+			continue
+		}
+		if err := os.Mkdir(dir, 0o750); err != nil {
+			return err
+		}
 	}
+	return nil
 }

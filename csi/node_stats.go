@@ -3,6 +3,7 @@ package csi
 import (
 	"context"
 	"os"
+	"strings"
 
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
 	"github.com/moby/sys/mountinfo"
@@ -11,21 +12,42 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// publishedAt returns the mount on a path, which must exist.
-func publishedAt(path string) (*mountinfo.Info, error) {
+// publishedAt returns a volume's mount on a path, which must exist.
+func (t *turn) publishedAt(ctx context.Context, h handle, path string) (*mountinfo.Info, error) {
 	m, err := mountAt(path)
-	if m == nil && err == nil {
-		err = status.Errorf(codes.NotFound, "no volume is mounted on %s", path)
+	if err != nil {
+		return nil, err
+	}
+	found := m != nil && strings.HasPrefix(m.FSType, "fuse")
+	if m != nil && h.prefix == blockPrefix {
+		found, err = t.leadsTo(ctx, m, h.name)
+	}
+	if err == nil && !found {
+		return nil, status.Errorf(codes.NotFound, "the volume %s is not mounted on %s", h, path)
 	}
 	return m, err
 }
 
-func (*node) NodeGetVolumeStats(_ context.Context, req *spec.NodeGetVolumeStatsRequest) (*spec.NodeGetVolumeStatsResponse, error) {
+// leadsTo reports whether a mount is of a block volume's filesystem or device.
+func (t *turn) leadsTo(ctx context.Context, m *mountinfo.Info, volume string) (bool, error) {
+	mapped, err := t.mapping(ctx, volume)
+	if mapped == nil {
+		return false, err
+	}
+	raw, err := rawBindsOf(mapped.Device)
+	return isMountOf(m, mapped.Device) || containsMount(raw, m), err
+}
+
+func (n *node) NodeGetVolumeStats(ctx context.Context, req *spec.NodeGetVolumeStatsRequest) (*spec.NodeGetVolumeStatsResponse, error) {
 	path := req.GetVolumePath()
 	if err := required("volume ID", req.GetVolumeId(), "volume path", path); err != nil {
 		return nil, err
 	}
-	if _, err := publishedAt(path); err != nil {
+	h, err := parseHandle(req.GetVolumeId())
+	if err != nil {
+		return nil, err
+	}
+	if _, err := (&turn{host: n.host}).publishedAt(ctx, h, path); err != nil {
 		return nil, err
 	}
 	info, err := os.Stat(path)

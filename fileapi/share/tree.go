@@ -15,6 +15,8 @@ import (
 
 const (
 	pageSize = 512
+	// ownHost is the host in the sessions of this package.
+	ownHost = "admin API"
 	// sessionMemory bounds each of a session's two kinds of buffers, which are the node's.
 	sessionMemory = 16 << 20
 )
@@ -27,7 +29,7 @@ func scratchName(share string) string { return scratchPrefix(share) + rand.Text(
 
 // session runs do in a session with a filesystem, and commits its changes.
 func (s *Service) session(ctx context.Context, f *catalog.Filesystem, do func(*mount.FS) error) error {
-	cfg := mount.Config{Store: s.Store, FS: f.NS, Host: "admin API", Logger: s.Logger, Memory: sessionMemory, Ahead: sessionMemory}
+	cfg := mount.Config{Store: s.Store, FS: f.NS, Host: ownHost, Logger: s.Logger, Memory: sessionMemory, Ahead: sessionMemory}
 	key, err := f.DataKey(ctx, s.Keys)
 	if err != nil {
 		return err

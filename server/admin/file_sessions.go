@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
@@ -23,8 +24,9 @@ func (s *Server) filesystemSessions(r *http.Request) (any, error) {
 			if err != nil {
 				return nil, err
 			}
+			host, _ := catalog.SplitSessionHost(x.Host)
 			all = append(all, client.FilesystemSession{
-				Session: uint64(x.ID), Host: x.Host, Version: x.Version, Since: x.Opened.Std(), LastSeen: x.Renewed.Std(),
+				Session: uint64(x.ID), Host: host, Version: x.Version, Since: x.Opened.Std(), LastSeen: x.Renewed.Std(),
 				Open: h.Open, Locked: h.Locked, Waiting: h.Waiting, Leased: h.Leased,
 				CachedBytes: x.Cached, UnwrittenBytes: x.Unwritten, Stalled: x.Stalled, LongestSeconds: x.Longest,
 			})

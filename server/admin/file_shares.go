@@ -45,5 +45,10 @@ func (s *Server) deleteShare(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.URL.Query().Get("if_unused") == "true" {
+		if err := c.Shares.CheckUnused(r.Context(), f, r.PathValue("share")); err != nil {
+			return nil, err
+		}
+	}
 	return OK{true}, c.Shares.Delete(r.Context(), f, r.PathValue("share"))
 }

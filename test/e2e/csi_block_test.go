@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc/codes"
 
+	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -87,6 +89,24 @@ func requireGroupMayWrite(t *testing.T, gid uint32, paths ...string) {
 	}
 }
 
+// takenOver starts a pod whose volume a lost node holds, whose last probe may still be on its way.
+func (u *use) takenOver(t *testing.T) *use {
+	t.Helper()
+	require.NoError(t, repeatOn(func() error { return u.begin(t.Context()) }, codes.Unavailable, codes.FailedPrecondition))
+	return u
+}
+
+// checkTakeoverTime holds a takeover to its target with -long; on a busy host the time says nothing.
+// TestWhenAHolderIsLost in package csi checks the driver's waits in virtual time.
+func checkTakeoverTime(t *testing.T, asked time.Time) {
+	t.Helper()
+	took := time.Since(asked)
+	t.Logf("the volume was usable %v after it was asked for", took.Round(10*time.Millisecond))
+	if *long {
+		require.Less(t, took, 10*time.Second)
+	}
+}
+
 func TestCSITakeover(t *testing.T) {
 	c := startCSI(t)
 	one, two := c.startNode(t, "one", "--zone", "b"), c.startNode(t, "two", "--zone", "c")
@@ -97,7 +117,7 @@ func TestCSITakeover(t *testing.T) {
 		old, next := x.on(t, one).started(t), c.byID(t, x).on(t, two)
 		require.NoError(t, old.write("data", "committed"))
 		stale := old.mapping(t)
-		require.Equal(t, c.Node("b1").NBD, stale.Node, "a node of its own zone")
+		require.Equal(t, c.Node("b1").NBD, stale.Nodes[0], "it prefers a node of its own zone")
 
 		requireCode(t, next.begin(ctx), codes.FailedPrecondition, "the node one is using the volume")
 		require.Empty(t, next.mapping(t).Device)
@@ -109,11 +129,9 @@ func TestCSITakeover(t *testing.T) {
 		late := make(chan error, 1)
 		go func() { late <- writeSector(ctx, stale.Device, "late") }()
 		asked := time.Now()
-		next.started(t).requireFile(t, "data", "still committed")
+		next.takenOver(t).requireFile(t, "data", "still committed")
 		require.NoError(t, next.write("data", "moved"))
-		took := time.Since(asked)
-		t.Logf("the volume was usable %v after it was asked for", took.Round(10*time.Millisecond))
-		require.Less(t, took, 10*time.Second)
+		checkTakeoverTime(t, asked)
 
 		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGCONT))
 		require.Error(t, <-late)
@@ -175,7 +193,7 @@ func TestCSITakeover(t *testing.T) {
 		stale := old.mapping(t)
 		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGSTOP))
 		defer func() { _ = syscall.Kill(stale.Worker, syscall.SIGCONT) }()
-		require.NoError(t, writeSector(ctx, next.started(t).path, "new machine"))
+		require.NoError(t, writeSector(ctx, next.takenOver(t).path, "new machine"))
 		require.NoError(t, syscall.Kill(stale.Worker, syscall.SIGCONT))
 		require.Error(t, writeSector(ctx, stale.Device, "old machine"))
 		require.NoError(t, next.end(ctx))
@@ -186,31 +204,51 @@ func TestCSITakeover(t *testing.T) {
 		x := c.provision(t, newClaim("raw", readWriteOnce))
 		here, there := x.on(t, one).started(t), c.byID(t, x).on(t, two)
 		requireExit(t, c.with(), 2, "only the CSI driver", "volume", "map", x.name+":"+here.mapping(t).Host)
+		hand, id := &mapHost{t: t}, strings.TrimPrefix(there.id, "block/")
+		direct := []string{"--node", c.Node("a1").NBD, "--certificates", one.dir}
+		hand.unmapAtEnd(id)
+		hand.fails(5, "pods use it on this host", "map", x.name+":one")
+		hand.fails(5, "pods use it on this host", "unmap", x.name)
+		hand.fails(5, "pods use it on one", append([]string{"map", id + ":one"}, direct...)...)
 		require.NoError(t, here.end(ctx))
 
-		m := (&mapHost{t: t}).mapVolume(x.name+":one", "--node", c.Node("a1").NBD, "--certificates", one.dir)
+		m := hand.mapVolume(x.name+":one", direct...)
+		requireCode(t, x.delete(ctx, c.controller), codes.FailedPrecondition, "outside Kubernetes")
 		requireCode(t, here.begin(ctx), codes.FailedPrecondition, "was mapped by hand")
 		requireCode(t, there.begin(ctx), codes.FailedPrecondition, "outside Kubernetes")
 		require.NoError(t, here.end(ctx))
 		require.NoError(t, writeSector(ctx, m.Device, "by hand"))
+
+		out, err := hand.command(ctx, append([]string{"map", id + ":one", "--read-only"}, direct...)...).CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		require.Contains(t, string(out), `"one" is also connected`)
 	})
 
+	t.Run("MappedByHandAndCutOff", func(t *testing.T) { testMappingThatMissesAPod(t, c, one) })
+
+	// The Cairn node that is lost with it serves its zone, and leads the root group.
 	t.Run("LostWithItsCairnNode", func(t *testing.T) {
+		var lost *testproc.Node
+		require.Eventually(t, func() bool {
+			lost, _ = (&chaosRun{cluster: c.Cluster}).leader(ctx, "root")
+			return lost != nil
+		}, time.Minute, 50*time.Millisecond)
+		other := c.Nodes()[slices.IndexFunc(c.Nodes(), func(n *testproc.Node) bool { return n != lost })]
+		one := c.startNode(t, "three", "--zone", lost.Name[:1], "--admin", c.url(t, lost.Name))
+		two := c.startNode(t, "four", "--zone", other.Name[:1], "--admin", c.url(t, other.Name))
 		x := c.provision(t, newClaim("xfs", readWriteOnce))
 		old, next := x.on(t, one).started(t), c.byID(t, x).on(t, two)
 		require.NoError(t, old.write("data", "committed"))
 		worker := old.mapping(t).Worker
 		require.NoError(t, syscall.Kill(worker, syscall.SIGSTOP))
 		defer func() { _ = syscall.Kill(worker, syscall.SIGCONT) }()
-		require.NoError(t, c.Node("b1").Pause())
-		defer func() { require.NoError(t, c.Node("b1").Resume()) }()
+		require.NoError(t, lost.Pause())
+		defer func() { require.NoError(t, lost.Resume()) }()
 		time.Sleep(10 * time.Second) // Kubernetes takes longer than this to move a pod
 		asked := time.Now()
-		next.started(t).requireFile(t, "data", "committed")
+		next.takenOver(t).requireFile(t, "data", "committed")
 		require.NoError(t, next.write("data", "moved"))
-		took := time.Since(asked)
-		t.Logf("the volume was usable %v after it was asked for", took.Round(10*time.Millisecond))
-		require.Less(t, took, 10*time.Second)
+		checkTakeoverTime(t, asked)
 	})
 }
 
@@ -285,6 +323,9 @@ func TestCSIBlock(t *testing.T) {
 		}, time.Minute, 50*time.Millisecond)
 		requireCode(t, u.begin(ctx), codes.FailedPrecondition, "is never formatted")
 	})
+
+	t.Run("ReadOnlyRaw", func(t *testing.T) { testReadOnlyRaw(t, c, node) })
+	t.Run("NodeCodes", func(t *testing.T) { testNodeCodes(t, c, node) })
 
 	t.Run("FSGroup", func(t *testing.T) {
 		u := c.provision(t, newClaim("ext4", readWriteOnce)).on(t, node).started(t)

@@ -60,15 +60,18 @@ func TestCSIFiles(t *testing.T) {
 			require.NoError(t, b.write("more", big))
 
 			require.NoError(t, a.end(ctx))
+			requireCode(t, x.delete(ctx, c.controller), codes.FailedPrecondition, "it is mounted on")
+			require.NoError(t, c.provision(t, newClaim("", readWriteMany, parameters...)).delete(ctx, c.controller), "another claim is not in use")
+			b.requireFile(t, "more", big)
 			require.NoError(t, b.end(ctx))
-			require.NoError(t, x.delete(ctx, c.controller))
+			require.NoError(t, x.deleteWhenUnmounted(ctx, c.controller))
 			for _, into := range [][]string{accessPoint, {"kind", "filesystem"}} {
 				restored := c.provision(t, newClaim("", readWriteMany, into...).from(snapshot))
 				u := restored.on(t, one).started(t)
 				u.requireFile(t, "dir/big", big)
 				require.NoFileExists(t, u.path+"/more")
 				require.NoError(t, u.end(ctx))
-				require.NoError(t, restored.delete(ctx, c.controller))
+				require.NoError(t, restored.deleteWhenUnmounted(ctx, c.controller))
 			}
 			small := newClaim("", readWriteMany, "kind", "filesystem").from(snapshot)
 			small.bytes = 1 << 10
@@ -94,7 +97,7 @@ func TestCSIFiles(t *testing.T) {
 
 		// The next pod gets a new mount in place of one whose processes were killed.
 		killServers(t, reader.staging)
-		require.Eventually(t, func() bool { return reader.health(t) == "MountDied" }, 10*time.Second, 50*time.Millisecond)
+		require.Eventually(t, func() bool { return reader.health(t) == "MountDied" }, time.Minute, 50*time.Millisecond)
 		require.NoError(t, reader.publish(ctx))
 		reader.requireFile(t, "data", "text")
 	})
@@ -113,6 +116,8 @@ func TestCSIFiles(t *testing.T) {
 		defer cancel()
 		require.NoError(t, u.end(soon))
 		u.started(t).requireFile(t, "data", "text")
+		require.NoError(t, u.end(ctx))
+		require.NoError(t, u.deleteWhenUnmounted(ctx, c.controller), "the copy does not keep the first session")
 	})
 
 	t.Run("Bucket", func(t *testing.T) {

@@ -193,6 +193,7 @@ type use struct {
 	claim
 	node          *plugin
 	staging, path string
+	readOnly      bool
 }
 
 // on prepares a use, which ends with the test.
@@ -200,7 +201,7 @@ func (x *claim) on(t *testing.T, node *plugin) *use {
 	dir := t.TempDir()
 	u := &use{claim: *x, node: node, staging: filepath.Join(dir, "staging"), path: filepath.Join(dir, "pod")}
 	t.Cleanup(func() {
-		require.NoError(t, u.end(context.Background()))
+		require.NoError(t, repeatOn(func() error { return u.end(context.Background()) }, codes.Unavailable))
 		_ = os.Remove("/var/log/cairn/volume-" + strings.TrimPrefix(u.id, "block/") + ".log")
 	})
 	return u
@@ -215,7 +216,7 @@ func (u *use) begin(ctx context.Context) error {
 }
 
 func (u *use) publish(ctx context.Context) error {
-	_, err := u.node.NodePublishVolume(ctx, &spec.NodePublishVolumeRequest{VolumeId: u.id, StagingTargetPath: u.staging, TargetPath: u.path, VolumeCapability: u.capability})
+	_, err := u.node.NodePublishVolume(ctx, &spec.NodePublishVolumeRequest{VolumeId: u.id, StagingTargetPath: u.staging, TargetPath: u.path, VolumeCapability: u.capability, Readonly: u.readOnly})
 	return err
 }
 
@@ -234,7 +235,7 @@ func (u *use) end(ctx context.Context) error {
 
 func (u *use) started(t *testing.T) *use {
 	t.Helper()
-	require.NoError(t, u.begin(t.Context()))
+	require.NoError(t, repeatOn(func() error { return u.begin(t.Context()) }, codes.Unavailable))
 	return u
 }
 
