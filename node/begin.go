@@ -69,7 +69,7 @@ func (n *Node) openClients(writer uint32) {
 	n.rows.Killpoint = n.opts.Killpoint
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.peers.Suspected = func(id placement.NodeID) bool {
-		state, _ := n.root.Live().Node(id)
+		state := n.root.Live().Presumed(id)
 		return state == root.Suspect || state == root.Down
 	}
 	repackers := map[store.Kind]store.Repacker{}
