@@ -67,7 +67,7 @@ func (v *Volume) admit(ctx context.Context, p []byte, off int64) (inReserve bool
 		case <-ctx.Done():
 			return false, ctx.Err()
 		}
-		s = capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached)
+		s = capacity.Of(ctx, v.cfg.Store, v.family, w.freshness())
 		if v.takePlenty(s, n) {
 			return false, nil
 		}
@@ -116,6 +116,15 @@ type waitingWrite struct {
 	compacted bool // by admission.tight, since the last flush
 	exhausted bool // likewise by admission.thorough: the volume has no dead pages
 	inReserve bool
+}
+
+// freshness returns how new the next figure must be. A cached one misses what journals and other
+// nodes have taken, and in its lifetime a bulk writer could fill the reserve.
+func (w *waitingWrite) freshness() capacity.Freshness {
+	if w.entitled {
+		return capacity.Cached
+	}
+	return capacity.Current
 }
 
 // look decides whether the write may use the reserve.

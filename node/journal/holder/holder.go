@@ -190,7 +190,7 @@ func (h *Holder) takeFile(frees bool) (best *file, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.createFile(num)
+	return h.createFile(num, frees)
 }
 
 // roomForFile refuses one more file if there are enough. REQUIRES tail.
@@ -207,7 +207,7 @@ func (h *Holder) roomForFile(frees bool) error {
 // freeLocked reports whether nothing in a file is needed. REQUIRES tail.
 func (h *Holder) freeLocked(f *file) bool { return f.live == 0 && f.readers == 0 && f != h.tail.file }
 
-func (h *Holder) createFile(num uint32) (*file, error) {
+func (h *Holder) createFile(num uint32, frees bool) (*file, error) {
 	fs := h.disk.FS()
 	raw, err := fs.Create(fileName(num))
 	if diskfs.Full(err) {
@@ -220,6 +220,12 @@ func (h *Holder) createFile(num uint32) (*file, error) {
 		return nil, fmt.Errorf("create %s: %w", fileName(num), err)
 	}
 	if err := raw.Allocate(0, h.o.FileBytes); diskfs.Full(err) { // without it the writes take the space
+		return nil, errors.Join(noSpace(err), raw.Close(), fs.Remove(fileName(num)))
+	}
+	// Other disks on this filesystem may have counted on the same room. Room asks for twice its
+	// argument, so this is the space into which the file is flushed.
+	if err := h.disk.Room(h.o.FileBytes/2, false); !frees && store.Is(err, store.KindNoSpace) {
+		h.full.Store(true)
 		return nil, errors.Join(noSpace(err), raw.Close(), fs.Remove(fileName(num)))
 	}
 	h.disk.Took(h.o.FileBytes)
