@@ -36,6 +36,12 @@ func (c *Client) RestoreVolume(ctx context.Context, volume string) error {
 	return c.exec(ctx, newRequest("POST /v1/volumes/{volume}/restore", volume))
 }
 
+// RevertVolume reverts a volume that has no attachments or clients to one of its snapshots. It
+// returns a new snapshot of the state before the revert.
+func (c *Client) RevertVolume(ctx context.Context, volume string, req RevertVolumeRequest) (*Snapshot, error) {
+	return fetch[Snapshot](ctx, c, newRequest("POST /v1/volumes/{volume}/revert", volume).json(req))
+}
+
 // DisconnectVolume closes the connections of all clients of a volume.
 func (c *Client) DisconnectVolume(ctx context.Context, volume string) error {
 	return c.exec(ctx, newRequest("POST /v1/volumes/{volume}/disconnect", volume))
@@ -146,7 +152,7 @@ type VolumeAttachment struct {
 type CreateVolumeRequest struct {
 	Name          string            `json:"name,omitempty"`
 	SizeGiB       uint32            `json:"size_gib,omitempty"`
-	Type          string            `json:"type,omitempty"` // an EBS volume type, such as gp3
+	Type          string            `json:"type,omitempty"` // an EBS volume type, such as gp3, or unlimited
 	IOPS          uint32            `json:"iops,omitempty"`
 	ThroughputMiB uint32            `json:"throughput_mib,omitempty"` // per second
 	From          string            `json:"from,omitempty"`           // a snapshot or volume to clone
@@ -165,6 +171,14 @@ type VolumeUpdate struct {
 	Type          string `json:"type,omitempty"`
 	IOPS          uint32 `json:"iops,omitempty"`
 	ThroughputMiB uint32 `json:"throughput_mib,omitempty"` // per second
+}
+
+// RevertVolumeRequest names the snapshot that a volume is reverted to.
+type RevertVolumeRequest struct {
+	Snapshot string `json:"snapshot"` // the name or ID of one of the volume's snapshots
+	// Token, of up to 64 bytes, makes retries safe: requests with the same token revert once, for
+	// as long as both snapshots exist.
+	Token string `json:"token,omitempty"`
 }
 
 // DeleteVolumeOptions are the options of [Client.DeleteVolume].

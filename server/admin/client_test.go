@@ -160,6 +160,7 @@ func testVolumes(t *testing.T, c *client.Client) {
 	snapshot := must(c.CreateSnapshot(ctx, "db", client.CreateSnapshotRequest{Description: "first"}))(t)
 	require.Equal(t, v.ID, snapshot.Volume)
 	require.Len(t, must(c.ListSnapshots(ctx, "db"))(t), 1)
+	require.Equal(t, v.ID, must(c.RevertVolume(ctx, "db", client.RevertVolumeRequest{Snapshot: snapshot.ID}))(t).Volume)
 
 	require.NoError(t, c.DeleteVolume(ctx, "db", client.DeleteVolumeOptions{KeepDays: 1}))
 	require.Equal(t, "recoverable", must(c.GetVolume(ctx, v.ID))(t).State)

@@ -220,6 +220,7 @@ var permissions = map[string]permission{
 	"PATCH /v1/volumes/{volume}":             change("ec2:ModifyVolume", onModifiedVolume).or(provision),
 	"DELETE /v1/volumes/{volume}":            change("ec2:DeleteVolume", onDeletedVolume).or(provision),
 	"POST /v1/volumes/{volume}/restore":      change("ec2:RestoreVolumeFromRecycleBin", onVolume()),
+	"POST /v1/volumes/{volume}/revert":       change("", onRevertedVolume),
 	"POST /v1/volumes/{volume}/disconnect":   change("", onDisconnectedVolume),
 	"POST /v1/volumes/{volume}/snapshots":    change("ec2:CreateSnapshot", onNewSnapshot).or(provision),
 	"GET /v1/volumes/{volume}/reservations":  read("ec2:DescribeVolumes", onEC2Account).or(provision, attach),

@@ -108,6 +108,7 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("PATCH /v1/volumes/{volume}", answer(s.modifyVolume))
 	m.HandleFunc("DELETE /v1/volumes/{volume}", answer(s.deleteVolume))
 	m.HandleFunc("POST /v1/volumes/{volume}/restore", answer(s.restoreVolume))
+	m.HandleFunc("POST /v1/volumes/{volume}/revert", answer(s.revertVolume))
 	m.HandleFunc("POST /v1/volumes/{volume}/disconnect", answer(s.disconnectVolume))
 	m.HandleFunc("POST /v1/volumes/{volume}/snapshots", answer(s.takeSnapshot))
 	m.HandleFunc("GET /v1/volumes/{volume}/reservations", answer(s.reservations))

@@ -16,7 +16,7 @@ func newVolumeCommand(g *global) *cobra.Command {
 		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g),
 		newVolumeMapCommand(g), newVolumeUnmapCommand(g), newVolumeMappedCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
 		newVolumeResizeCommand(g), newVolumeModifyCommand(g), newVolumeCloneCommand(g),
-		newVolumeSnapshotCommand(g), newVolumeSnapshotsCommand(g), newScheduleCommand(g),
+		newVolumeSnapshotCommand(g), newVolumeSnapshotsCommand(g), newVolumeRevertCommand(g), newScheduleCommand(g),
 		newVolumeReserveCommand(g), newVolumeDisconnectCommand(g), newVolumeDeleteCommand(g), newVolumeRestoreCommand(g), newRetentionCommand(g),
 		newVolumeExportCommand(g), newVolumeImportCommand(g), newExportsCommand(g),
 	)
@@ -35,7 +35,7 @@ func (f *volumeFlags) performance(c *cobra.Command, existing bool) {
 	if existing {
 		typ, iops, throughput = "unchanged", "unchanged", "unchanged"
 	}
-	c.Flags().StringVar(&f.Type, "type", "", "volume type: gp3, gp2, io2, io1, st1, sc1 or standard (default "+typ+")")
+	c.Flags().StringVar(&f.Type, "type", "", "volume type: gp3, gp2, io2, io1, st1, sc1, standard or unlimited (default "+typ+")")
 	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "provisioned IOPS, for gp3, io1 and io2 (default "+iops+")")
 	c.Flags().Uint32Var(&f.ThroughputMiB, "throughput", 0, "throughput in MiB/s, for gp3 (default "+throughput+")")
 }

@@ -72,7 +72,7 @@ func newVolumeModifyCommand(g *global) *cobra.Command {
 			if g.json {
 				return writeJSON(g.out, v)
 			}
-			_, err = fmt.Fprintf(g.out, "%s is %s with %d IOPS and %d MiB/s\n", args[0], v.Type, v.IOPS, v.ThroughputMiB)
+			_, err = fmt.Fprintf(g.out, "%s is %s with %s\n", args[0], v.Type, volumeLimits(v, " and "))
 			return err
 		},
 	}

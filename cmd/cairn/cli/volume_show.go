@@ -44,11 +44,18 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 	}
 }
 
+func volumeLimits(v *client.Volume, separator string) string {
+	if v.IOPS == 0 {
+		return "no throttling"
+	}
+	return fmt.Sprintf("%d IOPS%s%d MiB/s", v.IOPS, separator, v.ThroughputMiB)
+}
+
 func volumeRows(v *client.Volume) [][2]string {
 	rows := [][2]string{
 		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
 		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %d snapshots", v.SizeGiB, size(uint64(v.DataBytes)), size(uint64(v.StoredBytes)), v.Snapshots)},
-		{"type", fmt.Sprintf("%s, %d IOPS, %d MiB/s", v.Type, v.IOPS, v.ThroughputMiB)},
+		{"type", v.Type + ", " + volumeLimits(v, ", ")},
 		{"key", v.Key}, {"source", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
 	}
 	if v.Impaired {

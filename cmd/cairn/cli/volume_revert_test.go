@@ -1,0 +1,5 @@
+package cli_test
+
+import "testing"
+
+func TestVolumeRevertScripts(t *testing.T) { runVolumeScripts(t, "revert") }
