@@ -55,12 +55,15 @@ func (n *Node) serveReport(ctx context.Context) {
 	n.onClose(server.Close)
 }
 
-// uncompared reports whether a disk may be an old image that lacks shards without knowing it.
-func (n *Node) uncompared(d *disk.Disk) bool {
+// uncompared returns the placement groups in which a disk may be an old image that lacks shards without knowing it.
+func (n *Node) uncompared(d *disk.Disk) (groups []uint32, all bool) {
 	if n.ClusterVersion() < version.V4 || n.data.IsNew(d) {
-		return false
+		return nil, false
 	}
-	return !n.isReady() || !n.scrubber.Compared(d)
+	if !n.isReady() {
+		return nil, true
+	}
+	return n.scrubber.Uncompared(d)
 }
 
 // owed returns what the groups that this node leads owe, as far as it has looked.

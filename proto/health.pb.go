@@ -1286,7 +1286,8 @@ type DiskReport struct {
 	Compaction     *JobReport             `protobuf:"bytes,13,opt,name=compaction,proto3" json:"compaction,omitempty"`                                                                                                     // in bytes of segments
 	DamagedSlots   map[uint32]uint32      `protobuf:"bytes,30,rep,name=damaged_slots,json=damagedSlots,proto3" json:"damaged_slots,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by placement group, a bit for each slot with a bad shard
 	Failed         bool                   `protobuf:"varint,31,opt,name=failed,proto3" json:"failed,omitempty"`
-	Uncompared     bool                   `protobuf:"varint,32,opt,name=uncompared,proto3" json:"uncompared,omitempty"` // since it was opened, so it may be an old image; from cluster version 4
+	Uncompared     bool                   `protobuf:"varint,32,opt,name=uncompared,proto3" json:"uncompared,omitempty"`                                   // since it was opened, so it may be an old image; from cluster version 4
+	UncomparedPgs  []uint32               `protobuf:"varint,33,rep,packed,name=uncompared_pgs,json=uncomparedPgs,proto3" json:"uncompared_pgs,omitempty"` // the same, if it holds only for these placement groups
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1431,6 +1432,13 @@ func (x *DiskReport) GetUncompared() bool {
 		return x.Uncompared
 	}
 	return false
+}
+
+func (x *DiskReport) GetUncomparedPgs() []uint32 {
+	if x != nil {
+		return x.UncomparedPgs
+	}
+	return nil
 }
 
 // HostReport is what of the machine's settings matters to a node.
@@ -1756,7 +1764,7 @@ const file_health_proto_rawDesc = "" +
 	"\frecent_bytes\x18\x01 \x01(\x01R\vrecentBytes\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x01R\x05bytes\x12\x14\n" +
 	"\x05slots\x18\x03 \x01(\x01R\x05slots\x12\x1b\n" +
-	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\xe8\x04\n" +
+	"\tbacks_off\x18\x04 \x01(\bR\bbacksOff\"\x8f\x05\n" +
 	"\n" +
 	"DiskReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x16\n" +
@@ -1781,7 +1789,8 @@ const file_health_proto_rawDesc = "" +
 	"\x06failed\x18\x1f \x01(\bR\x06failed\x12\x1e\n" +
 	"\n" +
 	"uncompared\x18  \x01(\bR\n" +
-	"uncompared\x1a?\n" +
+	"uncompared\x12%\n" +
+	"\x0euncompared_pgs\x18! \x03(\rR\runcomparedPgs\x1a?\n" +
 	"\x11DamagedSlotsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xbd\x01\n" +

@@ -20,13 +20,15 @@ type backlog struct {
 	damaged      map[placement.PGID]uint16 // a bit for each slot with a bad shard
 	damagedDisks map[placement.DiskID]bool // of nodes of 0.2.0, which do not name the slots
 
-	uncompared []placement.DiskID // may be old images, which lack any number of shards
+	uncompared map[placement.DiskID]*pb.DiskReport // may be old images, which lack any number of shards
+	reporting  map[placement.DiskID]bool           // disks that are open and have not failed
 }
 
 func (f *Facts) backlog() *backlog {
 	b := &backlog{
 		missing: map[placement.PGID][]*pb.MissingShards{}, unknown: []uint32{},
 		damaged: map[placement.PGID]uint16{}, damagedDisks: map[placement.DiskID]bool{},
+		uncompared: map[placement.DiskID]*pb.DiskReport{}, reporting: map[placement.DiskID]bool{},
 	}
 	for _, g := range f.Groups {
 		if g.Id != uint32(root.Group) { // which has no blobs
@@ -41,8 +43,9 @@ func (f *Facts) backlog() *backlog {
 		for pg, slots := range r.GetDamagedSlots() {
 			b.damaged[placement.PGID(pg)] |= uint16(slots)
 		}
-		if r.GetUncompared() {
-			b.uncompared = append(b.uncompared, placement.DiskID(d.Id))
+		b.reporting[placement.DiskID(d.Id)] = r != nil && !r.Failed
+		if r.GetUncompared() || len(r.GetUncomparedPgs()) > 0 {
+			b.uncompared[placement.DiskID(d.Id)] = r
 		}
 		if r.GetBad() > 0 && len(r.DamagedSlots) == 0 {
 			b.damagedDisks[placement.DiskID(d.Id)] = true
@@ -98,9 +101,16 @@ func (b *backlog) damagedIn(pg *placement.PG) uint16 {
 	return b.damaged[pg.ID] | slotsOn(pg, func(d placement.DiskID) bool { return b.damagedDisks[d] })
 }
 
-// uncomparedIn returns the slots of a placement group whose disks may be old images.
+// uncomparedIn returns the slots of a placement group whose disks may be old images. A disk that
+// has nothing to be compared with counts as it is, until another holder returns.
 func (b *backlog) uncomparedIn(pg *placement.PG) uint16 {
-	return slotsOn(pg, func(d placement.DiskID) bool { return slices.Contains(b.uncompared, d) })
+	return slotsOn(pg, func(d placement.DiskID) bool {
+		r := b.uncompared[d]
+		if !r.GetUncompared() && !slices.Contains(r.GetUncomparedPgs(), uint32(pg.ID)) {
+			return false
+		}
+		return slices.ContainsFunc(pg.Holders, func(other placement.DiskID) bool { return other != d && b.reporting[other] })
+	})
 }
 
 // unlistedIn returns the slots of a placement group that blobs may lack without being listed.

@@ -49,7 +49,7 @@ type Source struct {
 
 	Incarnation raftgroup.Incarnation
 
-	Uncompared func(*disk.Disk) bool
+	Uncompared func(*disk.Disk) (groups []uint32, all bool)
 	MetaScrubs func() []*pb.MetaScrubReport
 	Mirror     func() (mirrored bool, problem string)
 	Stalls     func() []*pb.StallReport // must not wait for a disk
@@ -86,7 +86,7 @@ func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.Repor
 	}
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		d := disks[id]
-		uncompared := s.Uncompared(d)
+		uncomparedPGs, uncompared := s.Uncompared(d)
 		scrub := s.Scrub(d.Identity().Disk)   // first, so that all marks of a complete pass are counted
 		if st, err := d.Stats(); err == nil { // a disk that cannot tell shows by its heartbeat
 			j, _ := s.Journal(d.Identity().Disk)
@@ -96,7 +96,7 @@ func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.Repor
 				Fsyncs: uint64(st.Fsyncs), Written: uint64(st.BytesWritten), Read: uint64(st.BytesRead),
 				JournalAppends: uint64(j.Appends), JournalFsyncs: uint64(j.Fsyncs), JournalWritten: uint64(j.Written),
 				DeadBytes: uint64(st.Dead()), Compaction: d.Compaction(), DamagedSlots: damagedSlots(damaged), Failed: d.Failed() != nil && !d.Suspended(),
-				Uncompared: uncompared,
+				Uncompared: uncompared, UncomparedPgs: uncomparedPGs,
 			})
 		}
 	}

@@ -34,9 +34,9 @@ type comparer struct {
 
 	compared map[placement.PGID]time.Time // owned by run
 
-	opened  time.Time
-	tried   atomic.Bool // compareOpened has made one attempt
-	current atomic.Bool // it has succeeded
+	opened time.Time
+	tried  atomic.Bool              // compareOpened has made one attempt
+	left   atomic.Pointer[[]uint32] // the groups that it has yet to compare; nil: all
 
 	mu             sync.Mutex
 	asked, running bool

@@ -3,7 +3,6 @@ package scrub
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -20,10 +19,18 @@ const startingTime = 10 * time.Second
 
 var errHolderDown = errors.New("its node is down")
 
-// Compared reports whether a disk has marked the shards that it lacked when it was opened.
-func (s *Scrubber) Compared(d *disk.Disk) bool {
+// Uncompared returns the placement groups in which a disk has yet to mark the shards that it lacked
+// when it was opened, or sets all. It does not apply to a new disk.
+func (s *Scrubber) Uncompared(d *disk.Disk) (groups []uint32, all bool) {
 	j, ok := s.jobsOf(d.Identity().Disk)
-	return ok && j.comparer.disk == d && j.comparer.current.Load()
+	if !ok || j.comparer.disk != d {
+		return nil, true
+	}
+	left := j.comparer.left.Load()
+	if left == nil {
+		return nil, true
+	}
+	return *left, false
 }
 
 // Starting reports whether a disk that was just opened is in its first attempt at that.
@@ -44,7 +51,6 @@ func (c *comparer) compareOpened(ctx context.Context) {
 	backoff := retry.Exponential(100*time.Millisecond, 5*time.Second)
 	for {
 		complete := c.cfg.Local.IsNew(c.disk) || c.compareRemaining(ctx, done)
-		c.current.Store(complete)
 		c.tried.Store(true)
 		if complete || backoff.Wait(ctx) != nil {
 			return
@@ -64,10 +70,15 @@ func (c *comparer) compareRemaining(ctx context.Context, done map[placement.PGID
 			silent[placement.DiskID(d.Id)] = errHolderDown
 		}
 	}
+	var left []uint32
 	for _, pg := range groups {
 		if !done[pg.ID] {
 			done[pg.ID], _ = c.compare(ctx, pg, silent) // the regular rounds report errors
 		}
+		if !done[pg.ID] {
+			left = append(left, uint32(pg.ID))
+		}
 	}
-	return !slices.ContainsFunc(groups, func(pg *placement.PG) bool { return !done[pg.ID] })
+	c.left.Store(&left)
+	return len(left) == 0
 }
