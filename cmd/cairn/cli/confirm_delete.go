@@ -29,9 +29,12 @@ func (g *global) confirmDeletion(ctx context.Context, api *cluster, name string,
 		return deletion{target: name}, nil
 	}
 	d, err := inspect(ctx, api, name)
-	if exitCode(err) == exitDenied { // a policy may allow deleting and not reading
+	switch {
+	case exitCode(err) == exitDenied: // a policy may allow deleting and not reading
 		d = deletion{target: name, contents: fmt.Sprintf("The size of %s is unknown: %v.", plain(name), err)}
-	} else if err != nil || d.empty {
+	case exitCode(err) == exitNotFound: // a wildcard policy deletes in other accounts, but does not read them
+		d = deletion{target: name, contents: fmt.Sprintf("The size of %s is unknown: it does not exist, or is in an account that you may not read.", plain(name))}
+	case err != nil || d.empty:
 		return d, err
 	}
 	fmt.Fprintln(g.prompts(), d.contents)
@@ -69,11 +72,14 @@ func inspectSnapshot(ctx context.Context, api *cluster, name string) (deletion, 
 		volume = ""
 		snapshot = name
 	}
+	if snapshot == "" {
+		return deletion{}, &store.Error{Op: "find snapshot", Kind: store.KindInvalid, Resource: name, Hint: "add the snapshot's name after the @"}
+	}
 	all, err := api.ListSnapshots(ctx, volume)
 	if err != nil {
 		return deletion{}, err
 	}
-	byID := snapshot == "" || strings.HasPrefix(snapshot, "snap-")
+	byID := strings.HasPrefix(snapshot, "snap-")
 	all = slices.DeleteFunc(all, func(s client.Snapshot) bool { return s.ID != snapshot && (byID || s.Name != snapshot) })
 	if len(all) == 0 {
 		return deletion{}, &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Resource: name, Hint: "see `cairn volume snapshots`"}

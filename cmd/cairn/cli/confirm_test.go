@@ -81,7 +81,10 @@ func deletionAPI(t *testing.T, calls chan<- string) string {
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		calls <- r.Method + " " + r.URL.RequestURI()
 		reply, known := replies[r.URL.Path]
-		if r.Method == http.MethodGet && !known {
+		if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/foreign") {
+			w.WriteHeader(http.StatusNotFound)
+			reply = client.Error{Kind: client.KindNotFound, Message: "not found"}
+		} else if r.Method == http.MethodGet && !known {
 			w.WriteHeader(http.StatusForbidden)
 			reply = client.Error{Kind: client.KindDenied, Message: "denied"}
 		}
@@ -112,6 +115,11 @@ func TestDeleteAsksOnATerminal(t *testing.T) {
 		{"volume delete fresh", "n\n", "recent writes", ""},
 		{"volume delete reserved", "n\n", "unknown amount", ""},
 		{"volume delete unreadable", "yes\n", "is unknown", "/v1/volumes/unreadable"},
+		{"volume delete foreign", "y\n", "may not read", "/v1/volumes/foreign"},
+		{"volume delete snap-9", "y\n", "may not read", "/v1/snapshots/snap-9"},
+		{"fs delete foreign", "n\n", "may not read", ""},
+		{"fs delete foreign", "y\n", "may not read", "/v1/files/foreign"},
+		{"fs delete foreign@s", "y\n", "may not read", "/v1/files/foreign/snapshots/s"},
 		{"volume delete db@monday", "y\n", "5 MiB", "/v1/snapshots/snap-1"},
 		{"volume delete snap-1", "n\n", "5 MiB", ""},
 		{"volume delete db@snap-2", "n\n", "", "/v1/snapshots/snap-2"},
