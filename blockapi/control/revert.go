@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/crypt"
 	"github.com/cairn-storage/cairn/blockapi/host"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 )
@@ -18,6 +19,11 @@ func (s *Service) Revert(ctx context.Context, who string, to catalog.SnapshotID,
 	v, err := s.Volume(ctx, who, source.Volume())
 	if err != nil {
 		return nil, err
+	}
+	for _, e := range []*machine.Encryption{&source.Encryption, &v.Encryption} {
+		if err := crypt.Permit(ctx, s.keys, to.Family, e); err != nil {
+			return nil, err
+		}
 	}
 	x := machine.Revert{
 		Token: userToken(v.User, token), Snapshot: to.Number,

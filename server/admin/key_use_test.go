@@ -55,6 +55,8 @@ func TestKeysAreCheckedAcrossAccounts(t *testing.T) {
 	w.root.admin(t, "POST /v1/files", object{"name": "sealed", "encrypted": true}).ok(t)
 	w.root.admin(t, "POST /v1/files/sealed/shares", object{"name": "s"}).ok(t)
 	w.root.admin(t, "POST /v1/files/sealed/snapshots", object{"name": "s"}).ok(t)
+	w.root.admin(t, "POST /v1/volumes", object{"name": "sealed", "size_gib": 1, "encrypted": true}).ok(t)
+	w.root.admin(t, "POST /v1/volumes/sealed/snapshots", object{"name": "s"}).ok(t)
 
 	administrator := w.userWith(t, "CairnAdministratorAccess")
 	withoutKeys := w.root.newUser(t, allow("cairn:*"), deny("*", "kms:*"))
@@ -69,6 +71,7 @@ func TestKeysAreCheckedAcrossAccounts(t *testing.T) {
 		{"POST /v1/files/acme-default/replication", object{"to": "acme-replica"}},
 		{"POST /v1/files/of-acme/shares", object{"name": "c", "from": object{"filesystem": "sealed", "snapshot": "s", "path": "/s"}}},
 		{"DELETE /v1/files/sealed/shares/s", nil},
+		{"POST /v1/volumes/sealed/revert", object{"snapshot": "s"}},
 	} {
 		withoutKeys.admin(t, c.route, c.body).lacks(t, "kms:")
 		administrator.admin(t, c.route, c.body).ok(t)

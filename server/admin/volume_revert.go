@@ -44,6 +44,7 @@ func onRevertedVolume(c *check) error {
 	}
 	body.Snapshot = id.String()
 	c.pinBody(&body)
+	c.usesKeys = true
 	return c.askEC2("ebs:GetSnapshotBlock", permit.Snapshot(c.s.cfg.Region, source))
 }
 
