@@ -2,11 +2,13 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
@@ -29,7 +31,8 @@ func (m authorizingMux) Handle(pattern string, h http.Handler) {
 	p := permissionOf(pattern)
 	m.ServeMux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		rec := recordingOf(r)
-		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, opener: p.opener, action: p.action, report: p.report}
+		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, opener: p.opener, report: p.report}
+		c.action = cmp.Or(p.action, kmsKeyAction(r))
 		rec.check = c
 		if rec.arriving {
 			c.confirmAfterBody(p)
@@ -99,10 +102,11 @@ func (c *check) authorize(p permission) error {
 		c.Acting = c.who
 		return nil
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = c.mayHave(p.power)
 	}
-	if err := c.mayHave(p.power); err != nil {
+	if err != nil {
+		c.noteRefused(p)
 		return err
 	}
 	c.widenChange(p)
@@ -139,6 +143,25 @@ func (c *check) noteResources(p permission) error {
 		return err
 	}
 	return nil
+}
+
+// noteRefused finds, for the audit, the action and resource of a change whose route is closed to the
+// caller. It looks only in accounts that the caller may read or belongs to, so that the history
+// does not tell what exists in the others. It waits for no body.
+func (c *check) noteRefused(p permission) {
+	if p.needs == nil || !recorded(c.r) || c.late != nil || c.who.DisplayName != iam.RootAccount {
+		return
+	}
+	reader, _ := c.who.AdminAccess(c.origin, iam.ActionRead) // a refusal reaches no other account
+	c.AdminAccess = iam.AdminAccess{Acting: c.who, EveryAccount: reader.EveryAccount}
+	ctx, cancel := context.WithTimeout(c.ctx, 10*time.Second)
+	defer cancel()
+	lookup := *c
+	lookup.ctx = ctx
+	lookup.r = c.r.WithContext(ctx)
+	_ = p.needs(&lookup) // the call is refused whatever it finds
+	c.action = lookup.action
+	c.further = lookup.further
 }
 
 // mayHave refuses control of the cluster to a caller from whom IAM keeps access keys. Whoever

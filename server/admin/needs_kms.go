@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"net/http"
 	"strconv"
 	"strings"
 
@@ -98,9 +99,16 @@ var kmsKeyActions = map[string]string{
 	"enable": "kms:EnableKey", "disable": "kms:DisableKey", "rotate": "kms:RotateKeyOnDemand", "reset-policy": "kms:PutKeyPolicy",
 }
 
+// kmsKeyAction returns the AWS action that a path names after a key, or "".
+func kmsKeyAction(r *http.Request) string {
+	if r.PathValue("key") == "" {
+		return ""
+	}
+	return kmsKeyActions[r.PathValue("action")]
+}
+
 func onKMSKeyAction(c *check) error {
 	verb := c.r.PathValue("action")
-	c.action = kmsKeyActions[verb]
 	if c.action == "" {
 		return unknownKeyAction(verb)
 	}

@@ -115,6 +115,9 @@ func (q *Question) addAdminRules(x *Explanation) {
 	case q.Who.DisplayName != iam.RootAccount:
 		x.Allowed = false
 		x.Reason = "Only users and roles of the root account can use the admin API."
+	case err != nil && x.Allowed:
+		x.Allowed = false
+		x.Reason = err.Error()
 	case err == nil && !access.EveryAccount:
 		x.Notes = append(x.Notes, "No identity-based policy names this action, so it reaches only the caller's account, as far as the caller has each route's AWS actions.")
 	}
