@@ -142,8 +142,12 @@ type RestoredFiles struct {
 	// other versions of a name, and temporary files.
 	Left int `json:"left,omitempty"`
 	// Uncertain lists names that are restored although they may have been deleted before the
-	// removal began, because the deleting process is unknown. They never fail the call.
+	// removal began: their process is unknown, and a pause or a listing followed them. They
+	// never fail the call.
 	Uncertain []RestoredName `json:"uncertain,omitempty"`
+	// Guessed is set if a deleting process is unknown. Names that were deleted right before
+	// the removal may then be restored without being listed.
+	Guessed bool `json:"guessed,omitempty"`
 }
 
 // RestoredName is a name that a restore brings back or skips.

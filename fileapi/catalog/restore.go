@@ -50,8 +50,10 @@ type Restored struct {
 	Skipped []RestoredName
 	Left    int // other deletions below the path, which stay in the trash
 	// Uncertain are names that come back although they may have been deleted before the removal began,
-	// because the process that deleted them is unknown. The oldest deletion is first.
+	// because their process is unknown and a pause or a listing followed them. The oldest deletion is first.
 	Uncertain []RestoredName
+	// Guessed says that a deleting process is unknown, so that `rm dir/old; rm -r dir` can look like `rm -r dir`.
+	Guessed bool
 }
 
 // RestoredName is a name at its destination.

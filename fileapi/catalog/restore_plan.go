@@ -192,6 +192,7 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 	r := removalOf(top, tree)
 	p.Restored.At = r.began
 	p.uncertain = r.uncertain
+	p.Guessed = len(r.undone) > 1 && slices.ContainsFunc(r.undone, func(x *Removed) bool { return !identified(x) })
 	p.Left = len(tree) - len(r.undone)
 	for _, x := range r.doubtful {
 		p.doubtful = append(p.doubtful, doubt{x, reasonEarlier})

@@ -148,7 +148,7 @@ func removalOf(top *Removed, tree []*Removed) removal {
 			out.undone = append(out.undone, x)
 		}
 	}
-	out.uncertain = uncertainOf(out.undone, own.certain(top))
+	out.uncertain = uncertainOf(out.undone, own, top)
 	return out
 }
 
@@ -190,11 +190,19 @@ func splitRuns(all []*Removed, top machine.Ino) (runs []run) {
 	listed := passOver(all, top)
 	seen := map[place]*Removed{}
 	start := 0
+	youngest := all[0]
 	for i, x := range all {
 		next := all[max(i-1, 0)]
 		ends := pause(x, next) > longest
-		if listed != 0 && next.Step > listed {
-			ends = x.Step < listed || ends && !identified(x)
+		if next.Attr.Btime > youngest.Attr.Btime {
+			youngest = next
+		}
+		switch {
+		case listed == 0, all[start].Step < listed:
+		case x.Step < listed:
+			ends = !underWay(x, next, youngest)
+		case identified(x):
+			ends = false
 		}
 		at := place{x.Dir, x.Name}
 		if again := seen[at]; again != nil && compareRemovals(x, again) < 0 { // one removal takes each name once

@@ -151,7 +151,7 @@ func (p *restorePlan) journalBefore(r, database *Removed) verdict {
 	switch {
 	case r.Creates && (r.Locked || mayBeCommit), r.Locked && wal != nil: // the second changed to WAL mode
 		return spent
-	case byRemover(r, database) && near, !r.Locked && (!mayBeCommit || p.notCommitted(r)):
+	case byRemover(r, database) && near, !r.Locked && (!mayBeCommit || notCommitted(r)):
 		return live
 	case r.Locked && (!near || r.Session == database.Session && r.Step < database.Listed):
 		return spent
@@ -162,11 +162,10 @@ func (p *restorePlan) journalBefore(r, database *Removed) verdict {
 }
 
 // notCommitted rules out that a journal was deleted without a lock by a SQLite that uses none: the deletion
-// came through S3, or from a process that did not create it, or the mount's previous commit had the lock.
-func (p *restorePlan) notCommitted(r *Removed) bool {
-	previous, _ := p.around(r, r.Name)
-	usesLocks := previous != nil && previous.Locked && previous.Session == r.Session
-	return recorded(r) && r.Session == 0 || identified(r) && !r.Creates || usesLocks
+// came through S3, or from a process that did not create it. Earlier locks prove nothing, since each
+// connection chooses for itself.
+func notCommitted(r *Removed) bool {
+	return recorded(r) && r.Session == 0 || identified(r) && !r.Creates
 }
 
 // byRemover reports whether a recovery file was deleted by the process that deleted its database, and not by

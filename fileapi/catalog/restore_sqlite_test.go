@@ -213,8 +213,34 @@ func TestHotJournalThatIsRemovedAtOnce(t *testing.T) {
 			hot := s.find(journalFile)
 			start(s, 2).remove(journalFile)
 			start(s, 3).remove(dbFile)
-			require.Empty(t, s.restore(RestoreOptions{Path: dbFile}).Skipped)
+			skipped := pathsOf(s.restore(RestoreOptions{Path: dbFile}).Skipped)
+			if kind != "known" { // or it was a commit without locks
+				require.Equal(t, []string{journalFile}, skipped)
+				return
+			}
+			require.Empty(t, skipped)
 			require.Equal(t, hot, s.find(journalFile))
+		})
+	}
+}
+
+func TestCommitWithoutLocksAfterOneWithLocks(t *testing.T) {
+	for _, kind := range []string{"hidden", "unknown"} {
+		t.Run(kind, func(t *testing.T) {
+			start := processKinds[kind]
+			s := newShell(t, whole)
+			since := s.wait(0)
+			s.make("/d/", dbFile, journalFile)
+			start(s, 1).removeLocked(journalFile)
+			s.make(journalFile)
+			s.write(journalFile, dbFile)
+			start(s, 2).remove(journalFile)
+			s.wait(2 * time.Second)
+			start(s, 3).listing().remove(dbFile, "/d/")
+			s.eachRestore(since, func(r *Restored, database string) {
+				require.NotContains(t, pathsOf(r.Names), database+"-journal")
+				require.Equal(t, []string{database + "-journal"}, pathsOf(r.Skipped))
+			})
 		})
 	}
 }

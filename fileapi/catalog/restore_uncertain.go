@@ -21,37 +21,31 @@ func identified(x *Removed) bool { return x.Process != 0 && x.Process != machine
 // recorded reports whether a deletion has its circumstances, which those before cluster version 4 lack.
 func recorded(x *Removed) bool { return x.Circumstances != machine.Circumstances{} }
 
-// certain returns the last deletions of the run that removed top, as far as they are sure to be one removal.
-// Without a process that takes a listing of the directory: `rm dir/old; rm -r dir` looks just like `rm -r dir`.
-// Deletions that are not recorded are judged by their pauses alone, so an upgrade fails no plain restore.
-func (r run) certain(top *Removed) run {
+// uncertainOf returns those of the undone deletions that a pause or a listing separates from the rest, where no
+// process shows that they belong to it. The oldest is first. own is the run that removed top.
+func uncertainOf(undone []*Removed, own run, top *Removed) []*Removed {
+	all := slices.SortedStableFunc(slices.Values(undone), compareRemovals)
 	if identified(top) {
-		return r
+		return slices.DeleteFunc(beforeBreak(all, own.first(), 0), identified)
 	}
-	r = r[slices.Index(r, top):]
-	listed := passOver(r, top.Attr.Ino)
-	for i := 1; i < len(r); i++ {
-		if recorded(r[i]) && listed == 0 || pause(r[i], r[i-1]) > steadyPause {
-			return r[:i]
-		}
-	}
-	return r
+	return beforeBreak(all, top, passOver(own, top.Attr.Ino))
 }
 
-// uncertainOf returns those of the undone deletions that may have come before the removal, the oldest first.
-func uncertainOf(undone []*Removed, certain run) (uncertain []*Removed) {
-	sure := map[*Removed]bool{}
-	for _, x := range certain {
-		sure[x] = true
-	}
-	for _, x := range undone {
-		guessed := !identified(x) || !identified(certain.first())
-		if guessed && !sure[x] && compareRemovals(x, certain.first()) <= 0 {
-			uncertain = append(uncertain, x)
+// beforeBreak goes back from one of the ordered deletions, and returns those before a pause or its process's listing.
+func beforeBreak(all []*Removed, from *Removed, listed uint64) []*Removed {
+	for i := slices.Index(all, from); i > 0; i-- {
+		x := all[i-1]
+		if pause(x, all[i]) > steadyPause || sameProcess(x, from) && x.Step < listed {
+			return all[:i]
 		}
 	}
-	slices.SortStableFunc(uncertain, compareRemovals)
-	return uncertain
+	return nil
+}
+
+// underWay reports whether a deletion before the last listing looks like part of the same removal. A mount cannot
+// tell hidden processes apart, so that listing may be a bystander's. youngest is of the names deleted after x.
+func underWay(x, next, youngest *Removed) bool {
+	return !identified(x) && x.Listed != 0 && pause(x, next) <= steadyPause && existedWith(&youngest.Attr, x)
 }
 
 // listUncertain lists the uncertain deletions that the plan undoes. Recovery files have their own rules.

@@ -27,11 +27,12 @@ func (g *renameGate) close() (open func()) {
 	return func() { g.closers.Add(-1) }
 }
 
-// renamed notes that a thread is about to finish a rename.
+// renamed notes that a thread is about to finish a rename. Thread 0 is never held: it stands for the kernel's
+// own requests and for every process outside the mount's PID namespace.
 func (g *renameGate) renamed(thread uint32) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.closers.Load() > 0 {
+	if thread != 0 && g.closers.Load() > 0 {
 		g.threads[thread] = true
 		g.last = time.Now()
 	}

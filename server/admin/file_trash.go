@@ -96,6 +96,7 @@ func (s *Server) restoreFile(r *http.Request) (any, error) {
 	}
 	out := client.RestoredFiles{Inodes: len(done.Names), At: done.At.Std(), Skipped: restoredNames(done.Skipped), Left: done.Left}
 	out.Uncertain = restoredNames(done.Uncertain)
+	out.Guessed = done.Guessed
 	if q.DryRun {
 		out.Plan = restoredNames(done.Names)
 	}

@@ -180,6 +180,9 @@ func (o *fsRestoreOptions) print(r *client.RestoredFiles) {
 		verb = "would restore"
 	}
 	fmt.Fprintf(o.out, "%s %d files and directories\n", verb, r.Inodes)
+	if r.Guessed && len(r.Uncertain) == 0 {
+		fmt.Fprintln(o.err, "warning: the deleting process is unknown; check for names that were deleted right before the removal")
+	}
 	switch {
 	case r.Left > 0 && o.at != "":
 		fmt.Fprintf(o.err, "%d temporary files and other versions stay in the trash; restore one by its own path\n", r.Left)

@@ -25,3 +25,13 @@ func TestRestoreOfUncertainNamesFails(t *testing.T) {
 		require.Regexp(t, `(?s)uncertain.*/d/old`, out.String())
 	}
 }
+
+func TestRestoreAfterAnUnknownProcessOnlyWarns(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(client.RestoredFiles{Inodes: 2, Guessed: true})
+	}))
+	defer api.Close()
+	var stderr strings.Builder
+	require.Zero(t, Main([]string{"fs", "restore", "home", "/d", "--admin", api.URL}, strings.NewReader(""), io.Discard, &stderr))
+	require.Contains(t, stderr.String(), "warning: the deleting process is unknown")
+}
