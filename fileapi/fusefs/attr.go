@@ -39,7 +39,9 @@ func (b *bridge) GetAttr(cancel <-chan struct{}, in *fuse.GetAttrIn, out *fuse.A
 	if paused { // the reply would raise the size over pages that are not dropped yet
 		return statusRestart
 	}
-	b.pages.admit(b.inode(in.NodeId), &in.InHeader)
+	if status.Ok() {
+		b.pages.admit(b.inode(in.NodeId), &in.InHeader)
+	}
 	return status
 }
 

@@ -54,12 +54,6 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	} else {
 		b.pages.writer(h.ino, in.Pid)
 	}
-	if !direct && in.WriteFlags&fuse.WRITE_CACHE == 0 && len(p) > 0 {
-		p = p[:b.pages.intact(h.ino, in, p)]
-		if len(p) == 0 {
-			return 0, fuse.EINTR
-		}
-	}
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		if n, err = h.Write(ctx, p, off); n > 0 {
 			return nil

@@ -44,7 +44,6 @@ func (b *bridge) refresh(cancel <-chan struct{}, in *fuse.InHeader) fuse.Status 
 		if f := b.pages.claim(a, began, true); f != nil {
 			done = b.pages.refresh(f, a, began)
 		}
-		b.pages.mayLower(a, began)
 	}
 	if !done {
 		return statusRestart

@@ -2,6 +2,7 @@ package fusefs
 
 import (
 	"context"
+	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
@@ -54,6 +55,9 @@ func (b *bridge) handled(ctx context.Context, n machine.Ino, above bool) (*machi
 // Lookup finds the inode that has a name. For "." and ".." the kernel asks when it has forgotten what
 // a handle is of.
 func (b *bridge) Lookup(cancel <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
+	if _, own := b.pages.openers.Load(in.Pid); own { // the kernel has forgotten the file, and a reply would wait for its caller
+		return fuse.Status(syscall.ESTALE)
+	}
 	if b.dirs != nil {
 		b.dirs.await(in.Pid)
 	}

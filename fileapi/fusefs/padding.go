@@ -90,6 +90,7 @@ func (p *pages) writer(n machine.Ino, thread uint32) {
 	defer p.mu.Unlock()
 	f := p.fileLocked(n)
 	f.writers.add(thread)
+	f.writable = true
 	f.unused = false
 }
 
@@ -192,8 +193,14 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 		return readAnswer // as for a mapping, whose last page is padded on any filesystem
 	}
 	defer unix.Close(fd)
+	f.lowering.Lock()
+	defer f.lowering.Unlock()
+	before := kernelSize(fd)
 	// An append does not outdate the read: it waits for the last page.
 	if !p.lower(f, fd, func() (uint64, bool) { return end, f.placed <= began.event }) {
+		return readRestart
+	}
+	if before > end && kernelSize(fd) < end && !p.restoreLastPage(f, end, began) {
 		return readRestart
 	}
 	return readAnswer
@@ -230,7 +237,6 @@ func (p *pages) grew(n machine.Ino, end uint64) {
 
 func (p *pages) grewLocked(f *cachedFile, end uint64) {
 	f.most = max(f.most, end)
-	f.extent = max(f.extent, end)
 	f.written = p.events.Add(1)
 	f.placed = f.written
 }

@@ -98,6 +98,11 @@ func (f hookedFile) Read(ctx context.Context, p []byte, off int64) (int, error) 
 
 // The kernel ignores the end of a short read if it has got attributes since it sent the request.
 func TestTruncationAfterTheKernelSentARead(t *testing.T) {
+	truncateAfterRead(t, os.O_RDONLY)
+	truncateAfterRead(t, os.O_RDWR)
+}
+
+func truncateAfterRead(t *testing.T, flags int) {
 	for _, size := range []int{0, 100, 4096, 5000} {
 		fs := newEngines(t, 2)
 		there := filepath.Join(mounted(t, fs[1]), "log")
@@ -111,7 +116,7 @@ func TestTruncationAfterTheKernelSentARead(t *testing.T) {
 		})}), "log")
 		path.Store(here)
 		got := make([]byte, len(text))
-		n, err := unix.Pread(int(openFile(t, here, os.O_RDONLY).Fd()), got, 0)
+		n, err := unix.Pread(int(openFile(t, here, flags).Fd()), got, 0)
 		require.NoError(t, err)
 		require.Equal(t, size, n)
 		require.Equal(t, text[:size], got[:n])

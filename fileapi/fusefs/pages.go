@@ -23,7 +23,7 @@ import (
 // size that it already has.
 //
 // This host's writes through the page cache need none of that. See padding.go for reads and writes,
-// readers.go for how readers are held back, and shrink.go and cleared.go for how a size is lowered.
+// readers.go for how readers are held back, and shrink.go for how a size is lowered.
 
 // Shared is a [Filesystem] whose files other hosts change in place. Its attributes have the version of
 // a file's data.
@@ -60,16 +60,15 @@ type cachedFile struct {
 	link             string   // where borrow found a descriptor last
 	admitted         []*reply // to the latest GETATTRs
 	unused           bool     // nothing has used the page cache since excludeReaders
+	writable         bool     // an open file may write through the page cache
 
-	extent    uint64 // the size according to the last attributes and this host's changes since
-	clearings []*clearing
-
-	most    uint64        // the kernel's size is no larger
-	shrunk  bool          // it may have been lowered since the pages were dropped
-	resizes []*kernelCall // the server's own changes of it
-	written uint64        // pages.events when this host last wrote or truncated
-	placed  uint64        // the same without appends
-	write   *reply        // to the last write
+	most     uint64        // the kernel's size is no larger
+	shrunk   bool          // it may have been lowered since the pages were dropped
+	lowering sync.Mutex    // held by a read that lowers it
+	resizes  []*kernelCall // the server's own changes of it
+	written  uint64        // pages.events when this host last wrote or truncated
+	placed   uint64        // the same without appends
+	write    *reply        // to the last write
 
 	padded   uint64   // cached pages have no padding before this offset
 	repadded bool     // some was added since the last write
@@ -93,9 +92,11 @@ type pages struct {
 	shared Shared        // nil: the kernel needs no help
 	events atomic.Uint64 // orders requests and changes of files
 	device func() uint64 // of the mount
+	dir    string        // where it is mounted
 
 	replies sync.Map // by request: *reply that is not sent yet
 	shrinks sync.Map // by thread: *shrink
+	openers sync.Map // by thread: it is in openByHandle
 	held    sync.Map // by thread: its read(2) waits for attributes
 
 	mu    sync.Mutex
@@ -122,9 +123,7 @@ func (p *pages) show(a *machine.Attr, began ticket) bool {
 		return true
 	}
 	f := p.claim(a, began, false)
-	done := f == nil || p.refresh(f, a, began)
-	p.mayLower(a, began)
-	return done
+	return f == nil || p.refresh(f, a, began)
 }
 
 // refresh drops the pages of a claimed file and sets its size. The result is false if a pause intervened.
@@ -270,9 +269,6 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	f := p.fileLocked(n)
 	f.shrunk = f.shrunk || size < f.most
 	f.size = size
-	f.extent = size
-	// A concurrent stat may have taken this truncation for another host's.
-	f.clearings = slices.DeleteFunc(f.clearings, func(c *clearing) bool { return c.call == nil && c.from == size })
 	if size > 0 {
 		f.padLocked(size)
 	}
@@ -326,6 +322,7 @@ func (p *pages) opened(n machine.Ino) {
 	f := p.fileLocked(n)
 	if f.updated == 0 { // the kernel has it from another process
 		f.padLocked(0)
+		f.writable = true
 	}
 	f.opens++
 }
@@ -339,7 +336,7 @@ func (p *pages) closed(n machine.Ino) {
 	if f.opens == 0 {
 		f.readers, f.writers = nil, nil
 		f.link, f.write, f.short = "", nil, nil
-		f.clearings = nil
+		f.writable = false
 	}
 }
 

@@ -119,6 +119,7 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 	b.kernel = kernel
 	b.pages.shared, _ = fs.(Shared)
 	b.pages.kernel, b.pages.files = kernel, make(map[machine.Ino]*cachedFile)
+	b.pages.dir = dir
 	b.pages.device = sync.OnceValue(func() uint64 {
 		dev, _ := deviceOf(dir)
 		return dev

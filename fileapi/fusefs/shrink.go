@@ -2,8 +2,10 @@ package fusefs
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"time"
 
@@ -17,6 +19,10 @@ import (
 // touched the attributes since it was sent. Attributes do, but nobody may be asking for them. So the
 // server asks itself: it borrows a reader's descriptor from /proc, calls statx(2) on it, and answers
 // that request with the size. Without a request, the same call tells which size the kernel has.
+//
+// A size inside a page makes the kernel clear the rest of that page, even under a write that the server has
+// yet to read, whose zeros would be stored. So the size of a file with writers is lowered to the start of its
+// last page, and then raised.
 
 // maxShrinks is how often the server asks, with pauses that double. The kernel ignores the answer while
 // this host extends or truncates the file, and that call may be waiting for the caller's page.
@@ -41,8 +47,8 @@ func kernelSize(fd int) uint64 {
 	return s.Size
 }
 
-// borrow returns an O_PATH descriptor of a file, or -1 if none of its users has one that this process
-// may inspect. Opening and closing it makes no request.
+// borrow returns an O_PATH descriptor of a file, or -1. It looks among those of the file's users first,
+// which needs no privilege and no request.
 func (p *pages) borrow(f *cachedFile) int {
 	p.mu.Lock()
 	last, users := f.link, slices.Concat(f.writers, f.readers)
@@ -62,7 +68,37 @@ func (p *pages) borrow(f *cachedFile) int {
 			}
 		}
 	}
+	opened := make(chan int, 1)
+	if p.kernel.unlessPaused(func() { opened <- p.openByHandle(f.ino) }) {
+		return <-opened
+	}
+	go func() { _ = unix.Close(<-opened) }()
 	return -1
+}
+
+// openByHandle is for users in another PID namespace. It returns -1 without CAP_DAC_READ_SEARCH.
+func (p *pages) openByHandle(n machine.Ino) int {
+	if dev, ok := deviceOf(p.dir); !ok || dev != p.device() || os.Geteuid() != 0 {
+		return -1
+	}
+	root, err := unix.Open(p.dir, unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return -1
+	}
+	defer unix.Close(root)
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	thread := uint32(unix.Gettid())
+	p.openers.Store(thread, true)
+	defer p.openers.Delete(thread)
+	id := make([]byte, handleSize)
+	binary.NativeEndian.PutUint32(id, uint32(n>>32))
+	binary.NativeEndian.PutUint32(id[4:], uint32(n))
+	fd, err := unix.OpenByHandleAt(root, unix.NewFileHandle(handleType, id), unix.O_PATH|unix.O_CLOEXEC)
+	if err != nil {
+		return -1
+	}
+	return fd
 }
 
 // openLink opens a link in /proc if it leads to the file, and returns -1 otherwise.
@@ -123,6 +159,22 @@ func (p *pages) lower(f *cachedFile, fd int, size wantedSize) bool {
 	return true
 }
 
+// restoreLastPage raises a size that lower has rounded down, for a read that has that page locked. The result
+// is false if a pause intervened.
+func (p *pages) restoreLastPage(f *cachedFile, size uint64, began ticket) bool {
+	p.mu.Lock()
+	if f.truncated > began.event {
+		p.mu.Unlock()
+		return true
+	}
+	k := newKernelCall()
+	f.most = max(f.most, size)
+	f.addResizeLocked(k)
+	p.mu.Unlock()
+	go k.send(func() { p.kernel.extend(uint64(f.ino), size) })
+	return p.kernel.awaitEffect(k)
+}
+
 func (p *pages) ask(s *shrink) {
 	defer unix.Close(s.fd)
 	p.shrinks.Store(s.thread.Load(), s)
@@ -159,8 +211,10 @@ func (b *bridge) answerShrink(cancel <-chan struct{}, in *fuse.InHeader, s *shri
 		return fuse.EAGAIN
 	}
 	out.Size = size
+	if f.writable {
+		out.Size -= size % uint64(os.Getpagesize())
+	}
 	f.padLocked(out.Size)
-	f.addClearingLocked(out.Size, s.kernelCall)
 	f.shrunk = true
 	s.entered.Store(true)
 	return fuse.OK

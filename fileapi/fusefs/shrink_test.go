@@ -5,12 +5,10 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/hanwen/go-fuse/v2/fuse"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -55,45 +53,26 @@ func TestWriteWhileAnotherHostTruncates(t *testing.T) {
 	stop := repeatedly(func() { assert.NoError(t, os.Truncate(there, 100)) })
 	for i := range 600 {
 		time.Sleep(time.Duration(i%7) * 200 * time.Microsecond) // so that writes begin at any step of a refresh
-		_, err := w.WriteAt(text, 0)
+		n, err := unix.Pwrite(int(w.Fd()), text, 0)
 		assert.NoError(t, err)
+		assert.Equal(t, len(text), n)
 	}
 	stop()
 	assert.Zero(t, zeroReads(), "reads with zeros")
 	require.Zero(t, zeros.Load(), "writes with zeros")
 }
 
-func TestWriteStopsBeforeClearedBytes(t *testing.T) {
-	text := bytes.Repeat([]byte("x"), 2*os.Getpagesize())
-	cleared := bytes.Clone(text)
-	clear(cleared[100:os.Getpagesize()])
-	f := &cachedFile{opens: 1, extent: uint64(len(text)), most: uint64(len(text))}
-	p := &pages{files: map[machine.Ino]*cachedFile{7: f}}
-
-	call := newKernelCall()
-	f.addClearingLocked(100, call)
-	require.Equal(t, len(text), p.intact(7, &fuse.WriteIn{}, text))
-	require.Zero(t, p.intact(7, &fuse.WriteIn{Offset: 200}, cleared[200:]))
-	close(call.done)
-	require.Equal(t, 100, p.intact(7, &fuse.WriteIn{}, cleared))
-	require.Equal(t, len(text), p.intact(7, &fuse.WriteIn{}, cleared), "these zeros are the program's")
-
-	p.mayLower(&machine.Attr{Ino: 7, Size: 100}, ticket{})
-	require.Equal(t, 100, p.intact(7, &fuse.WriteIn{}, cleared))
-	require.Equal(t, len(text), p.intact(7, &fuse.WriteIn{}, cleared), "these zeros are the program's")
-}
-
-func TestWriteOfZerosAfterOwnTruncationIsWhole(t *testing.T) {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
+func TestFileOfHiddenUsersIsOpenedByItsHandle(t *testing.T) {
 	here, _ := sharedFile(t)
-	w := openFile(t, here, os.O_RDWR)
-	for range 5 {
-		n, err := unix.Pwrite(int(w.Fd()), make([]byte, 5000), 0)
-		require.NoError(t, err)
-		require.Equal(t, 5000, n)
-		require.NoError(t, w.Truncate(100))
-		_, err = w.Stat()
-		require.NoError(t, err)
+	w := openFile(t, here, os.O_WRONLY)
+	require.NoError(t, w.Truncate(100))
+	var s unix.Stat_t
+	require.NoError(t, unix.Stat(here, &s))
+	p := &pages{kernel: new(connection), dir: filepath.Dir(here), device: func() uint64 { return s.Dev }}
+	fd := p.borrow(&cachedFile{ino: machine.Ino(s.Ino)})
+	require.Equal(t, os.Geteuid() == 0, fd >= 0)
+	if fd >= 0 {
+		defer unix.Close(fd)
+		require.EqualValues(t, 100, kernelSize(fd))
 	}
 }
