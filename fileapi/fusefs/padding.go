@@ -237,6 +237,7 @@ func (p *pages) grew(n machine.Ino, end uint64) {
 
 func (p *pages) grewLocked(f *cachedFile, end uint64) {
 	f.most = max(f.most, end)
+	f.extent = max(f.extent, end)
 	f.written = p.events.Add(1)
 	f.placed = f.written
 }

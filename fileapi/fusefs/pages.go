@@ -47,6 +47,7 @@ type cachedFile struct {
 	opens      int
 	known      bool // false if another process told it
 	data, size uint64
+	extent     uint64        // size, raised by this host's writes since
 	updated    uint64        // pages.events when data and size were set
 	truncated  uint64        // and when this host last truncated the file
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
@@ -123,7 +124,19 @@ func (p *pages) show(a *machine.Attr, began ticket) bool {
 		return true
 	}
 	f := p.claim(a, began, false)
-	return f == nil || p.refresh(f, a, began)
+	if f != nil {
+		return p.refresh(f, a, began)
+	}
+	if p.lowers(a) { // they are older than a write, which the kernel may not have finished
+		p.kernel.dropAttributes(uint64(a.Ino))
+	}
+	return true
+}
+
+func (p *pages) lowers(a *machine.Attr) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return a.Size < p.fileLocked(a.Ino).extent
 }
 
 // refresh drops the pages of a claimed file and sets its size. The result is false if a pause intervened.
@@ -146,7 +159,7 @@ func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if done && f.truncated <= began.event {
-		p.setLocked(f, a)
+		p.setLocked(f, a, began)
 		f.known = !maybeSmaller || f.written <= began.event // a write keeps the size from being lowered
 	}
 	close(f.refreshing)
@@ -231,14 +244,16 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	f := p.fileLocked(a.Ino)
 	p.awaitRefreshLocked(f)
 	f.unused = false
+	// The size includes a write until its commit has returned, so a truncation can show in the version first.
+	force = force || a.Size < f.extent && f.written <= began.event
 	switch {
 	case f.truncated > began.event, f.updated > began.event && a.Data < f.data: // the kernel has newer attributes
 	case f.opens == 0:
-		p.setLocked(f, a)
+		p.setLocked(f, a, began)
 		f.most = a.Size
 	case !force && f.known && a.Data == f.data && a.Size <= min(f.size, f.most):
 	case !force && f.known && !f.bypassed && a.Size >= f.size && p.shared.OnlyWrittenHere(a.Ino, f.data, a.Data):
-		p.setLocked(f, a)
+		p.setLocked(f, a, began)
 		f.most = max(f.most, a.Size)
 	default:
 		f.claimed = p.events.Add(1)
@@ -256,7 +271,10 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	return nil
 }
 
-func (p *pages) setLocked(f *cachedFile, a *machine.Attr) {
+func (p *pages) setLocked(f *cachedFile, a *machine.Attr, began ticket) {
+	if f.written <= began.event || a.Size > f.extent {
+		f.extent = a.Size
+	}
 	f.known, f.data, f.size = true, a.Data, a.Size
 	f.updated = p.events.Add(1)
 }
@@ -269,6 +287,7 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	f := p.fileLocked(n)
 	f.shrunk = f.shrunk || size < f.most
 	f.size = size
+	f.extent = size
 	if size > 0 {
 		f.padLocked(size)
 	}

@@ -76,3 +76,10 @@ func TestFileOfHiddenUsersIsOpenedByItsHandle(t *testing.T) {
 		require.EqualValues(t, 100, kernelSize(fd))
 	}
 }
+
+func TestSmallerSizeOfTheSameVersionIsARefresh(t *testing.T) {
+	p := &pages{files: make(map[machine.Ino]*cachedFile)}
+	require.Nil(t, p.claim(&machine.Attr{Ino: 7, Data: 3, Size: 4096}, p.begin(0), false))
+	p.opened(7)
+	require.NotNil(t, p.claim(&machine.Attr{Ino: 7, Data: 3, Size: 100}, p.begin(0), false))
+}
