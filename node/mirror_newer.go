@@ -198,8 +198,8 @@ func (n *Node) missingMirrorDisk() error {
 		return nil
 	}
 	for _, d := range n.cfg.Disks {
-		if !n.admissions.hasPath(d.Path) {
-			return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start; mount it, or run `cairn disk replace`", d.Path)
+		if !n.admissions.hasPath(d.Path) && !n.isDrained(d.Path) {
+			return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start", d.Path)
 		}
 	}
 	return nil

@@ -5,13 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/mirror"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A revocation reaches two disks or the mirror itself, and a restore reads all disks but one. So a
-// restore sees every revocation. With format_empty_disks the operator has said that a disk which
-// is not there will not return.
+// restore sees every revocation. Drained disks that are gone count for neither. With
+// format_empty_disks the operator has said that the disk of an empty path will not return.
 
 const lostDisksHint = "mount the disks, and check that the node's user can read them; " +
 	"if they are lost for good, mount empty ones in their place and start once with --format-empty-disks"
@@ -19,13 +21,14 @@ const lostDisksHint = "mount the disks, and check that the node's user can read 
 // checkEnoughDisks refuses the start of a sole voter whose disks can neither show that the directory
 // is current nor revoke its mirror.
 func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
-	if n.id.NewDir || n.cfg.FormatEmptyDisks {
+	if n.id.NewDir {
 		return nil
 	}
-	missing := missingPaths(n.Disks(), disks)
-	alone := len(n.id.Seeds) == 0
+	missing := n.awaitedPaths(disks)
+	alone := len(n.id.Seeds) == 0 && !n.layout.hasPeers
+	notesProgress := version.Active(n.id.ClusterVersion) >= version.V4
 	switch {
-	case len(disks) == 0 && len(missing) == 1 && alone:
+	case len(disks) == 0 && len(missing) == 1 && alone && notesProgress:
 	case len(disks) == 0 && len(missing) > 1:
 	case len(disks) == 1 && len(missing) > 1 && hasPointer(disks[0]):
 	default:
@@ -38,10 +41,30 @@ func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
 
 // invalidateMirror revokes the mirror of a sole voter.
 func (n *Node) invalidateMirror(disks []mirror.Disk) error {
-	if n.cfg.FormatEmptyDisks || !n.soleVoter() {
+	if !n.soleVoter() {
 		return mirror.Invalidate(disks)
 	}
-	return mirror.InvalidateAmong(disks, len(n.Disks()))
+	return mirror.InvalidateAmong(disks, len(disks)+len(n.awaitedPaths(disks)))
+}
+
+// awaitedPaths returns the paths of the missing disks that count.
+func (n *Node) awaitedPaths(present []mirror.Disk) []string {
+	return exceptPaths(mayReturn(n.cfg, missingPaths(n.Disks(), present)), n.layout.drainedPaths)
+}
+
+// mayReturn leaves out the paths that are about to be formatted.
+func mayReturn(cfg *config.Config, missing []string) []string {
+	if !cfg.FormatEmptyDisks {
+		return missing
+	}
+	return slices.DeleteFunc(missing, func(path string) bool {
+		_, err := identifyAt(path)
+		return store.Is(err, store.KindNotFound)
+	})
+}
+
+func exceptPaths(paths, except []string) []string {
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return slices.Contains(except, path) })
 }
 
 // confirmMirror looks for the mirror again with the disks that only its identity lists, and fails
@@ -61,9 +84,12 @@ func confirmMirror(cfg *config.Config, id *Identity) (*mirror.Found, error) {
 		return nil, err
 	}
 	readable := slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return !hasPointer(d) })
-	if missing := missingPaths(all, readable); len(missing) > 1 && !cfg.FormatEmptyDisks {
+	missing := mayReturn(cfg, missingPaths(all, readable))
+	awaited := exceptPaths(missing, id.DrainedPaths)
+	oneSufficed := len(id.DrainedPaths) > 0 && len(all)-len(id.DrainedPaths) <= 2 // for a revocation
+	if len(awaited) > 0 && (len(missing) > 1 || oneSufficed) {
 		return nil, conflict("read the metadata mirror",
-			fmt.Errorf("it may be out of date, and %s cannot be read to check that", strings.Join(missing, ", ")), lostDisksHint)
+			fmt.Errorf("it may be out of date, and %s cannot be read to check that", strings.Join(awaited, ", ")), lostDisksHint)
 	}
 	return mirror.Find(disks)
 }

@@ -66,6 +66,7 @@ func (n *Node) openMirror() error {
 	if err := n.checkMirrorIsNotNewer(disks); err != nil {
 		return err
 	}
+	n.layout = voterLayout{drainedPaths: n.id.DrainedPaths, hasPeers: n.id.HasPeers}
 	if len(n.id.Seeds) == 0 { // for other nodes, only the replicas tell whether it is a sole voter
 		if err := n.checkEnoughDisks(disks); err != nil {
 			return err
@@ -259,6 +260,7 @@ func (n *Node) keepMirrored(ctx context.Context) {
 		if err != nil && !diskfs.Exhausted(err) {
 			n.log.Error("cannot invalidate an old metadata mirror", "err", err)
 		}
+		_ = n.recordLayout(w.disks) // the probes report a directory that takes no writes
 	}
 }
 

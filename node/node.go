@@ -68,6 +68,7 @@ type Node struct {
 
 	admissions     *admissions // nil if mirror is
 	mirroredBefore bool        // a disk had a mirror's pointer at the start
+	layout         voterLayout // as recorded; after the start, only keepMirrored uses it
 
 	incarnation string // in hex
 

@@ -24,6 +24,9 @@ func (n *Node) serveReport(ctx context.Context) {
 		Owed: n.owed, Mirror: n.mirrorState, Uncompared: n.uncompared,
 		Complete: func(r *pb.ReportReply) {
 			r.SplitFrom = n.fence.givenUp.splitFrom()
+			if err := n.missingMirrorDisk(); err != nil && n.isReady() {
+				r.CollectionHeld = err.Error()
+			}
 			n.completeReport(r)
 		},
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {

@@ -80,6 +80,7 @@ type ReportReply struct {
 	ClusterMs         int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`                                                                                                   // its cluster time when it answered
 	MetaMirrored      bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`                                                                                          // a data disk has a mirror of its metadata
 	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
+	CollectionHeld    string                 `protobuf:"bytes,35,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`                                                                                     // why it collects no orphans; absent in release 0.2.0
 	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
 	Stalls            []*StallReport         `protobuf:"bytes,70,rep,name=stalls,proto3" json:"stalls,omitempty"`
@@ -240,6 +241,13 @@ func (x *ReportReply) GetMetaMirrored() bool {
 func (x *ReportReply) GetMirrorProblem() string {
 	if x != nil {
 		return x.MirrorProblem
+	}
+	return ""
+}
+
+func (x *ReportReply) GetCollectionHeld() string {
+	if x != nil {
+		return x.CollectionHeld
 	}
 	return ""
 }
@@ -1625,7 +1633,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xcf\n" +
+	"\rReportRequest\"\xf8\n" +
 	"\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
@@ -1648,7 +1656,8 @@ const file_health_proto_rawDesc = "" +
 	"\n" +
 	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\x12#\n" +
 	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
-	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12X\n" +
+	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12'\n" +
+	"\x0fcollection_held\x18# \x01(\tR\x0ecollectionHeld\x12X\n" +
 	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
 	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12*\n" +
 	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +

@@ -40,7 +40,20 @@ func okProtection(*view) string {
 }
 
 func findProtection(v *view) []Condition {
-	return slices.Concat(findFewVoters(v), findNarrowCodes(v), findOutgrownWide(v), findBrokenMirror(v))
+	return slices.Concat(findFewVoters(v), findNarrowCodes(v), findOutgrownWide(v), findBrokenMirror(v), findHeldCollection(v))
+}
+
+func findHeldCollection(v *view) (out []Condition) {
+	for _, n := range v.Nodes {
+		if why := v.ReportOf(n.Id).GetCollectionHeld(); why != "" {
+			out = append(out, Condition{
+				Name: "collection-paused", Severity: Warning, Later: true, Affected: []string{n.Name},
+				What: fmt.Sprintf("%s keeps data that is no longer referenced: %s", n.Name, why),
+				Next: "mount the disk; if it is lost, run `cairn disk replace` or `cairn apply --drain`",
+			})
+		}
+	}
+	return out
 }
 
 func findBrokenMirror(v *view) (out []Condition) {

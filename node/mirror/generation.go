@@ -231,6 +231,21 @@ func (m *FS) Repoint(all []Disk) {
 	}
 }
 
+// Forget has revocations do without the missing disks at these paths. The identity in the mirror must
+// already tell a restore not to rely on them.
+func (m *FS) Forget(paths []string) {
+	m.changes.Lock()
+	defer m.changes.Unlock()
+	g := m.current.Load()
+	if g == nil {
+		return
+	}
+	for _, path := range paths {
+		delete(g.told, path)
+	}
+	g.pointFrom(g.all)
+}
+
 // Check ends a mirror that has lost files, and replaces lost pointers. It has
 // [FS.Disk] report a mirror whose disk, or all disks that hold its key, have failed or are
 // missing. That one is kept, because they may still be readable.
