@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/version"
-	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -17,7 +16,7 @@ type voterLayout struct {
 	hasPeers     bool
 }
 
-// isDrained reports whether the disk that belongs at a path is retired, or is to leave the cluster.
+// isDrained reports whether the disk that belongs at a path is retired or leaving, and serves no slot.
 func (n *Node) isDrained(path string) bool {
 	view := n.root.View()
 	paths := view.Node(n.id.Node).GetPaths()
@@ -29,15 +28,24 @@ func (n *Node) isDrained(path string) bool {
 	if d == nil {
 		return false
 	}
-	return placement.AdminState(d.Admin) == placement.DiskRetired || root.Leaves(view.Plan(), n.id.Node, placement.DiskID(d.Id))
+	id := placement.DiskID(d.Id)
+	if placement.AdminState(d.Admin) != placement.DiskRetired && !root.Leaves(view.Plan(), n.id.Node, id) {
+		return false
+	}
+	return !n.data.Sound(path) || !slices.ContainsFunc(view.PGs(), func(pg *placement.PG) bool { return pg.Has(id) })
 }
 
 // recordLayout brings the identity up to date. Only then do revocations do without a drained disk.
-func (n *Node) recordLayout(present []mirror.Disk) error {
+func (n *Node) recordLayout() error {
 	if !n.isReady() || !n.soleVoter() || n.ClusterVersion() < version.V4 {
 		return nil
 	}
-	drained := slices.DeleteFunc(missingPaths(n.Disks(), present), func(path string) bool { return !n.isDrained(path) })
+	var drained []string
+	for _, d := range n.Disks() {
+		if n.isDrained(d.Path) {
+			drained = append(drained, d.Path)
+		}
+	}
 	hasPeers := slices.ContainsFunc(n.root.View().Nodes(), func(row *pb.NodeRow) bool { return nodeID(row) != n.id.Node && !row.Removed })
 	if hasPeers == n.layout.hasPeers && slices.Equal(drained, n.layout.drainedPaths) {
 		return nil

@@ -25,6 +25,7 @@ func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
 		return nil
 	}
 	missing := n.awaitedPaths(disks)
+	disks = slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return slices.Contains(n.layout.drainedPaths, d.Path) })
 	alone := len(n.id.Seeds) == 0 && !n.layout.hasPeers
 	notesProgress := version.Active(n.id.ClusterVersion) >= version.V4
 	switch {

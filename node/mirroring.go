@@ -260,7 +260,7 @@ func (n *Node) keepMirrored(ctx context.Context) {
 		if err != nil && !diskfs.Exhausted(err) {
 			n.log.Error("cannot invalidate an old metadata mirror", "err", err)
 		}
-		_ = n.recordLayout(w.disks) // the probes report a directory that takes no writes
+		_ = n.recordLayout() // the probes report a directory that takes no writes
 	}
 }
 
@@ -290,12 +290,16 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	}
 	if at != "" && changed {
 		n.mirror.Repoint(disks)
+		n.mirror.Forget(n.layout.drainedPaths)
 		if !slices.ContainsFunc(disks, func(d mirror.Disk) bool { return d.Path == at }) {
 			n.mirror.Detach(errors.New("the disk is missing"))
 		}
 	}
 	if drive, err := driveOf(metaDir(n.cfg)); err == nil {
 		n.mirror.Check(disks, drive)
+	}
+	if now.Before(w.attemptAt) && w.attemptAt.Before(w.listAt) { // a move may be waiting
+		w.listAt = w.attemptAt
 	}
 	if at != "" && now.After(w.attemptAt) && n.mirrorShouldMove(at, disks) {
 		n.mirror.Explain(fmt.Errorf("the mirror is moving from %s", at))
