@@ -106,6 +106,7 @@ func memberAlready(why error) error {
 	return &store.Error{
 		Op: "bootstrap a cluster", Kind: store.KindConflict, Err: why,
 		Hint: "this node belonged to a cluster and lost its directory: to rejoin, run `cairn node token` on another node and `cairn join TOKEN` here; " +
+			"if no other node has the metadata, see `cairn restore --help`; " +
 			"to bootstrap a new cluster, stop the old one and use other disks: these may hold the only copy of its data",
 	}
 }

@@ -76,7 +76,7 @@ type Identity struct {
 
 	// AddedDisks are those of `cairn disk add`.
 	AddedDisks []config.Disk `json:"added_disks,omitempty"`
-	// DrainedPaths are the paths whose disks are drained and gone, and HasPeers says that the cluster
+	// DrainedPaths are the paths whose disks are drained, and HasPeers says that the cluster
 	// has other nodes. A sole voter records both from cluster version 4.
 	DrainedPaths []string `json:"drained_paths,omitempty"`
 	HasPeers     bool     `json:"has_peers,omitempty"`
@@ -119,7 +119,8 @@ func LoadIdentity(dir string) (*Identity, error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, &store.Error{
 			Op: "read identity", Kind: store.KindNotFound, Resource: path,
-			Hint: "join a cluster with `cairn join TOKEN`, or create a new one with `cairn server --bootstrap`",
+			Hint: "join a cluster with `cairn join TOKEN`, or create a new one with `cairn server --bootstrap`; " +
+				"if the only copy of the metadata is lost, see `cairn restore --help`",
 		}
 	}
 	if err != nil {

@@ -39,6 +39,8 @@ type Restored struct {
 	Era    store.Era `json:"era"`
 	Groups []uint32  `json:"groups"` // of which the node has a replica now
 	Disks  int       `json:"disks"`  // that were found to be the cluster's
+	// KeptMirror is where the lost directory was rebuilt from its metadata mirror.
+	KeptMirror string `json:"kept_mirror,omitempty"`
 }
 
 // restorer restores one node.
@@ -84,6 +86,10 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 	if err != nil {
 		return nil, err
 	}
+	kept, err := r.keepMirror(mirrors)
+	if err != nil {
+		return nil, err
+	}
 	if err := mirror.Invalidate(mirrors); err != nil {
 		return nil, err
 	}
@@ -98,7 +104,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 		return nil, err
 	}
 	id.Restoring = false
-	return &Restored{id.Name, r.Era, groups, len(disks)}, id.write(filepath.Join(cfg.Dir, identityFile))
+	return &Restored{id.Name, r.Era, groups, len(disks), kept}, id.write(filepath.Join(cfg.Dir, identityFile))
 }
 
 func viewOf(ctx context.Context, b *backup.Backup) (*root.View, error) {

@@ -87,18 +87,24 @@ func (f *Found) Dir() string { return filepath.Join(f.disk.Path, folder, f.point
 // Restore copies the named files and folders into dir, and returns the new count of restores. The
 // caller then writes the identity. Until it has, the restore can be repeated.
 func (f *Found) Restore(dir string, names []string) (restores uint64, err error) {
-	to, err := os.OpenRoot(dir)
-	if err != nil {
-		return 0, err
-	}
-	defer to.Close()
-	if err := (treeCopy{from: f.Dir(), to: to, names: names}).all(); err != nil {
-		return 0, err
-	}
-	// The copy takes files that are gone for deleted, also if their disk was unmounted.
-	if _, err := os.Stat(filepath.Join(f.Dir(), identityName)); err != nil {
+	if err := f.Copy(dir, names); err != nil {
 		return 0, err
 	}
 	f.pointer.Restores++
 	return f.pointer.Restores, writePointers(f.disks, f.pointer, f.disk)
+}
+
+// Copy copies the named files and folders into dir, and changes no disk.
+func (f *Found) Copy(dir string, names []string) error {
+	to, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer to.Close()
+	if err := (treeCopy{from: f.Dir(), to: to, names: names}).all(); err != nil {
+		return err
+	}
+	// The copy takes files that are gone for deleted, also if their disk was unmounted.
+	_, err = os.Stat(filepath.Join(f.Dir(), identityName))
+	return err
 }

@@ -73,8 +73,13 @@ func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) e
 	if err := errors.Join(err, lock.release()); err != nil {
 		return err
 	}
-	return g.result(r, fmt.Sprintf("restored %s in generation %d; %d of its %d disks are intact; start it when all nodes are restored",
-		r.Node, r.Era, r.Disks, len(cfg.Disks)))
+	text := fmt.Sprintf("restored %s in generation %d; %d of its %d disks are intact; start it when all nodes are restored",
+		r.Node, r.Era, r.Disks, len(cfg.Disks))
+	if r.KeptMirror != "" {
+		text += "\nthe disks had a metadata mirror, which may be newer than the backup; it is kept in " + r.KeptMirror +
+			`; to use it, see "Giving up a restore" in docs/operate/backup.md`
+	}
+	return g.result(r, text)
 }
 
 // open reads the key and a backup's manifest.
