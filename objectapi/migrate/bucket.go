@@ -35,6 +35,7 @@ type bucket struct {
 	halted     bool   // a setting is withheld, which new versions may depend on
 
 	kms        sync.Once
+	classLost  sync.Once
 	tagsDenied sync.Once
 	tagsRead   atomic.Bool // the source has answered a request for a version's tags
 	sawOlder   atomic.Bool // a version is older than the copy that it would replace

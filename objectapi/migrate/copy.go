@@ -277,6 +277,8 @@ func (t *transfer) describeObject(ctx context.Context, to, from http.Header, may
 	}
 	if class := from.Get("X-Amz-Storage-Class"); !t.minio && slices.Contains(storageClasses, class) {
 		to.Set("X-Amz-Storage-Class", class)
+	} else if class != "" && class != "STANDARD" {
+		t.classLost.Do(func() { t.note("storage classes such as %s are not copied; their objects become STANDARD", class) })
 	}
 	// Without a header the bucket's default would apply, which may be KMS by now.
 	if kms = usesKMS(from); kms {

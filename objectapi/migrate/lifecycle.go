@@ -28,15 +28,18 @@ func translateLifecycle(doc []byte, fromMinIO bool, note func(string)) ([]byte, 
 			rule.Children = append(rule.Children, &s3xml.Node{Name: "ID", Text: fmt.Sprint("migrated-", i+1)})
 		}
 		noteRule := func(problem string) { note(fmt.Sprintf("lifecycle rule %q: %s", rule.Trimmed("ID"), problem)) }
-		translateRule(rule, fromMinIO, noteRule)
-		if !slices.ContainsFunc(rule.Children, func(n *s3xml.Node) bool { return slices.Contains(lifecycleActions, n.Name) }) {
-			continue
+		var differences []string
+		translateRule(rule, fromMinIO, func(problem string) { differences = append(differences, problem) })
+		if slices.ContainsFunc(rule.Children, func(n *s3xml.Node) bool { return slices.Contains(lifecycleActions, n.Name) }) {
+			if _, err := lifecycle.Setting.Parse(document(lifecycle.Root, rule)); err != nil {
+				noteRule("it is not copied: " + err.Error())
+				continue
+			}
+			kept = append(kept, rule)
 		}
-		if _, err := lifecycle.Setting.Parse(document(lifecycle.Root, rule)); err != nil {
-			noteRule("it is not copied: " + err.Error())
-			continue
+		for _, problem := range differences {
+			noteRule(problem)
 		}
-		kept = append(kept, rule)
 	}
 	return document(lifecycle.Root, kept...), nil
 }

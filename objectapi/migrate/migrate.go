@@ -59,6 +59,9 @@ type Migration struct {
 	foreign        []string
 	renamed        map[string]string
 	otherSource    bool
+	firstHost      string
+	neighbors      []Neighbor
+	noRecords      bool // the cluster cannot keep any yet
 	streams        *semaphore.Weighted
 	failuresInARow atomic.Int64
 	firstRetry     time.Duration

@@ -158,3 +158,13 @@ func TestTheSourceIsOnlyRead(t *testing.T) {
 	_, err := source.Do(t.Context(), s3client.Request{Method: http.MethodDelete, Bucket: "b", Key: "k"}, nil)
 	require.ErrorContains(t, err, "would change the source")
 }
+
+func TestADroppedRuleIsOnlyReportedAsDropped(t *testing.T) {
+	var notes []string
+	_, err := translateLifecycle([]byte(`<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>
+		<NoncurrentVersionExpiration><NewerNoncurrentVersions>200</NewerNoncurrentVersions></NoncurrentVersionExpiration>
+		</Rule></LifecycleConfiguration>`), true, func(n string) { notes = append(notes, n) })
+	require.NoError(t, err)
+	require.Len(t, notes, 1)
+	require.Contains(t, notes[0], "it is not copied")
+}

@@ -28,6 +28,14 @@ func (m *Migration) ReportUsers(ctx context.Context) {
 	m.Report(Finding{Entity: "users", Omission: "iam", Problem: problem + "; export them with `mc admin cluster iam export` and give --iam"})
 }
 
+// NoteServerSettings reports what a MinIO does for all buckets without a setting of theirs.
+func (m *Migration) NoteServerSettings() {
+	if m.minio {
+		m.Report(Finding{Entity: "CORS", Problem: "MinIO's server-wide setting, which allows every origin by default, is not copied; " +
+			"if web pages use a bucket, give it rules with `aws s3api put-bucket-cors`"})
+	}
+}
+
 func (m *Migration) readUsers(ctx context.Context) (*minio.Archive, error) {
 	zipped, err := m.readAdmin(ctx, "export-iam")
 	if err != nil {

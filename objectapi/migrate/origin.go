@@ -43,10 +43,10 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 		copies[b.target] = b.refused == nil
 		m.buckets = append(m.buckets, b)
 	}
-	var vanished, sameSource bool
+	m.firstHost = m.findFirstHost(records, theirs)
 	for _, name := range names {
 		r := records[name]
-		fromHere := r.Bucket != "" && r.Host == m.Host
+		fromHere := m.fromHere(r)
 		created, listed := theirs[r.Bucket]
 		isCopy, decided := copies[name]
 		switch {
@@ -66,17 +66,16 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 			}
 			isCopy = migrated && sources[name] != ""
 			if migrated && !isCopy {
-				m.Report(Finding{Bucket: name, Problem: "it was migrated from a source that is not recorded, and this source has no such bucket; it is left as it is"})
+				m.Report(Finding{Bucket: name, Problem: "it was migrated from a source that is not recorded, and this source has no such bucket; it is left as it is, " +
+					"and that source's users are not denied the buckets of this one"})
 			}
 		}
 		if !isCopy {
 			m.foreign = append(m.foreign, name)
 		}
-		m.otherSource = m.otherSource || fromHere && listed && !isCopy && created != r.Created
-		vanished = vanished || fromHere && !listed && all
-		sameSource = sameSource || fromHere && isCopy
 	}
-	m.otherSource = m.otherSource || vanished && !sameSource
+	m.identifyStore(records, theirs, all)
+	m.neighbors = m.findNeighbors(records)
 	return nil
 }
 
@@ -147,6 +146,9 @@ func (b *bucket) identify(ctx context.Context, created string) error {
 	}
 	b.unrecorded = earlier.Bucket == "" && c.imported > 0
 	advice := fmt.Sprintf("copy this one under another name with --rename %s=NAME, or give --adopt %[1]s if it is the same bucket", b.name)
+	if b.noRecords {
+		advice += "; runs remember either only after `cairn upgrade finalize`"
+	}
 	switch {
 	case b.adopted:
 	case c.imported == 0 && c.native > 0 && (!sameAddress || created != earlier.Created): // the source's policy and lifecycle rules would apply to them

@@ -29,6 +29,7 @@ func lacksRecords(err error) bool {
 func (m *Migration) readRecord(ctx context.Context, name string) (r wire.Record, err error) {
 	doc, err := m.read(ctx, m.To, recordRequest(http.MethodGet, name))
 	if lacksRecords(err) {
+		m.noRecords = true
 		return r, nil
 	}
 	if err == nil && len(doc) > 0 {

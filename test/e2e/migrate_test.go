@@ -260,6 +260,22 @@ func TestMigrateFromMinIO(t *testing.T) {
 	require.Greater(t, len(want), 80)
 	require.Equal(t, want, root.access())
 
+	// A second source is incomplete until the users of the first are denied its buckets.
+	two := startMinIO(t, c)
+	two.s3(http.MethodPut, "/private", "").ok()
+	two.send("s3", http.MethodPut, "/private/k", "v", "X-Amz-Storage-Class", "REDUCED_REDUNDANCY").ok()
+	second := newMigrate(t, c, two)
+	out, _, err = second.try(t)
+	require.EqualError(t, err, "exit status 1")
+	require.Contains(t, out, "users may reach")
+	require.Contains(t, out, "REDUCED_REDUNDANCY")
+	m.migrate(t, "site")
+	second.migrate(t)
+	denied := func() bool {
+		return root.as(keyOf("bob")).s3(http.MethodGet, "/private/k", "").status == http.StatusForbidden
+	}
+	require.Eventually(t, denied, time.Minute, 100*time.Millisecond)
+
 	// An older archive does not bring a disabled user back.
 	newer := filepath.Join(t.TempDir(), "newer.zip")
 	mc.run(t, "admin", "user", "disable", "old", "bob")

@@ -20,14 +20,14 @@ func TestOtherStores(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := startCluster(t, testproc.Options{Zones: 3, Nodes: 1, Settings: []string{"egress_allow: [127.0.0.1]"}})
 			other := start(t, c)
-			t.Run("migrate", func(t *testing.T) { testMigrateFrom(t, c, other) })
+			t.Run("migrate", func(t *testing.T) { testMigrateFrom(t, c, other, name == "minio") })
 			t.Run("replicate", func(t *testing.T) { testReplicateTo(t, c, other) })
 			t.Run("export", func(t *testing.T) { testExportTo(t, c, other) })
 		})
 	}
 }
 
-func testMigrateFrom(t *testing.T, c *testproc.Cluster, other caller) {
+func testMigrateFrom(t *testing.T, c *testproc.Cluster, other caller, notesCORS bool) {
 	other.t = t
 	root, m := rootCaller(t, c), newMigrate(t, c, other)
 	other.s3(http.MethodPut, "/versions", "").ok()
@@ -40,7 +40,13 @@ func testMigrateFrom(t *testing.T, c *testproc.Cluster, other caller) {
 		}
 		other.putParts(bucket+"parts", strings.Repeat("p", 6<<20), strings.Repeat("q", 5<<20), "end")
 	}
-	require.Equal(t, migrated{Complete: true, Copied: 14, Findings: []struct{ Entity, Bucket, Problem string }{}}, m.migrate(t))
+	first := m.migrate(t)
+	if notesCORS {
+		require.Len(t, first.Findings, 1)
+		require.Equal(t, "CORS", first.Findings[0].Entity)
+		first.Findings = first.Findings[1:]
+	}
+	require.Equal(t, migrated{Complete: true, Copied: 14, Findings: []struct{ Entity, Bucket, Problem string }{}}, first)
 	other.s3(http.MethodDelete, "/versions/gone", "").ok()
 	other.s3(http.MethodDelete, "/plain/gone", "").ok()
 	again := m.migrate(t)

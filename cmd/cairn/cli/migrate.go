@@ -138,6 +138,8 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 	if err != nil {
 		return err
 	}
+	reportNeighbors(ctx, api, m, o.account, report)
+	m.NoteServerSettings()
 	began := time.Now()
 	var ended atomic.Bool
 	stop := showProgress(g.err, func() string { return migrateProgress(&m.Progress, time.Since(began), ended.Load()) })

@@ -16,7 +16,7 @@ import (
 func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migration, archive *minio.Archive, account, key string, report *migrateReport) error {
 	if m.OtherSource() {
 		report.omitEntity("users", "they are not copied, because earlier runs found another store at "+m.Host+
-			" and this one would replace its users; reach this one by another host name, or give --adopt if it is the same")
+			" and this one would replace its users; reach this one by another host name, or give --adopt BUCKET if it is the same")
 		return nil
 	}
 	keys, _ := api.ListAccessKeys(ctx, cmp.Or(account, "root")) // without them, the root key is reported as missing
@@ -24,7 +24,7 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 		SourceKey: key, HasSourceKey: slices.ContainsFunc(keys, func(k client.AccessKey) bool { return k.ID == key && !k.Inactive }),
 		ForeignBuckets: m.ForeignBuckets(), Renamed: m.Renamed(), Omit: report.omitEntity, Note: report.noteEntity,
 	})
-	req.Account, req.Path, req.NoDelete = account, "/migrated/"+m.Host+"/", m.NoDelete
+	req.Account, req.Path, req.NoDelete = account, migratedPath(m.FirstHost()), m.NoDelete
 	defer showProgress(g.err, func() string { return fmt.Sprintf("importing %d users", len(req.Users)) })()
 
 	stale := m.CheckArchive(ctx, archive) && !m.SourceIsCurrent
@@ -74,4 +74,25 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 	}
 	report.Users, report.Groups, report.Policies, report.Revoked = result.Users, result.Groups, result.Policies, result.Revoked
 	return nil
+}
+
+// migratedPath returns the IAM path of a source's users.
+func migratedPath(firstHost string) string { return "/migrated/" + firstHost + "/" }
+
+// reportNeighbors reports the other sources that have users whose policy does not deny the buckets of this one.
+func reportNeighbors(ctx context.Context, api *cluster, m *migrate.Migration, account string, report *migrateReport) {
+	for _, n := range m.Neighbors() {
+		result, err := api.ImportIAM(ctx, client.ImportIAMRequest{
+			Account: account, Path: migratedPath(n.FirstHost), DryRun: true, ListChanges: true, NoDelete: true,
+			Policies: []client.ImportedPolicy{minio.ForeignPolicy(n.ForeignBuckets)},
+		})
+		entity := "source " + n.FirstHost
+		switch {
+		case err != nil:
+			report.omitEntity(entity, "it is not known whether its users can reach the buckets of this source ("+err.Error()+"); run the command as an administrator")
+		case result.Earlier > 0 && len(result.Changed)+len(result.Skipped) > 0:
+			report.omitEntity(entity, fmt.Sprintf("its %d users may reach the buckets of this source; migrate it again with --iam once they exist, "+
+				"or, if you have switched from it, deny them in a policy of your own and accept this", result.Earlier))
+		}
+	}
 }

@@ -45,8 +45,14 @@ type serviceAccount struct {
 
 type mapping struct{ Policy string }
 
-func (m mapping) names() []string {
-	return strings.FieldsFunc(m.Policy, func(r rune) bool { return r == ',' || r == ' ' })
+func (m mapping) names() (names []string) {
+	for name := range strings.SplitSeq(m.Policy, ",") {
+		name = strings.TrimSpace(name)
+		if name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // ReadArchive reads and checks a whole archive. Its errors never quote a secret.

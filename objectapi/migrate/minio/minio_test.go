@@ -144,3 +144,13 @@ func TestPoliciesFollowARenamedBucket(t *testing.T) {
 		require.Equal(t, want, p.Evaluate(&policy.Request{Action: action, Resource: "arn:aws:s3:::" + resource, Context: iam.Keys{}}), request)
 	}
 }
+
+func TestAPolicyNameMayHaveSpaces(t *testing.T) {
+	files := maps.Clone(exported)
+	files["policies"] = `{"read all":{"Statement":[` + allowAll + `]},"no read":{"Statement":[{"Effect":"Deny","Action":"s3:GetObject","Resource":"*"}]}}`
+	files["user_mappings"] = `{"ann":{"policy":"read all, no read,"}}`
+	a, err := read(t, zipped(t, files))
+	require.NoError(t, err)
+	ignore := func(_, _ string) {}
+	require.Equal(t, []string{"read all", "no read"}, a.Translate(Options{Note: ignore, Omit: ignore}).Users[0].Policies)
+}

@@ -102,12 +102,21 @@ func (t *translation) addPolicies() {
 	if len(t.ForeignBuckets) == 0 {
 		return
 	}
+	t.all = []string{t.addOwnPolicy(foreignPolicy, denyBuckets(t.ForeignBuckets))}
+	t.Note("policy "+t.all[0], fmt.Sprintf("it is added to deny the imported users the account's %d other buckets", len(t.ForeignBuckets)))
+}
+
+func denyBuckets(names []string) statement {
 	deny := statement{Effect: "Deny", Action: list[string]{"s3:*"}}
-	for _, name := range t.ForeignBuckets {
+	for _, name := range names {
 		deny.Resource = append(deny.Resource, authz.ARNPrefix+name, authz.ARNPrefix+name+"/*")
 	}
-	t.all = []string{t.addOwnPolicy(foreignPolicy, deny)}
-	t.Note("policy "+t.all[0], fmt.Sprintf("it is added to deny the imported users the account's %d other buckets", len(t.ForeignBuckets)))
+	return deny
+}
+
+// ForeignPolicy returns the policy that a translation adds for [Options.ForeignBuckets].
+func ForeignPolicy(buckets []string) client.ImportedPolicy {
+	return client.ImportedPolicy{Name: foreignPolicy, Document: string(encode([]statement{denyBuckets(buckets)}))}
 }
 
 func (t *translation) addPolicy(name string, doc []byte) {

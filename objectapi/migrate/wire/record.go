@@ -28,6 +28,9 @@ type Record struct {
 	Created  string    // when the source says that it was made; empty if it does not
 	Settings []Setting `xml:"Setting"`
 
+	FirstHost string // the source's address in its first run, which names its users; empty: Host
+	Newcomer  bool   // the source may not be the store that earlier runs found at that address
+
 	Run   uint64 // counts the runs that have claimed the bucket
 	Nonce string // tells two runs apart that claim the same number
 
