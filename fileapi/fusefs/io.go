@@ -54,13 +54,21 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	} else {
 		b.pages.writer(h.ino, in.Pid)
 	}
+	size := len(p)
+	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
+	if mapped {
+		p = b.pages.belowCut(h.ino, in.Offset, p)
+	}
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		if n, err = h.Write(ctx, p, off); n > 0 {
 			return nil
 		}
 		return err
 	})
-	if n == 0 || in.WriteFlags&fuse.WRITE_CACHE != 0 {
+	if mapped && status.Ok() && n == len(p) {
+		return uint32(size), status
+	}
+	if n == 0 || mapped {
 		return uint32(n), status
 	}
 	switch {

@@ -39,13 +39,13 @@ func (b *bridge) refresh(cancel <-chan struct{}, in *fuse.InHeader) fuse.Status 
 		a, err = b.fs.Attr(ctx, n)
 		return err
 	})
-	done := b.kernel.writePages(in.NodeId)
-	if done && status.Ok() {
+	done := true
+	if status.Ok() {
 		if f := b.pages.claim(a, began, true); f != nil {
 			done = b.pages.refresh(f, a, began)
 		}
 	}
-	if !done {
+	if !done || !b.kernel.writePages(in.NodeId) {
 		return statusRestart
 	}
 	return fuse.OK

@@ -37,3 +37,22 @@ func (b *bridge) writeMapped(h *fuse.InHeader, cancel <-chan struct{}, before fu
 	}
 	return status
 }
+
+// truncation is a smaller size that another host has given a file.
+type truncation struct {
+	size uint64
+	seen uint64 // pages.events when it was read
+}
+
+// belowCut returns the part of a mapping's changed pages that is still in the file. Dropping the pages
+// before a smaller size writes them, which must not extend the file again.
+func (p *pages) belowCut(n machine.Ino, off uint64, data []byte) []byte {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f := p.fileLocked(n)
+	if f.cut == nil || f.written > f.cut.seen {
+		return data
+	}
+	left := f.cut.size - min(off, f.cut.size)
+	return data[:min(left, uint64(len(data)))]
+}

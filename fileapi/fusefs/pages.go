@@ -51,6 +51,7 @@ type cachedFile struct {
 	updated    uint64        // pages.events when data and size were set
 	truncated  uint64        // and when this host last truncated the file
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
+	cut        *truncation   // that is being passed on to the kernel
 	bypassed   bool          // an open file has written past the page cache
 
 	// See wrote.
@@ -143,6 +144,9 @@ func (p *pages) lowers(a *machine.Attr) bool {
 func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 	p.mu.Lock()
 	smaller, maybeSmaller := a.Size < f.size, a.Size < f.most
+	if a.Size < f.extent {
+		f.cut = &truncation{size: a.Size, seen: began.event}
+	}
 	resized := a.Size != f.size || a.Size != f.most || f.shrunk
 	p.mu.Unlock()
 	fd := -1
@@ -162,6 +166,7 @@ func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 		p.setLocked(f, a, began)
 		f.known = !maybeSmaller || f.written <= began.event // a write keeps the size from being lowered
 	}
+	f.cut = nil
 	close(f.refreshing)
 	f.refreshing = nil
 	return done

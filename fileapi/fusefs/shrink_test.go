@@ -83,3 +83,24 @@ func TestSmallerSizeOfTheSameVersionIsARefresh(t *testing.T) {
 	p.opened(7)
 	require.NotNil(t, p.claim(&machine.Attr{Ino: 7, Data: 3, Size: 100}, p.begin(0), false))
 }
+
+func TestChangedMappingDoesNotUndoATruncation(t *testing.T) {
+	for name, notice := range map[string]func(fd int) error{
+		"fstat": func(fd int) error { return unix.Fstat(fd, new(unix.Stat_t)) },
+		"flock": func(fd int) error { return unix.Flock(fd, unix.LOCK_EX) },
+	} {
+		size := 5 * os.Getpagesize()
+		here, there := sharedFile(t)
+		require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), size), 0o600))
+		f := openFile(t, here, os.O_RDWR)
+		pages, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+		require.NoError(t, err)
+		_, err = openFile(t, "/dev/zero", os.O_RDONLY).Read(pages[size-1:]) // a fault in Go code could stop the server
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(there, []byte("new"), 0o600))
+		require.NoError(t, notice(int(f.Fd())))
+		require.NoError(t, unix.Munmap(pages))
+		require.NoError(t, f.Sync())
+		require.Equal(t, "new", readFile(t, there), name)
+	}
+}
