@@ -16,6 +16,9 @@ type Reencoding struct {
 	Pace
 }
 
+// AwaitsAccept is the wait of a re-encoding that only the operator can end.
+const AwaitsAccept = "no placement group starts until `cairn restore accept`; new data already uses the new codes"
+
 // Reencoding returns nil if no group is left to be re-encoded.
 func (f *Facts) Reencoding() *Reencoding {
 	left, running := 0, 0
@@ -39,7 +42,7 @@ func (f *Facts) Reencoding() *Reencoding {
 		}
 	}
 	if f.Cluster.GetCollectionHeld() {
-		r.Waits = append(r.Waits, "no placement group starts until `cairn restore accept`; new data already uses the new codes")
+		r.Waits = append(r.Waits, AwaitsAccept)
 	}
 	if running == 0 && len(r.Waits) == 0 {
 		r.Waits = append(r.Waits, "until repairs and moves have finished and enough disks are in service for the new code")

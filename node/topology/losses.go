@@ -12,7 +12,7 @@ import (
 // Loss is protection that a plan gives up.
 type Loss struct {
 	Of     string `json:"of"`     // "standard data", "metadata writes"
-	Before string `json:"before"` // what that survives
+	Before string `json:"before"` // what that is designed to survive; it may survive less by now
 	After  string `json:"after"`
 }
 
@@ -88,7 +88,7 @@ func (p *Plan) CheckConsent(c Change) error {
 	}
 	var losses []string
 	for _, l := range p.Losses {
-		losses = append(losses, fmt.Sprintf("%s would survive %s (now %s)", l.Of, l.After, l.Before))
+		losses = append(losses, fmt.Sprintf("%s would survive %s (as designed: %s)", l.Of, l.After, l.Before))
 	}
 	return &store.Error{
 		Op: "plan", Kind: store.KindConflict, Reason: reasonBelowSafety,

@@ -115,7 +115,7 @@ func describePlan(p *client.Plan) any {
 		}
 	}
 	for _, l := range p.Losses {
-		effects = append(effects, fmt.Sprintf("protection is lost: %s will survive %s (now %s)", l.Of, l.After, l.Before))
+		effects = append(effects, fmt.Sprintf("protection is lost: %s will survive %s (as designed: %s)", l.Of, l.After, l.Before))
 	}
 	disks := ui.NewTable(nil, "Disk", "Node", ">Slots now", ">Slots afterwards")
 	for _, d := range p.Disks[:min(len(p.Disks), pageRows)] {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/health"
 )
 
 const changeHelp = `Every plan rebalances the data, so that each disk holds its share, including disks
@@ -107,7 +109,9 @@ func newPlanCommand(g *global) *cobra.Command {
 		Short:   "Show the plan's progress and what is safe to switch off",
 		Example: "  cairn plan status --follow",
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return followPlan(c.Context(), g, wait) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			return followPlan(c.Context(), g, func(*client.PlanProgress) bool { return !wait })
+		},
 	}
 	status.Flags().BoolVar(&wait, "follow", false, "wait for completion; exit with 1 if another plan replaces this one")
 	c.AddCommand(status)
@@ -132,7 +136,7 @@ func newApplyCommand(g *global) *cobra.Command {
 				return writeEither(g, plan, renderPlan(*plan)+"Applied; `cairn plan status` shows the progress.\n")
 			}
 			fmt.Fprint(g.err, renderPlan(*plan))
-			return followPlan(c.Context(), g, true)
+			return followPlan(c.Context(), g, awaitsOnlyAccept)
 		},
 	}
 	change.addTo(c)
@@ -149,9 +153,16 @@ func writeEither(g *global, v any, text string) error {
 	return err
 }
 
-// followPlan shows the progress; with wait also each change of it, until it is complete.
+// awaitsOnlyAccept reports whether the rest of a plan waits for `cairn restore accept`. It is false
+// while a drain is unfinished: scripts switch the hardware off when apply succeeds.
+func awaitsOnlyAccept(p *client.PlanProgress) bool {
+	draining := slices.ContainsFunc(p.Drains, func(d client.Drain) bool { return !d.Safe })
+	return !draining && p.Reencoding != nil && slices.Contains(p.Reencoding.Blockers, health.AwaitsAccept)
+}
+
+// followPlan shows each change of the progress, until the plan is complete or has come far enough.
 // It fails if another plan takes over, whose success says nothing of this one's drains.
-func followPlan(ctx context.Context, g *global, wait bool) error {
+func followPlan(ctx context.Context, g *global, enough func(*client.PlanProgress) bool) error {
 	const goesOn = "%w; the applied plan continues: see `cairn plan status --follow`"
 	api, err := g.client()
 	if err != nil {
@@ -166,7 +177,7 @@ func followPlan(ctx context.Context, g *global, wait bool) error {
 		switch text := renderProgress(*p, pt); {
 		case last.Plan != 0 && p.Plan != last.Plan:
 			return fmt.Errorf(goesOn, fmt.Errorf("plan %d has replaced plan %d", p.Plan, last.Plan))
-		case p.Complete || !wait:
+		case p.Complete || enough(p):
 			return writeEither(g, p, renderProgress(*p, newPaint(g.out)))
 		case text != renderProgress(last, pt):
 			fmt.Fprint(g.err, text)

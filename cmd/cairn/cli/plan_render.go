@@ -34,7 +34,7 @@ func renderPlan(p client.Plan) string {
 		fmt.Fprintln(w, "Protection that is lost:")
 	}
 	for _, l := range p.Losses {
-		fmt.Fprintf(w, "  %s\n    now:        survives %s\n    afterwards: survives %s\n", plain(l.Of), plain(l.Before), plain(l.After))
+		fmt.Fprintf(w, "  %s\n    as designed: survives %s\n    afterwards:  survives %s\n", plain(l.Of), plain(l.Before), plain(l.After))
 	}
 	return w.String()
 }
