@@ -16,23 +16,30 @@ type voterLayout struct {
 	hasPeers     bool
 }
 
-// isDrained reports whether the disk that belongs at a path is retired or leaving, and serves no slot.
-func (n *Node) isDrained(path string) bool {
-	view := n.root.View()
-	paths := view.Node(n.id.Node).GetPaths()
+// diskRowAt returns the disk that belongs at a path, or nil. It reads no disk.
+func (n *Node) diskRowAt(path string) *pb.DiskRow {
+	paths := n.root.View().Node(n.id.Node).GetPaths()
 	i := slices.IndexFunc(paths, func(p *pb.DiskPath) bool { return p.Path == path })
 	if i < 0 {
-		return false
+		return nil
 	}
-	d := n.diskByUUID(paths[i].Uuid)
-	if d == nil {
+	return n.diskByUUID(paths[i].Uuid)
+}
+
+// isLeaving reports whether the plan drains the disk that belongs at a path.
+func (n *Node) isLeaving(path string) bool {
+	d := n.diskRowAt(path)
+	return d != nil && root.Leaves(n.root.View().Plan(), n.id.Node, placement.DiskID(d.Id))
+}
+
+// isDrained reports whether the disk that belongs at a path is retired or leaving, and serves no slot.
+func (n *Node) isDrained(path string) bool {
+	d := n.diskRowAt(path)
+	if d == nil || placement.AdminState(d.Admin) != placement.DiskRetired && !n.isLeaving(path) {
 		return false
 	}
 	id := placement.DiskID(d.Id)
-	if placement.AdminState(d.Admin) != placement.DiskRetired && !root.Leaves(view.Plan(), n.id.Node, id) {
-		return false
-	}
-	return !n.data.Sound(path) || !slices.ContainsFunc(view.PGs(), func(pg *placement.PG) bool { return pg.Has(id) })
+	return !n.data.Sound(path) || !slices.ContainsFunc(n.root.View().PGs(), func(pg *placement.PG) bool { return pg.Has(id) })
 }
 
 // recordLayout brings the identity up to date. Only then do revocations do without a drained disk.
@@ -46,10 +53,14 @@ func (n *Node) recordLayout() error {
 			drained = append(drained, d.Path)
 		}
 	}
+	if len(drained) == len(n.Disks()) { // no other disk could store a revocation
+		drained = nil
+	}
 	hasPeers := slices.ContainsFunc(n.root.View().Nodes(), func(row *pb.NodeRow) bool { return nodeID(row) != n.id.Node && !row.Removed })
 	if hasPeers == n.layout.hasPeers && slices.Equal(drained, n.layout.drainedPaths) {
 		return nil
 	}
+	n.mirror.SetDrained(n.layout.drainedPaths, drained)
 	err := n.amend(func(id *Identity) {
 		id.DrainedPaths = drained
 		id.HasPeers = hasPeers
@@ -58,6 +69,6 @@ func (n *Node) recordLayout() error {
 		return err
 	}
 	n.layout = voterLayout{drainedPaths: drained, hasPeers: hasPeers}
-	n.mirror.Forget(drained)
+	n.mirror.SetDrained(drained, drained)
 	return nil
 }

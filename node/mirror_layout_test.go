@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func TestDrainedDiskCountsForNeitherStartNorRestore(t *testing.T) {
@@ -60,4 +63,20 @@ func TestFormatEmptyDisksExcusesNoUnreadableDisk(t *testing.T) {
 	makeUnreadable(1)
 	_, err = openAlone(t, cfg)
 	require.ErrorContains(t, err, "new writes could be lost")
+}
+
+func TestRefusedStartSaysToRemoveDrainedPaths(t *testing.T) {
+	c := startOnDrivesAt(t, version.V3, 3, "a1")
+	cfg := new(*c.cfgs[0])
+	cfg.Disks = mirrorFirst(t, c.nodes[0])
+	c.stops[0]()
+	unmount(t, cfg.Disks[0].Path)
+	unmount(t, cfg.Disks[1].Path)
+	_, err := openAlone(t, cfg)
+	var refusal *store.Error
+	require.ErrorAs(t, err, &refusal)
+	require.Contains(t, refusal.Hint, "if they were drained, remove their paths")
+	cfg.Disks = cfg.Disks[2:]
+	_, err = openAlone(t, cfg)
+	require.NoError(t, err)
 }

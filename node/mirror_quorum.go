@@ -12,10 +12,11 @@ import (
 )
 
 // A revocation reaches two disks or the mirror itself, and a restore reads all disks but one. So a
-// restore sees every revocation. Drained disks that are gone count for neither. With
+// restore sees every revocation. Drained disks count for neither. With
 // format_empty_disks the operator has said that the disk of an empty path will not return.
 
 const lostDisksHint = "mount the disks, and check that the node's user can read them; " +
+	"if they were drained, remove their paths from the node's configuration; " +
 	"if they are lost for good, mount empty ones in their place and start once with --format-empty-disks"
 
 // checkEnoughDisks refuses the start of a sole voter whose disks can neither show that the directory
@@ -25,7 +26,7 @@ func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
 		return nil
 	}
 	missing := n.awaitedPaths(disks)
-	disks = slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return slices.Contains(n.layout.drainedPaths, d.Path) })
+	disks = n.undrained(disks)
 	alone := len(n.id.Seeds) == 0 && !n.layout.hasPeers
 	notesProgress := version.Active(n.id.ClusterVersion) >= version.V4
 	switch {
@@ -45,7 +46,12 @@ func (n *Node) invalidateMirror(disks []mirror.Disk) error {
 	if !n.soleVoter() {
 		return mirror.Invalidate(disks)
 	}
-	return mirror.InvalidateAmong(disks, len(disks)+len(n.awaitedPaths(disks)))
+	total := len(n.undrained(disks)) + len(n.awaitedPaths(disks))
+	return mirror.InvalidateAmong(mirror.MarkDrained(disks, n.layout.drainedPaths), total)
+}
+
+func (n *Node) undrained(disks []mirror.Disk) []mirror.Disk {
+	return slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return slices.Contains(n.layout.drainedPaths, d.Path) })
 }
 
 // awaitedPaths returns the paths of the missing disks that count.

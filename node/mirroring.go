@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -74,6 +75,7 @@ func (n *Node) openMirror() error {
 	}
 	n.mirroredBefore = slices.ContainsFunc(disks, hasPointer)
 	n.mirror = mirror.New(n.cfg.Dir, n.log, n.diskHangs)
+	n.mirror.SetDrained(n.id.DrainedPaths, n.id.DrainedPaths)
 	n.mirror.Protect(n.mirrorIsNewer)
 	n.onClose(n.mirror.Close)
 	return n.admitAtStart(disks)
@@ -290,7 +292,6 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	}
 	if at != "" && changed {
 		n.mirror.Repoint(disks)
-		n.mirror.Forget(n.layout.drainedPaths)
 		if !slices.ContainsFunc(disks, func(d mirror.Disk) bool { return d.Path == at }) {
 			n.mirror.Detach(errors.New("the disk is missing"))
 		}
@@ -301,8 +302,9 @@ func (n *Node) followMirror(w *mirrorWatch) error {
 	if now.Before(w.attemptAt) && w.attemptAt.Before(w.listAt) { // a move may be waiting
 		w.listAt = w.attemptAt
 	}
+	n.mirrorCannotMove.Store(at != "" && n.isLeaving(at) && !n.mirrorShouldMove(at, disks))
 	if at != "" && now.After(w.attemptAt) && n.mirrorShouldMove(at, disks) {
-		n.mirror.Explain(fmt.Errorf("the mirror is moving from %s", at))
+		n.mirror.Explain(errors.New(health.MirrorMovesFrom + at))
 		n.mirror.End()
 	}
 	if at, _ = n.mirror.Disk(); at != "" || !changed && now.Before(w.attemptAt) {
@@ -338,7 +340,7 @@ func (w *mirrorWatch) repeatAfter(err error) error {
 	return err
 }
 
-// mirrorState returns whether the metadata is mirrored, and if not, what has failed.
+// mirrorState returns whether the metadata is mirrored, and what has failed or has yet to move.
 func (n *Node) mirrorState() (mirrored bool, problem string) {
 	if n.mirror == nil {
 		return false, ""
@@ -346,6 +348,8 @@ func (n *Node) mirrorState() (mirrored bool, problem string) {
 	at, err := n.mirror.Disk()
 	if err != nil {
 		problem = err.Error()
+	} else if at != "" && n.isLeaving(at) && !n.mirrorCannotMove.Load() {
+		problem = health.MirrorMovesFrom + at
 	}
 	return at != "" && err == nil, problem
 }

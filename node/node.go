@@ -66,9 +66,10 @@ type Node struct {
 	mirror     *mirror.FS // nil unless the node may have the only copy of the metadata
 	rejections rejections
 
-	admissions     *admissions // nil if mirror is
-	mirroredBefore bool        // a disk had a mirror's pointer at the start
-	layout         voterLayout // as recorded; after the start, only keepMirrored uses it
+	admissions       *admissions // nil if mirror is
+	mirroredBefore   bool        // a disk had a mirror's pointer at the start
+	layout           voterLayout // as recorded; after the start, only keepMirrored uses it
+	mirrorCannotMove atomic.Bool // its disk is leaving, and too few others stay
 
 	incarnation string // in hex
 

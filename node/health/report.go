@@ -29,6 +29,10 @@ import (
 // MethodReport asks a node for its account of itself.
 const MethodReport fabric.Method = 0x0601
 
+// MirrorMovesFrom, followed by a path, is the mirror problem that a node reports until its mirror
+// has left that disk. Other nodes match it, so it must not change.
+const MirrorMovesFrom = "the mirror is moving from "
+
 // Source is where a node's report comes from. Its functions may be called from
 // any goroutine; Owed, Fills, Pace, Orphans and Scrub may return nil.
 type Source struct {

@@ -19,7 +19,7 @@
 // pointers say that no generation is exact, or the generation has lost its identity. So [Find] never
 // returns an old state. A pointer that cannot be read for lack of descriptors is an error, not absent.
 // Of three or more disks, two must store such a revocation, and the caller of [Find] must pass all
-// but one. If the mirror cannot be revoked, every sync fails from then on.
+// but one. Drained disks count for neither. If the mirror cannot be revoked, every sync fails from then on.
 //
 // A generation of an earlier process is deleted only if it is known to hold nothing that the
 // directory lacks; see [FS.Protect].

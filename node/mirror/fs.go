@@ -40,6 +40,8 @@ type FS struct {
 	overdue map[string]int // by disk path: operations that were given up and have not returned
 	open    map[*file]bool // for writing
 	problem error          // why there is no mirror
+
+	drainedBefore, drainedAfter []string // see SetDrained; guarded by changes
 }
 
 // New returns a file system without a mirror. All files that it changes must be below dir.

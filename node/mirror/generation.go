@@ -22,6 +22,8 @@ type Disk struct {
 	Hung  bool   // it is given pointers, but not waited for; see [FS.MarkHung]
 	// Failed: it has failed or is not open. It is given pointers, but hardly waited for.
 	Failed bool
+
+	drained bool // it is given pointers, but a restore may not read them
 }
 
 // Contents says what a mirror holds.
@@ -142,7 +144,7 @@ func (g *generation) open(path string) (err error) {
 // revoke makes sure that the generation is never restored. If too few disks take a pointer, it removes
 // the generation's identity, which works without descriptors and on a full or unmounted disk.
 func (m *FS) revoke(g *generation) error {
-	err := storePointers(m.MarkHung(g.all), pointer{Restores: g.pointer.Restores}, Disk{}, revocationQuorum(len(g.told)))
+	err := storePointers(m.mark(g.all), pointer{Restores: g.pointer.Restores}, Disk{}, m.quorum(g))
 	if err == nil {
 		return nil
 	}
@@ -191,7 +193,7 @@ func (m *FS) switchTo(g *generation, tree treeCopy, identity []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := writePointers(m.MarkHung(g.all), g.pointer, g.disk); err != nil {
+	if err := writePointers(m.mark(g.all), g.pointer, g.disk); err != nil {
 		return errors.Join(err, m.revokeOrHalt(g))
 	}
 	m.mu.Lock()
@@ -229,21 +231,6 @@ func (m *FS) Repoint(all []Disk) {
 	} else if g != nil {
 		m.removeOthers(all, g.pointer.Generation) // a disk may have returned with one
 	}
-}
-
-// Forget has revocations do without the missing disks at these paths. The identity in the mirror must
-// already tell a restore not to rely on them.
-func (m *FS) Forget(paths []string) {
-	m.changes.Lock()
-	defer m.changes.Unlock()
-	g := m.current.Load()
-	if g == nil {
-		return
-	}
-	for _, path := range paths {
-		delete(g.told, path)
-	}
-	g.pointFrom(g.all)
 }
 
 // Check ends a mirror that has lost files, and replaces lost pointers. It has

@@ -112,7 +112,7 @@ func writePointers(disks []Disk, p pointer, mirror Disk) error {
 	return storePointers(disks, p, mirror, 1)
 }
 
-// storePointers is writePointers, and needs so many disks.
+// storePointers is writePointers, and needs so many disks that are not drained.
 func storePointers(disks []Disk, p pointer, mirror Disk, need int) error {
 	newest, err := newestPointer(disks)
 	if err != nil {
@@ -129,20 +129,33 @@ func storePointers(disks []Disk, p pointer, mirror Disk, need int) error {
 			others = append(others, d)
 		}
 	}
-	err = errors.New("too few disks have stored the mirror's pointer")
-	for _, result := range eachDisk(others, p.write) {
-		if result == nil {
-			need--
-		}
-		if need == 0 {
-			keyless := p
-			keyless.Key = nil
-			eachDisk(same, keyless.write)
-			return nil
-		}
-		err = errors.Join(err, result)
+	stored, err := p.writeAll(others)
+	if len(stored) > 0 {
+		keyless := p
+		keyless.Key = nil
+		more, failed := keyless.writeAll(same)
+		stored = append(stored, more...)
+		err = errors.Join(err, failed)
 	}
-	return err
+	if len(slices.DeleteFunc(stored, func(d Disk) bool { return d.drained })) >= need {
+		return nil
+	}
+	return errors.Join(errors.New("too few disks have stored the mirror's pointer"), err)
+}
+
+// writeAll returns the disks that have stored the pointer in time, and the errors of the others.
+func (p pointer) writeAll(disks []Disk) (stored []Disk, err error) {
+	type result struct {
+		disk Disk
+		err  error
+	}
+	for _, r := range eachDisk(disks, func(d Disk) result { return result{d, p.write(d)} }) {
+		if r.err == nil {
+			stored = append(stored, r.disk)
+		}
+		err = errors.Join(err, r.err)
+	}
+	return stored, err
 }
 
 // pointerLocks has a *sync.Mutex for each disk. A write that was not waited for may still be running.
@@ -197,10 +210,16 @@ func revocationQuorum(total int) int {
 // changed without a mirror.
 func Invalidate(disks []Disk) error { return InvalidateAmong(disks, 0) }
 
-// InvalidateAmong is [Invalidate] for a sole voter with total disks, of which some may be missing.
+// InvalidateAmong is [Invalidate] for a sole voter with total undrained disks, of which some may be missing.
 // It also replaces the pointers of disks that have missed an earlier revocation.
 func InvalidateAmong(disks []Disk, total int) error {
-	pointers := eachDisk(disks, readPointer)
+	pointers := eachDisk(disks, func(d Disk) pointer {
+		p := readPointer(d)
+		if d.drained && p.Generation == "" {
+			p.Sequence = 0 // its revocation does not count
+		}
+		return p
+	})
 	var named pointer
 	for _, p := range pointers {
 		if p.unread != nil {

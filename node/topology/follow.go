@@ -55,7 +55,8 @@ func Follow(f *health.Facts, journals Journals) *Progress {
 		add("node "+nodeByID(f, id).GetName(), append(waits, voteWaits(f, id)...))
 	}
 	for _, id := range f.Plan.GetDisks() {
-		add(fmt.Sprintf("disk %d", id), diskWaits(f, journals, func(d *pb.DiskRow) bool { return d.Id == id }))
+		waits := diskWaits(f, journals, func(d *pb.DiskRow) bool { return d.Id == id })
+		add(fmt.Sprintf("disk %d", id), append(waits, mirrorWaits(f, id)...))
 	}
 	return p
 }
@@ -123,6 +124,16 @@ func diskWaits(f *health.Facts, journals Journals, chosen func(*pb.DiskRow) bool
 		waits = append(waits, fmt.Sprintf("it holds the journal of %s until the journal has moved and is flushed: about a minute, or 20 minutes if no node serves the volume", strings.Join(volumes, ", ")))
 	}
 	return waits
+}
+
+func mirrorWaits(f *health.Facts, disk uint32) []string {
+	for _, d := range f.Disks {
+		path, moving := strings.CutPrefix(f.ReportOf(d.Node).GetMirrorProblem(), health.MirrorMovesFrom)
+		if d.Id == disk && moving {
+			return []string{"the metadata mirror has yet to move from " + path}
+		}
+	}
+	return nil
 }
 
 func voteWaits(f *health.Facts, node uint32) (waits []string) {

@@ -141,3 +141,16 @@ func TestAShrinkingClusterCanShrinkFurther(t *testing.T) {
 		require.LessOrEqual(t, f.Policies[i].N(), 4)
 	}
 }
+
+func TestADiskIsNotSafeUntilTheMirrorHasMoved(t *testing.T) {
+	f := formed(t, 4, "a1")
+	f.PGs = nil
+	f.Groups = nil
+	f.Plan = &pb.PlanRow{Number: 1, Disks: []uint32{1}, DoneMs: 100}
+	f.Disks[0].Admin = uint32(placement.DiskDraining)
+	journals := func([]uint32) ([]string, error) { return nil, nil }
+	require.True(t, Follow(f, journals).Complete)
+	f.Reports[1].MirrorProblem = health.MirrorMovesFrom + "/d1"
+	p := Follow(f, journals)
+	require.False(t, p.Complete || p.Drains[0].Safe)
+}
