@@ -38,10 +38,21 @@ func (v *Volume) heedClaim(now *nbd.Claim) {
 	if now == nil {
 		return
 	}
-	opened := v.Status().Claim
-	missed := now.Idle && opened != nil && opened.Generation != now.Generation
-	if now.Holder != "" || missed {
+	if now.Holder != "" || missedPods(v.Status().Claim, now) {
 		v.fenced.Store(true)
 		v.cfg.Logger.Warn("pods have taken the volume over; all requests fail until it is unmapped and mapped again")
 	}
+}
+
+// missedPods reports whether pods may have come and gone between two claims.
+func missedPods(opened, now *nbd.Claim) bool {
+	if opened == nil {
+		return false
+	}
+	changes := now.Generation - opened.Generation
+	if now.Idle {
+		return changes > 0
+	}
+	// Somebody has removed the idle key. That is one change, and a pod makes more.
+	return opened.Idle && changes > 1
 }

@@ -10,26 +10,21 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 )
 
-// A reservation key of the CSI driver is the host's [hostID] with a state in the two lowest bits;
-// see csi/incarnation.go.
-const (
-	driverStates = 3
-	driverIdle   = 2
-)
-
 // claimOf describes a volume's reservations to a client on host.
 func claimOf(r *machine.Reservations, host string) *nbd.Claim {
 	claim := &nbd.Claim{Generation: r.Generation}
 	idle := false
 	for _, h := range r.Hosts {
-		ofDriver := h.Key&^driverStates == hostID(h.Host)&^driverStates
+		if r.Holds(h.Host) && !r.May(host, false) {
+			claim.ReservedFor = h.Host
+		}
 		switch {
-		case !r.Holds(h.Host):
-		case ofDriver && h.Key&driverStates == driverIdle:
+		case h.Idle() && (r.Holds(h.Host) || r.Type == machine.ReservedNot):
 			idle = true
+		case !r.Holds(h.Host):
 		case h.Host == host:
 			return &nbd.Claim{Generation: r.Generation}
-		case ofDriver:
+		case h.OfDriver():
 			claim.Holder = h.Host
 		}
 	}

@@ -4,14 +4,24 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // revertAttempts bounds how often a revert starts over because the volume was claimed.
 const revertAttempts = 60
+
+const (
+	// mappingSilence is how long a mapping must not have probed to count as ended. It probes every
+	// second, and takes up to 3 seconds to leave a failed node.
+	mappingSilence = 5 * time.Second
+	// lateProbe is how long the last probe of a mapping that has ended may be on its way.
+	lateProbe = time.Second
+)
 
 // errReverted ends a connection whose client may have cached what a revert has replaced.
 var errReverted = &store.Error{Op: "use volume", Kind: store.KindConflict, Hint: "the volume was reverted to a snapshot; unmount it and connect again"}
@@ -59,22 +69,62 @@ func (h *Host) revertOnce(ctx context.Context, id catalog.VolumeID, x machine.Re
 	if err != nil {
 		return 0, err
 	}
-	if err := h.checkNoClients(ctx, id, enough); err != nil {
+	if err := h.awaitUnused(ctx, id, &row.Volume.Reservations, enough); err != nil {
 		return 0, err
 	}
 	x.Epoch = row.Volume.Epoch
 	return h.rows.Revert(ctx, id.Family, &x)
 }
 
-func (h *Host) checkNoClients(ctx context.Context, id catalog.VolumeID, enough func([]Presence) error) error {
-	all, err := h.Presences(ctx, id)
-	if err != nil {
-		return err
+// awaitUnused fails if a volume has a client, or a mapping that is between two connections.
+// Hosts that are fenced do not count.
+func (h *Host) awaitUnused(ctx context.Context, id catalog.VolumeID, r *machine.Reservations, enough func([]Presence) error) error {
+	began := time.Now()
+	for {
+		elapsed := time.Since(began)
+		all, err := h.Presences(ctx, id)
+		if err != nil {
+			return err
+		}
+		if err := checkNoClients(id, r, all, enough); err != nil {
+			return err
+		}
+		host, age := latestProbe(all, r)
+		if age == mappingSilence {
+			return nil
+		}
+		if age < elapsed-lateProbe {
+			return &store.Error{
+				Op: "revert volume", Kind: store.KindConflict, Reason: machine.ReasonInUse, Resource: id.String(),
+				Err: fmt.Errorf("the host %q has it mapped and is reconnecting", host), Hint: "unmount and unmap it there first",
+			}
+		}
+		if err := retry.Sleep(ctx, min(time.Second, mappingSilence-age)); err != nil {
+			return err
+		}
 	}
+}
+
+// latestProbe returns the host with access that was heard last. The age is at most [mappingSilence].
+func latestProbe(all []Presence, r *machine.Reservations) (host string, age time.Duration) {
+	age = mappingSilence
+	for _, p := range all {
+		for prober, ago := range p.Probes {
+			if ago < age && r.May(prober, false) {
+				host, age = prober, ago
+			}
+		}
+	}
+	return host, age
+}
+
+func checkNoClients(id catalog.VolumeID, r *machine.Reservations, all []Presence, enough func([]Presence) error) error {
 	var clients []string
 	for _, p := range all {
 		for _, c := range p.Clients {
-			clients = append(clients, c.Address)
+			if r.May(c.Host, false) {
+				clients = append(clients, fmt.Sprintf("%s as host %q", c.Address, c.Host))
+			}
 		}
 	}
 	if len(clients) > 0 {

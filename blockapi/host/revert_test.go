@@ -91,6 +91,34 @@ func TestRevert(t *testing.T) {
 		require.NoError(t, stamp(t.Context(), e.Device, 0, 3))
 	})
 
+	runRevertCase(t, "a mapping reconnects, and then ends", func(t *testing.T, c *revertCase) {
+		probe := func([]Presence) error {
+			_, err := c.p[2].Exports().Describe(t.Context(), nbd.Peer{Failover: &nbd.Failover{}}, c.id.String()+":laptop")
+			return err
+		}
+		require.NoError(t, probe(nil))
+		_, err := c.p[1].Revert(t.Context(), c.id, c.x, probe)
+		require.Equal(t, machine.ReasonInUse, store.ReasonOf(err), "%v", err)
+		require.ErrorContains(t, err, "laptop")
+		c.requireReverts(nil)
+	})
+
+	runRevertCase(t, "a client is fenced", func(t *testing.T, c *revertCase) {
+		e := c.connect(c.p[2], nil)
+		defer e.Detach()
+		do := func(step machine.ReserveStep) {
+			x := &machine.Reserve{Branch: c.id.Branch, Step: step, Host: "me", Key: 1, Type: machine.ReservedAccessExclusive}
+			_, err := c.p[1].rows.Reserve(t.Context(), c.id.Family, x)
+			require.NoError(t, err)
+		}
+		do(machine.ReserveRegister)
+		do(machine.ReserveAcquire)
+		_, err := c.p[1].Revert(t.Context(), c.id, c.x, nil)
+		require.NoError(t, err)
+		do(machine.ReserveClear)
+		require.ErrorIs(t, stamp(t.Context(), e.Device, 0, 3), errReverted)
+	})
+
 	runRevertCase(t, "a retry keeps later writes", func(t *testing.T, c *revertCase) {
 		previous := c.requireReverts(nil)
 		e := c.connect(c.p[2], nil)

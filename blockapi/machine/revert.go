@@ -11,7 +11,8 @@ import (
 // Revert makes a volume read as one of its snapshots, and keeps its previous state as a new
 // snapshot. It touches no chunk row; see [reversion]. The volume keeps its size.
 //
-// The volume must have no attachment and no owner, and its journal must be flushed.
+// The volume must have no attachment and no owner, and its journal must be flushed. The CSI driver
+// must not hold it: its key vouches for a node's device, or that the volume may be formatted.
 type Revert struct {
 	Token    string
 	Branch   Branch
@@ -88,7 +89,11 @@ func (x *Revert) source(c *change, vol *volumeRec) (*source, error) {
 
 // checkIdle rejects an owner even if its lease has ended, because it may still serve the volume.
 func (x *Revert) checkIdle(c *change, r *branchRec, vol *volumeRec) error {
+	podHost := vol.reservations.podHost()
 	switch {
+	case podHost != "":
+		hint := fmt.Sprintf("it is reserved for pods on %s; stop them first, or if none is left, fence that host as in docs/operate/kubernetes.md", podHost)
+		return refuse(store.KindConflict, ReasonInUse, hint, "%v", x.Branch)
 	case len(vol.attachments) > 0:
 		return refuse(store.KindConflict, ReasonInUse, "detach it first", "%v", x.Branch)
 	case len(r.reversions) >= maxReversions:

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"hash/fnv"
 	"maps"
 	"slices"
 	"testing"
@@ -149,4 +150,40 @@ func TestRevertsLeaveNoChain(t *testing.T) {
 	}
 	e.audit()
 	require.EqualValues(t, 1, e.volume(e.clone(to)).Depth)
+}
+
+func TestRevertWaitsForTheDriver(t *testing.T) {
+	hash := fnv.New64a()
+	hash.Write([]byte("worker"))
+	base := hash.Sum64() &^ driverStates
+	for name, x := range map[string]struct {
+		key     uint64
+		refused bool
+	}{
+		"formatting":     {base, true},
+		"in use":         {base | 1, true},
+		"idle":           {base | 2, false},
+		"in use by name": {base | 3, true},
+		"by hand":        {1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnv(t)
+			b := e.create(1)
+			revert := &Revert{Branch: b, Snapshot: e.snapshot(b), Epoch: e.volume(b).Epoch}
+			require.NoError(t, e.c.Renew(ctx, e.ns, &Renew{Branch: b, Epoch: revert.Epoch}))
+			do := func(step ReserveStep) {
+				_, err := e.c.Reserve(ctx, e.ns, &Reserve{Branch: b, Step: step, Host: "worker", Key: x.key, Type: ReservedAccessExclusive})
+				require.NoError(t, err)
+			}
+			do(ReserveRegister)
+			do(ReserveAcquire)
+			if x.refused {
+				_, err := e.c.Revert(ctx, e.ns, revert)
+				requireFails(t, err, store.KindConflict, ReasonInUse)
+				do(ReserveRelease)
+			}
+			_, err := e.c.Revert(ctx, e.ns, revert)
+			require.NoError(t, err)
+		})
+	}
 }

@@ -60,6 +60,8 @@ type Claim struct {
 	Holder string `json:"holder,omitempty"`
 	// Idle is set if pods have used the export, and none does now.
 	Idle bool `json:"idle,omitempty"`
+	// ReservedFor is a host that holds a reservation under which the client's host cannot even read.
+	ReservedFor string `json:"reserved_for,omitempty"`
 }
 
 // maxServers keeps a [Route] within the size of an option reply.

@@ -127,6 +127,9 @@ func (g *global) printMapping(m *mapping) error {
 		mode = ", read-only"
 	}
 	_, err := fmt.Fprintf(g.out, "%s is mapped at %s (%s, %d GiB%s)\n", m.Name, m.Path, m.Device, m.SizeBytes>>30, mode)
+	if m.Claim != nil && m.Claim.ReservedFor != "" {
+		fmt.Fprintf(g.err, "cairn: all I/O fails while the volume is reserved for another host; if that host does not use it, unmap it and map %q\n", m.Name+":"+m.Claim.ReservedFor)
+	}
 	if len(m.OtherHosts) > 0 {
 		fmt.Fprintf(g.err, "cairn: %q is also connected to the volume; two hosts that mount ext4 or xfs at once destroy it\n", m.OtherHosts[0])
 	}
