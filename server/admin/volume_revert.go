@@ -90,9 +90,6 @@ func (s *Server) revertVolume(r *http.Request) (any, error) {
 
 // checkReportedClients fails unless every node that is up has reported its clients.
 func (s *Server) checkReportedClients(answers []host.Presence) error {
-	if len(answers) == 1 && strings.HasPrefix(answers[0].Process, "cell-") {
-		return nil // in `cairn dev`, one service answers for the whole cluster
-	}
 	silent := s.unanswered("", answers)
 	if len(silent) == 0 {
 		return nil

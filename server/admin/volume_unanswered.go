@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"strings"
+
 	"github.com/cairn-storage/cairn/blockapi/host"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -16,14 +18,12 @@ func (s *Server) unanswered(owner string, answers []host.Presence) (names []stri
 	}
 	answered := map[string]bool{}
 	for _, p := range answers {
+		if strings.HasPrefix(p.Process, "cell-") {
+			return nil // in `cairn dev`, one service answers for the whole cluster
+		}
 		answered[s.nodeOf(p.Process)] = true
 	}
 	cluster := nodes[0].Root()
-	if len(nodes) > 1 { // in `cairn dev`, one service answers for all nodes of the process
-		for _, n := range nodes {
-			answered[n.Name()] = true
-		}
-	}
 	for _, row := range cluster.View().Nodes() {
 		state := cluster.Live().Presumed(placement.NodeID(row.Id))
 		if !answered[row.Name] && (state != root.Down || row.Name == s.nodeOf(owner)) {
