@@ -83,6 +83,30 @@ func (b filesBackend) list(ctx context.Context) (out []*volume, err error) {
 }
 
 func (b filesBackend) create(ctx context.Context, o *order) (*volume, error) {
+	filesystem := o.handle().name
+	if err := b.checkNotDeleting(ctx, filesystem); err != nil {
+		return nil, err
+	}
+	v, err := b.ensureVolume(ctx, o)
+	if err != nil { // a deletion may have begun meanwhile
+		return nil, cmp.Or(b.checkNotDeleting(ctx, filesystem), err)
+	}
+	return v, nil
+}
+
+// checkNotDeleting asks for a retry while a deleted filesystem still has its name.
+func (b filesBackend) checkNotDeleting(ctx context.Context, name string) error {
+	f, err := b.api.GetFilesystem(ctx, name)
+	switch {
+	case outOfReach(err):
+		return nil
+	case err == nil && f.State == "deleting":
+		return status.Errorf(codes.Aborted, "the filesystem %s is still being deleted; the creation will be retried", name)
+	}
+	return err
+}
+
+func (b filesBackend) ensureVolume(ctx context.Context, o *order) (*volume, error) {
 	h := o.handle()
 	v, err := b.get(ctx, h)
 	if err == nil && o.key != "" { // only the cluster can compare an alias with the filesystem's key

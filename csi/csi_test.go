@@ -124,3 +124,11 @@ func TestRoutePrefersTheNodesZone(t *testing.T) {
 		require.Equal(t, []string{"cairn.test:9002"}, fallback)
 	}
 }
+
+func TestCreateOnAFilesystemThatIsBeingDeleted(t *testing.T) {
+	p, err := parseParameters(map[string]string{"kind": "filesystem"})
+	require.NoError(t, err)
+	api := nodeWith(t, NodeConfig{}, client.Filesystem{Name: "data", State: "deleting"}).api
+	_, err = filesBackend{api}.create(t.Context(), &order{parameters: p, name: "data"})
+	require.Equal(t, codes.Aborted, status.Code(err), "%v", err)
+}

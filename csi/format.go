@@ -6,9 +6,11 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -135,10 +137,10 @@ func (n *node) prepare(ctx context.Context, t *turn, volume, device, want string
 		if failed := n.undoFormat(ctx, t, volume, device); failed != nil {
 			n.log.Warn("cannot discard what mkfs has left; the volume stays reserved until it is formatted", "volume", volume, "err", failed)
 		}
-		return "", err
+		return "", explainIOError(err)
 	}
 	if err := d.sync(); err != nil {
-		return "", err
+		return "", explainIOError(err)
 	}
 	return want, n.setKey(ctx, volume, keyFormatting, keyInUse)
 }
@@ -192,5 +194,13 @@ func (t *turn) grow(ctx context.Context, device, dir string) error {
 	}
 	grow := formats[d.fsType].grow(device, dir)
 	_, err = t.run(ctx, nil, grow[0], grow[1:]...)
-	return err
+	return explainIOError(err)
+}
+
+// explainIOError adds what the tools of a filesystem cannot know.
+func explainIOError(err error) error {
+	if err == nil || !strings.Contains(strings.ToLower(err.Error()), "input/output error") {
+		return err
+	}
+	return fmt.Errorf("%w; the cluster may be full, see `cairn status`", err)
 }

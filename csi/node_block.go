@@ -101,7 +101,18 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 	if slices.Contains(c.GetMount().GetMountFlags(), "ro") {
 		return dir, nil
 	}
-	return dir, t.grow(ctx, device, dir) // a restored volume may be larger than its source
+	err = t.grow(ctx, device, dir)      // a restored volume may be larger than its source
+	if err != nil && takesWrites(dir) { // on a full cluster, pods must start to delete files
+		n.log.Warn("cannot grow the filesystem; this is retried when a pod starts", "volume", volume, "err", err)
+		return dir, nil
+	}
+	return dir, err
+}
+
+// takesWrites reports whether a mounted filesystem has neither shut down nor become read-only.
+func takesWrites(dir string) bool {
+	info, err := os.Stat(dir)
+	return err == nil && os.Chmod(dir, info.Mode()) == nil
 }
 
 // attach reserves and maps a volume. It returns its device and its reservations.

@@ -30,22 +30,33 @@ func (s *Service) CheckUnused(ctx context.Context, f *catalog.Filesystem, name s
 		}
 		for _, session := range page.List {
 			after = session.ID
-			used, err := s.mayUse(ctx, f, session.ID, mountedPath(settings, session.Host), name)
+			dir := mountedPath(settings, session.Host)
+			used, err := s.mayUse(ctx, f, session.ID, dir, name)
 			if err != nil {
 				return err
 			}
 			if used {
 				_, _ = rows.Reap(ctx) // ends silent sessions; the next attempt repeats it
-				return &store.Error{
-					Op: "delete share", Kind: store.KindConflict, Reason: machine.ReasonMounted, Resource: name,
-					Err: fmt.Errorf("it is mounted on %s", session.Host), Hint: "unmount it there first",
-				}
+				return mountedError(name, session.Host, dir == "/" && f.Name != name)
 			}
 		}
 		if len(page.List) < machine.MaxPage {
 			return nil
 		}
 	}
+}
+
+// mountedError is about a session on host. An unconfined one may just as well use another share.
+func mountedError(name, host string, unconfined bool) error {
+	e := &store.Error{
+		Op: "delete share", Kind: store.KindConflict, Reason: machine.ReasonMounted, Resource: name,
+		Err: fmt.Errorf("it is mounted on %s", host), Hint: "unmount it there first",
+	}
+	if unconfined {
+		e.Err = fmt.Errorf("a mount on %s has files open or locked, which may be in any share: it is of the whole filesystem, or was made while Cairn ran 0.2.0", host)
+		e.Hint = "close its files or unmount it; in Kubernetes, drain that node"
+	}
+	return e
 }
 
 // mountedPath returns the directory that a session is confined to, or "" if it uses no share.

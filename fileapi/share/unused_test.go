@@ -57,5 +57,6 @@ func TestMountOfTheWholeFilesystem(t *testing.T) {
 		defer f.Close()
 		time.Sleep(time.Minute)
 		require.True(t, s.inUse("src"))
+		require.ErrorContains(t, s.CheckUnused(ctx, s.fs("home"), "src"), "laptop has files open or locked, which may be in any share")
 	})
 }

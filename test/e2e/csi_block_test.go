@@ -92,7 +92,7 @@ func requireGroupMayWrite(t *testing.T, gid uint32, paths ...string) {
 // takenOver starts a pod whose volume a lost node holds, whose last probe may still be on its way.
 func (u *use) takenOver(t *testing.T) *use {
 	t.Helper()
-	require.NoError(t, repeatOn(func() error { return u.begin(t.Context()) }, codes.Unavailable, codes.FailedPrecondition))
+	require.NoError(t, repeatOn(func() error { return u.begin(t.Context()) }, codes.FailedPrecondition))
 	return u
 }
 
@@ -322,6 +322,17 @@ func TestCSIBlock(t *testing.T) {
 			return err == nil && len(v.Connections) == 0
 		}, time.Minute, 50*time.Millisecond)
 		requireCode(t, u.begin(ctx), codes.FailedPrecondition, "is never formatted")
+	})
+
+	t.Run("FailedGrowth", func(t *testing.T) {
+		u := c.provision(t, newClaim("xfs", readWriteOnce)).on(t, node).started(t)
+		require.NoError(t, u.end(ctx))
+		_, err := c.controller.ControllerExpandVolume(ctx, &spec.ControllerExpandVolumeRequest{VolumeId: u.id, CapacityRange: &spec.CapacityRange{RequiredBytes: 2 << 30}})
+		require.NoError(t, err)
+		defer replaceProgram(t, "/sbin/xfs_growfs", "echo Input/output error >&2; exit 1")()
+		require.NoError(t, u.started(t).write("data", "the pod runs"))
+		err = repeatOn(func() error { return u.expand(ctx, 2<<30) }, codes.Unavailable)
+		requireCode(t, err, codes.Internal, "the cluster may be full")
 	})
 
 	t.Run("ReadOnlyRaw", func(t *testing.T) { testReadOnlyRaw(t, c, node) })

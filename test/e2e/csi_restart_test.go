@@ -45,7 +45,7 @@ func TestCSICrashes(t *testing.T) {
 			x := newClaim("ext4", readWriteOnce, parameters...)
 			crashing(t, c.controller, func() error { return x.create(ctx, c.controller) })
 			u := x.on(t, node)
-			crashing(t, node, func() error { return u.begin(ctx) })
+			crashing(t, node, func() error { return u.beginOnce(ctx) })
 
 			// The pod's I/O does not depend on the driver.
 			text := string(bytes.Repeat([]byte("data"), 1<<18))

@@ -208,6 +208,10 @@ func (x *claim) on(t *testing.T, node *plugin) *use {
 }
 
 func (u *use) begin(ctx context.Context) error {
+	return repeatOn(func() error { return u.beginOnce(ctx) }, codes.Unavailable) // as the kubelet does
+}
+
+func (u *use) beginOnce(ctx context.Context) error {
 	_, err := u.node.NodeStageVolume(ctx, &spec.NodeStageVolumeRequest{VolumeId: u.id, StagingTargetPath: u.staging, VolumeCapability: u.capability, Secrets: u.secrets})
 	if err != nil {
 		return err
@@ -235,7 +239,7 @@ func (u *use) end(ctx context.Context) error {
 
 func (u *use) started(t *testing.T) *use {
 	t.Helper()
-	require.NoError(t, repeatOn(func() error { return u.begin(t.Context()) }, codes.Unavailable))
+	require.NoError(t, u.begin(t.Context()))
 	return u
 }
 
