@@ -71,12 +71,11 @@ func TestIndirectEffectsAreChecked(t *testing.T) {
 		u.admin(t, route).ok(t)
 	})
 
-	t.Run("another account's filesystem looks absent", func(t *testing.T) {
+	t.Run("another account's filesystem is denied, as in 0.2.0", func(t *testing.T) {
 		u := w.root.newUser(t, allowAllBut("iam:*"))
-		absent := u.admin(t, "GET /v1/files/theirs")
 		w.root.admin(t, "POST /v1/files", object{"name": "theirs", "account": "acme"}).ok(t)
-		assert.Equal(t, absent, u.admin(t, "GET /v1/files/theirs"))
-		assert.Equal(t, absent, u.admin(t, "DELETE /v1/files/theirs"))
+		assert.True(t, u.admin(t, "GET /v1/files/theirs").denied(t))
+		assert.True(t, u.admin(t, "DELETE /v1/files/theirs").denied(t))
 		assert.True(t, u.admin(t, "POST /v1/files/"+newFilesystem(t, w, "test", nil).id+"/replication", object{"to": "theirs"}).denied(t))
 	})
 

@@ -1,13 +1,11 @@
 package admin
 
 import (
-	"fmt"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/server/gateway"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // scopeOf returns the canonical id of the one account that a request may reach, or
@@ -35,14 +33,14 @@ func (c *check) mayListIn(owner string) error {
 	return c.listing(owner)
 }
 
-// findInScope returns a filesystem that the request may reach. Any other gets the error of one that does not exist.
+// findInScope returns a filesystem that the request may reach.
 func findInScope(r *http.Request, c *gateway.Files, name string) (*catalog.Filesystem, error) {
 	f, err := c.Find(r.Context(), name)
 	if err != nil {
 		return nil, err
 	}
 	if !inScope(r, f.Owner) {
-		return nil, &store.Error{Op: "find filesystem", Kind: store.KindNotFound, Resource: fmt.Sprintf("%.80q", name), Hint: "see `cairn fs list`"}
+		return nil, otherAccounts("the filesystem belongs to another account")
 	}
 	return f, nil
 }
