@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // healthWord names what a node says of its disk.
@@ -136,6 +137,13 @@ func findSpace(v *view) (out []Condition) {
 		}
 		out = append(out, c)
 	})
+	// The reserve of small disks begins before any of them counts as nearly full.
+	if len(out) == 0 && v.Space.Usable > 0 && v.Space.Usable < store.MaxBlob {
+		out = append(out, Condition{
+			Name: "disk-nearly-full", Severity: Warning, Affected: []string{},
+			What: "little more than the disks' reserve is free, so large writes fail", Next: "delete data, or add disks or nodes",
+		})
+	}
 	// Beside disks that have failed or lack descriptors, the cluster is full only if room would help.
 	if full > 0 && writable == 0 && (full == in || v.outlook.TakesDataGivenRoom()) {
 		out = append(out, Condition{
