@@ -156,9 +156,11 @@ func (f *follower) run(life context.Context) {
 		if time.Now().After(searchAt) {
 			searchAt = f.searchDescriptors(life)
 		}
-		began := time.Now()
+		runtime.LockOSThread()
+		began := threadTime()
 		used := f.used(followOpen)
-		pause = max(followEvery, followShare*time.Since(began))
+		pause = max(followEvery, followShare*(threadTime()-began))
+		runtime.UnlockOSThread()
 		for d, nameless := range used {
 			f.check(life, d, nameless)
 		}
