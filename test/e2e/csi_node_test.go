@@ -74,7 +74,8 @@ func testNodeCodes(t *testing.T, c *csiCluster, node *plugin) {
 	x := c.provision(t, newClaim("ext4", readWriteOnce))
 	u := x.on(t, node).started(t)
 	requireCode(t, u.expand(ctx, 2<<30), codes.OutOfRange, "expand its claim first")
-	requireCode(t, x.delete(ctx, c.controller), codes.FailedPrecondition, "volume")
+	deletion := repeatOn(func() error { return x.delete(ctx, c.controller) }, codes.Unavailable)
+	requireCode(t, deletion, codes.FailedPrecondition, "volume")
 
 	wrong := *u
 	wrong.capability = newClaim("raw", readWriteOnce).capability
