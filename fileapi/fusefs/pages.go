@@ -144,7 +144,7 @@ func (p *pages) lowers(a *machine.Attr) bool {
 func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 	p.mu.Lock()
 	smaller, maybeSmaller := a.Size < f.size, a.Size < f.most
-	if a.Size < f.extent {
+	if a.Size < f.extent && f.known && a.Data > f.data && !p.shared.OnlyWrittenHere(a.Ino, f.data, a.Data) {
 		f.cut = &truncation{size: a.Size, seen: began.event}
 	}
 	resized := a.Size != f.size || a.Size != f.most || f.shrunk
@@ -250,7 +250,7 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	p.awaitRefreshLocked(f)
 	f.unused = false
 	// The size includes a write until its commit has returned, so a truncation can show in the version first.
-	force = force || a.Size < f.extent && f.written <= began.event
+	force = force || a.Size < f.extent && max(f.written, f.updated) <= began.event
 	switch {
 	case f.truncated > began.event, f.updated > began.event && a.Data < f.data: // the kernel has newer attributes
 	case f.opens == 0:
@@ -298,6 +298,7 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	}
 	p.grewLocked(f, size)
 	f.truncated = f.written
+	p.awaitResizesLocked(f)
 }
 
 // bypass is called before a write that goes past the page cache.

@@ -104,3 +104,14 @@ func TestChangedMappingDoesNotUndoATruncation(t *testing.T) {
 		require.Equal(t, "new", readFile(t, there), name)
 	}
 }
+
+// The newer of two requests has seen a write that is not answered yet.
+func TestOvertakenAttributesAreNoTruncation(t *testing.T) {
+	p := &pages{files: make(map[machine.Ino]*cachedFile)}
+	older := p.begin(0)
+	require.Nil(t, p.claim(&machine.Attr{Ino: 7, Data: 3, Size: 4096}, p.begin(0), false))
+	p.opened(7)
+	a := &machine.Attr{Ino: 7, Data: 3, Size: 100}
+	require.Nil(t, p.claim(a, older, false))
+	require.True(t, p.lowers(a), "the kernel must discard them")
+}

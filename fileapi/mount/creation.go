@@ -160,6 +160,7 @@ func (n *inode) queueLocked(x *machine.Write, bytes int) bool {
 	})
 	if p != nil {
 		n.mu.told, n.mu.committing = len(batch), true
+		n.mu.commit = n.fs.commits.Add(1) // attributes from before lack these pieces
 		n.queuedLocked(p)
 	}
 	return p != nil

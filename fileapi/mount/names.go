@@ -276,8 +276,16 @@ func (fs *FS) Entries(ctx context.Context, dir machine.Ino, after uint64, max in
 		return nil, err
 	}
 	for i := range l.List {
-		if e := &l.List[i]; e.Attr != nil {
-			e.Attr = fs.latest(ctx, e.Attr, since)
+		e := &l.List[i]
+		if e.Attr == nil {
+			continue
+		}
+		a, err := fs.current(ctx, e.Attr, since)
+		switch {
+		case err == nil:
+			e.Attr = a
+		case ctx.Err() != nil: // a size without the buffered writes would look like a truncation
+			return nil, err
 		}
 	}
 	return l, nil
