@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -199,7 +200,9 @@ func TestSlownessOfAllIsNobodysFault(t *testing.T) {
 
 // A small range costs one shard's range, and that range k times when the shard
 // is damaged; never the whole blob.
-func TestRangeReadsTouchWhatTheyNeed(t *testing.T) {
+func TestRangeReadsTouchWhatTheyNeed(t *testing.T) { synctest.Test(t, readRanges) }
+
+func readRanges(t *testing.T) {
 	b := newBench(t, 2)
 	p := b.payload(6 << 20)
 	placed, err := b.Put(context.Background(), owner, store.ClassStandard, p)

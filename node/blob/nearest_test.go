@@ -2,6 +2,7 @@ package blob
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -9,7 +10,10 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func TestCopiesAreReadInTheOwnZone(t *testing.T) {
+// In real time, a read that waits for the processor is rightly hedged in another zone.
+func TestCopiesAreReadInTheOwnZone(t *testing.T) { synctest.Test(t, readCopiesInTheOwnZone) }
+
+func readCopiesInTheOwnZone(t *testing.T) {
 	b := newBench(t, 2)
 	b.self = 3
 	topo, err := b.view.Topology()
