@@ -2,6 +2,7 @@ package mount
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,12 +17,12 @@ import (
 // gated rejects the commands of a later cluster version while it has an error.
 type gated struct {
 	store.Store
-	err error
+	err atomic.Pointer[error]
 }
 
 func (g *gated) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
-	if machine.New().Requires(cmd) != 0 && g.err != nil {
-		return nil, g.err
+	if err := g.err.Load(); err != nil && machine.New().Requires(cmd) != 0 {
+		return nil, *err
 	}
 	return g.Store.Do(ctx, ns, key, cmd, placed...)
 }
@@ -33,11 +34,12 @@ func TestUnnamedFiles(t *testing.T) {
 		require.NoError(t, err)
 		e.mounts = append(e.mounts, fs)
 		x := &machine.MakeUnnamed{Dir: machine.Root, Mode: 0o600}
-		for _, gate.err = range []error{version.NotFinalized("run", version.V3, version.Baseline), store.Errorf(store.KindUnknownFormat, "run", "old node")} {
+		for _, refusal := range []error{version.NotFinalized("run", version.V3, version.Baseline), store.Errorf(store.KindUnknownFormat, "run", "old node")} {
+			gate.err.Store(&refusal)
 			_, _, err = fs.CreateUnnamed(ctx, x, unix.O_RDWR)
 			requireFails(t, err, store.KindInvalid, machine.ReasonSupport)
 		}
-		gate.err = nil
+		gate.err.Store(nil)
 
 		kept, f, err := fs.CreateUnnamed(ctx, x, unix.O_RDWR)
 		require.NoError(t, err)
