@@ -122,11 +122,12 @@ func (s *Server) start(ctx context.Context) error {
 	}
 	// The audit log precedes everything that it records, monitoring follows the services
 	// that it reports on, and the S3 listener carries the APIs of all the others.
-	if err := s.startAudit(ctx); err != nil {
-		return err
-	}
-	for _, start := range []func() error{s.startVolumes, s.startFiles, s.startMonitor, s.startS3} {
+	startAudit := func() error { return s.startAudit(ctx) }
+	for _, start := range []func() error{startAudit, s.startVolumes, s.startFiles, s.startMonitor, s.startS3} {
 		if err := start(); err != nil {
+			return err
+		}
+		if err := s.rebuildAdmin(); err != nil {
 			return err
 		}
 	}

@@ -45,6 +45,29 @@ func (s *Server) startAdmin() (err error) {
 	return err
 }
 
+// rebuildAdmin gives the admin API handlers for the services that have started so far.
+func (s *Server) rebuildAdmin() error {
+	if s.admin == nil {
+		return nil
+	}
+	running := admin.Services{Audit: s.audit, Files: s.files}
+	if s.volumes != nil {
+		running.Volumes = s.volumes.Service
+		running.NBD = s.volumes.Addr()
+		running.SecuredNBD = s.volumes.Secured
+	}
+	if s.monitor != nil {
+		running.Metrics = s.monitor.Metrics()
+	}
+	if s.s3 != nil {
+		running.S3 = s.s3
+		running.Lifecycle = s.s3.Lifecycle()
+		running.Entities = s.identity.Entities
+		running.Analyzer = gateway.NewAnalyzer(s.cfg.Settings.Region, s.iam, s.kms, s.s3, s.volumes, s.files)
+	}
+	return s.admin.Rebuild(running)
+}
+
 func (s *Server) startAudit(ctx context.Context) (err error) {
 	s.audit, err = cloudtrail.Start(cloudtrail.Config{
 		Store: s.cfg.Engine.Store(), Region: s.cfg.Settings.Region, IAM: s.iam, Keys: s.kms,
@@ -54,7 +77,6 @@ func (s *Server) startAudit(ctx context.Context) (err error) {
 		return err
 	}
 	if s.admin != nil {
-		s.admin.ServeAudit(s.audit)
 		s.console.UseAudit(s.audit)
 	}
 	if s.cfg.Dev == nil { // no other process can reach the nodes of a dev cluster
@@ -95,16 +117,11 @@ func (s *Server) startVolumes() error {
 			return err
 		}
 	}
-	err := listenWithFallback(set.NBD, s.cfg.NBDFallback, func(addr string) (err error) {
+	return listenWithFallback(set.NBD, s.cfg.NBDFallback, func(addr string) (err error) {
 		cfg.Addr = addr
 		s.volumes, err = gateway.StartVolumes(cfg)
 		return err
 	})
-	if err != nil || s.admin == nil {
-		return err
-	}
-	s.admin.ServeVolumes(s.volumes.Service, s.volumes.Addr(), s.volumes.Secured)
-	return s.admin.Announce("")
 }
 
 func (s *Server) startFiles() error {
@@ -119,15 +136,11 @@ func (s *Server) startFiles() error {
 		IAM: s.iam, Keys: s.kms, Key: s.node.ClusterKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}
-	err = listenWithFallback(set.Files, s.cfg.FilesFallback, func(addr string) (err error) {
+	return listenWithFallback(set.Files, s.cfg.FilesFallback, func(addr string) (err error) {
 		cfg.Addr = addr
 		s.files, err = gateway.StartFiles(cfg)
 		return err
 	})
-	if err == nil && s.admin != nil {
-		s.admin.ServeFiles(s.files)
-	}
-	return err
 }
 
 func (s *Server) startMonitor() (err error) {
@@ -138,9 +151,6 @@ func (s *Server) startMonitor() (err error) {
 		Surveys: []monitor.Survey{sources.Space(s.cfg.Names, s.iam, s.measureSpace)},
 		Logger:  s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	})
-	if err == nil && s.admin != nil {
-		s.admin.ServeHistory(s.monitor.Metrics())
-	}
 	return err
 }
 
@@ -195,11 +205,7 @@ func (s *Server) startS3() error {
 		return err
 	}
 	s.console.UseAWS(s.s3.Handler(), s.s3.URLAt)
-	s.admin.ServeIAM(s.identity.Entities)
-	s.admin.ServeBuckets(s.s3)
-	s.admin.ServeLifecycle(s.s3.Lifecycle())
-	s.admin.ServeAnalyzer(gateway.NewAnalyzer(set.Region, s.iam, s.kms, s.s3, s.volumes, s.files))
-	return s.admin.Announce(s.s3.URL())
+	return nil
 }
 
 // loadCertificate loads a certificate and registers it for [Server.ReloadCertificates]. It

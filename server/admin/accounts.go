@@ -1,10 +1,12 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/version"
@@ -14,18 +16,27 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (s *Server) quota(r *http.Request) (any, error) {
-	a, err := s.cfg.IAM.Find(r.Context(), r.PathValue("name"))
+// accountHandler serves accounts and their quotas.
+type accountHandler struct {
+	nodes   localNodes
+	users   *iam.Service
+	keys    *kms.Service
+	volumes volumeService
+	files   fileService
+}
+
+func (h accountHandler) quota(r *http.Request) (any, error) {
+	a, err := h.users.Find(r.Context(), r.PathValue("name"))
 	if err != nil {
 		return nil, err
 	}
-	settings, err := s.cfg.IAM.ReadSettings(r.Context(), &iam.Identity{CanonicalID: a.CanonicalID, DisplayName: a.Name})
+	settings, err := h.users.ReadSettings(r.Context(), &iam.Identity{CanonicalID: a.CanonicalID, DisplayName: a.Name})
 	return settings.Quota, err
 }
 
 // changeQuota replaces the limits that the body has.
-func (s *Server) changeQuota(r *http.Request) (any, error) {
-	old, err := s.quota(r)
+func (h accountHandler) changeQuota(r *http.Request) (any, error) {
+	old, err := h.quota(r)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +45,7 @@ func (s *Server) changeQuota(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if max(q.Buckets, q.Users, q.AccessKeys, q.KMSKeys, q.SettingsBytes) != 0 { // older nodes would drop them
-		n, err := s.firstReady()
+		n, err := h.nodes.firstReady()
 		if err == nil {
 			err = n.Root().Require(r.Context(), "set a quota of buckets, users, keys or settings", version.V3)
 		}
@@ -42,21 +53,21 @@ func (s *Server) changeQuota(r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	a, err := s.cfg.IAM.Find(r.Context(), r.PathValue("name"))
+	a, err := h.users.Find(r.Context(), r.PathValue("name"))
 	if err != nil {
 		return nil, err
 	}
-	return q, s.cfg.IAM.SetQuota(r.Context(), a, q)
+	return q, h.users.SetQuota(r.Context(), a, q)
 }
 
 // accountUsage answers with what an account holds, in the shape of its quota.
-func (s *Server) accountUsage(r *http.Request) (any, error) {
-	a, err := s.cfg.IAM.Find(r.Context(), r.PathValue("name"))
+func (h accountHandler) accountUsage(r *http.Request) (any, error) {
+	a, err := h.users.Find(r.Context(), r.PathValue("name"))
 	if err != nil {
 		return nil, err
 	}
 	var used iam.Quota
-	for _, add := range []func(context.Context, string, *iam.Quota) error{s.usedInBuckets, s.usedInVolumes, s.usedInFilesystems} {
+	for _, add := range []func(context.Context, string, *iam.Quota) error{h.usedInBuckets, h.usedInVolumes, h.usedInFilesystems} {
 		if err := add(r.Context(), a.CanonicalID, &used); err != nil {
 			return nil, err
 		}
@@ -64,8 +75,8 @@ func (s *Server) accountUsage(r *http.Request) (any, error) {
 	return used, nil
 }
 
-func (s *Server) usedInBuckets(ctx context.Context, owner string, used *iam.Quota) error {
-	n, err := s.firstReady()
+func (h accountHandler) usedInBuckets(ctx context.Context, owner string, used *iam.Quota) error {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return err
 	}
@@ -79,8 +90,8 @@ func (s *Server) usedInBuckets(ctx context.Context, owner string, used *iam.Quot
 	return err
 }
 
-func (s *Server) usedInVolumes(ctx context.Context, owner string, used *iam.Quota) error {
-	c, err := s.volumes()
+func (h accountHandler) usedInVolumes(ctx context.Context, owner string, used *iam.Quota) error {
+	c, err := h.volumes.get()
 	if err != nil {
 		return err
 	}
@@ -94,8 +105,8 @@ func (s *Server) usedInVolumes(ctx context.Context, owner string, used *iam.Quot
 	return nil
 }
 
-func (s *Server) usedInFilesystems(ctx context.Context, owner string, used *iam.Quota) error {
-	c, err := s.filesystems()
+func (h accountHandler) usedInFilesystems(ctx context.Context, owner string, used *iam.Quota) error {
+	c, err := h.files.get()
 	if err != nil {
 		return err
 	}
@@ -115,4 +126,19 @@ func (s *Server) usedInFilesystems(ctx context.Context, owner string, used *iam.
 		used.FileBytes += int64(space.Used.Bytes)
 	}
 	return nil
+}
+
+// accountNames returns the names of accounts by their canonical ids.
+func accountNames(ctx context.Context, users *iam.Service) (map[string]string, error) {
+	names := map[string]string{}
+	accounts, err := users.Accounts(ctx)
+	for _, u := range accounts {
+		names[u.CanonicalID] = u.Name
+	}
+	return names, err
+}
+
+// accountOfQuery returns the account that the query names, or root.
+func accountOfQuery(r *http.Request, users *iam.Service) (iam.Account, error) {
+	return users.Find(r.Context(), cmp.Or(r.URL.Query().Get("account"), iam.RootAccount))
 }

@@ -5,24 +5,13 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/internal/clustertime"
-	"github.com/cairn-storage/cairn/store"
 )
 
-// ServeAnalyzer lets the API analyze and explain access. That needs all services started.
-func (s *Server) ServeAnalyzer(a *analyzer.Analyzer) { s.analyzer.Store(a) }
+// analyzerHandler analyzes and explains access.
+type analyzerHandler struct{ analyzer *analyzer.Analyzer }
 
-// ofAnalyzer makes a handler of what needs the analyzer.
-func (s *Server) ofAnalyzer(f func(*http.Request, *analyzer.Analyzer) (any, error)) http.HandlerFunc {
-	return answer(func(r *http.Request) (any, error) {
-		if a := s.analyzer.Load(); a != nil {
-			return f(r, a)
-		}
-		return nil, &store.Error{Op: "analyze access", Kind: store.KindUnavailable, Hint: "the node's services have not started yet; try again"}
-	})
-}
-
-func findings(r *http.Request, a *analyzer.Analyzer) (any, error) {
-	report, err := a.Analyze(r.Context(), r.URL.Query().Get("account"), r.URL.Query().Get("arn"))
+func (h analyzerHandler) findings(r *http.Request) (any, error) {
+	report, err := h.analyzer.Analyze(r.Context(), r.URL.Query().Get("account"), r.URL.Query().Get("arn"))
 	c := recordingOf(r).check
 	if err != nil || c.who == nil {
 		return report, err
@@ -30,16 +19,12 @@ func findings(r *http.Request, a *analyzer.Analyzer) (any, error) {
 	return report, c.hideDetails(report.Findings)
 }
 
-func explain(r *http.Request, a *analyzer.Analyzer) (any, error) {
-	var q analyzer.Query
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
+func (h analyzerHandler) explain(r *http.Request, q analyzer.Query) (any, error) {
 	c := recordingOf(r).check
 	if c.who == nil {
-		return a.Explain(r.Context(), q, clustertime.Now())
+		return h.analyzer.Explain(r.Context(), q, clustertime.Now())
 	}
-	x, err := a.ExplainTo(r.Context(), analyzer.Asker{Who: c.who, Origin: c.origin, Access: c.AdminAccess}, q)
+	x, err := h.analyzer.ExplainTo(r.Context(), analyzer.Asker{Who: c.who, Origin: c.origin, Access: c.AdminAccess}, q)
 	if err != nil {
 		return nil, err
 	}

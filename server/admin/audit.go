@@ -15,9 +15,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// ServeAudit has the API record what is changed through it, and offer the history. Both need a quorum.
-func (s *Server) ServeAudit(a *cloudtrail.Service) { s.audit.Store(a) }
-
 // recording is the answer to a call that may be recorded.
 type recording struct {
 	http.ResponseWriter
@@ -42,12 +39,12 @@ var administrator = &audit.Caller{Type: "Administrator", UserName: "admin"}
 // the name of each AWS action that it performs, or else under its method and route. Answers are not
 // recorded: some are secrets. A client has not got the end of its answer before the record is durable.
 func (s *Server) audited(routes *http.ServeMux) http.Handler {
-	guarded := s.guard(routes)
+	guarded := s.auth.guard(routes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &recording{ResponseWriter: w}
 		r = r.WithContext(context.WithValue(r.Context(), recordingKey{}, rec))
 		guarded.ServeHTTP(rec, r)
-		a, c := s.audit.Load(), &rec.call
+		a, c := s.current.Load().audit, &rec.call // the audit may have started during the call
 		if a == nil || rec.admitted && !recorded(r) {
 			return
 		}
@@ -101,14 +98,20 @@ func (s *Server) keepInRootAccount(ctx context.Context, c *audit.Call) {
 // maxRecords bounds a page of the history.
 const maxRecords = 1000
 
-func (s *Server) searchAudit(r *http.Request) (any, error) {
-	a, q := s.audit.Load(), r.URL.Query()
+// auditHandler searches the audit history.
+type auditHandler struct {
+	users *iam.Service
+	trail *cloudtrail.Service // nil until it has started
+}
+
+func (h auditHandler) searchAudit(r *http.Request) (any, error) {
+	a, q := h.trail, r.URL.Query()
 	if a == nil {
 		return nil, &store.Error{Op: "search audit history", Kind: store.KindUnavailable, Hint: "the node is still starting; see `cairn status`"}
 	}
 	// An account that was removed has its history still, under its number.
 	account := cmp.Or(q.Get("account"), iam.RootAccount)
-	if found, err := s.cfg.IAM.Find(r.Context(), account); err == nil {
+	if found, err := h.users.Find(r.Context(), account); err == nil {
 		account = iam.AccountID(found.CanonicalID)
 	} else if len(account) != 12 || strings.Trim(account, "0123456789") != "" || !store.Is(err, store.KindNotFound) {
 		return nil, err

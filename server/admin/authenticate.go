@@ -6,10 +6,14 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"errors"
+	"log/slog"
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
@@ -20,26 +24,49 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// authenticator finds out who is calling.
+type authenticator struct {
+	token      string
+	open       bool // clients on this host need no token
+	allowHTTP  bool
+	nodes      localNodes
+	users      *iam.Service
+	signatures *sigv4.Authenticator
+	log        *slog.Logger
+
+	lastPlain atomic.Pointer[plainUse]
+	plainLog  rate.Sometimes
+}
+
+func newAuthenticator(cfg *Config, token string, open bool) *authenticator {
+	signatures := sigv4.NewAuthenticator(cfg.IAM, cfg.Region, audit.Admin)
+	signatures.Global = true
+	return &authenticator{
+		token: token, open: open, allowHTTP: cfg.AllowHTTP, nodes: cfg.Nodes, users: cfg.IAM, signatures: signatures,
+		log: cfg.Logger, plainLog: rate.Sometimes{Interval: time.Hour},
+	}
+}
+
 // scraper is whoever has the metrics token.
 var scraper = &audit.Caller{Type: "Metrics", UserName: "metrics"}
 
 // authenticate checks a request's credentials, and names the caller in call. [authorizingMux] then
 // applies the policies of a caller who signed.
-func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call) error {
+func (a *authenticator) authenticate(r *http.Request, pattern string, call *audit.Call) error {
 	header := r.Header.Get("Authorization")
 	token, bearer := strings.CutPrefix(header, "Bearer ")
-	ownToken := bearer && equal(token, s.token)
+	ownToken := bearer && equal(token, a.token)
 	if !forwarded.Private(r) {
-		if !s.cfg.AllowHTTP || !ownToken {
+		if !a.allowHTTP || !ownToken {
 			return denied(errors.New("other hosts must use TLS"), "use https://, as in `cairn login https://HOST:PORT`; a proxy that ends TLS must be in trusted_proxies and send X-Forwarded-Proto; with the setting admin_http: allow, the node's token also works without TLS")
 		}
-		s.notePlain(r)
+		a.notePlain(r)
 	}
 	switch {
 	case ownToken:
 		call.Caller = administrator
 		return nil
-	case bearer && s.isMetricsToken(token):
+	case bearer && a.isMetricsToken(token):
 		if call.Caller = scraper; permissionOf(pattern).opener != iam.ActionReadMetrics {
 			return denied(errors.New("the metrics token opens only /metrics"), "use `cairn login`")
 		}
@@ -51,11 +78,11 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 			return err
 		}
 		if permissionOf(pattern).needsCurrentDecision() {
-			if err := s.catchUp(r.Context()); err != nil {
+			if err := catchUp(r.Context(), a.users); err != nil {
 				return err
 			}
 		}
-		who, err := s.verifySignature(r, body)
+		who, err := a.verifySignature(r, body)
 		if err != nil {
 			return err
 		}
@@ -72,10 +99,10 @@ func (s *Server) authenticate(r *http.Request, pattern string, call *audit.Call)
 const catchUpTime = 30 * time.Second
 
 // catchUp waits until this node knows of every revocation so far.
-func (s *Server) catchUp(ctx context.Context) error {
+func catchUp(ctx context.Context, users *iam.Service) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
 	defer cancel()
-	err := s.cfg.IAM.CatchUp(ctx)
+	err := users.CatchUp(ctx)
 	if err == nil || store.Is(err, store.KindDenied) {
 		return err
 	}
@@ -89,7 +116,7 @@ func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []by
 
 // verifySignature returns who signed a request. The signature covers the body unless it says
 // UNSIGNED-PAYLOAD, which a body over [maxBody] must.
-func (s *Server) verifySignature(r *http.Request, body []byte) (*iam.Identity, error) {
+func (a *authenticator) verifySignature(r *http.Request, body []byte) (*iam.Identity, error) {
 	path, query := uri.Split(r.RequestURI)
 	signed := &sigv4.Request{Method: r.Method, Path: path, Host: r.Host, Header: r.Header, ContentLength: r.ContentLength, Transfer: r.TransferEncoding}
 	var err error
@@ -103,7 +130,7 @@ func (s *Server) verifySignature(r *http.Request, body []byte) (*iam.Identity, e
 		sum := sha256.Sum256(body)
 		signed.BodyHash = hex.EncodeToString(sum[:])
 	}
-	caller, err := s.signatures.Authenticate(r.Context(), signed, clustertime.Now())
+	caller, err := a.signatures.Authenticate(r.Context(), signed, clustertime.Now())
 	switch {
 	case errors.As(err, new(*sigv4.Error)):
 		return nil, denied(err, "check the access key and this host's clock, and run `cairn login` again")
@@ -121,17 +148,17 @@ type plainUse struct {
 	at   time.Time
 }
 
-func (s *Server) notePlain(r *http.Request) {
+func (a *authenticator) notePlain(r *http.Request) {
 	from, _, _ := net.SplitHostPort(r.RemoteAddr)
-	s.lastPlain.Store(&plainUse{from, time.Now()})
-	s.plainLog.Do(func() {
-		s.cfg.Logger.Warn("the admin token crossed the network in plain HTTP", "from", from, "next", "change that client to https, then set admin_http: deny")
+	a.lastPlain.Store(&plainUse{from, time.Now()})
+	a.plainLog.Do(func() {
+		a.log.Warn("the admin token crossed the network in plain HTTP", "from", from, "next", "change that client to https, then set admin_http: deny")
 	})
 }
 
 // PlainClient returns the last other host that used the API without TLS within a day, or "".
 func (s *Server) PlainClient() string {
-	if use := s.lastPlain.Load(); use != nil && time.Since(use.at) < 24*time.Hour {
+	if use := s.auth.lastPlain.Load(); use != nil && time.Since(use.at) < 24*time.Hour {
 		return use.from
 	}
 	return ""

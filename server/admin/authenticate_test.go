@@ -23,10 +23,10 @@ func TestOtherHostsNeedTLS(t *testing.T) {
 		if secure {
 			r.TLS = &tls.ConnectionState{}
 		}
-		return s.authenticate(r, "GET /v1/status", &audit.Call{}) == nil
+		return s.auth.authenticate(r, "GET /v1/status", &audit.Call{}) == nil
 	}
 	for _, allow := range []bool{false, true} {
-		s := &Server{token: "secret", cfg: Config{AllowHTTP: allow, Logger: slog.New(slog.DiscardHandler)}}
+		s := &Server{auth: newAuthenticator(&Config{AllowHTTP: allow, Logger: slog.New(slog.DiscardHandler)}, "secret", false)}
 		require.True(t, admits(s, "127.0.0.1", false))
 		require.True(t, admits(s, "192.0.2.1", false), "the host's own address")
 		require.True(t, admits(s, "192.0.2.2", true))

@@ -21,23 +21,40 @@ import (
 
 // authorizingMux registers each handler behind the check of its route's [permission].
 type authorizingMux struct {
-	*http.ServeMux
-	s *Server
+	mux         *http.ServeMux
+	resources   resources
+	unavailable error // if set, authorized callers get it, and no handler runs
 }
 
-func (m authorizingMux) HandleFunc(pattern string, h http.HandlerFunc) { m.Handle(pattern, h) }
+// resources is where a check looks up the things that a request names.
+type resources struct {
+	region  string
+	nodes   localNodes
+	users   *iam.Service
+	keys    *kms.Service
+	volumes volumeService
+	files   fileService
+}
 
-func (m authorizingMux) Handle(pattern string, h http.Handler) {
+// onlyIf returns the mux for handlers that cannot run without a service.
+func (m authorizingMux) onlyIf(running bool, otherwise error) authorizingMux {
+	if !running {
+		m.unavailable = otherwise
+	}
+	return m
+}
+
+func (m authorizingMux) HandleFunc(pattern string, h http.HandlerFunc) {
 	p := permissionOf(pattern)
-	m.ServeMux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+	m.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		rec := recordingOf(r)
-		c := &check{s: m.s, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, opener: p.opener, report: p.report}
+		c := &check{resources: m.resources, r: r, ctx: r.Context(), call: &rec.call, who: rec.call.Who, opener: p.opener, report: p.report}
 		c.action = cmp.Or(p.action, kmsKeyAction(r))
 		rec.check = c
 		if rec.arriving {
 			c.confirmAfterBody(p)
 		}
-		err := c.authorize(p)
+		err := cmp.Or(c.authorize(p), m.unavailable)
 		rec.admitted = !store.Is(err, store.KindDenied)
 		if err != nil {
 			writeError(w, err)
@@ -65,7 +82,7 @@ type needs func(*check) error
 
 // check is the authorization of one request.
 type check struct {
-	s    *Server
+	resources
 	r    *http.Request
 	ctx  context.Context
 	call *audit.Call
@@ -95,7 +112,7 @@ func (c *check) authorize(p permission) error {
 	if c.who == nil {
 		return c.noteResources(p)
 	}
-	c.origin = iam.OriginOf(c.r, c.s.cfg.Region, clustertime.Now())
+	c.origin = iam.OriginOf(c.r, c.region, clustertime.Now())
 	var err error
 	c.AdminAccess, err = c.who.AdminAccess(c.origin, p.opener, p.narrow...)
 	if err != nil && p.console && fromConsole(c.r) {

@@ -5,12 +5,22 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/objectapi/sse"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/server/keycheck"
 	"github.com/cairn-storage/cairn/store"
 )
+
+// backupHandler backs up metadata and checks a restore.
+type backupHandler struct {
+	nodes      localNodes
+	keys       *kms.Service
+	bucketKeys *sse.Keys
+	journals   journalChecker
+}
 
 // BackupLine is a line of a backup's answer: objects to store in this order, and in the
 // end the manifest or an error. An answer that ends with neither broke off.
@@ -20,8 +30,8 @@ type BackupLine struct {
 	Error    *client.Error    `json:"error,omitempty"`
 }
 
-func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
-	n, err := s.firstReady()
+func (h backupHandler) backUp(w http.ResponseWriter, r *http.Request) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		writeError(w, err)
 		return
@@ -38,8 +48,8 @@ func (s *Server) backUp(w http.ResponseWriter, r *http.Request) {
 	_ = lines.Encode(last) // the client is gone if this fails
 }
 
-func (s *Server) backupStored(r *http.Request) (any, error) {
-	n, err := s.firstReady()
+func (h backupHandler) backupStored(r *http.Request) (any, error) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -58,8 +68,8 @@ type CheckLine struct {
 	Error *client.Error `json:"error,omitempty"`
 }
 
-func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
-	n, err := s.firstReady()
+func (h backupHandler) checkRestore(w http.ResponseWriter, r *http.Request) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		writeError(w, err)
 		return
@@ -69,13 +79,13 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 		return cmp.Or(json.NewEncoder(w).Encode(l), http.NewResponseController(w).Flush())
 	}
 	// Keys and journals come first, because the line that completes the groups ends the response.
-	keys := keycheck.Checker{Store: n.Store(), Keys: s.cfg.Keys, BucketKeys: s.cfg.BucketKeys}
+	keys := keycheck.Checker{Store: n.Store(), Keys: h.keys, BucketKeys: h.bucketKeys}
 	keys.Found = func(d backup.Dangling) error {
 		return send(CheckLine{CheckResult: CheckResult{Checked: backup.Checked{Dangling: []backup.Dangling{d}}}})
 	}
 	err = keys.Run(r.Context())
 	if err == nil {
-		err = s.checkJournals(r.Context(), n, send)
+		err = h.journals.checkJournals(r.Context(), n, send)
 	}
 	if err == nil {
 		err = n.Backups().Check(r.Context(), func(c backup.Checked) error { return send(CheckLine{CheckResult: CheckResult{Checked: c}}) })
@@ -85,8 +95,8 @@ func (s *Server) checkRestore(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) acceptRestore(r *http.Request) (any, error) {
-	n, err := s.firstReady()
+func (h backupHandler) acceptRestore(r *http.Request) (any, error) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}

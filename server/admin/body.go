@@ -136,11 +136,11 @@ func (c *check) confirmAfterBody(p permission) {
 	p.needs = nil              // they may read the body
 	c.late = &confirmedBody{ReadCloser: c.r.Body, left: c.r.ContentLength, confirm: func() error {
 		if p.needsCurrentDecision() {
-			if err := again.s.catchUp(again.ctx); err != nil {
+			if err := catchUp(again.ctx, again.users); err != nil {
 				return err
 			}
 		}
-		who, err := again.s.cfg.IAM.Resolve(again.ctx, again.who.Reference(), began)
+		who, err := again.users.Resolve(again.ctx, again.who.Reference(), began)
 		if store.Is(err, store.KindNotFound) {
 			return denied(errors.New("the credentials of this request are no longer valid"), "run `cairn login` again")
 		}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
@@ -17,6 +18,14 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// bucketKeyHandler serves the encryption keys of buckets.
+type bucketKeyHandler struct {
+	nodes      localNodes
+	keys       *kms.Service
+	bucketKeys *sse.Keys
+	rootKeys   []rootkey.Key
+}
+
 func bucketKeyOf(b *bucket.Bucket, err error) (client.BucketKey, error) {
 	if err != nil {
 		return client.BucketKey{}, err
@@ -25,28 +34,28 @@ func bucketKeyOf(b *bucket.Bucket, err error) (client.BucketKey, error) {
 	return client.BucketKey{Bucket: b.Name, Version: s.Version, Erased: s.Erased, Rewrapping: s.Rewrapping, RootKeys: append([]string{}, s.Roots...)}, err
 }
 
-func (s *Server) bucketKeys(r *http.Request) (any, error) {
-	return s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return b, nil })
+func (h bucketKeyHandler) listBucketKeys(r *http.Request) (any, error) {
+	return h.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return b, nil })
 }
 
 // rewrapBucketKeys brings all that root keys wrap under the first: the keys of KMS too.
 // Its success lets the operator destroy the other root keys. If there may be any, it therefore
 // fails while a recovery could undo it.
-func (s *Server) rewrapBucketKeys(r *http.Request) (any, error) {
+func (h bucketKeyHandler) rewrapBucketKeys(r *http.Request) (any, error) {
 	const keep = "keep the old root keys until this command succeeds: %w"
 	ctx := r.Context()
-	replaces := mayReplaceRootKey(s.cfg.RootKeys)
+	replaces := mayReplaceRootKey(h.rootKeys)
 	if replaces {
 		// Checking first keeps the lists of keys from showing a rewrap that is known to be unsafe.
-		if err := s.keysSurviveRecovery(ctx); err != nil {
+		if err := h.keysSurviveRecovery(ctx); err != nil {
 			return nil, fmt.Errorf(keep, err)
 		}
 	}
-	all, err := s.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return s.cfg.BucketKeys.Reroot(ctx, b) })
-	if err := errors.Join(err, s.cfg.Keys.Rewrap(ctx)); err != nil {
+	all, err := h.eachBucketKey(r, func(b *bucket.Bucket) (*bucket.Bucket, error) { return h.bucketKeys.Reroot(ctx, b) })
+	if err := errors.Join(err, h.keys.Rewrap(ctx)); err != nil {
 		return all, err
 	}
-	err = s.keysSurviveRecovery(ctx)
+	err = h.keysSurviveRecovery(ctx)
 	if err == nil {
 		return all, nil
 	}
@@ -66,12 +75,12 @@ func mayReplaceRootKey(configured []rootkey.Key) bool {
 }
 
 // eraseBucketKey also replaces the copies of the key that a recovery could bring back.
-func (s *Server) eraseBucketKey(ctx context.Context, b *bucket.Bucket) (client.BucketKey, error) {
-	key, err := bucketKeyOf(s.cfg.BucketKeys.Erase(ctx, b))
+func (h bucketKeyHandler) eraseBucketKey(ctx context.Context, b *bucket.Bucket) (client.BucketKey, error) {
+	key, err := bucketKeyOf(h.bucketKeys.Erase(ctx, b))
 	if err != nil {
 		return key, err
 	}
-	if err := s.keysSurviveRecovery(ctx); err != nil {
+	if err := h.keysSurviveRecovery(ctx); err != nil {
 		key.Warning = fmt.Sprintf("a recovery could bring the erased key back until `cairn bucket key rewrap` succeeds without a warning; "+
 			"do not erase again, which would destroy newer objects: %v", err)
 	}
@@ -79,11 +88,11 @@ func (s *Server) eraseBucketKey(ctx context.Context, b *bucket.Bucket) (client.B
 }
 
 // keysSurviveRecovery returns nil once a recovery from any node would keep the keys as they are now.
-func (s *Server) keysSurviveRecovery(ctx context.Context) error {
-	if err := s.cfg.BucketKeys.WaitReplicated(ctx); err != nil {
+func (h bucketKeyHandler) keysSurviveRecovery(ctx context.Context) error {
+	if err := h.bucketKeys.WaitReplicated(ctx); err != nil {
 		return err
 	}
-	n, err := s.first()
+	n, err := h.nodes.first()
 	if err != nil || !n.Root().View().MayMissKeys() {
 		return err
 	}
@@ -119,10 +128,10 @@ func checkNoFormerVoter(f *health.Facts) error {
 }
 
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.
-func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]client.BucketKey, error) {
+func (h bucketKeyHandler) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.Bucket, error)) ([]client.BucketKey, error) {
 	c := recordingOf(r).check
 	all, errs := []client.BucketKey{}, []error(nil)
-	err := s.cfg.BucketKeys.Buckets().Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
+	err := h.bucketKeys.Buckets().Each(r.Context(), scopeOf(r), func(b *bucket.Bucket) error {
 		if b.Has(bucket.FieldDirectory) || !inScope(r, b.Owner) {
 			return nil
 		}
@@ -141,8 +150,8 @@ func (s *Server) eachBucketKey(r *http.Request, f func(*bucket.Bucket) (*bucket.
 }
 
 // bucketKeyAction changes the key of the bucket that the path names.
-func (s *Server) bucketKeyAction(r *http.Request) (any, error) {
-	keys := s.cfg.BucketKeys
+func (h bucketKeyHandler) bucketKeyAction(r *http.Request) (any, error) {
+	keys := h.bucketKeys
 	b, err := keys.Buckets().Read(r.Context(), r.PathValue("bucket"))
 	if err != nil {
 		return nil, err
@@ -151,7 +160,7 @@ func (s *Server) bucketKeyAction(r *http.Request) (any, error) {
 	case "rotate":
 		return bucketKeyOf(keys.Rotate(r.Context(), b))
 	case "erase":
-		return s.eraseBucketKey(r.Context(), b)
+		return h.eraseBucketKey(r.Context(), b)
 	default:
 		return nil, store.Errorf(store.KindInvalid, "change key", "unknown action %.40q; use rotate or erase", action)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/replication"
 )
 
-func (s *Server) bucketReplication(r *http.Request) (any, error) {
-	n, err := s.firstReady()
+func (h bucketHandler) bucketReplication(r *http.Request) (any, error) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -21,10 +21,9 @@ func (s *Server) bucketReplication(r *http.Request) (any, error) {
 	return replication.StatusOf(r.Context(), machine.NewClient(n.Store()), b, clustertime.Now())
 }
 
-func (s *Server) retryReplication(r *http.Request) (any, error) {
-	g, err := s.bucketGateway()
-	if err != nil {
-		return nil, err
+func (h bucketHandler) retryReplication(r *http.Request) (any, error) {
+	if h.s3 == nil {
+		return nil, errNoS3
 	}
-	return g.RetryReplication(r.Context(), r.PathValue("bucket"), r.URL.Query().Get("after"))
+	return h.s3.RetryReplication(r.Context(), r.PathValue("bucket"), r.URL.Query().Get("after"))
 }

@@ -29,8 +29,8 @@ type BucketUsage struct {
 const measureTime = time.Second
 
 // measurableBuckets names the buckets that have objects of their own.
-func (s *Server) measurableBuckets(r *http.Request) (any, error) {
-	n, err := s.firstReady()
+func (h bucketHandler) measurableBuckets(r *http.Request) (any, error) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +44,9 @@ func (s *Server) measurableBuckets(r *http.Request) (any, error) {
 	return names, err
 }
 
-func (s *Server) bucketUsage(r *http.Request) (any, error) {
+func (h bucketHandler) bucketUsage(r *http.Request) (any, error) {
 	const op = "measure bucket"
-	n, err := s.firstReady()
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (s *Server) bucketUsage(r *http.Request) (any, error) {
 		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: "cursor", Err: err}
 	}
 	view, began := n.Root().View(), time.Now()
-	meter := usage.Meter{Objects: machine.NewClient(n.Store()), Locate: locator(view), Now: began, Day: cmp.Or(s.cfg.Day, 24*time.Hour)}
+	meter := usage.Meter{Objects: machine.NewClient(n.Store()), Locate: locator(view), Now: began, Day: cmp.Or(h.day, 24*time.Hour)}
 	out := BucketUsage{Classes: usage.Usage{}}
 	for {
 		if cursor, err = meter.Page(r.Context(), b.NS(), cursor, &out.Classes); err != nil {

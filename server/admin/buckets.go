@@ -3,38 +3,29 @@ package admin
 import (
 	"cmp"
 	"net/http"
+	"time"
 
 	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/server/gateway"
-	"github.com/cairn-storage/cairn/store"
 )
 
-// ServeBuckets lets the API create and delete buckets.
-func (s *Server) ServeBuckets(g *gateway.Server) { s.s3.Store(g) }
-
-func (s *Server) bucketGateway() (*gateway.Server, error) {
-	if g := s.s3.Load(); g != nil {
-		return g, nil
-	}
-	return nil, &store.Error{Op: "find buckets", Kind: store.KindUnavailable, Hint: "this node is not ready or does not serve S3; try another node"}
+// bucketHandler serves buckets, their usage and their replication.
+type bucketHandler struct {
+	nodes localNodes
+	users *iam.Service
+	day   time.Duration
+	s3    *gateway.Server // nil: S3 is not served
 }
 
-func (s *Server) bucketRegistry() (*bucket.Registry, error) {
-	n, err := s.first()
+func (h bucketHandler) describeBuckets(r *http.Request) (any, error) {
+	registry, err := h.nodes.bucketRegistry()
 	if err != nil {
 		return nil, err
 	}
-	return bucket.NewRegistry(n.Root()), nil
-}
-
-func (s *Server) describeBuckets(r *http.Request) (any, error) {
-	registry, err := s.bucketRegistry()
-	if err != nil {
-		return nil, err
-	}
-	names, err := s.accountNames(r.Context())
+	names, err := accountNames(r.Context(), h.users)
 	if err != nil {
 		return nil, err
 	}
@@ -49,24 +40,18 @@ func (s *Server) describeBuckets(r *http.Request) (any, error) {
 	return all, err
 }
 
-func (s *Server) createBucket(r *http.Request) (any, error) {
-	var req client.CreateBucketRequest
-	if err := readBody(r, &req); err != nil {
-		return nil, err
+func (h bucketHandler) createBucket(r *http.Request, req client.CreateBucketRequest) (any, error) {
+	if h.s3 == nil {
+		return nil, errNoS3
 	}
-	g, err := s.bucketGateway()
-	if err != nil {
-		return nil, err
-	}
-	return nil, g.CreateBucket(audit.Quiet(r.Context()), req.Account, req.Name)
+	return nil, h.s3.CreateBucket(audit.Quiet(r.Context()), req.Account, req.Name)
 }
 
-func (s *Server) deleteBucket(r *http.Request) (any, error) {
-	g, err := s.bucketGateway()
-	if err != nil {
-		return nil, err
+func (h bucketHandler) deleteBucket(r *http.Request) (any, error) {
+	if h.s3 == nil {
+		return nil, errNoS3
 	}
-	registry, err := s.bucketRegistry()
+	registry, err := h.nodes.bucketRegistry()
 	if err != nil {
 		return nil, err
 	}
@@ -74,5 +59,5 @@ func (s *Server) deleteBucket(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, g.DeleteBucket(audit.Quiet(r.Context()), b.Owner, b.Name)
+	return nil, h.s3.DeleteBucket(audit.Quiet(r.Context()), b.Owner, b.Name)
 }

@@ -25,11 +25,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // snapshotBlocks lists the blocks of a snapshot that have data or, with since, that differ
 // from another one; of one that is put together, those that were put.
-func (s *Server) snapshotBlocks(r *http.Request) (any, error) {
-	c, id, err := s.findSnapshot(r)
-	if err != nil {
-		return nil, err
-	}
+func (h snapshotHandler) snapshotBlocks(r *http.Request, id catalog.SnapshotID) (any, error) {
 	q := r.URL.Query()
 	from, err := number(q.Get("from"))
 	if err != nil {
@@ -43,9 +39,9 @@ func (s *Server) snapshotBlocks(r *http.Request) (any, error) {
 	}
 	var p *machine.Blocks
 	if q.Has("put") {
-		p, err = c.PutBlocks(r.Context(), control.Operator, id, from, machine.MaxBlocks)
+		p, err = h.volumes.PutBlocks(r.Context(), control.Operator, id, from, machine.MaxBlocks)
 	} else {
-		p, err = c.ChangedBlocks(r.Context(), control.Operator, base, id, from, machine.MaxBlocks)
+		p, err = h.volumes.ChangedBlocks(r.Context(), control.Operator, base, id, from, machine.MaxBlocks)
 	}
 	if err != nil {
 		return nil, err
@@ -69,8 +65,8 @@ func number(s string) (uint32, error) {
 }
 
 // readChunk answers with a chunk of a snapshot.
-func (s *Server) readChunk(w http.ResponseWriter, r *http.Request) {
-	c, id, err := s.findSnapshot(r)
+func (h snapshotHandler) readChunk(w http.ResponseWriter, r *http.Request) {
+	id, err := h.volumes.findSnapshot(r)
 	chunk, nerr := number(r.PathValue("chunk"))
 	if err == nil {
 		err = nerr
@@ -79,9 +75,9 @@ func (s *Server) readChunk(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
-	p := c.ChunkBuffer()
-	defer c.FreeBlock(p)
-	if err := c.ReadBlock(r.Context(), control.Operator, id, chunk*client.BlocksPerChunk, p); err != nil {
+	p := h.volumes.ChunkBuffer()
+	defer h.volumes.FreeBlock(p)
+	if err := h.volumes.ReadBlock(r.Context(), control.Operator, id, chunk*client.BlocksPerChunk, p); err != nil {
 		writeError(w, err)
 		return
 	}
@@ -92,17 +88,13 @@ func (s *Server) readChunk(w http.ResponseWriter, r *http.Request) {
 }
 
 // putChunk stores a chunk of a snapshot that is put together.
-func (s *Server) putChunk(r *http.Request) (any, error) {
-	c, id, err := s.findSnapshot(r)
-	if err != nil {
-		return nil, err
-	}
+func (h snapshotHandler) putChunk(r *http.Request, id catalog.SnapshotID) (any, error) {
 	chunk, err := number(r.PathValue("chunk"))
 	if err != nil {
 		return nil, err
 	}
-	p := c.ChunkBuffer()
-	defer c.FreeBlock(p)
+	p := h.volumes.ChunkBuffer()
+	defer h.volumes.FreeBlock(p)
 	if _, err := io.ReadFull(r.Body, p); err != nil {
 		return nil, bodyError(err)
 	}
@@ -116,24 +108,16 @@ func (s *Server) putChunk(r *http.Request) (any, error) {
 	if Checksum(p) != r.Header.Get(ChecksumHeader) {
 		return nil, store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")
 	}
-	return OK{true}, c.PutChunk(r.Context(), control.Operator, id, chunk, p)
+	return OK{true}, h.volumes.PutChunk(r.Context(), control.Operator, id, chunk, p)
 }
 
 // startSnapshot makes a snapshot of the root account's that chunks are put into.
-func (s *Server) startSnapshot(r *http.Request) (any, error) {
-	var body client.SnapshotUploadRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	c, err := s.volumes()
+func (h snapshotHandler) startSnapshot(r *http.Request, body client.SnapshotUploadRequest) (any, error) {
+	root, err := h.users.Find(r.Context(), iam.RootAccount)
 	if err != nil {
 		return nil, err
 	}
-	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
-	if err != nil {
-		return nil, err
-	}
-	x, err := c.StartSnapshot(r.Context(), root.CanonicalID, catalog.SnapshotID{}, control.Encrypt{On: body.Encrypted, Key: body.Key}, &machine.StartSnapshot{
+	x, err := h.volumes.StartSnapshot(r.Context(), root.CanonicalID, catalog.SnapshotID{}, control.Encrypt{On: body.Encrypted, Key: body.Key}, &machine.StartSnapshot{
 		Token: body.Token, Size: body.SizeGiB,
 		SnapshotAttributes: machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)},
 	})
@@ -144,15 +128,11 @@ func (s *Server) startSnapshot(r *http.Request) (any, error) {
 }
 
 // completeSnapshot closes a snapshot that was put together, if it has so many blocks.
-func (s *Server) completeSnapshot(r *http.Request) (any, error) {
-	c, id, err := s.findSnapshot(r)
-	if err != nil {
-		return nil, err
-	}
+func (h snapshotHandler) completeSnapshot(r *http.Request, id catalog.SnapshotID) (any, error) {
 	blocks, err := number(r.URL.Query().Get("blocks"))
 	if err != nil {
 		return nil, err
 	}
-	_, err = c.CompleteSnapshot(r.Context(), control.Operator, id, int(blocks), nil)
+	_, err = h.volumes.CompleteSnapshot(r.Context(), control.Operator, id, int(blocks), nil)
 	return OK{true}, err
 }

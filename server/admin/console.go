@@ -23,8 +23,7 @@ type fromConsoleKey struct{}
 func fromConsole(r *http.Request) bool { return r.Context().Value(fromConsoleKey{}) != nil }
 
 // withConsole gives the console its routes, and api all others.
-func (s *Server) withConsole(api http.Handler) http.Handler {
-	console := s.cfg.Console
+func withConsole(console Console, api http.Handler) http.Handler {
 	if console == nil {
 		return api
 	}

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
@@ -18,6 +20,13 @@ import (
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/store"
 )
+
+// credentialHandler serves join tokens, the metrics token and the CA.
+type credentialHandler struct {
+	nodes localNodes
+	files fileService
+	dev   bool
+}
 
 const (
 	metricsTokenPrefix = "cairn-metrics-"
@@ -35,22 +44,19 @@ func metricsTokenOf(n *node.Node) string {
 	return metricsTokenPrefix + hex.EncodeToString(mac.Sum(nil))
 }
 
-func (s *Server) isMetricsToken(token string) bool {
-	n, err := s.first()
+func (a *authenticator) isMetricsToken(token string) bool {
+	n, err := a.nodes.first()
 	return err == nil && len(n.Root().View().Cluster().ClusterId) > 0 && equal(token, metricsTokenOf(n))
 }
 
-func (s *Server) metricsToken(r *http.Request) (any, error) {
+func (h credentialHandler) metricsToken(r *http.Request) (any, error) {
 	var body struct {
 		Rotate bool `json:"rotate"`
 	}
 	if err := readBody(r, &body); err != nil {
 		return nil, err
 	}
-	n, err := s.first()
-	if err == nil {
-		err = n.Root().Sync(r.Context())
-	}
+	n, err := h.nodes.firstSynced(r.Context())
 	if err == nil && body.Rotate {
 		if err = n.Root().Require(r.Context(), "rotate the metrics token", version.V3); err == nil {
 			err = n.Root().PutName(r.Context(), store.NameMetricsToken, metricsTokenName, nil)
@@ -62,9 +68,42 @@ func (s *Server) metricsToken(r *http.Request) (any, error) {
 	return client.MetricsToken{Token: metricsTokenOf(n)}, nil
 }
 
+// inviteBody is the request of /v1/token.
+type inviteBody struct {
+	Seconds   int64 `json:"valid_s"`
+	SingleUse bool  `json:"single_use,omitempty"`
+}
+
+// maxInvite bounds how long an invitation lives.
+const maxInvite = 30 * 24 * time.Hour
+
+func (h credentialHandler) invite(r *http.Request) (any, error) {
+	body := inviteBody{Seconds: int64((24 * time.Hour).Seconds())}
+	if err := readBody(r, &body); err != nil {
+		return nil, err
+	}
+	life := time.Duration(body.Seconds) * time.Second
+	if body.Seconds < 1 || body.Seconds > int64(maxInvite.Seconds()) {
+		return nil, &store.Error{Op: "create join token", Kind: store.KindInvalid, Hint: "a join token can be valid for 1 second to 30 days"}
+	}
+	if h.dev {
+		return nil, &store.Error{Op: "create join token", Kind: store.KindInvalid, Hint: "`cairn dev` runs all its nodes in one process; other nodes cannot join it"}
+	}
+	n, err := h.nodes.first()
+	if err != nil {
+		return nil, err
+	}
+	create := n.Token
+	if body.SingleUse {
+		create = n.SingleUseToken
+	}
+	token, err := create(life)
+	return client.JoinToken{Token: token, Expires: clustertime.Now().Add(life).UTC()}, err
+}
+
 // revokeTokens takes the token from a header, because bodies are recorded in the audit history.
-func (s *Server) revokeTokens(r *http.Request) (any, error) {
-	n, err := s.first()
+func (h credentialHandler) revokeTokens(r *http.Request) (any, error) {
+	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +113,8 @@ func (s *Server) revokeTokens(r *http.Request) (any, error) {
 	return OK{true}, n.RevokeToken(r.Context(), r.Header.Get(client.JoinTokenHeader))
 }
 
-func (s *Server) showCA(*http.Request) (any, error) {
-	n, err := s.first()
+func (h credentialHandler) showCA(*http.Request) (any, error) {
+	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
 	}
@@ -95,17 +134,17 @@ func (s *Server) showCA(*http.Request) (any, error) {
 	return ca, err
 }
 
-func (s *Server) rotateCA(r *http.Request) (any, error) {
+func (h credentialHandler) rotateCA(r *http.Request) (any, error) {
 	const op = "rotate the CA"
-	if s.cfg.Cell != nil {
+	if h.dev {
 		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Hint: "the CA of `cairn dev` cannot be rotated"}
 	}
-	n, err := s.first()
+	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
 	}
 	if r.URL.Query().Get("force") != "true" {
-		mounts, err := s.mountVersions(r.Context(), "")
+		mounts, err := h.files.mountVersions(r.Context(), "")
 		if err != nil {
 			return nil, err
 		}
@@ -121,7 +160,7 @@ func (s *Server) rotateCA(r *http.Request) (any, error) {
 	if err := n.RotateCA(r.Context()); err != nil {
 		return nil, err
 	}
-	return s.showCA(r)
+	return h.showCA(r)
 }
 
 var descCertificate = prometheus.NewDesc("cairn_certificate_expiry_timestamp_seconds", "When a certificate of a node expires.", []string{"node", "certificate"}, nil)

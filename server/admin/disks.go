@@ -16,21 +16,23 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement"
-	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
+
+// diskHandler adds, replaces and reopens disks.
+type diskHandler struct {
+	nodes    localNodes
+	journals journalChecker
+	dev      bool
+}
 
 // replaceTimeout bounds formatting and registering a disk.
 const replaceTimeout = time.Minute
 
-func (s *Server) replaceDisk(r *http.Request) (any, error) {
-	var body client.ReplaceDiskRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
+func (h diskHandler) replaceDisk(r *http.Request, body client.ReplaceDiskRequest) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), replaceTimeout)
 	defer cancel()
-	n, row, err := s.findNode(ctx, body.Node)
+	n, row, err := h.nodes.findNode(ctx, body.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +44,7 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 				return nil, &store.Error{Op: "give up disk", Kind: store.KindConflict, Resource: "disk " + body.Path, Hint: "finalize the upgrade first"}
 			}
 			done.Replaces = uint32(number)
-			if done.GroupsUnreadable, err = s.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body); err != nil {
+			if done.GroupsUnreadable, err = h.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body); err != nil {
 				return nil, err
 			}
 			return done, n.Root().MarkReplaced(ctx, placement.DiskID(number))
@@ -50,7 +52,7 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 	}
 	reply, err := n.ReplaceDisk(ctx, placement.NodeID(row.Id), body.Path, func() (err error) {
 		facts := health.Collect(ctx, n.Fabric(), n.Root())
-		done.GroupsUnreadable, err = s.approveReplacement(ctx, n, facts, facts.MissingAt(row.Id, body.Path), body)
+		done.GroupsUnreadable, err = h.approveReplacement(ctx, n, facts, facts.MissingAt(row.Id, body.Path), body)
 		return err
 	})
 	if err != nil {
@@ -62,13 +64,13 @@ func (s *Server) replaceDisk(r *http.Request) (any, error) {
 
 // approveReplacement fails if missing disks may have the last copy of some data, unless the request
 // is forced. It then returns how many placement groups need them.
-func (s *Server) approveReplacement(ctx context.Context, n *node.Node, f *health.Facts, missing []uint32, req client.ReplaceDiskRequest) (groups int, err error) {
+func (h diskHandler) approveReplacement(ctx context.Context, n *node.Node, f *health.Facts, missing []uint32, req client.ReplaceDiskRequest) (groups int, err error) {
 	loss := health.Loss{Disks: missing}
 	if req.Force {
 		last, err := f.LastCopies(loss, nil)
 		return last.Groups, err
 	}
-	last, err := s.lastCopyOf(ctx, n, f, loss)
+	last, err := h.journals.lastCopyOf(ctx, n, f, loss)
 	if err != nil || last == "" {
 		return 0, err
 	}
@@ -79,17 +81,13 @@ func (s *Server) approveReplacement(ctx context.Context, n *node.Node, f *health
 	}
 }
 
-func (s *Server) addDisk(r *http.Request) (any, error) {
-	var body client.AddDiskRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	if s.cfg.Cell != nil {
+func (h diskHandler) addDisk(r *http.Request, body client.AddDiskRequest) (any, error) {
+	if h.dev {
 		return nil, &store.Error{Op: "add disk", Kind: store.KindInvalid, Hint: "the nodes of `cairn dev` have a fixed set of disks"}
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), replaceTimeout)
 	defer cancel()
-	n, row, err := s.findNode(ctx, body.Node)
+	n, row, err := h.nodes.findNode(ctx, body.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -98,33 +96,13 @@ func (s *Server) addDisk(r *http.Request) (any, error) {
 }
 
 // reopenDisk has no timeout of its own: opening a disk may have to rebuild its index.
-func (s *Server) reopenDisk(r *http.Request) (any, error) {
-	var body client.ReopenDiskRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
+func (h diskHandler) reopenDisk(r *http.Request, body client.ReopenDiskRequest) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), replaceTimeout)
 	defer cancel()
-	n, row, err := s.findNode(ctx, body.Node)
+	n, row, err := h.nodes.findNode(ctx, body.Node)
 	if err != nil {
 		return nil, err
 	}
 	id, err := n.ReopenDisk(r.Context(), placement.NodeID(row.Id), body.Path)
 	return client.ReopenedDisk{Node: body.Node, Path: body.Path, Disk: uint32(id)}, err
-}
-
-// findNode returns the node to ask, and the current row of the node with a name.
-func (s *Server) findNode(ctx context.Context, name string) (*node.Node, *pb.NodeRow, error) {
-	n, err := s.first()
-	if err == nil {
-		err = n.Root().Sync(ctx)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	row := n.Root().View().NodeNamed(name)
-	if row == nil {
-		return nil, nil, &store.Error{Op: "find node", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", name), Hint: "see `cairn node list`"}
-	}
-	return n, row, nil
 }

@@ -5,6 +5,9 @@
 // handler that responds with an engine type, such as health.Status, has a
 // counterpart of that type in client; wire_test.go keeps the two identical in JSON.
 //
+// Each resource has a handler type, which gets what it needs when it is made. The API starts before
+// the [Services] that need a quorum, and [Server.Rebuild] makes new handlers when one has started.
+//
 // To add a route, register it in routes.go, give it an entry in permissions.go, add a method
 // to client, and regenerate the reference with
 // UPDATE_DOCS=1 go test ./server/admin -run TestAdminAPIReference.

@@ -25,8 +25,8 @@ func ratesOf(in durability.Input) client.DurabilityRates {
 
 // durability models the policies of the cluster as they are placed. The rates
 // are the published ones, but those given in the query.
-func (s *Server) durability(r *http.Request) (any, error) {
-	n, err := s.first()
+func (h statusHandler) durability(r *http.Request) (any, error) {
+	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (s *Server) durability(r *http.Request) (any, error) {
 		}
 		out.Policies = append(out.Policies, d)
 	}
-	groups := voterZones(s.collect(r.Context(), n))
+	groups := voterZones(h.survey.collect(r.Context(), n))
 	out.Metadata = []client.GroupDurability{}
 	var promised []float64
 	for _, g := range groups {

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
@@ -13,12 +14,8 @@ func bucketOf(b *gateway.Bucket) client.FilesystemBucket {
 	return client.FilesystemBucket{Bucket: b.Name, Path: b.Path, UID: b.By.UID, GID: b.By.GID, Created: b.Created.Std()}
 }
 
-func (s *Server) exposeFilesystem(r *http.Request) (any, error) {
-	var q client.CreateFilesystemBucketRequest
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	c, f, err := s.findFilesystem(r)
+func (h fileHandler) exposeFilesystem(r *http.Request, q client.CreateFilesystemBucketRequest) (any, error) {
+	f, err := h.files.findFilesystem(r)
 	if err != nil {
 		return nil, err
 	}
@@ -29,19 +26,15 @@ func (s *Server) exposeFilesystem(r *http.Request) (any, error) {
 	case q.UID != nil || q.GID != nil:
 		return nil, store.Errorf(store.KindInvalid, "create bucket", "set both uid and gid, or neither")
 	}
-	b, err := c.Expose(r.Context(), f, q.Path, q.Bucket, by)
+	b, err := h.files.Expose(r.Context(), f, q.Path, q.Bucket, by)
 	if err != nil {
 		return nil, err
 	}
 	return bucketOf(b), nil
 }
 
-func (s *Server) filesystemBuckets(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	all, err := c.Buckets(r.Context(), f)
+func (h fileHandler) filesystemBuckets(r *http.Request, f *catalog.Filesystem) (any, error) {
+	all, err := h.files.Buckets(r.Context(), f)
 	if err != nil {
 		return nil, err
 	}
@@ -52,10 +45,6 @@ func (s *Server) filesystemBuckets(r *http.Request) (any, error) {
 	return out, nil
 }
 
-func (s *Server) unexposeFilesystem(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.Unexpose(r.Context(), f, r.PathValue("bucket"))
+func (h fileHandler) unexposeFilesystem(r *http.Request, f *catalog.Filesystem) (any, error) {
+	return OK{true}, h.files.Unexpose(r.Context(), f, r.PathValue("bucket"))
 }

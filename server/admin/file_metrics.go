@@ -12,7 +12,7 @@ import (
 )
 
 // fileMetrics asks each filesystem, at every scrape, what it has and how fast it may be.
-type fileMetrics struct{ s *Server }
+type fileMetrics struct{ files fileService }
 
 var (
 	filesystemLabel = []string{"filesystem"}
@@ -40,7 +40,7 @@ const (
 
 // Collect implements prometheus.Collector.
 func (m *fileMetrics) Collect(ch chan<- prometheus.Metric) {
-	files, err := m.s.filesystems()
+	files, err := m.files.get()
 	if err != nil {
 		return
 	}

@@ -34,25 +34,17 @@ func replicationOf(ctx context.Context, c *gateway.Files, f *catalog.Filesystem)
 	return x, nil
 }
 
-func (s *Server) replicateFilesystem(r *http.Request) (any, error) {
-	var q client.FilesystemReplicationRequest
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	c, f, err := s.findFilesystem(r)
+func (h fileHandler) replicateFilesystem(r *http.Request, q client.FilesystemReplicationRequest) (any, error) {
+	f, err := h.files.findFilesystem(r)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.Replicate(r.Context(), s.cfg.Keys, f, q.To); err != nil {
+	if _, err := h.files.Replicate(r.Context(), h.keys, f, q.To); err != nil {
 		return nil, err
 	}
-	return replicationOf(r.Context(), c, f)
+	return replicationOf(r.Context(), h.files.Files, f)
 }
 
-func (s *Server) endReplication(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.EndReplication(r.Context(), f)
+func (h fileHandler) endReplication(r *http.Request, f *catalog.Filesystem) (any, error) {
+	return OK{true}, h.files.EndReplication(r.Context(), f)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
@@ -16,29 +17,21 @@ func filesystemSnapshotOf(s *machine.Snapshot) client.FilesystemSnapshot {
 	return client.FilesystemSnapshot{Name: s.Name, Created: s.Taken.Std(), Bytes: s.Used.Bytes, Inodes: s.Used.Inodes + 1}
 }
 
-func (s *Server) takeFilesystemSnapshot(r *http.Request) (any, error) {
-	var q client.CreateFilesystemSnapshotRequest
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	c, f, err := s.findFilesystem(r)
+func (h fileHandler) takeFilesystemSnapshot(r *http.Request, q client.CreateFilesystemSnapshotRequest) (any, error) {
+	f, err := h.files.findFilesystem(r)
 	if err != nil {
 		return nil, err
 	}
 	name := cmp.Or(q.Name, time.Now().UTC().Format(timeAsName))
-	x, err := c.Rows(f).TakeSnapshot(r.Context(), &machine.TakeSnapshot{Name: name})
+	x, err := h.files.Rows(f).TakeSnapshot(r.Context(), &machine.TakeSnapshot{Name: name})
 	if err != nil {
 		return nil, err
 	}
 	return filesystemSnapshotOf(x), nil
 }
 
-func (s *Server) listFilesystemSnapshots(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	l, err := c.Rows(f).Snapshots(r.Context())
+func (h fileHandler) listFilesystemSnapshots(r *http.Request, f *catalog.Filesystem) (any, error) {
+	l, err := h.files.Rows(f).Snapshots(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -49,10 +42,6 @@ func (s *Server) listFilesystemSnapshots(r *http.Request) (any, error) {
 	return out, nil
 }
 
-func (s *Server) deleteFilesystemSnapshot(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.Rows(f).DeleteSnapshot(r.Context(), &machine.DeleteSnapshot{Name: r.PathValue("snapshot")})
+func (h fileHandler) deleteFilesystemSnapshot(r *http.Request, f *catalog.Filesystem) (any, error) {
+	return OK{true}, h.files.Rows(f).DeleteSnapshot(r.Context(), &machine.DeleteSnapshot{Name: r.PathValue("snapshot")})
 }

@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -25,23 +26,15 @@ func changeLimits(q client.FileLimitsUpdate) func(*machine.Usage) {
 	}
 }
 
-func (s *Server) filesystemSpace(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
+func (h fileHandler) filesystemSpace(r *http.Request, f *catalog.Filesystem) (any, error) {
 	path := r.URL.Query().Get("path")
-	x, err := c.Space(r.Context(), f, path)
+	x, err := h.files.Space(r.Context(), f, path)
 	return client.PathUsage{Path: path, Bytes: x.Used.Bytes, Inodes: x.Used.Inodes, FileLimits: limitsOf(x.Limit)}, err
 }
 
-func (s *Server) filesystemDirectories(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
+func (h fileHandler) filesystemDirectories(r *http.Request, f *catalog.Filesystem) (any, error) {
 	parent := r.URL.Query().Get("path")
-	found, truncated, err := c.Subdirectories(r.Context(), f, parent)
+	found, truncated, err := h.files.Subdirectories(r.Context(), f, parent)
 	out := client.DirectoryUsage{Directories: []client.PathUsage{}, Truncated: truncated}
 	for _, d := range found {
 		out.Directories = append(out.Directories, client.PathUsage{
@@ -51,12 +44,8 @@ func (s *Server) filesystemDirectories(r *http.Request) (any, error) {
 	return out, err
 }
 
-func (s *Server) filesystemUsers(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	all, err := c.Users(r.Context(), f)
+func (h fileHandler) filesystemUsers(r *http.Request, f *catalog.Filesystem) (any, error) {
+	all, err := h.files.Users(r.Context(), f)
 	out := []client.UserUsage{}
 	for _, u := range all {
 		out = append(out, client.UserUsage{UID: u.UID, Bytes: u.Used.Bytes, Inodes: u.Used.Inodes, FileLimits: limitsOf(u.Limit)})
@@ -64,20 +53,16 @@ func (s *Server) filesystemUsers(r *http.Request) (any, error) {
 	return out, err
 }
 
-func (s *Server) limitFilesystem(r *http.Request) (any, error) {
-	var q client.FileLimitsUpdate
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
+func (h fileHandler) limitFilesystem(r *http.Request, q client.FileLimitsUpdate) (any, error) {
 	if q.UID != nil && q.Path != "" {
 		return nil, store.Errorf(store.KindInvalid, "set limit", "a user's limit applies to the whole filesystem; omit the path")
 	}
-	c, f, err := s.findFilesystem(r)
+	f, err := h.files.findFilesystem(r)
 	if err != nil {
 		return nil, err
 	}
 	if q.UID != nil {
-		return OK{true}, c.LimitUser(r.Context(), f, *q.UID, changeLimits(q))
+		return OK{true}, h.files.LimitUser(r.Context(), f, *q.UID, changeLimits(q))
 	}
-	return OK{true}, c.Limit(r.Context(), f, q.Path, changeLimits(q))
+	return OK{true}, h.files.Limit(r.Context(), f, q.Path, changeLimits(q))
 }

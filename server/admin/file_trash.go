@@ -11,12 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (s *Server) changeFilesystem(r *http.Request) (any, error) {
-	var q client.FilesystemUpdate
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	c, f, err := s.findFilesystem(r)
+func (h fileHandler) changeFilesystem(r *http.Request, q client.FilesystemUpdate) (any, error) {
+	f, err := h.files.findFilesystem(r)
 	if err != nil {
 		return nil, err
 	}
@@ -29,36 +25,32 @@ func (s *Server) changeFilesystem(r *http.Request) (any, error) {
 	}
 	if q.Throughput != "" {
 		mode, rate := wantedThroughput(q.Throughput)
-		if err := c.SetThroughput(r.Context(), f, mode, rate, false); err != nil {
+		if err := h.files.SetThroughput(r.Context(), f, mode, rate, false); err != nil {
 			return nil, err
 		}
 	}
 	if q.Lifecycle != "" {
 		rules, err := wantedRules(q.Lifecycle)
 		if err == nil {
-			err = c.SetLifecycle(r.Context(), f, rules)
+			err = h.files.SetLifecycle(r.Context(), f, rules)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
 	if q.Backup != nil {
-		if err := c.SetBackup(r.Context(), f, *q.Backup); err != nil {
+		if err := h.files.SetBackup(r.Context(), f, *q.Backup); err != nil {
 			return nil, err
 		}
 	}
 	if q.TrashDays != nil {
-		err = c.SetTrash(r.Context(), f, time.Duration(*q.TrashDays)*day)
+		err = h.files.SetTrash(r.Context(), f, time.Duration(*q.TrashDays)*day)
 	}
 	return OK{true}, err
 }
 
-func (s *Server) filesystemTrash(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	all, err := c.Trash(r.Context(), f)
+func (h fileHandler) filesystemTrash(r *http.Request, f *catalog.Filesystem) (any, error) {
+	all, err := h.files.Trash(r.Context(), f)
 	if err != nil {
 		return nil, err
 	}
@@ -70,27 +62,19 @@ func (s *Server) filesystemTrash(r *http.Request) (any, error) {
 	return out, nil
 }
 
-func (s *Server) emptyFilesystemTrash(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.EmptyTrash(r.Context(), f)
+func (h fileHandler) emptyFilesystemTrash(r *http.Request, f *catalog.Filesystem) (any, error) {
+	return OK{true}, h.files.EmptyTrash(r.Context(), f)
 }
 
-func (s *Server) restoreFile(r *http.Request) (any, error) {
-	var q client.RestoreFileRequest
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	c, f, err := s.findFilesystem(r)
+func (h fileHandler) restoreFile(r *http.Request, q client.RestoreFileRequest) (any, error) {
+	f, err := h.files.findFilesystem(r)
 	if err != nil {
 		return nil, err
 	}
 	if q.Authorize {
 		return client.RestoredFiles{}, nil
 	}
-	done, err := c.Restore(r.Context(), f, catalog.RestoreOptions{Path: q.Path, To: q.To, At: q.At, DryRun: q.DryRun})
+	done, err := h.files.Restore(r.Context(), f, catalog.RestoreOptions{Path: q.Path, To: q.To, At: q.At, DryRun: q.DryRun})
 	if err != nil {
 		return nil, err
 	}

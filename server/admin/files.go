@@ -7,35 +7,57 @@ import (
 	"net/http"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// ServeFiles lets the API offer filesystems. They need a quorum, which the rest does not.
-func (s *Server) ServeFiles(f *gateway.Files) { s.files.Store(f) }
+// fileService holds [Services.Files]. Its own methods fail if that is nil.
+type fileService struct{ *gateway.Files }
 
-// filesystems returns the service, or says that there is none.
-func (s *Server) filesystems() (*gateway.Files, error) {
-	if f := s.files.Load(); f != nil {
-		return f, nil
+func (s fileService) get() (*gateway.Files, error) {
+	if s.Files == nil {
+		return nil, errNoFiles
 	}
-	return nil, &store.Error{Op: "find filesystems", Kind: store.KindUnavailable, Hint: "the node is not ready; see `cairn status`"}
+	return s.Files, nil
+}
+
+// named returns a filesystem of any account, by its name or id.
+func (s fileService) named(ctx context.Context, name string) (*catalog.Filesystem, error) {
+	if s.Files == nil {
+		return nil, errNoFiles
+	}
+	return s.Find(ctx, name)
+}
+
+// findInScope returns a filesystem that the request may reach.
+func (s fileService) findInScope(r *http.Request, name string) (*catalog.Filesystem, error) {
+	f, err := s.named(r.Context(), name)
+	if err != nil {
+		return nil, err
+	}
+	if !inScope(r, f.Owner) {
+		return nil, otherAccounts("the filesystem belongs to another account")
+	}
+	return f, nil
 }
 
 // findFilesystem returns the filesystem that the path names.
-func (s *Server) findFilesystem(r *http.Request) (*gateway.Files, *catalog.Filesystem, error) {
-	c, err := s.filesystems()
-	if err != nil {
-		return nil, nil, err
-	}
-	f, err := findInScope(r, c, r.PathValue("fs"))
-	return c, f, err
+func (s fileService) findFilesystem(r *http.Request) (*catalog.Filesystem, error) {
+	return s.findInScope(r, r.PathValue("fs"))
+}
+
+// fileHandler serves filesystems.
+type fileHandler struct {
+	users *iam.Service
+	keys  *kms.Service
+	files fileService
 }
 
 // viewFilesystem tells what there is of a filesystem, and how much of it.
-func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem, accounts map[string]string) (*client.Filesystem, error) {
+func (h fileHandler) viewFilesystem(ctx context.Context, f *catalog.Filesystem, accounts map[string]string) (*client.Filesystem, error) {
 	x := &client.Filesystem{ID: f.ID(), Name: f.Name, Account: cmp.Or(accounts[f.Owner], f.Owner), State: "available", Created: f.Created.Std()}
 	settings, err := f.Settings()
 	if err != nil {
@@ -48,21 +70,17 @@ func (s *Server) viewFilesystem(ctx context.Context, c *gateway.Files, f *catalo
 		x.State = "deleting"
 		return x, nil
 	}
-	u, err := c.Space(ctx, f, "")
+	u, err := h.files.Space(ctx, f, "")
 	x.Bytes, x.Inodes = u.Used.Bytes, u.Used.Inodes
 	return x, err
 }
 
-func (s *Server) listFilesystems(r *http.Request) (any, error) {
-	c, err := s.filesystems()
+func (h fileHandler) listFilesystems(r *http.Request) (any, error) {
+	accounts, err := accountNames(r.Context(), h.users)
 	if err != nil {
 		return nil, err
 	}
-	accounts, err := s.accountNames(r.Context())
-	if err != nil {
-		return nil, err
-	}
-	all, err := c.List(r.Context(), scopeOf(r))
+	all, err := h.files.List(r.Context(), scopeOf(r))
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +89,7 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 		if !inScope(r, f.Owner) {
 			continue
 		}
-		x, err := s.viewFilesystem(r.Context(), c, f, accounts)
+		x, err := h.viewFilesystem(r.Context(), f, accounts)
 		if err != nil {
 			return nil, err
 		}
@@ -80,14 +98,10 @@ func (s *Server) listFilesystems(r *http.Request) (any, error) {
 	return out, nil
 }
 
-func (s *Server) showFilesystem(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	x, err := s.describeFilesystem(r.Context(), c, f)
+func (h fileHandler) showFilesystem(r *http.Request, f *catalog.Filesystem) (any, error) {
+	x, err := h.describeFilesystem(r.Context(), f)
 	if err == nil && !f.Deleting {
-		x.Replication, err = replicationOf(r.Context(), c, f)
+		x.Replication, err = replicationOf(r.Context(), h.files.Files, f)
 	}
 	if err != nil {
 		return nil, err
@@ -97,39 +111,35 @@ func (s *Server) showFilesystem(r *http.Request) (any, error) {
 }
 
 // describeFilesystem tells all of a filesystem but its mounts.
-func (s *Server) describeFilesystem(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) (*client.Filesystem, error) {
-	accounts, err := s.accountNames(ctx)
+func (h fileHandler) describeFilesystem(ctx context.Context, f *catalog.Filesystem) (*client.Filesystem, error) {
+	accounts, err := accountNames(ctx, h.users)
 	if err != nil {
 		return nil, err
 	}
-	x, err := s.viewFilesystem(ctx, c, f, accounts)
+	x, err := h.viewFilesystem(ctx, f, accounts)
 	if err != nil {
 		return nil, err
 	}
-	x.Addresses, x.AddressesByZone = c.AddressesByZone(ctx)
-	x.Fingerprint, x.Region = c.Fingerprint(), c.Region()
+	x.Addresses, x.AddressesByZone = h.files.AddressesByZone(ctx)
+	x.Fingerprint, x.Region = h.files.Fingerprint(), h.files.Region()
 	if f.Deleting {
 		return x, nil
 	}
-	l, err := c.Load(ctx, f)
+	l, err := h.files.Load(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	x.Mounts, x.Throughput = l.Mounts, throughputOf(l)
-	if x.Backup, err = backupOf(ctx, c, f); err != nil {
+	if x.Backup, err = backupOf(ctx, h.files.Files, f); err != nil {
 		return nil, err
 	}
-	x.Lifecycle, err = lifecycleOf(ctx, c, f)
+	x.Lifecycle, err = lifecycleOf(ctx, h.files.Files, f)
 	return x, err
 }
 
 // deleteFilesystem refuses one that is mounted, or a bucket, without ?force=true.
-func (s *Server) deleteFilesystem(r *http.Request) (any, error) {
-	c, f, err := s.findFilesystem(r)
-	if err != nil {
-		return nil, err
-	}
-	response, err := removeFilesystem(r, c, f)
+func (h fileHandler) deleteFilesystem(r *http.Request, f *catalog.Filesystem) (any, error) {
+	response, err := removeFilesystem(r, h.files.Files, f)
 	return response, recordingOf(r).check.hideObstacle(f, err)
 }
 
@@ -174,16 +184,8 @@ func checkEmpty(ctx context.Context, c *gateway.Files, f *catalog.Filesystem) er
 	return err
 }
 
-func (s *Server) createFilesystem(r *http.Request) (any, error) {
-	var q client.CreateFilesystemRequest
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	c, err := s.filesystems()
-	if err != nil {
-		return nil, err
-	}
-	u, err := s.cfg.IAM.Find(r.Context(), cmp.Or(q.Account, iam.RootAccount))
+func (h fileHandler) createFilesystem(r *http.Request, q client.CreateFilesystemRequest) (any, error) {
+	u, err := h.users.Find(r.Context(), cmp.Or(q.Account, iam.RootAccount))
 	if err != nil {
 		return nil, err
 	}
@@ -193,14 +195,14 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	}
 	settings := &catalog.Settings{Throughput: limit}
 	if q.Encrypted {
-		settings.Encryption, err = catalog.NewEncryption(r.Context(), s.cfg.Keys, u.CanonicalID, q.Name, q.Key)
+		settings.Encryption, err = catalog.NewEncryption(r.Context(), h.keys, u.CanonicalID, q.Name, q.Key)
 	} else if q.Key != "" {
 		err = &store.Error{Op: "create filesystem", Kind: store.KindInvalid, Resource: q.Key, Hint: "a key requires --encrypted"}
 	}
 	if err != nil {
 		return nil, err
 	}
-	f, fresh, err := c.Create(r.Context(), q.Name, u.CanonicalID, settings)
+	f, fresh, err := h.files.Create(r.Context(), q.Name, u.CanonicalID, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +210,7 @@ func (s *Server) createFilesystem(r *http.Request) (any, error) {
 	if !fresh && (caller.blindTo(f.Owner) || caller.deniedOn(f, "DescribeFileSystems")) {
 		return nil, &store.Error{Op: "create filesystem", Kind: store.KindExists, Resource: q.Name, Hint: "choose another name"}
 	}
-	x, err := s.describeFilesystem(r.Context(), c, f)
+	x, err := h.describeFilesystem(r.Context(), f)
 	if err != nil {
 		return nil, err
 	}

@@ -17,14 +17,14 @@ import (
 )
 
 // guard lets in who may call.
-func (s *Server) guard(routes *http.ServeMux) http.Handler {
+func (a *authenticator) guard(routes *http.ServeMux) http.Handler {
 	origin := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := w.(*recording)
 		_, pattern := routes.Handler(r)
 		end := limitBodyTime(w, r, permissionOf(pattern).body)
 		defer end()
-		if err := s.mayCall(origin, r, pattern, &rec.call); err != nil {
+		if err := a.mayCall(origin, r, pattern, &rec.call); err != nil {
 			writeError(w, err)
 			return
 		}
@@ -33,14 +33,14 @@ func (s *Server) guard(routes *http.ServeMux) http.Handler {
 	})
 }
 
-func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request, pattern string, call *audit.Call) error {
+func (a *authenticator) mayCall(origin *http.CrossOriginProtection, r *http.Request, pattern string, call *audit.Call) error {
 	if r.URL.Path == "/healthz" || r.URL.Path == "/readyz" {
 		return nil
 	}
 	if err := origin.Check(r); err != nil {
 		return denied(err, "call the API from a program, not from a web page")
 	}
-	if s.open && !fromConsole(r) && forwarded.FromThisHost(r) {
+	if a.open && !fromConsole(r) && forwarded.FromThisHost(r) {
 		// Without a token the name that was asked for must be this machine's: a
 		// web page may have had its own name resolved to it.
 		if !localName(r.Host) {
@@ -49,7 +49,7 @@ func (s *Server) mayCall(origin *http.CrossOriginProtection, r *http.Request, pa
 		call.Caller = administrator
 		return nil
 	}
-	return s.authenticate(r, pattern, call)
+	return a.authenticate(r, pattern, call)
 }
 
 func denied(cause error, hint string) error {

@@ -46,7 +46,8 @@ func start(t *testing.T, dev bool) (s *admin.Server, token string) {
 		require.NoError(t, s.Close())
 		require.NoFileExists(t, filepath.Join(dir, client.ServerInfoFile))
 	})
-	s.ServeVolumes(control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: controltest.NewHost(t, st), Logger: cfg.Logger}), "", nil)
+	volumes := control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: controltest.NewHost(t, st), Logger: cfg.Logger})
+	require.NoError(t, s.Rebuild(admin.Services{Volumes: volumes}))
 	b, err := os.ReadFile(filepath.Join(dir, client.ServerInfoFile))
 	require.NoError(t, err)
 	var a client.ServerInfo

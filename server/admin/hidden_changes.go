@@ -61,8 +61,8 @@ func (c *check) hideObstacle(f *catalog.Filesystem, err error) error {
 }
 
 // rewrapInScope is rewrapBucketKeys, whose errors may name any account's buckets and keys.
-func (s *Server) rewrapInScope(r *http.Request) (any, error) {
-	keys, err := s.rewrapBucketKeys(r)
+func (h bucketKeyHandler) rewrapInScope(r *http.Request) (any, error) {
+	keys, err := h.rewrapBucketKeys(r)
 	return keys, recordingOf(r).check.hideRewrapFailure(err)
 }
 

@@ -15,13 +15,13 @@ import (
 
 // serveMetrics shows a caller who reaches only its own account no series of other accounts' buckets,
 // volumes and filesystems, nor of those that it may not list.
-func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
+func serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		visible := all
 		if scopeOf(r) != control.Operator {
 			visible = prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 				families, err := all.Gather()
-				return s.ownSeries(r.Context(), recordingOf(r).check, families), err
+				return recordingOf(r).check.ownSeries(r.Context(), families), err
 			})
 		}
 		promhttp.HandlerFor(visible, promhttp.HandlerOpts{}).ServeHTTP(w, r)
@@ -29,11 +29,11 @@ func (s *Server) serveMetrics(all prometheus.Gatherer) http.HandlerFunc {
 }
 
 // ownSeries keeps the series that name no resource, and those of listable resources known to be the caller's.
-func (s *Server) ownSeries(ctx context.Context, c *check, families []*dto.MetricFamily) []*dto.MetricFamily {
+func (c *check) ownSeries(ctx context.Context, families []*dto.MetricFamily) []*dto.MetricFamily {
 	owner := c.who.CanonicalID
 	ctx, cancel := context.WithTimeout(ctx, fileTime)
 	defer cancel()
-	owns := map[string]func(context.Context, string, string) bool{"bucket": s.ownsBucket, "volume": s.ownsVolume, "filesystem": s.ownsFilesystem}
+	owns := map[string]func(context.Context, string, string) bool{"bucket": c.ownsBucket, "volume": c.ownsVolume, "filesystem": c.ownsFilesystem}
 	kinds := map[string]store.Kind{"bucket": store.KindObject, "volume": store.KindBlock, "filesystem": store.KindFile}
 	owned := map[string]bool{}
 	foreign := func(label *dto.LabelPair) bool {
@@ -53,17 +53,13 @@ func (s *Server) ownSeries(ctx context.Context, c *check, families []*dto.Metric
 	return slices.DeleteFunc(families, func(family *dto.MetricFamily) bool { return len(family.Metric) == 0 })
 }
 
-func (s *Server) ownsFilesystem(ctx context.Context, owner, id string) bool {
-	files, err := s.filesystems()
-	if err != nil {
-		return false
-	}
-	f, err := files.Find(ctx, id)
+func (x resources) ownsFilesystem(ctx context.Context, owner, id string) bool {
+	f, err := x.files.named(ctx, id)
 	return err == nil && f.Owner == owner
 }
 
-func (s *Server) ownsBucket(ctx context.Context, owner, name string) bool {
-	registry, err := s.bucketRegistry()
+func (x resources) ownsBucket(ctx context.Context, owner, name string) bool {
+	registry, err := x.nodes.bucketRegistry()
 	if err != nil {
 		return false
 	}

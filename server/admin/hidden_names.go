@@ -16,7 +16,7 @@ var (
 // hideNames edits the strings of a JSON text. One that names a bucket or a filesystem which is not
 // known to be the caller's loses that name, and the keys and paths that it quotes.
 func (c *check) hideNames(ctx context.Context, text string) string {
-	owns := map[string]func(context.Context, string, string) bool{"bucket": c.s.ownsBucket, "filesystem": c.s.ownsFilesystem}
+	owns := map[string]func(context.Context, string, string) bool{"bucket": c.ownsBucket, "filesystem": c.ownsFilesystem}
 	return quoted.ReplaceAllStringFunc(text, func(literal string) string {
 		var message string
 		_ = json.Unmarshal([]byte(literal), &message) // it came from json.Marshal

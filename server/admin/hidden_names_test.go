@@ -15,9 +15,8 @@ import (
 )
 
 func TestReportsHideNamesOfUnknownOwners(t *testing.T) {
-	s := new(Server)
-	s.cfg.Nodes = func() []*node.Node { return nil }
-	c := &check{s: s, ctx: t.Context(), who: &iam.Identity{CanonicalID: "own"}, report: true}
+	nodes := func() []*node.Node { return nil }
+	c := &check{resources: resources{nodes: nodes}, ctx: t.Context(), who: &iam.Identity{CanonicalID: "own"}, report: true}
 	for message, want := range map[string]string{
 		`blob 7 (key "hr/\"bob\".txt" of bucket acme.hr) is lost`: `blob 7 (key (hidden) of bucket (hidden)) is lost`,
 		`inode 5 in filesystem home`:                              `inode 5 in filesystem (hidden)`,

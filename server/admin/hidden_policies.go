@@ -66,7 +66,7 @@ func (c *check) mayReadSharing(arn string, grants bool) (bool, error) {
 		allowed, err = c.mayReadSnapshotSharing(arn)
 	default:
 		var role *iam.Identity
-		role, err = c.s.cfg.IAM.ByARN(c.ctx, arn)
+		role, err = c.users.ByARN(c.ctx, arn)
 		allowed = err == nil && c.mayRead(role.AsResource("iam:GetRole"))
 	}
 	if store.Is(err, store.KindNotFound) {
@@ -89,7 +89,7 @@ func (c *check) mayReadBucketSharing(name string, acl bool) (bool, error) {
 }
 
 func (c *check) mayReadKeySharing(id string, grants bool) (bool, error) {
-	k, err := c.s.cfg.Keys.Get(c.ctx, id)
+	k, err := c.keys.Get(c.ctx, id)
 	if err != nil {
 		return false, err
 	}
@@ -102,15 +102,11 @@ func (c *check) mayReadKeySharing(id string, grants bool) (bool, error) {
 }
 
 func (c *check) mayReadFilesystemPolicy(id string) (bool, error) {
-	files, err := c.s.filesystems()
+	f, err := c.files.named(c.ctx, id)
 	if err != nil {
 		return false, err
 	}
-	f, err := files.Find(c.ctx, id)
-	if err != nil {
-		return false, err
-	}
-	resource, err := guard.ResourceOf(f, c.s.cfg.Region)
+	resource, err := guard.ResourceOf(f, c.region)
 	if err != nil {
 		return false, err
 	}
@@ -119,11 +115,11 @@ func (c *check) mayReadFilesystemPolicy(id string) (bool, error) {
 }
 
 func (c *check) mayReadSnapshotSharing(arn string) (bool, error) {
-	volumes, err := c.s.volumes()
+	volumes, err := c.volumes.get()
 	if err != nil {
 		return false, err
 	}
-	snapshot, err := permit.Find(c.ctx, volumes, c.s.cfg.Region, arn)
+	snapshot, err := permit.Find(c.ctx, volumes, c.region, arn)
 	return err == nil && c.mayRead(snapshot.Request("ec2:DescribeSnapshotAttribute", c.who)), err
 }
 

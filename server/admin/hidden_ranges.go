@@ -12,12 +12,12 @@ import (
 
 // listRangesInScope leaves out the ranges of accounts that the caller does not reach, and what its
 // policies do not let it list.
-func (s *Server) listRangesInScope(r *http.Request) (any, error) {
+func (h rangeHandler) listRangesInScope(r *http.Request) (any, error) {
 	c := recordingOf(r).check
 	if c == nil || c.who == nil {
-		return s.listRanges(r)
+		return h.listRanges(r)
 	}
-	n, err := s.firstReady()
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func (s *Server) listRangesInScope(r *http.Request) (any, error) {
 			visible[namespaceName(ns, entry)] = ns.Kind()
 		}
 	}
-	all, err := s.listRanges(r)
+	all, err := h.listRanges(r)
 	if err != nil && !store.Is(err, store.KindNotFound) {
 		return nil, err
 	}
@@ -85,11 +85,7 @@ func (c *check) maySeeNames(kind store.Kind, name string) bool {
 		b, err := c.bucket(name)
 		return err == nil && c.mayOnBucket(b, "s3:ListBucket")
 	case store.KindFile:
-		files, err := c.s.filesystems()
-		if err != nil {
-			return false
-		}
-		f, err := files.Find(c.ctx, strings.TrimPrefix(name, rangePrefixes[kind]))
+		f, err := c.files.named(c.ctx, strings.TrimPrefix(name, rangePrefixes[kind]))
 		return err == nil && c.askEFS(f, "", efs+"ClientMount", efs+"ClientRootAccess") == nil
 	}
 	return true

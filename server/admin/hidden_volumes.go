@@ -31,7 +31,7 @@ func (c *check) hideInReport(response any) any {
 	return json.RawMessage(volumeIDs.ReplaceAllStringFunc(c.hideNames(ctx, string(text)), func(id string) string {
 		if shown[id] == "" {
 			shown[id] = "vol-hidden"
-			if c.s.ownsVolume(ctx, c.who.CanonicalID, id) {
+			if c.ownsVolume(ctx, c.who.CanonicalID, id) {
 				shown[id] = id
 			}
 		}
@@ -39,8 +39,8 @@ func (c *check) hideInReport(response any) any {
 	}))
 }
 
-func (s *Server) ownsVolume(ctx context.Context, owner, name string) bool {
-	volumes, err := s.volumes()
+func (x resources) ownsVolume(ctx context.Context, owner, name string) bool {
+	volumes, err := x.volumes.get()
 	if err != nil {
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 func TestVolumesOfUnknownOwnersAreHidden(t *testing.T) {
 	id := catalog.VolumeID{}.String()
 	for everyAccount, want := range map[bool]string{true: id, false: "vol-hidden"} {
-		c := &check{s: new(Server), ctx: t.Context(), who: &iam.Identity{CanonicalID: "own"}, AdminAccess: iam.AdminAccess{EveryAccount: everyAccount}}
+		c := &check{ctx: t.Context(), who: &iam.Identity{CanonicalID: "own"}, AdminAccess: iam.AdminAccess{EveryAccount: everyAccount}}
 		for _, route := range []string{
 			"GET /v1/status", "GET /v1/doctor", "GET /v1/scrub", "GET /v1/plan", "POST /v1/plan/outage", "GET /v1/nodes/{name}/ok-to-stop", "DELETE /v1/nodes/{name}",
 		} {

@@ -27,8 +27,8 @@ func keyOf(k iam.Key) client.AccessKey {
 	}
 }
 
-func (s *Server) accounts(r *http.Request) (any, error) {
-	list, err := s.cfg.IAM.Accounts(r.Context())
+func (h accountHandler) accounts(r *http.Request) (any, error) {
+	list, err := h.users.Accounts(r.Context())
 	out := []client.Account{}
 	for _, u := range list {
 		if inScope(r, u.CanonicalID) {
@@ -43,31 +43,27 @@ type nameBody struct {
 	Name string `json:"name"`
 }
 
-func (s *Server) addAccount(r *http.Request) (any, error) {
-	var body nameBody
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	u, err := s.cfg.IAM.CreateAccount(r.Context(), body.Name)
+func (h accountHandler) addAccount(r *http.Request, body nameBody) (any, error) {
+	u, err := h.users.CreateAccount(r.Context(), body.Name)
 	return accountOf(u), err
 }
 
-func (s *Server) removeAccount(r *http.Request) (any, error) {
+func (h accountHandler) removeAccount(r *http.Request) (any, error) {
 	ctx, name := r.Context(), r.PathValue("name")
-	a, err := s.cfg.IAM.Find(ctx, name)
+	a, err := h.users.Find(ctx, name)
 	if err == nil {
-		err = s.ownsNoVolumes(ctx, a)
+		err = h.ownsNoVolumes(ctx, a)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return OK{true}, s.cfg.Keys.RemoveOwner(ctx, a.CanonicalID, func() error { return s.cfg.IAM.RemoveAccount(ctx, name) })
+	return OK{true}, h.keys.RemoveOwner(ctx, a.CanonicalID, func() error { return h.users.RemoveAccount(ctx, name) })
 }
 
 // ownsNoVolumes refuses the removal of an account that owns volumes or snapshots: nobody
 // but the operator could use them any more.
-func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
-	c, err := s.volumes()
+func (h accountHandler) ownsNoVolumes(ctx context.Context, a iam.Account) error {
+	c, err := h.volumes.get()
 	if err != nil {
 		return err
 	}
@@ -77,8 +73,11 @@ func (s *Server) ownsNoVolumes(ctx context.Context, a iam.Account) error {
 	return &store.Error{Op: "remove account", Kind: store.KindNotEmpty, Resource: a.Name, Hint: "delete the account's volumes and snapshots first"}
 }
 
-func (s *Server) keys(r *http.Request) (any, error) {
-	list, err := s.cfg.IAM.Keys(r.Context(), r.URL.Query().Get("account"))
+// accessKeyHandler serves access keys and MFA devices.
+type accessKeyHandler struct{ users *iam.Service }
+
+func (h accessKeyHandler) listKeys(r *http.Request) (any, error) {
+	list, err := h.users.Keys(r.Context(), r.URL.Query().Get("account"))
 	if err != nil {
 		return nil, err
 	}
@@ -94,44 +93,32 @@ type keyBody struct {
 	Account string `json:"account"`
 }
 
-func (s *Server) addKey(r *http.Request) (any, error) {
-	var body keyBody
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	k, err := s.cfg.IAM.CreateKey(r.Context(), body.Account)
+func (h accessKeyHandler) addKey(r *http.Request, body keyBody) (any, error) {
+	k, err := h.users.CreateKey(r.Context(), body.Account)
 	return keyOf(k), err
 }
 
-func (s *Server) importKey(r *http.Request) (any, error) {
-	var req client.ImportAccessKeyRequest
-	if err := readBody(r, &req); err != nil {
-		return nil, err
-	}
+func (h accessKeyHandler) importKey(r *http.Request, req client.ImportAccessKeyRequest) (any, error) {
 	if req.Account == iam.RootAccount && strings.HasPrefix(req.ID, iamapi.TokenKeyPrefix) {
 		return nil, &store.Error{
 			Op: "import access key", Kind: store.KindInvalid,
 			Hint: "IDs that begin with " + iamapi.TokenKeyPrefix + " are reserved for the nodes' admin tokens; choose another ID",
 		}
 	}
-	k, err := s.cfg.IAM.AddKey(r.Context(), req.Account, req.ID, req.Secret)
+	k, err := h.users.AddKey(r.Context(), req.Account, req.ID, req.Secret)
 	k.Secret = ""
 	return keyOf(k), err
 }
 
-func (s *Server) removeKey(r *http.Request) (any, error) {
-	return OK{true}, s.cfg.IAM.RemoveKey(r.Context(), r.PathValue("id"))
+func (h accessKeyHandler) removeKey(r *http.Request) (any, error) {
+	return OK{true}, h.users.RemoveKey(r.Context(), r.PathValue("id"))
 }
 
-func (s *Server) addDevice(r *http.Request) (any, error) {
-	var body keyBody
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	d, err := s.cfg.IAM.CreateDevice(r.Context(), body.Account)
+func (h accessKeyHandler) addDevice(r *http.Request, body keyBody) (any, error) {
+	d, err := h.users.CreateDevice(r.Context(), body.Account)
 	return client.MFADevice{Serial: d.Serial, Account: d.Account, Seed: d.Seed}, err
 }
 
-func (s *Server) removeDevice(r *http.Request) (any, error) {
-	return OK{true}, s.cfg.IAM.RemoveDevice(r.Context(), r.PathValue("account"))
+func (h accessKeyHandler) removeDevice(r *http.Request) (any, error) {
+	return OK{true}, h.users.RemoveDevice(r.Context(), r.PathValue("account"))
 }

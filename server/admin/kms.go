@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -14,19 +13,25 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// kmsHandler serves KMS keys.
+type kmsHandler struct {
+	users *iam.Service
+	keys  *kms.Service
+}
+
 // describeKeys looks up the name and the aliases of each owner once.
-func (s *Server) describeKeys(ctx context.Context, keys ...kms.Key) ([]client.KMSKey, error) {
+func (h kmsHandler) describeKeys(ctx context.Context, keys ...kms.Key) ([]client.KMSKey, error) {
 	out, accounts, aliases := []client.KMSKey{}, map[string]string{}, map[string][]string{}
 	for _, k := range keys {
 		if _, known := accounts[k.Owner]; !known {
-			all, err := s.cfg.Keys.Aliases(ctx, k.Owner)
+			all, err := h.keys.Aliases(ctx, k.Owner)
 			if err != nil {
 				return nil, err
 			}
 			for _, a := range all {
 				aliases[a.Key] = append(aliases[a.Key], a.Name)
 			}
-			account, err := s.cfg.IAM.Find(ctx, k.Owner)
+			account, err := h.users.Find(ctx, k.Owner)
 			if accounts[k.Owner] = account.Name; err != nil && k.Owner != "" {
 				accounts[k.Owner] = iam.AccountID(k.Owner)
 			}
@@ -44,36 +49,30 @@ func (s *Server) describeKeys(ctx context.Context, keys ...kms.Key) ([]client.KM
 }
 
 // describeKey answers with a key, unless err says why not.
-func (s *Server) describeKey(ctx context.Context, k kms.Key, err error) (any, error) {
+func (h kmsHandler) describeKey(ctx context.Context, k kms.Key, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.describeKeys(ctx, k)
+	out, err := h.describeKeys(ctx, k)
 	if err != nil {
 		return nil, err
 	}
 	return out[0], nil
 }
 
-// keyOwner returns the canonical id of the account that the query names; of none, root's.
-func (s *Server) keyOwner(r *http.Request) (string, error) {
-	account, err := s.cfg.IAM.Find(r.Context(), cmp.Or(r.URL.Query().Get("account"), iam.RootAccount))
-	return account.CanonicalID, err
-}
-
-func (s *Server) masterKeys(r *http.Request) (_ any, err error) {
-	owner := ""
+func (h kmsHandler) masterKeys(r *http.Request) (_ any, err error) {
+	var owner iam.Account
 	if r.URL.Query().Get("account") != "" {
-		if owner, err = s.keyOwner(r); err != nil {
+		if owner, err = accountOfQuery(r, h.users); err != nil {
 			return nil, err
 		}
 	}
-	keys, err := s.cfg.Keys.Keys(r.Context(), owner)
+	keys, err := h.keys.Keys(r.Context(), owner.CanonicalID)
 	if err != nil {
 		return nil, err
 	}
 	keys = slices.DeleteFunc(keys, func(k kms.Key) bool { return recordingOf(r).check.mayListIn(k.Owner) != nil })
-	list, err := s.describeKeys(r.Context(), keys...)
+	list, err := h.describeKeys(r.Context(), keys...)
 	if err != nil {
 		return nil, err
 	}
@@ -85,34 +84,31 @@ func (s *Server) masterKeys(r *http.Request) (_ any, err error) {
 	return list, nil
 }
 
-func (s *Server) createMasterKey(r *http.Request) (any, error) {
-	var body client.CreateKMSKeyRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	owner, err := s.keyOwner(r)
+func (h kmsHandler) createMasterKey(r *http.Request, body client.CreateKMSKeyRequest) (any, error) {
+	owner, err := accountOfQuery(r, h.users)
 	if err != nil {
 		return nil, err
 	}
-	k, err := s.cfg.Keys.Create(r.Context(), kms.Spec{Owner: owner, Alias: body.Alias})
-	return s.describeKey(r.Context(), k, err)
+	k, err := h.keys.Create(r.Context(), kms.Spec{Owner: owner.CanonicalID, Alias: body.Alias})
+	return h.describeKey(r.Context(), k, err)
 }
 
 // masterKey returns the id of the key that the path names by id, alias or ARN.
-func (s *Server) masterKey(r *http.Request) (string, error) {
-	owner, err := s.keyOwner(r)
+func masterKey(r *http.Request, users *iam.Service, keys *kms.Service) (string, error) {
+	account, err := accountOfQuery(r, users)
 	if err != nil {
 		return "", err
 	}
+	owner := account.CanonicalID
 	if r.PathValue("key") == kms.Targets {
 		owner = ""
 	}
-	return s.cfg.Keys.Resolve(r.Context(), owner, r.PathValue("key"))
+	return keys.Resolve(r.Context(), owner, r.PathValue("key"))
 }
 
-func (s *Server) masterKeyAction(r *http.Request) (any, error) {
-	ctx, keys := r.Context(), s.cfg.Keys
-	id, err := s.masterKey(r)
+func (h kmsHandler) masterKeyAction(r *http.Request) (any, error) {
+	ctx, keys := r.Context(), h.keys
+	id, err := masterKey(r, h.users, h.keys)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +127,7 @@ func (s *Server) masterKeyAction(r *http.Request) (any, error) {
 	default:
 		err = unknownKeyAction(action)
 	}
-	return s.describeKey(ctx, k, err)
+	return h.describeKey(ctx, k, err)
 }
 
 func unknownKeyAction(action string) error {
@@ -146,15 +142,15 @@ func deletionDays(r *http.Request) (uint64, error) {
 	return days, nil
 }
 
-func (s *Server) deleteMasterKey(r *http.Request) (any, error) {
+func (h kmsHandler) deleteMasterKey(r *http.Request) (any, error) {
 	days, err := deletionDays(r)
 	if err != nil {
 		return nil, err
 	}
-	id, err := s.masterKey(r)
+	id, err := masterKey(r, h.users, h.keys)
 	if err != nil {
 		return nil, err
 	}
-	k, err := s.cfg.Keys.Delete(r.Context(), id, time.Duration(days)*24*time.Hour)
-	return s.describeKey(r.Context(), k, err)
+	k, err := h.keys.Delete(r.Context(), id, time.Duration(days)*24*time.Hour)
+	return h.describeKey(r.Context(), k, err)
 }

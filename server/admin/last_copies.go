@@ -26,10 +26,15 @@ const (
 	journalsAtOnce = 8
 )
 
+// journalChecker reads the journals of volumes.
+type journalChecker struct {
+	volumes *control.Service // nil until it has started
+}
+
 // lastCopyOf describes the acknowledged data that may be unreadable without nodes or disks that are
 // down. It returns "" if there is none.
-func (s *Server) lastCopyOf(ctx context.Context, n *node.Node, f *health.Facts, loss health.Loss) (string, error) {
-	journals, err := s.neededJournals(ctx, f)
+func (j journalChecker) lastCopyOf(ctx context.Context, n *node.Node, f *health.Facts, loss health.Loss) (string, error) {
+	journals, err := j.neededJournals(ctx, f)
 	if err != nil {
 		return "", err
 	}
@@ -42,12 +47,12 @@ func (s *Server) lastCopyOf(ctx context.Context, n *node.Node, f *health.Facts, 
 	case len(last.Journals) > 0:
 		return "the newest writes to " + health.List(last.Journals), nil
 	}
-	unserved, err := s.unservedVolumes(ctx, n, last.Unproven)
+	unserved, err := j.unservedVolumes(ctx, n, last.Unproven)
 	if err != nil {
 		return "", err
 	}
 	for _, id := range unserved {
-		why := checkJournal(ctx, s.block.Load().Service, n.Journals(), id, f.JournalDisks(loss))
+		why := checkJournal(ctx, j.volumes, n.Journals(), id, f.JournalDisks(loss))
 		if errors.Is(why, volume.ErrKeyNeeded) {
 			return "", &store.Error{
 				Op: "check volume", Kind: store.KindConflict, Resource: id.String(), Err: errors.New(why.Error()),
@@ -64,7 +69,7 @@ func (s *Server) lastCopyOf(ctx context.Context, n *node.Node, f *health.Facts, 
 
 // unservedVolumes returns those of the named volumes that no node has open. The others' owners have
 // the unflushed writes in memory, and report the blobs that lack shards.
-func (s *Server) unservedVolumes(ctx context.Context, n *node.Node, names []string) ([]catalog.VolumeID, error) {
+func (j journalChecker) unservedVolumes(ctx context.Context, n *node.Node, names []string) ([]catalog.VolumeID, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -75,7 +80,7 @@ func (s *Server) unservedVolumes(ctx context.Context, n *node.Node, names []stri
 		if err != nil {
 			return nil, err
 		}
-		owner, err := s.block.Load().JournalOwner(ctx, id)
+		owner, err := j.volumes.JournalOwner(ctx, id)
 		if store.Is(err, store.KindNotFound) {
 			continue
 		}

@@ -15,16 +15,15 @@ import (
 )
 
 // neededJournals reads where the volumes' journals are now. Unlike a status, it uses no earlier scan.
-func (s *Server) neededJournals(ctx context.Context, f *health.Facts) (health.VolumeJournals, error) {
+func (j journalChecker) neededJournals(ctx context.Context, f *health.Facts) (health.VolumeJournals, error) {
 	if f.Names["volumes"] == 0 {
 		return nil, nil
 	}
 	const op = "look up the volumes' journals"
-	v := s.block.Load()
-	if v == nil {
+	if j.volumes == nil {
 		return nil, &store.Error{Op: op, Kind: store.KindUnavailable, Err: errors.New("this process does not serve volumes yet"), Hint: "try again in a few seconds"}
 	}
-	journals, err := v.NeededJournals(ctx)
+	journals, err := j.volumes.NeededJournals(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", op, err)
 	}
@@ -33,9 +32,9 @@ func (s *Server) neededJournals(ctx context.Context, f *health.Facts) (health.Vo
 
 // checkJournals is the part of a restore check that no blob shows: the volumes whose journals cannot
 // be read, and those that went on without some writes.
-func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(CheckLine) error) error {
+func (j journalChecker) checkJournals(ctx context.Context, n *node.Node, send func(CheckLine) error) error {
 	f := health.Collect(ctx, n.Fabric(), n.Root())
-	journals, err := s.neededJournals(ctx, f)
+	journals, err := j.neededJournals(ctx, f)
 	if err != nil || f.Names["volumes"] == 0 {
 		return err
 	}
@@ -44,7 +43,7 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 	for _, volume := range unreadable {
 		line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: "too few replicas of its journal respond"})
 	}
-	checks, err := s.checkUnserved(ctx, n, f, journals)
+	checks, err := j.checkUnserved(ctx, n, f, journals)
 	if err != nil {
 		return err
 	}
@@ -57,7 +56,7 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 			line.Dangling = append(line.Dangling, backup.Dangling{In: volume, What: "its newest writes", Error: why})
 		}
 	}
-	_, line.Impaired, err = s.block.Load().UnreportedJournals(ctx, func(*control.Volume) bool { return true })
+	_, line.Impaired, err = j.volumes.UnreportedJournals(ctx, func(*control.Volume) bool { return true })
 	if err != nil || len(line.Dangling)+len(line.Impaired) == 0 {
 		return err
 	}
@@ -65,8 +64,8 @@ func (s *Server) checkJournals(ctx context.Context, n *node.Node, send func(Chec
 }
 
 // checkUnserved reads the unflushed writes of the volumes that no node has open.
-func (s *Server) checkUnserved(ctx context.Context, n *node.Node, f *health.Facts, journals health.VolumeJournals) (journalChecks, error) {
-	unserved, err := s.unservedVolumes(ctx, n, slices.Sorted(maps.Keys(journals)))
+func (j journalChecker) checkUnserved(ctx context.Context, n *node.Node, f *health.Facts, journals health.VolumeJournals) (journalChecks, error) {
+	unserved, err := j.unservedVolumes(ctx, n, slices.Sorted(maps.Keys(journals)))
 	if err != nil {
 		return journalChecks{}, err
 	}
@@ -74,5 +73,5 @@ func (s *Server) checkUnserved(ctx context.Context, n *node.Node, f *health.Fact
 	for _, id := range unserved {
 		names = append(names, id.String())
 	}
-	return unreadableWrites(ctx, s.block.Load().Service, n.Journals(), f, names), nil
+	return unreadableWrites(ctx, j.volumes, n.Journals(), f, names), nil
 }

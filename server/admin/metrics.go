@@ -13,17 +13,17 @@ import (
 
 // gatherer joins what the process's parts count, what the runtime counts, and
 // what a status says at the moment of the scrape.
-func (s *Server) gatherer() prometheus.Gatherer {
+func gatherer(process prometheus.Gatherer, survey surveyor, files fileService) prometheus.Gatherer {
 	own := prometheus.NewRegistry()
-	own.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &statusMetrics{s}, &fileMetrics{s})
-	if s.cfg.Gatherer == nil {
+	own.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &statusMetrics{survey}, &fileMetrics{files})
+	if process == nil {
 		return own
 	}
-	return prometheus.Gatherers{s.cfg.Gatherer, own}
+	return prometheus.Gatherers{process, own}
 }
 
 // statusMetrics turns a status into metrics. Nothing is kept between scrapes.
-type statusMetrics struct{ s *Server }
+type statusMetrics struct{ survey surveyor }
 
 var (
 	descUp        = prometheus.NewDesc("cairn_node_up", "1 while the node is up.", []string{"node", "zone"}, nil)
@@ -55,11 +55,11 @@ func (m *statusMetrics) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m *statusMetrics) Collect(ch chan<- prometheus.Metric) {
-	n, err := m.s.first()
+	n, err := m.survey.nodes.first()
 	if err != nil {
 		return // no node can be asked; the process's own metrics still tell
 	}
-	f := m.s.collect(context.Background(), n)
+	f := m.survey.collect(context.Background(), n)
 	st := health.Compute(f)
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)

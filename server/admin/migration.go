@@ -10,18 +10,24 @@ import (
 	"net/url"
 
 	"github.com/cairn-storage/cairn/account/api/iamapi"
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
+
+// migrationHandler imports users and objects.
+type migrationHandler struct {
+	users    *iam.Service
+	s3       *gateway.Server // nil: S3 is not served
+	entities *iamapi.API
+}
 
 // maxIAMImport bounds the body of an import, in bytes.
 const maxIAMImport = 32 << 20
 
-// ServeIAM lets the API import users.
-func (s *Server) ServeIAM(a *iamapi.API) { s.entities.Store(a) }
-
 // importIAM does not use readBody, which would put thousands of users into one audit record.
-func (s *Server) importIAM(r *http.Request) (any, error) {
+func (h migrationHandler) importIAM(r *http.Request) (any, error) {
 	var req client.ImportIAMRequest
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxIAMImport)) // to its end; see [confirmedBody]
 	if err != nil {
@@ -32,22 +38,21 @@ func (s *Server) importIAM(r *http.Request) (any, error) {
 	if err := d.Decode(&req); err != nil {
 		return nil, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: fmt.Errorf("JSON: %w", err)}
 	}
-	g, err := s.bucketGateway()
-	if err != nil {
-		return nil, err
+	if h.s3 == nil {
+		return nil, errNoS3
 	}
-	root, err := g.RootUser(r.Context(), req.Account)
+	root, err := h.s3.RootUser(r.Context(), req.Account)
 	if err != nil {
 		return nil, err
 	}
 	recordingOf(r).noteImport(root, &req)
-	return s.entities.Load().Import(r.Context(), root, &req)
+	return h.entities.Import(r.Context(), root, &req)
 }
 
 // sendS3 passes a request to the gateway. Its target is a parameter, because a ServeMux would
 // clean the path of a key such as "a//b".
-func (s *Server) sendS3(w http.ResponseWriter, r *http.Request) {
-	resp, err := s.forward(r)
+func (h migrationHandler) sendS3(w http.ResponseWriter, r *http.Request) {
+	resp, err := h.forward(r)
 	if err != nil {
 		writeError(w, err)
 		return
@@ -67,21 +72,20 @@ func (s *Server) sendS3(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) forward(r *http.Request) (*http.Response, error) {
+func (h migrationHandler) forward(r *http.Request) (*http.Response, error) {
 	query := r.URL.Query()
 	target, err := url.ParseRequestURI(query.Get("target"))
 	if err != nil {
 		return nil, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: err, Hint: "the target is a path such as /bucket/key"}
 	}
-	g, err := s.bucketGateway()
+	if h.s3 == nil {
+		return nil, errNoS3
+	}
+	root, err := h.s3.RootUser(r.Context(), query.Get("account"))
 	if err != nil {
 		return nil, err
 	}
-	root, err := g.RootUser(r.Context(), query.Get("account"))
-	if err != nil {
-		return nil, err
-	}
-	transport, err := s.forwarder(r, g, root)
+	transport, err := h.forwarder(r, root)
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (c *check) account(name string) (string, error) {
 	if err := c.reachNamed(name); err != nil {
 		return "", err
 	}
-	a, err := c.s.cfg.IAM.Find(c.ctx, cmp.Or(name, iam.RootAccount))
+	a, err := c.users.Find(c.ctx, cmp.Or(name, iam.RootAccount))
 	return a.CanonicalID, err
 }
 
@@ -89,9 +89,9 @@ func inAccount(more ...string) needs {
 }
 
 func (c *check) accountByNameOrNumber(name string) (iam.Account, error) {
-	account, err := c.s.cfg.IAM.Find(c.ctx, name)
+	account, err := c.users.Find(c.ctx, name)
 	if store.Is(err, store.KindNotFound) {
-		return c.s.cfg.IAM.AccountByID(c.ctx, name)
+		return c.users.AccountByID(c.ctx, name)
 	}
 	return account, err
 }
@@ -168,7 +168,7 @@ func (c *check) visibleKeys(keys []client.AccessKey) ([]client.AccessKey, error)
 	}
 	visible := []client.AccessKey{}
 	for _, k := range keys {
-		holder, err := c.s.cfg.IAM.KeyHolder(c.ctx, k.ID)
+		holder, err := c.users.KeyHolder(c.ctx, k.ID)
 		if store.Is(err, store.KindNotFound) { // deleted since it was listed
 			continue
 		}
@@ -205,7 +205,7 @@ func onImportedAccessKey(c *check) error {
 }
 
 func onAccessKey(c *check) error {
-	holder, err := c.s.cfg.IAM.KeyHolder(c.ctx, c.r.PathValue("id"))
+	holder, err := c.users.KeyHolder(c.ctx, c.r.PathValue("id"))
 	if err != nil {
 		return err
 	}

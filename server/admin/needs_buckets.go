@@ -61,7 +61,7 @@ func (noFacts) Document() ([]byte, error)             { return nil, nil }
 func (noFacts) Block() (iam.PublicAccessBlock, error) { return iam.PublicAccessBlock{}, nil }
 
 func (c *check) bucket(name string) (*bucket.Bucket, error) {
-	registry, err := c.s.bucketRegistry()
+	registry, err := c.nodes.bucketRegistry()
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func onBucket(more ...string) needs {
 
 func (c *check) mayListBuckets(owner string) error {
 	return c.decideS3(authz.Question{
-		Bucket: &bucket.Bucket{Owner: owner}, Action: "s3:ListAllMyBuckets", Resource: authz.AccountResource("ListBuckets", c.s.cfg.Region, owner, ""),
+		Bucket: &bucket.Bucket{Owner: owner}, Action: "s3:ListAllMyBuckets", Resource: authz.AccountResource("ListBuckets", c.region, owner, ""),
 	}, c.decide)
 }
 

@@ -38,7 +38,7 @@ func TestABucketsUserMustReachItsDirectory(t *testing.T) {
 
 	expose := func(p *iam.Principal, path string, id *uint32) error {
 		who := &iam.Identity{CanonicalID: "alice", Principal: p}
-		c := &check{s: &Server{}, r: &http.Request{}, ctx: ctx, call: &audit.Call{}, who: who, AdminAccess: iam.AdminAccess{Acting: who}}
+		c := &check{r: &http.Request{}, ctx: ctx, call: &audit.Call{}, who: who, AdminAccess: iam.AdminAccess{Acting: who}}
 		return c.onBucketUser(files, f, &client.CreateFilesystemBucketRequest{Path: path, UID: id, GID: id})
 	}
 	user := &iam.Principal{Type: iam.TypeUser}

@@ -17,10 +17,10 @@ import (
 // askEFS checks actions on a filesystem. accessPoint is the id of the one that they are limited to, or empty.
 func (c *check) askEFS(f *catalog.Filesystem, accessPoint string, actions ...string) error {
 	if c.who == nil {
-		c.call.Touch(f.ARN(c.s.cfg.Region), f.Owner)
+		c.call.Touch(f.ARN(c.region), f.Owner)
 		return nil
 	}
-	resource, err := guard.ResourceOf(f, c.s.cfg.Region)
+	resource, err := guard.ResourceOf(f, c.region)
 	if err != nil {
 		return err
 	}
@@ -44,12 +44,12 @@ func (c *check) askEFS(f *catalog.Filesystem, accessPoint string, actions ...str
 
 // filesystem returns the filesystem that the path names.
 func (c *check) filesystem() (*gateway.Files, *catalog.Filesystem, error) {
-	files, f, err := c.s.findFilesystem(c.r)
+	f, err := c.files.findFilesystem(c.r)
 	if err != nil {
 		return nil, nil, err
 	}
 	c.pin("fs", f.ID())
-	return files, f, nil
+	return c.files.Files, f, nil
 }
 
 func onFilesystem(more ...string) needs {
@@ -63,18 +63,18 @@ func onFilesystem(more ...string) needs {
 }
 
 func (c *check) mayListFilesystems(owner string) error {
-	return c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(c.s.cfg.Region, owner, "file-system/*"), Owner: owner})
+	return c.decide(iam.Request{Action: efs + "DescribeFileSystems", Resource: catalog.ARN(c.region, owner, "file-system/*"), Owner: owner})
 }
 
 func onFilesystemList(c *check) error {
 	c.listing = c.mayListFilesystems
-	return c.ask(iam.Request{Action: c.action, Resource: catalog.ARN(c.s.cfg.Region, c.who.CanonicalID, "file-system/*")})
+	return c.ask(iam.Request{Action: c.action, Resource: catalog.ARN(c.region, c.who.CanonicalID, "file-system/*")})
 }
 
 func (c *check) onFilesystemCreation(owner string, encrypted bool) error {
 	c.usesKeys = true
 	return c.ask(iam.Request{
-		Action: efs + "CreateFileSystem", Resource: catalog.ARN(c.s.cfg.Region, owner, "file-system/*"), Owner: owner,
+		Action: efs + "CreateFileSystem", Resource: catalog.ARN(c.region, owner, "file-system/*"), Owner: owner,
 		Keys: iam.Keys{}.Set(efs+"Encrypted", strconv.FormatBool(encrypted)),
 	})
 }
@@ -160,7 +160,7 @@ func (c *check) onContents(files *gateway.Files, f *catalog.Filesystem) error {
 	if c.who == nil {
 		return nil
 	}
-	resource, err := guard.ResourceOf(f, c.s.cfg.Region)
+	resource, err := guard.ResourceOf(f, c.region)
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func onNewShare(c *check) error {
 	if err != nil || body.From == nil {
 		return err
 	}
-	source, err := findInScope(c.r, files, body.From.Filesystem)
+	source, err := c.files.findInScope(c.r, body.From.Filesystem)
 	if err != nil {
 		return err
 	}
@@ -264,6 +264,6 @@ func onDeletedShare(c *check) error {
 			point = p
 		}
 	}
-	q := iam.Request{Action: c.action, Resource: f.AccessPointARN(c.s.cfg.Region, point.ID), Owner: f.Owner, Keys: iam.Keys{}.ResourceTags(catalog.TagMap(point.Tags))}
+	q := iam.Request{Action: c.action, Resource: f.AccessPointARN(c.region, point.ID), Owner: f.Owner, Keys: iam.Keys{}.ResourceTags(catalog.TagMap(point.Tags))}
 	return cmp.Or(c.ask(q), c.askEFS(f, point.ID, guard.ActionWrite, guard.ActionRoot))
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // onForwardedRequest checks only the account. S3 knows the request's actions and condition keys, and
-// applies the caller's policies to them; see [Server.forwarder].
+// applies the caller's policies to them; see [migrationHandler.forwarder].
 func onForwardedRequest(c *check) error {
 	owner, err := c.account(c.r.URL.Query().Get("account"))
 	if err != nil {
@@ -43,20 +43,20 @@ func forwardsRead(r *http.Request) bool {
 
 // forwarder returns the transport by which a call reaches S3 in the account of a root user. It acts as
 // that root user in another account than the caller's, and for an import, which S3 accepts from no one else.
-func (s *Server) forwarder(r *http.Request, g *gateway.Server, root *iam.Identity) (http.RoundTripper, error) {
+func (h migrationHandler) forwarder(r *http.Request, root *iam.Identity) (http.RoundTripper, error) {
 	c := recordingOf(r).check
 	if c.who == nil {
-		account, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
+		account, err := h.users.Find(r.Context(), iam.RootAccount)
 		if err != nil {
 			return nil, err
 		}
 		holder := *c.call.Caller
 		holder.Account = iam.AccountID(account.CanonicalID)
-		return g.Forward(root, gateway.Operator{Token: &holder, Route: r.Pattern}), nil
+		return h.s3.Forward(root, gateway.Operator{Token: &holder, Route: r.Pattern}), nil
 	}
 	operator := gateway.Operator{Who: c.Acting, Route: r.Pattern}
 	if c.foreign(root.CanonicalID) || r.Header.Get(wire.ImportHeader) != "" {
-		return g.Forward(root, operator), nil
+		return h.s3.Forward(root, operator), nil
 	}
-	return g.Forward(c.Acting, operator), nil
+	return h.s3.Forward(c.Acting, operator), nil
 }

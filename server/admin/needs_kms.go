@@ -27,7 +27,7 @@ func onNewKMSKey(c *check) error {
 	const action = "kms:CreateAlias"
 	c.further = append(c.further, action)
 	for _, resource := range []string{"alias/" + strings.TrimPrefix(body.Alias, "alias/"), "key/*"} {
-		if err := c.ask(iam.Request{Action: action, Resource: kms.ARN(c.s.cfg.Region, owner, resource), Owner: owner}); err != nil {
+		if err := c.ask(iam.Request{Action: action, Resource: kms.ARN(c.region, owner, resource), Owner: owner}); err != nil {
 			return err
 		}
 	}
@@ -39,11 +39,11 @@ func (c *check) kmsKey() (*kms.Key, error) {
 	if err := c.reachNamed(c.r.URL.Query().Get("account")); err != nil {
 		return nil, err
 	}
-	id, err := c.s.masterKey(c.r)
+	id, err := masterKey(c.r, c.users, c.keys)
 	if err != nil {
 		return nil, err
 	}
-	k, err := c.s.cfg.Keys.Get(c.ctx, id)
+	k, err := c.keys.Get(c.ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (c *check) kmsKey() (*kms.Key, error) {
 // keyRequest returns the question of an action on a key. keys may be nil.
 func (c *check) keyRequest(k *kms.Key, action string, keys iam.Keys) (iam.Request, error) {
 	if c.who == nil || k.Owner == "" { // the cluster's keys have no policy
-		return iam.Request{Action: action, Resource: k.ARN(c.s.cfg.Region), Owner: k.Owner, Keys: keys}, nil
+		return iam.Request{Action: action, Resource: k.ARN(c.region), Owner: k.Owner, Keys: keys}, nil
 	}
 	q, err := k.Request(kms.Use{Action: strings.TrimPrefix(action, "kms:"), Keys: keys}, c.who, c.origin)
 	if err != nil {

@@ -12,7 +12,7 @@ func onDisconnectedVolume(c *check) error {
 	if err != nil {
 		return err
 	}
-	region := c.s.cfg.Region
+	region := c.region
 	if err := c.askEC2(actionDetach, permit.Volume(region, v)); err != nil {
 		return err
 	}

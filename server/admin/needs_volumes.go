@@ -18,17 +18,17 @@ func (c *check) askEC2(action string, r permit.Resource) error {
 
 // demands returns the checks that EC2 makes too, for the request's action.
 func (c *check) demands() permit.Demands {
-	return permit.Demands{Region: c.s.cfg.Region, Action: c.action, Ask: c.askEC2}
+	return permit.Demands{Region: c.region, Action: c.action, Ask: c.askEC2}
 }
 
 // mayListEC2 decides an action that has no resource, in the account of a canonical id.
 func (c *check) mayListEC2(action, owner string) error {
-	return c.decide(permit.Account(c.s.cfg.Region, owner).Request(action, c.who))
+	return c.decide(permit.Account(c.region, owner).Request(action, c.who))
 }
 
 func onEC2Account(c *check) error {
 	c.listing = func(owner string) error { return c.mayListEC2(c.action, owner) }
-	return c.askEC2(c.action, permit.Account(c.s.cfg.Region, c.who.CanonicalID))
+	return c.askEC2(c.action, permit.Account(c.region, c.who.CanonicalID))
 }
 
 // onCertificate is never implied: a certificate stands for the caller itself.
@@ -42,7 +42,7 @@ func onCertificate(c *check) error {
 
 // volume returns the volume that the path names.
 func (c *check) volume() (*control.Volume, error) {
-	_, v, err := c.s.findVolume(c.r)
+	v, err := c.volumes.findVolume(c.r)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func onVolume(more ...string) needs {
 		if err != nil {
 			return err
 		}
-		return c.each(more, func(action string) error { return c.askEC2(action, permit.Volume(c.s.cfg.Region, v)) })
+		return c.each(more, func(action string) error { return c.askEC2(action, permit.Volume(c.region, v)) })
 	}
 }
 
@@ -67,7 +67,7 @@ func onDeletedVolume(c *check) error {
 	if err != nil {
 		return err
 	}
-	region := c.s.cfg.Region
+	region := c.region
 	err = c.askEC2(c.action, permit.Volume(region, v))
 	if err != nil || c.r.URL.Query().Get("force") != "true" {
 		return err
@@ -97,7 +97,11 @@ func onNewVolume(c *check) error {
 	if err := c.body(&body); err != nil {
 		return err
 	}
-	volumes, x, err := c.s.volumeToCreate(c.r, &body)
+	volumes, err := c.volumes.get()
+	if err != nil {
+		return err
+	}
+	x, err := volumeToCreate(c.r, volumes, c.users, &body)
 	if err != nil {
 		return err
 	}
@@ -127,7 +131,7 @@ func (c *check) onVolumeID(volumes *control.Service, id catalog.VolumeID) error 
 	if err != nil {
 		return err
 	}
-	return c.askEC2(c.action, permit.Volume(c.s.cfg.Region, v))
+	return c.askEC2(c.action, permit.Volume(c.region, v))
 }
 
 func onNewSnapshot(c *check) error {
@@ -147,7 +151,7 @@ func onNewSnapshot(c *check) error {
 }
 
 func (c *check) onSnapshotID(id catalog.SnapshotID) error {
-	volumes, err := c.s.volumes()
+	volumes, err := c.volumes.get()
 	if err != nil {
 		return err
 	}
@@ -155,11 +159,11 @@ func (c *check) onSnapshotID(id catalog.SnapshotID) error {
 	if err != nil {
 		return err
 	}
-	return c.askEC2(c.action, permit.Snapshot(c.s.cfg.Region, x))
+	return c.askEC2(c.action, permit.Snapshot(c.region, x))
 }
 
 func onSnapshot(c *check) error {
-	_, id, err := c.s.findSnapshot(c.r)
+	id, err := c.volumes.findSnapshot(c.r)
 	if err != nil {
 		return err
 	}
@@ -196,14 +200,14 @@ func onStartedSnapshot(c *check) error {
 	}
 	c.usesKeys = true
 	keys := iam.Keys{}.Set("ebs:volumesize", strconv.FormatUint(uint64(body.SizeGiB), 10)).Set("ebs:description", body.Description)
-	return c.demands().Create(permit.NewSnapshot(c.s.cfg.Region, owner, body.SizeGiB).With(keys), tagList(body.Tags))
+	return c.demands().Create(permit.NewSnapshot(c.region, owner, body.SizeGiB).With(keys), tagList(body.Tags))
 }
 
 // onEveryVolume is for rules that the cluster applies to the volumes and snapshots of every
 // account. Any of them may get the tag that a rule selects.
 func onEveryVolume(actions ...string) needs {
 	return func(c *check) error {
-		region := c.s.cfg.Region
+		region := c.region
 		return c.each(actions, func(action string) error {
 			arns := []string{"arn:aws:ec2:" + region + ":*:volume/*"}
 			if action != "ec2:DeleteVolume" {

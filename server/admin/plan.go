@@ -5,32 +5,24 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/data"
-	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/topology"
 )
 
-// currentFacts are facts with all that the root has committed: an old map could call a
-// disk empty that has been given shards again.
-func (s *Server) currentFacts(r *http.Request) (*health.Facts, *node.Node, error) {
-	n, err := s.first()
-	if err != nil {
-		return nil, nil, err
-	}
-	if err := n.Root().Sync(r.Context()); err != nil {
-		return nil, nil, err
-	}
-	return health.Collect(r.Context(), n.Fabric(), n.Root()), n, nil
+// topologyHandler plans and makes changes to the set of nodes.
+type topologyHandler struct {
+	nodes    localNodes
+	survey   surveyor
+	journals journalChecker
 }
 
-func (s *Server) plan(apply bool) func(*http.Request) (any, error) {
+func (h topologyHandler) plan(apply bool) func(*http.Request) (any, error) {
 	return func(r *http.Request) (any, error) {
 		var change topology.Change
 		if err := readBody(r, &change); err != nil {
 			return nil, err
 		}
-		f, n, err := s.currentFacts(r)
+		f, n, err := h.nodes.currentFacts(r)
 		if err != nil {
 			return nil, err
 		}
@@ -45,9 +37,9 @@ func (s *Server) plan(apply bool) func(*http.Request) (any, error) {
 	}
 }
 
-func (s *Server) reencode(apply bool) func(*http.Request) (any, error) {
+func (h topologyHandler) reencode(apply bool) func(*http.Request) (any, error) {
 	return func(r *http.Request) (any, error) {
-		f, n, err := s.currentFacts(r)
+		f, n, err := h.nodes.currentFacts(r)
 		if err != nil {
 			return nil, err
 		}
@@ -59,20 +51,19 @@ func (s *Server) reencode(apply bool) func(*http.Request) (any, error) {
 	}
 }
 
-func (s *Server) planProgress(r *http.Request) (any, error) {
-	f, _, err := s.currentFacts(r)
+func (h topologyHandler) planProgress(r *http.Request) (any, error) {
+	f, _, err := h.nodes.currentFacts(r)
 	if err != nil {
 		return nil, err
 	}
-	return topology.Follow(f, s.journals(r.Context())), nil
+	return topology.Follow(f, h.journals.onDisks(r.Context())), nil
 }
 
-func (s *Server) journals(ctx context.Context) topology.Journals {
+func (j journalChecker) onDisks(ctx context.Context) topology.Journals {
 	return func(disks []uint32) ([]string, error) {
-		v := s.block.Load()
-		if v == nil {
+		if j.volumes == nil {
 			return nil, errors.New("this process does not serve volumes yet")
 		}
-		return v.JournalsOn(ctx, disks)
+		return j.volumes.JournalsOn(ctx, disks)
 	}
 }

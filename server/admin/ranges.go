@@ -18,6 +18,12 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// rangeHandler lists, splits, merges and moves metadata ranges.
+type rangeHandler struct {
+	nodes localNodes
+	files fileService
+}
+
 // rangePrefixes begin the names of namespaces that are not buckets.
 var rangePrefixes = map[store.Kind]string{store.KindFile: "fs:", store.KindBlock: "volume:", store.KindTable: "table:"}
 
@@ -49,8 +55,8 @@ func findNamespace(ctx context.Context, n *node.Node, name string) (store.NS, er
 	return store.MakeNS(kind, entry.ID), err
 }
 
-func (s *Server) listRanges(r *http.Request) (any, error) {
-	n, err := s.firstReady()
+func (h rangeHandler) listRanges(r *http.Request) (any, error) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +70,7 @@ func (s *Server) listRanges(r *http.Request) (any, error) {
 	}
 	list := describeRanges(r.Context(), n, namespaces...)
 	if r.URL.Query().Get("directories") == "true" {
-		s.nameDirectories(r.Context(), list.Ranges)
+		h.nameDirectories(r.Context(), list.Ranges)
 	}
 	return list, nil
 }
@@ -82,12 +88,8 @@ func describeRanges(ctx context.Context, n *node.Node, namespaces ...store.NS) c
 }
 
 // changeRange serves a change, and answers with the ranges of its namespace.
-func (s *Server) changeRange(r *http.Request) (any, error) {
-	var req client.RangeRequest
-	if err := readBody(r, &req); err != nil {
-		return nil, err
-	}
-	n, err := s.firstReady()
+func (h rangeHandler) changeRange(r *http.Request, req client.RangeRequest) (any, error) {
+	n, err := h.nodes.firstReady()
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +112,7 @@ func (s *Server) changeRange(r *http.Request) (any, error) {
 	}
 	keys := [][]byte{[]byte(req.Key)}
 	if ns.Kind() == store.KindFile {
-		if keys, err = s.fileKeys(r.Context(), req.Name, req.Key, path.Base(r.URL.Path) == "split"); err != nil {
+		if keys, err = h.fileKeys(r.Context(), req.Name, req.Key, path.Base(r.URL.Path) == "split"); err != nil {
 			return nil, err
 		}
 	}

@@ -23,18 +23,14 @@ func showKey(ns store.NS, key []byte) string {
 
 // fileKeys returns the keys at which a request changes a filesystem's ranges. A path stands for the first key of its
 // directory's region. A split by path also cuts at the region's end.
-func (s *Server) fileKeys(ctx context.Context, name, key string, split bool) ([][]byte, error) {
-	files, err := s.filesystems()
-	if err != nil {
-		return nil, err
-	}
-	f, err := files.Find(ctx, strings.TrimPrefix(name, rangePrefixes[store.KindFile]))
+func (h rangeHandler) fileKeys(ctx context.Context, name, key string, split bool) ([][]byte, error) {
+	f, err := h.files.named(ctx, strings.TrimPrefix(name, rangePrefixes[store.KindFile]))
 	if err != nil {
 		return nil, err
 	}
 	var start, end machine.Ino
 	if _, bad := fmt.Sscanf(key, "%016x", &start); bad != nil || hex.EncodeToString(start.Key()) != key {
-		if start, end, err = files.RegionOf(ctx, f, key); err != nil {
+		if start, end, err = h.files.RegionOf(ctx, f, key); err != nil {
 			return nil, err
 		}
 	}
@@ -45,14 +41,14 @@ func (s *Server) fileKeys(ctx context.Context, name, key string, split bool) ([]
 	if end != 0 {
 		keys = append(keys, end.Key())
 	}
-	return keys, files.CheckSplit(ctx, f, start)
+	return keys, h.files.CheckSplit(ctx, f, start)
 }
 
 // directoriesTimeout bounds the search for directory names. Ranges must be listed also while a group has no quorum.
 const directoriesTimeout = 5 * time.Second
 
 // nameDirectories fills in the directories of the filesystems that are split. The ranges are in order.
-func (s *Server) nameDirectories(ctx context.Context, ranges []client.Range) {
+func (h rangeHandler) nameDirectories(ctx context.Context, ranges []client.Range) {
 	ctx, cancel := context.WithTimeout(ctx, directoriesTimeout)
 	defer cancel()
 	for len(ranges) > 0 {
@@ -62,13 +58,13 @@ func (s *Server) nameDirectories(ctx context.Context, ranges []client.Range) {
 		}
 		name, isFilesystem := strings.CutPrefix(ranges[0].Name, rangePrefixes[store.KindFile])
 		if isFilesystem && count > 1 {
-			s.nameDirectoriesOf(ctx, name, ranges[:count])
+			h.nameDirectoriesOf(ctx, name, ranges[:count])
 		}
 		ranges = ranges[count:]
 	}
 }
 
-func (s *Server) nameDirectoriesOf(ctx context.Context, filesystem string, ranges []client.Range) {
+func (h rangeHandler) nameDirectoriesOf(ctx context.Context, filesystem string, ranges []client.Range) {
 	rangeOf := func(n machine.Ino) *client.Range {
 		key := hex.EncodeToString(n.Key())
 		i := 0
@@ -78,7 +74,7 @@ func (s *Server) nameDirectoriesOf(ctx context.Context, filesystem string, range
 		return &ranges[i]
 	}
 	rangeOf(machine.Root).Directories = []string{"/"}
-	err := s.eachTopDirectory(ctx, filesystem, func(path string, dir, parent machine.Ino) {
+	err := h.eachTopDirectory(ctx, filesystem, func(path string, dir, parent machine.Ino) {
 		if r := rangeOf(dir); r != rangeOf(parent) {
 			r.Directories = append(r.Directories, path)
 		}
@@ -89,14 +85,10 @@ func (s *Server) nameDirectoriesOf(ctx context.Context, filesystem string, range
 	}
 }
 
-func (s *Server) eachTopDirectory(ctx context.Context, filesystem string, visit func(path string, dir, parent machine.Ino)) error {
-	files, err := s.filesystems()
+func (h rangeHandler) eachTopDirectory(ctx context.Context, filesystem string, visit func(path string, dir, parent machine.Ino)) error {
+	f, err := h.files.named(ctx, filesystem)
 	if err != nil {
 		return err
 	}
-	f, err := files.Find(ctx, filesystem)
-	if err != nil {
-		return err
-	}
-	return files.EachTopDirectory(ctx, f, visit)
+	return h.files.EachTopDirectory(ctx, f, visit)
 }

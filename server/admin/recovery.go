@@ -11,13 +11,13 @@ import (
 )
 
 // recovery serves a step of package recovery, which needs no quorum.
-func (s *Server) recovery(step func(recovery.Cluster, context.Context, recovery.Request) (*recovery.Plan, error)) func(*http.Request) (any, error) {
+func (h topologyHandler) recovery(step func(recovery.Cluster, context.Context, recovery.Request) (*recovery.Plan, error)) func(*http.Request) (any, error) {
 	return func(r *http.Request) (any, error) {
 		var req recovery.Request
 		if err := readBody(r, &req); err != nil {
 			return nil, err
 		}
-		n, err := s.first()
+		n, err := h.nodes.first()
 		if err != nil {
 			return nil, err
 		}
@@ -25,17 +25,17 @@ func (s *Server) recovery(step func(recovery.Cluster, context.Context, recovery.
 	}
 }
 
-func (s *Server) removeNode(r *http.Request) (any, error) {
-	f, n, err := s.currentFacts(r)
+func (h topologyHandler) removeNode(r *http.Request) (any, error) {
+	f, n, err := h.nodes.currentFacts(r)
 	if err != nil {
 		return nil, err
 	}
 	name := r.PathValue("name")
-	id, err := topology.CheckRemoval(f, name, s.journals(r.Context()))
+	id, err := topology.CheckRemoval(f, name, h.journals.onDisks(r.Context()))
 	if err != nil {
 		return nil, err
 	}
-	last, err := s.lastCopyOf(r.Context(), n, f, health.Loss{Nodes: []uint32{id}})
+	last, err := h.journals.lastCopyOf(r.Context(), n, f, health.Loss{Nodes: []uint32{id}})
 	if err != nil {
 		return nil, err
 	}
@@ -45,12 +45,8 @@ func (s *Server) removeNode(r *http.Request) (any, error) {
 	return client.NodeAction{Action: "remove", Nodes: []string{name}}, n.Root().RemoveNodes(r.Context(), []uint32{id})
 }
 
-func (s *Server) planOutage(r *http.Request) (any, error) {
-	var req client.OutageRequest
-	if err := readBody(r, &req); err != nil {
-		return nil, err
-	}
-	f, err := s.facts(r)
+func (h topologyHandler) planOutage(r *http.Request, req client.OutageRequest) (any, error) {
+	f, err := h.survey.facts(r)
 	if err != nil {
 		return nil, err
 	}

@@ -26,28 +26,20 @@ func reservationsOf(r *machine.Reservations) client.Reservations {
 	return out
 }
 
-func (s *Server) reservations(r *http.Request) (any, error) {
-	_, v, err := s.findVolume(r)
-	if err != nil {
-		return nil, err
-	}
+func (h volumeHandler) reservations(_ *http.Request, v *control.Volume) (any, error) {
 	return reservationsOf(&v.Reservations), nil
 }
 
-func (s *Server) reserve(r *http.Request) (any, error) {
-	var body client.ReservationRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
+func (h volumeHandler) reserve(r *http.Request, body client.ReservationRequest) (any, error) {
 	x, err := parseReservation(body)
 	if err != nil {
 		return nil, err
 	}
-	c, v, err := s.findVolume(r)
+	v, err := h.volumes.findVolume(r)
 	if err != nil {
 		return nil, err
 	}
-	now, err := c.Reserve(r.Context(), control.Operator, v.ID, x)
+	now, err := h.volumes.Reserve(r.Context(), control.Operator, v.ID, x)
 	if err != nil {
 		return nil, err
 	}

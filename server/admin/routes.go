@@ -14,148 +14,46 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// routes is the API. Each route needs an entry in [permissions].
-func (s *Server) routes() *http.ServeMux {
-	m := authorizingMux{http.NewServeMux(), s}
-	m.HandleFunc("GET /v1/status", answer(s.status))
-	m.HandleFunc("GET /v1/status/recent", answer(s.recentStatus))
-	m.HandleFunc("GET /v1/nodes", answer(s.nodes))
-	m.HandleFunc("GET /v1/doctor", answer(s.doctor))
-	m.HandleFunc("GET /v1/census", answer(s.census))
-	m.HandleFunc("GET /v1/scrub", answer(s.scrubs))
-	m.HandleFunc("GET /v1/scrub/metadata", answer(s.metadataScrubs))
-	m.HandleFunc("POST /v1/scrub", answer(s.setScrubSpeed))
-	m.HandleFunc("GET /v1/plan", answer(s.planProgress))
-	m.HandleFunc("POST /v1/plan", answer(s.plan(false)))
-	m.HandleFunc("POST /v1/apply", answer(s.plan(true)))
-	m.HandleFunc("POST /v1/plan/reencode", answer(s.reencode(false)))
-	m.HandleFunc("POST /v1/apply/reencode", answer(s.reencode(true)))
-	m.HandleFunc("POST /v1/plan/outage", answer(s.planOutage))
-	m.HandleFunc("POST /v1/plan/recover", answer(s.recovery(recovery.Cluster.Plan)))
-	m.HandleFunc("POST /v1/recover", answer(s.recovery(recovery.Cluster.Recover)))
-	m.HandleFunc("DELETE /v1/nodes/{name}", answer(s.removeNode))
-	m.HandleFunc("GET /v1/nodes/{name}/ok-to-stop", answer(s.okToStop))
-	m.HandleFunc("GET /v1/ranges", answer(s.listRangesInScope))
-	m.HandleFunc("POST /v1/ranges/split", answer(s.changeRange))
-	m.HandleFunc("POST /v1/ranges/merge", answer(s.changeRange))
-	m.HandleFunc("POST /v1/ranges/move", answer(s.changeRange))
-	m.HandleFunc("GET /v1/upgrade", answer(s.upgradeStatus))
-	m.HandleFunc("POST /v1/upgrade/finalize", answer(s.finalizeUpgrade))
-	m.HandleFunc("GET /v1/durability", answer(s.durability))
-	m.HandleFunc("GET /v1/usage", answer(s.usage))
-	m.HandleFunc("GET /v1/load", answer(s.load))
-	m.HandleFunc("GET /v1/history", answer(s.history))
-	m.HandleFunc("GET /v1/trace", answer(s.trace))
-	m.HandleFunc("GET /v1/nodes/{name}/diagnostics", answer(s.diagnostics))
-	m.HandleFunc("GET /v1/buckets", answer(s.describeBuckets))
-	m.HandleFunc("POST /v1/buckets", answer(s.createBucket))
-	m.HandleFunc("DELETE /v1/buckets/{bucket}", answer(s.deleteBucket))
-	m.HandleFunc("GET /v1/usage/buckets", answer(s.measurableBuckets))
-	m.HandleFunc("GET /v1/usage/buckets/{bucket}", answer(s.bucketUsage))
-	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(s.nodeAction))
-	m.HandleFunc("POST /v1/disks", answer(s.addDisk))
-	m.HandleFunc("POST /v1/disks/replace", answer(s.replaceDisk))
-	m.HandleFunc("POST /v1/disks/reopen", answer(s.reopenDisk))
-	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(s.zoneAction))
-	m.HandleFunc("POST /v1/backup", s.backUp)
-	m.HandleFunc("POST /v1/backup/stored", answer(s.backupStored))
-	m.HandleFunc("POST /v1/restore/check", s.checkRestore)
-	m.HandleFunc("POST /v1/restore/accept", answer(s.acceptRestore))
-	m.HandleFunc("POST /v1/token", answer(s.invite))
-	m.HandleFunc("POST /v1/token/revoke", answer(s.revokeTokens))
-	m.HandleFunc("POST /v1/metrics-token", answer(s.metricsToken))
-	m.HandleFunc("GET /v1/ca", answer(s.showCA))
-	m.HandleFunc("POST /v1/ca/rotate", answer(s.rotateCA))
-	m.HandleFunc("GET /v1/bucket-keys", answer(s.bucketKeys))
-	m.HandleFunc("POST /v1/bucket-keys/rewrap", answer(s.rewrapInScope))
-	m.HandleFunc("POST /v1/bucket-keys/{bucket}/{action}", answer(s.bucketKeyAction))
-	m.HandleFunc("GET /v1/bucket-signers/{bucket}", answer(s.signers))
-	m.HandleFunc("POST /v1/bucket-signers/{bucket}", answer(s.addSigner))
-	m.HandleFunc("DELETE /v1/bucket-signers/{bucket}/{id}", answer(s.removeSigner))
-	m.HandleFunc("GET /v1/buckets/{bucket}/replication", answer(s.bucketReplication))
-	m.HandleFunc("POST /v1/buckets/{bucket}/replication/retry", answer(s.retryReplication))
-	m.HandleFunc("GET /v1/iam/accounts", answer(s.accounts))
-	m.HandleFunc("POST /v1/iam/accounts", answer(s.addAccount))
-	m.HandleFunc("DELETE /v1/iam/accounts/{name}", answer(s.removeAccount))
-	m.HandleFunc("GET /v1/iam/accounts/{name}/quota", answer(s.quota))
-	m.HandleFunc("PATCH /v1/iam/accounts/{name}/quota", answer(s.changeQuota))
-	m.HandleFunc("GET /v1/iam/accounts/{name}/usage", answer(s.accountUsage))
-	m.HandleFunc("GET /v1/iam/keys", answer(s.keys))
-	m.HandleFunc("POST /v1/iam/keys", answer(s.addKey))
-	m.HandleFunc("POST /v1/iam/keys/import", answer(s.importKey))
-	m.HandleFunc("DELETE /v1/iam/keys/{id}", answer(s.removeKey))
-	m.HandleFunc("POST /v1/iam/import", answer(s.importIAM))
-	m.HandleFunc("POST /v1/s3", s.sendS3)
-	m.HandleFunc("GET /v1/iam/findings", s.ofAnalyzer(findings))
-	m.HandleFunc("POST /v1/iam/explain", s.ofAnalyzer(explain))
-	m.HandleFunc("POST /v1/iam/mfa", answer(s.addDevice))
-	m.HandleFunc("DELETE /v1/iam/mfa/{account}", answer(s.removeDevice))
-	m.HandleFunc("GET /v1/keys", answer(s.masterKeys))
-	m.HandleFunc("POST /v1/keys", answer(s.createMasterKey))
-	m.HandleFunc("POST /v1/keys/{key}/{action}", answer(s.masterKeyAction))
-	m.HandleFunc("DELETE /v1/keys/{key}", answer(s.deleteMasterKey))
-	m.HandleFunc("GET /v1/audit", answer(s.searchAudit))
-	m.HandleFunc("GET /v1/targets", answer(s.listTargets))
-	m.HandleFunc("POST /v1/targets", answer(s.addTarget))
-	m.HandleFunc("POST /v1/targets/{name}/test", answer(s.testTarget))
-	m.HandleFunc("DELETE /v1/targets/{name}", answer(s.removeTarget))
-	m.HandleFunc("GET /v1/buckets/{bucket}/lifecycle", s.ofLifecycle(lifecycleStatus))
-	m.HandleFunc("POST /v1/buckets/{bucket}/lifecycle/run", s.ofLifecycle(runLifecycle))
-	m.HandleFunc("POST /v1/buckets/{bucket}/lifecycle/preview", s.ofLifecycle(previewLifecycle))
-	m.HandleFunc("GET /v1/volumes", answer(s.listVolumes))
-	m.HandleFunc("POST /v1/volumes", answer(s.createVolume))
-	m.HandleFunc("GET /v1/volumes/{volume}", answer(s.showVolume))
-	m.HandleFunc("PATCH /v1/volumes/{volume}", answer(s.modifyVolume))
-	m.HandleFunc("DELETE /v1/volumes/{volume}", answer(s.deleteVolume))
-	m.HandleFunc("POST /v1/volumes/{volume}/restore", answer(s.restoreVolume))
-	m.HandleFunc("POST /v1/volumes/{volume}/revert", answer(s.revertVolume))
-	m.HandleFunc("POST /v1/volumes/{volume}/disconnect", answer(s.disconnectVolume))
-	m.HandleFunc("POST /v1/volumes/{volume}/snapshots", answer(s.takeSnapshot))
-	m.HandleFunc("GET /v1/volumes/{volume}/reservations", answer(s.reservations))
-	m.HandleFunc("POST /v1/volumes/{volume}/reservations", answer(s.reserve))
-	m.HandleFunc("GET /v1/volumes/{volume}/content", answer(s.volumeContent))
-	m.HandleFunc("POST /v1/volume-certificates", answer(s.issueVolumeCertificate))
-	m.HandleFunc("GET /v1/files/{fs}/shares", answer(s.listShares))
-	m.HandleFunc("POST /v1/files/{fs}/shares", answer(s.createShare))
-	m.HandleFunc("DELETE /v1/files/{fs}/shares/{share}", answer(s.deleteShare))
-	m.HandleFunc("GET /v1/files", answer(s.listFilesystems))
-	m.HandleFunc("POST /v1/files", answer(s.createFilesystem))
-	m.HandleFunc("GET /v1/files/{fs}", answer(s.showFilesystem))
-	m.HandleFunc("DELETE /v1/files/{fs}", answer(s.deleteFilesystem))
-	m.HandleFunc("GET /v1/files/{fs}/sessions", answer(s.filesystemSessions))
-	m.HandleFunc("GET /v1/files/{fs}/space", answer(s.filesystemSpace))
-	m.HandleFunc("GET /v1/files/{fs}/directories", answer(s.filesystemDirectories))
-	m.HandleFunc("GET /v1/files/{fs}/users", answer(s.filesystemUsers))
-	m.HandleFunc("PATCH /v1/files/{fs}/limits", answer(s.limitFilesystem))
-	m.HandleFunc("PATCH /v1/files/{fs}", answer(s.changeFilesystem))
-	m.HandleFunc("GET /v1/files/{fs}/trash", answer(s.filesystemTrash))
-	m.HandleFunc("DELETE /v1/files/{fs}/trash", answer(s.emptyFilesystemTrash))
-	m.HandleFunc("POST /v1/files/{fs}/restore", answer(s.restoreFile))
-	m.HandleFunc("GET /v1/files/{fs}/buckets", answer(s.filesystemBuckets))
-	m.HandleFunc("POST /v1/files/{fs}/buckets", answer(s.exposeFilesystem))
-	m.HandleFunc("DELETE /v1/files/{fs}/buckets/{bucket}", answer(s.unexposeFilesystem))
-	m.HandleFunc("POST /v1/files/{fs}/replication", answer(s.replicateFilesystem))
-	m.HandleFunc("DELETE /v1/files/{fs}/replication", answer(s.endReplication))
-	m.HandleFunc("GET /v1/files/{fs}/snapshots", answer(s.listFilesystemSnapshots))
-	m.HandleFunc("POST /v1/files/{fs}/snapshots", answer(s.takeFilesystemSnapshot))
-	m.HandleFunc("DELETE /v1/files/{fs}/snapshots/{snapshot}", answer(s.deleteFilesystemSnapshot))
-	m.HandleFunc("GET /v1/snapshots", answer(s.listSnapshots))
-	m.HandleFunc("POST /v1/snapshots", answer(s.startSnapshot))
-	m.HandleFunc("POST /v1/snapshots/{id}/complete", answer(s.completeSnapshot))
-	m.HandleFunc("GET /v1/snapshots/{id}/blocks", answer(s.snapshotBlocks))
-	m.HandleFunc("GET /v1/snapshots/{id}/chunks/{chunk}", s.readChunk)
-	m.HandleFunc("PUT /v1/snapshots/{id}/chunks/{chunk}", answer(s.putChunk))
-	m.HandleFunc("DELETE /v1/snapshots/{id}", answer(s.deleteSnapshot))
-	m.HandleFunc("POST /v1/snapshots/{id}/restore", answer(s.restoreSnapshot))
-	m.HandleFunc("GET /v1/schedules", answer(s.schedules))
-	m.HandleFunc("POST /v1/schedules", answer(s.addSchedule))
-	m.HandleFunc("DELETE /v1/schedules/{name}", answer(s.removeSchedule))
-	m.HandleFunc("GET /v1/retentions", answer(s.retentions))
-	m.HandleFunc("POST /v1/retentions", answer(s.addRetention))
-	m.HandleFunc("DELETE /v1/retentions/{name}", answer(s.removeRetention))
+// routes makes the API for the services that are running. Each route needs an entry in [permissions].
+func (s *Server) routes(running Services) *http.ServeMux {
+	cfg := &s.cfg
+	dev := cfg.Cell != nil
+	nodes := localNodes(cfg.Nodes)
+	volumes := volumeService{running.Volumes}
+	files := fileService{running.Files}
+	journals := journalChecker{running.Volumes}
+	survey := surveyor{nodes, running.Volumes, &s.cache}
+	m := authorizingMux{mux: http.NewServeMux(), resources: resources{cfg.Region, nodes, cfg.IAM, cfg.Keys, volumes, files}}
+	withVolumes := m.onlyIf(running.Volumes != nil, errNoVolumes)
+
+	statusHandler{nodes, survey}.register(m)
+	activityHandler{cfg.IAM, cfg.Inspector, running.Metrics}.register(m)
+	scrubHandler{nodes, survey}.register(m)
+	topologyHandler{nodes, survey, journals}.register(m)
+	diskHandler{nodes, journals, dev}.register(m)
+	devHandler{cfg.Cell}.register(m)
+	rangeHandler{nodes, files}.register(m)
+	upgradeHandler{nodes, files}.register(m)
+	backupHandler{nodes, cfg.Keys, cfg.BucketKeys, journals}.register(m)
+	credentialHandler{nodes, files, dev}.register(m)
+	accountHandler{nodes, cfg.IAM, cfg.Keys, volumes, files}.register(m)
+	accessKeyHandler{cfg.IAM}.register(m)
+	analyzerHandler{running.Analyzer}.register(m.onlyIf(running.Analyzer != nil, errNoAnalyzer))
+	auditHandler{cfg.IAM, running.Audit}.register(m)
+	kmsHandler{cfg.IAM, cfg.Keys}.register(m)
+	targetHandler{cfg.IAM, cfg.Targets, cfg.Probe}.register(m)
+	migrationHandler{cfg.IAM, running.S3, running.Entities}.register(m)
+	bucketHandler{nodes, cfg.IAM, cfg.Day, running.S3}.register(m)
+	bucketKeyHandler{nodes, cfg.Keys, cfg.BucketKeys, cfg.RootKeys}.register(m)
+	signerHandler{cfg.BucketKeys}.register(m)
+	lifecycleHandler{running.Lifecycle}.register(m.onlyIf(running.Lifecycle != nil, errNoS3))
+	volumeHandler{nodes, cfg.IAM, volumes, running.NBD, running.SecuredNBD, s.tokenKeys}.register(withVolumes)
+	snapshotHandler{cfg.IAM, volumes}.register(withVolumes)
+	ruleHandler{volumes}.register(withVolumes)
+	fileHandler{cfg.IAM, cfg.Keys, files}.register(m.onlyIf(running.Files != nil, errNoFiles))
+
 	m.HandleFunc("GET /healthz", answer(func(*http.Request) (any, error) { return OK{true}, nil }))
-	m.HandleFunc("GET /readyz", answer(s.ready))
-	m.HandleFunc("GET /metrics", s.serveMetrics(s.gatherer()))
+	m.HandleFunc("GET /metrics", serveMetrics(gatherer(cfg.Gatherer, survey, files)))
 	m.HandleFunc("GET /debug/pprof/", pprof.Index)
 	m.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	m.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
@@ -163,7 +61,219 @@ func (s *Server) routes() *http.ServeMux {
 	m.HandleFunc("/", answer(func(r *http.Request) (any, error) {
 		return nil, &store.Error{Op: "admin call", Kind: store.KindNotFound, Resource: r.Method + " " + r.URL.Path}
 	}))
-	return m.ServeMux
+	return m.mux
+}
+
+func (h statusHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/status", answerFor(h.survey.facts, h.status))
+	m.HandleFunc("GET /v1/status/recent", answer(h.recentStatus))
+	m.HandleFunc("GET /v1/nodes", answerFor(h.survey.facts, h.listNodes))
+	m.HandleFunc("GET /v1/doctor", answerFor(h.survey.facts, h.doctor))
+	m.HandleFunc("GET /v1/census", answer(h.census))
+	m.HandleFunc("GET /v1/durability", answer(h.durability))
+	m.HandleFunc("GET /v1/usage", answerFor(h.survey.facts, h.usage))
+	m.HandleFunc("GET /readyz", answerFor(h.survey.facts, h.ready))
+}
+
+func (h activityHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/load", answer(h.load))
+	m.HandleFunc("GET /v1/history", answer(h.history))
+	m.HandleFunc("GET /v1/trace", answer(h.trace))
+	m.HandleFunc("GET /v1/nodes/{name}/diagnostics", answer(h.diagnostics))
+}
+
+func (h scrubHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/scrub", answerFor(h.survey.facts, h.scrubs))
+	m.HandleFunc("GET /v1/scrub/metadata", answerFor(h.survey.facts, h.metadataScrubs))
+	m.HandleFunc("POST /v1/scrub", answerBody(h.setScrubSpeed))
+}
+
+func (h topologyHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/plan", answer(h.planProgress))
+	m.HandleFunc("POST /v1/plan", answer(h.plan(false)))
+	m.HandleFunc("POST /v1/apply", answer(h.plan(true)))
+	m.HandleFunc("POST /v1/plan/reencode", answer(h.reencode(false)))
+	m.HandleFunc("POST /v1/apply/reencode", answer(h.reencode(true)))
+	m.HandleFunc("POST /v1/plan/outage", answerBody(h.planOutage))
+	m.HandleFunc("POST /v1/plan/recover", answer(h.recovery(recovery.Cluster.Plan)))
+	m.HandleFunc("POST /v1/recover", answer(h.recovery(recovery.Cluster.Recover)))
+	m.HandleFunc("DELETE /v1/nodes/{name}", answer(h.removeNode))
+	m.HandleFunc("GET /v1/nodes/{name}/ok-to-stop", answerFor(h.survey.facts, h.okToStop))
+}
+
+func (h diskHandler) register(m authorizingMux) {
+	m.HandleFunc("POST /v1/disks", answerBody(h.addDisk))
+	m.HandleFunc("POST /v1/disks/replace", answerBody(h.replaceDisk))
+	m.HandleFunc("POST /v1/disks/reopen", answerBody(h.reopenDisk))
+}
+
+func (h devHandler) register(m authorizingMux) {
+	m.HandleFunc("POST /v1/nodes/{name}/{action}", answer(h.nodeAction))
+	m.HandleFunc("POST /v1/zones/{name}/{action}", answer(h.zoneAction))
+}
+
+func (h rangeHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/ranges", answer(h.listRangesInScope))
+	m.HandleFunc("POST /v1/ranges/split", answerBody(h.changeRange))
+	m.HandleFunc("POST /v1/ranges/merge", answerBody(h.changeRange))
+	m.HandleFunc("POST /v1/ranges/move", answerBody(h.changeRange))
+}
+
+func (h upgradeHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/upgrade", answer(h.upgradeStatus))
+	m.HandleFunc("POST /v1/upgrade/finalize", answer(h.finalizeUpgrade))
+}
+
+func (h backupHandler) register(m authorizingMux) {
+	m.HandleFunc("POST /v1/backup", h.backUp)
+	m.HandleFunc("POST /v1/backup/stored", answer(h.backupStored))
+	m.HandleFunc("POST /v1/restore/check", h.checkRestore)
+	m.HandleFunc("POST /v1/restore/accept", answer(h.acceptRestore))
+}
+
+func (h credentialHandler) register(m authorizingMux) {
+	m.HandleFunc("POST /v1/token", answer(h.invite))
+	m.HandleFunc("POST /v1/token/revoke", answer(h.revokeTokens))
+	m.HandleFunc("POST /v1/metrics-token", answer(h.metricsToken))
+	m.HandleFunc("GET /v1/ca", answer(h.showCA))
+	m.HandleFunc("POST /v1/ca/rotate", answer(h.rotateCA))
+}
+
+func (h accountHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/iam/accounts", answer(h.accounts))
+	m.HandleFunc("POST /v1/iam/accounts", answerBody(h.addAccount))
+	m.HandleFunc("DELETE /v1/iam/accounts/{name}", answer(h.removeAccount))
+	m.HandleFunc("GET /v1/iam/accounts/{name}/quota", answer(h.quota))
+	m.HandleFunc("PATCH /v1/iam/accounts/{name}/quota", answer(h.changeQuota))
+	m.HandleFunc("GET /v1/iam/accounts/{name}/usage", answer(h.accountUsage))
+}
+
+func (h accessKeyHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/iam/keys", answer(h.listKeys))
+	m.HandleFunc("POST /v1/iam/keys", answerBody(h.addKey))
+	m.HandleFunc("POST /v1/iam/keys/import", answerBody(h.importKey))
+	m.HandleFunc("DELETE /v1/iam/keys/{id}", answer(h.removeKey))
+	m.HandleFunc("POST /v1/iam/mfa", answerBody(h.addDevice))
+	m.HandleFunc("DELETE /v1/iam/mfa/{account}", answer(h.removeDevice))
+}
+
+func (h analyzerHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/iam/findings", answer(h.findings))
+	m.HandleFunc("POST /v1/iam/explain", answerBody(h.explain))
+}
+
+func (h auditHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/audit", answer(h.searchAudit))
+}
+
+func (h kmsHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/keys", answer(h.masterKeys))
+	m.HandleFunc("POST /v1/keys", answerBody(h.createMasterKey))
+	m.HandleFunc("POST /v1/keys/{key}/{action}", answer(h.masterKeyAction))
+	m.HandleFunc("DELETE /v1/keys/{key}", answer(h.deleteMasterKey))
+}
+
+func (h targetHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/targets", answer(h.listTargets))
+	m.HandleFunc("POST /v1/targets", answerBody(h.addTarget))
+	m.HandleFunc("POST /v1/targets/{name}/test", answer(h.testTarget))
+	m.HandleFunc("DELETE /v1/targets/{name}", answer(h.removeTarget))
+}
+
+func (h migrationHandler) register(m authorizingMux) {
+	m.HandleFunc("POST /v1/iam/import", answer(h.importIAM))
+	m.HandleFunc("POST /v1/s3", h.sendS3)
+}
+
+func (h bucketHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/buckets", answer(h.describeBuckets))
+	m.HandleFunc("POST /v1/buckets", answerBody(h.createBucket))
+	m.HandleFunc("DELETE /v1/buckets/{bucket}", answer(h.deleteBucket))
+	m.HandleFunc("GET /v1/usage/buckets", answer(h.measurableBuckets))
+	m.HandleFunc("GET /v1/usage/buckets/{bucket}", answer(h.bucketUsage))
+	m.HandleFunc("GET /v1/buckets/{bucket}/replication", answer(h.bucketReplication))
+	m.HandleFunc("POST /v1/buckets/{bucket}/replication/retry", answer(h.retryReplication))
+}
+
+func (h bucketKeyHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/bucket-keys", answer(h.listBucketKeys))
+	m.HandleFunc("POST /v1/bucket-keys/rewrap", answer(h.rewrapInScope))
+	m.HandleFunc("POST /v1/bucket-keys/{bucket}/{action}", answer(h.bucketKeyAction))
+}
+
+func (h signerHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/bucket-signers/{bucket}", answer(h.signers))
+	m.HandleFunc("POST /v1/bucket-signers/{bucket}", answerBody(h.addSigner))
+	m.HandleFunc("DELETE /v1/bucket-signers/{bucket}/{id}", answer(h.removeSigner))
+}
+
+func (h lifecycleHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/buckets/{bucket}/lifecycle", answer(h.lifecycleStatus))
+	m.HandleFunc("POST /v1/buckets/{bucket}/lifecycle/run", answer(h.runLifecycle))
+	m.HandleFunc("POST /v1/buckets/{bucket}/lifecycle/preview", answerBody(h.previewLifecycle))
+}
+
+func (h volumeHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/volumes", answer(h.listVolumes))
+	m.HandleFunc("POST /v1/volumes", answerBody(h.createVolume))
+	m.HandleFunc("GET /v1/volumes/{volume}", answer(h.showVolume))
+	m.HandleFunc("PATCH /v1/volumes/{volume}", answerBody(h.modifyVolume))
+	m.HandleFunc("DELETE /v1/volumes/{volume}", answer(h.deleteVolume))
+	m.HandleFunc("POST /v1/volumes/{volume}/restore", answerFor(h.volumes.findVolume, h.restoreVolume))
+	m.HandleFunc("POST /v1/volumes/{volume}/revert", answerBody(h.revertVolume))
+	m.HandleFunc("POST /v1/volumes/{volume}/disconnect", answerFor(h.volumes.findVolume, h.disconnectVolume))
+	m.HandleFunc("GET /v1/volumes/{volume}/reservations", answerFor(h.volumes.findVolume, h.reservations))
+	m.HandleFunc("POST /v1/volumes/{volume}/reservations", answerBody(h.reserve))
+	m.HandleFunc("GET /v1/volumes/{volume}/content", answerFor(h.volumes.findVolume, h.volumeContent))
+	m.HandleFunc("POST /v1/volume-certificates", answerBody(h.issueVolumeCertificate))
+}
+
+func (h snapshotHandler) register(m authorizingMux) {
+	m.HandleFunc("POST /v1/volumes/{volume}/snapshots", answerBody(h.takeSnapshot))
+	m.HandleFunc("GET /v1/snapshots", answer(h.listSnapshots))
+	m.HandleFunc("POST /v1/snapshots", answerBody(h.startSnapshot))
+	m.HandleFunc("POST /v1/snapshots/{id}/complete", answerFor(h.volumes.findSnapshot, h.completeSnapshot))
+	m.HandleFunc("GET /v1/snapshots/{id}/blocks", answerFor(h.volumes.findSnapshot, h.snapshotBlocks))
+	m.HandleFunc("GET /v1/snapshots/{id}/chunks/{chunk}", h.readChunk)
+	m.HandleFunc("PUT /v1/snapshots/{id}/chunks/{chunk}", answerFor(h.volumes.findSnapshot, h.putChunk))
+	m.HandleFunc("DELETE /v1/snapshots/{id}", answer(h.deleteSnapshot))
+	m.HandleFunc("POST /v1/snapshots/{id}/restore", answerFor(h.volumes.findSnapshot, h.restoreSnapshot))
+}
+
+func (h ruleHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/schedules", answer(h.schedules))
+	m.HandleFunc("POST /v1/schedules", answerBody(h.addSchedule))
+	m.HandleFunc("DELETE /v1/schedules/{name}", answer(h.removeSchedule))
+	m.HandleFunc("GET /v1/retentions", answer(h.retentions))
+	m.HandleFunc("POST /v1/retentions", answerBody(h.addRetention))
+	m.HandleFunc("DELETE /v1/retentions/{name}", answer(h.removeRetention))
+}
+
+func (h fileHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/files/{fs}/shares", answerFor(h.files.findFilesystem, h.listShares))
+	m.HandleFunc("POST /v1/files/{fs}/shares", answerBody(h.createShare))
+	m.HandleFunc("DELETE /v1/files/{fs}/shares/{share}", answerFor(h.files.findFilesystem, h.deleteShare))
+	m.HandleFunc("GET /v1/files", answer(h.listFilesystems))
+	m.HandleFunc("POST /v1/files", answerBody(h.createFilesystem))
+	m.HandleFunc("GET /v1/files/{fs}", answerFor(h.files.findFilesystem, h.showFilesystem))
+	m.HandleFunc("DELETE /v1/files/{fs}", answerFor(h.files.findFilesystem, h.deleteFilesystem))
+	m.HandleFunc("GET /v1/files/{fs}/sessions", answerFor(h.files.findFilesystem, h.filesystemSessions))
+	m.HandleFunc("GET /v1/files/{fs}/space", answerFor(h.files.findFilesystem, h.filesystemSpace))
+	m.HandleFunc("GET /v1/files/{fs}/directories", answerFor(h.files.findFilesystem, h.filesystemDirectories))
+	m.HandleFunc("GET /v1/files/{fs}/users", answerFor(h.files.findFilesystem, h.filesystemUsers))
+	m.HandleFunc("PATCH /v1/files/{fs}/limits", answerBody(h.limitFilesystem))
+	m.HandleFunc("PATCH /v1/files/{fs}", answerBody(h.changeFilesystem))
+	m.HandleFunc("GET /v1/files/{fs}/trash", answerFor(h.files.findFilesystem, h.filesystemTrash))
+	m.HandleFunc("DELETE /v1/files/{fs}/trash", answerFor(h.files.findFilesystem, h.emptyFilesystemTrash))
+	m.HandleFunc("POST /v1/files/{fs}/restore", answerBody(h.restoreFile))
+	m.HandleFunc("GET /v1/files/{fs}/buckets", answerFor(h.files.findFilesystem, h.filesystemBuckets))
+	m.HandleFunc("POST /v1/files/{fs}/buckets", answerBody(h.exposeFilesystem))
+	m.HandleFunc("DELETE /v1/files/{fs}/buckets/{bucket}", answerFor(h.files.findFilesystem, h.unexposeFilesystem))
+	m.HandleFunc("POST /v1/files/{fs}/replication", answerBody(h.replicateFilesystem))
+	m.HandleFunc("DELETE /v1/files/{fs}/replication", answerFor(h.files.findFilesystem, h.endReplication))
+	m.HandleFunc("GET /v1/files/{fs}/snapshots", answerFor(h.files.findFilesystem, h.listFilesystemSnapshots))
+	m.HandleFunc("POST /v1/files/{fs}/snapshots", answerBody(h.takeFilesystemSnapshot))
+	m.HandleFunc("DELETE /v1/files/{fs}/snapshots/{snapshot}", answerFor(h.files.findFilesystem, h.deleteFilesystemSnapshot))
 }
 
 // OK is the answer of what has nothing else to say.
@@ -181,6 +291,28 @@ func answer(f func(*http.Request) (any, error)) http.HandlerFunc {
 		}
 		writeJSON(w, http.StatusOK, v)
 	}
+}
+
+// answerFor is [answer] for a function of something that has to be found first, such as the volume in the path.
+func answerFor[T any](find func(*http.Request) (T, error), f func(*http.Request, T) (any, error)) http.HandlerFunc {
+	return answer(func(r *http.Request) (any, error) {
+		found, err := find(r)
+		if err != nil {
+			return nil, err
+		}
+		return f(r, found)
+	})
+}
+
+// answerBody is [answer] for a function of the request's JSON body.
+func answerBody[T any](f func(*http.Request, T) (any, error)) http.HandlerFunc {
+	return answer(func(r *http.Request) (any, error) {
+		var body T
+		if err := readBody(r, &body); err != nil {
+			return nil, err
+		}
+		return f(r, body)
+	})
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {

@@ -9,12 +9,11 @@ import (
 	"github.com/cairn-storage/cairn/client"
 )
 
-func (s *Server) schedules(r *http.Request) (any, error) {
-	c, err := s.volumes()
-	if err != nil {
-		return nil, err
-	}
-	list, err := c.Schedules(r.Context())
+// ruleHandler serves snapshot schedules and retention rules.
+type ruleHandler struct{ volumes volumeService }
+
+func (h ruleHandler) schedules(r *http.Request) (any, error) {
+	list, err := h.volumes.Schedules(r.Context())
 	out := []client.Schedule{}
 	for _, x := range list {
 		out = append(out, client.Schedule{
@@ -25,25 +24,13 @@ func (s *Server) schedules(r *http.Request) (any, error) {
 	return out, err
 }
 
-func (s *Server) addSchedule(r *http.Request) (any, error) {
-	var x client.Schedule
-	if err := readBody(r, &x); err != nil {
-		return nil, err
-	}
-	c, err := s.volumes()
-	if err != nil {
-		return nil, err
-	}
-	return x, c.AddSchedule(r.Context(), &control.Schedule{
+func (h ruleHandler) addSchedule(r *http.Request, x client.Schedule) (any, error) {
+	return x, h.volumes.AddSchedule(r.Context(), &control.Schedule{
 		Name: x.Name, Tag: machine.Tag{Key: x.TagKey, Value: x.TagValue}, Every: time.Duration(x.EveryHours) * time.Hour,
 		Keep: x.Keep, KeepFor: time.Duration(x.KeepForHours) * time.Hour,
 	})
 }
 
-func (s *Server) removeSchedule(r *http.Request) (any, error) {
-	c, err := s.volumes()
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.RemoveSchedule(r.Context(), r.PathValue("name"))
+func (h ruleHandler) removeSchedule(r *http.Request) (any, error) {
+	return OK{true}, h.volumes.RemoveSchedule(r.Context(), r.PathValue("name"))
 }

@@ -4,8 +4,6 @@ import (
 	"net/http"
 
 	"github.com/cairn-storage/cairn/blockapi/control"
-	"github.com/cairn-storage/cairn/fileapi/catalog"
-	"github.com/cairn-storage/cairn/server/gateway"
 )
 
 // scopeOf returns the canonical id of the one account that a request may reach, or
@@ -31,18 +29,6 @@ func (c *check) mayListIn(owner string) error {
 		return nil
 	}
 	return c.listing(owner)
-}
-
-// findInScope returns a filesystem that the request may reach.
-func findInScope(r *http.Request, c *gateway.Files, name string) (*catalog.Filesystem, error) {
-	f, err := c.Find(r.Context(), name)
-	if err != nil {
-		return nil, err
-	}
-	if !inScope(r, f.Owner) {
-		return nil, otherAccounts("the filesystem belongs to another account")
-	}
-	return f, nil
 }
 
 // mayList reports whether the caller has an EC2 action that adds items to a list, in its own account and

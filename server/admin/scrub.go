@@ -18,31 +18,25 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (s *Server) scrubs(r *http.Request) (any, error) {
-	f, err := s.facts(r)
-	if err != nil {
-		return nil, err
-	}
+// scrubHandler shows and paces scrubs.
+type scrubHandler struct {
+	nodes  localNodes
+	survey surveyor
+}
+
+func (h scrubHandler) scrubs(_ *http.Request, f *health.Facts) (any, error) {
 	return f.Scrubs(), nil
 }
 
-func (s *Server) metadataScrubs(r *http.Request) (any, error) {
-	f, err := s.facts(r)
-	if err != nil {
-		return nil, err
-	}
+func (h scrubHandler) metadataScrubs(_ *http.Request, f *health.Facts) (any, error) {
 	return f.MetadataScrubs(), nil
 }
 
 // scrubCallTime is how long a disk may take to end its step and change its speed.
 const scrubCallTime = 20 * time.Second
 
-func (s *Server) setScrubSpeed(r *http.Request) (any, error) {
-	var body client.ScrubSpeedRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	n, err := s.first()
+func (h scrubHandler) setScrubSpeed(r *http.Request, body client.ScrubSpeedRequest) (any, error) {
+	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
 	}

@@ -15,28 +15,17 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/time/rate"
 
 	"github.com/cairn-storage/cairn/account/api/cloudtrail"
-	"github.com/cairn-storage/cairn/account/api/iamapi"
-	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/account/iam/analyzer"
-	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
-	"github.com/cairn-storage/cairn/account/monitor/metric"
-	"github.com/cairn-storage/cairn/blockapi/control"
-	"github.com/cairn-storage/cairn/blockapi/ec2"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/forwarded"
-	"github.com/cairn-storage/cairn/internal/recent"
 	"github.com/cairn-storage/cairn/node"
-	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
-	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/server/inspect"
 )
 
@@ -80,42 +69,20 @@ type Config struct {
 // Server is a running server.
 type Server struct {
 	cfg       Config
-	token     string
+	auth      *authenticator
 	tokenKeys *tokenKeys
-	open      bool // clients on this host need no token
+	cache     surveyCache
 	listener  net.Listener
 	server    *http.Server
 	served    chan error
-	block     atomic.Pointer[volumes] // nil until there are some
-	files     atomic.Pointer[gateway.Files]
-	losses    lossScanner
-	sizes     lossScanner // see statusOf
-
-	lastStatus recent.Value[any]
-
-	signatures *sigv4.Authenticator
-	lastPlain  atomic.Pointer[plainUse]
-	plainLog   rate.Sometimes
-
-	audit     atomic.Pointer[cloudtrail.Service]
-	s3        atomic.Pointer[gateway.Server]
-	entities  atomic.Pointer[iamapi.API] // set before s3
-	lifecycle atomic.Pointer[lifecycle.Worker]
-	analyzer  atomic.Pointer[analyzer.Analyzer]
-	metrics   atomic.Pointer[metric.DB]
+	current   atomic.Pointer[api]
+	announced client.ServerInfo // the content of admin.json
 }
 
-// volumes are the volumes that the process serves.
-type volumes struct {
-	*control.Service
-	nbd     string   // where clients find them; empty: nowhere
-	secured *ec2.NBD // nil: their connections are not encrypted
-}
-
-// ServeVolumes lets the API offer volumes, and tell where clients find them over NBD,
-// if they do, and whether with TLS. They need a quorum, which the rest does not.
-func (s *Server) ServeVolumes(v *control.Service, nbd string, secured *ec2.NBD) {
-	s.block.Store(&volumes{v, nbd, secured})
+// api is the routes for one set of [Services]. It never changes.
+type api struct {
+	http.Handler
+	audit *cloudtrail.Service
 }
 
 const drainTime = 5 * time.Second
@@ -126,24 +93,27 @@ func Start(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for the admin API: %w (is another cairn running? choose an address with --admin)", err)
 	}
-	s := &Server{cfg: cfg, listener: l, served: make(chan error, 1)}
-	s.signatures, s.plainLog.Interval = sigv4.NewAuthenticator(cfg.IAM, cfg.Region, audit.Admin), time.Hour
-	s.signatures.Global = true
-	s.open = cfg.Cell != nil && isLoopback(l.Addr())
 	name, err := tokenOwner(cfg.Dir)
-	if err == nil {
-		s.token, err = ensureToken(filepath.Join(cfg.Dir, "admin-token"))
-	}
-	if err == nil {
-		err = s.Announce("")
-	}
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	s.tokenKeys = startTokenKeys(name, s.token, cfg.IAM, cfg.Logger)
+	token, err := ensureToken(filepath.Join(cfg.Dir, "admin-token"))
+	if err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	s := &Server{
+		cfg: cfg, listener: l, served: make(chan error, 1),
+		auth:      newAuthenticator(&cfg, token, cfg.Cell != nil && isLoopback(l.Addr())),
+		tokenKeys: startTokenKeys(name, token, cfg.IAM, cfg.Logger),
+	}
+	if err := s.Rebuild(Services{}); err != nil {
+		s.tokenKeys.close()
+		return nil, errors.Join(err, l.Close())
+	}
+	current := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.current.Load().ServeHTTP(w, r) })
 	s.server = &http.Server{
 		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
-		Handler:     s.withConsole(cfg.Proxies.Handler(s.audited(s.routes()))), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		Handler:     withConsole(cfg.Console, cfg.Proxies.Handler(current)), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
 	if cfg.AllowHTTP && !isLoopback(l.Addr()) {
@@ -160,6 +130,9 @@ func Start(cfg Config) (*Server, error) {
 // URL returns where programs on this host reach the server.
 func (s *Server) URL() string { return "http://" + s.listener.Addr().String() }
 
+// Open reports whether the API needs no credentials, as that of a dev cluster on loopback.
+func (s *Server) Open() bool { return s.auth.open }
+
 // Close ends the server.
 func (s *Server) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
@@ -168,9 +141,7 @@ func (s *Server) Close() error {
 	if err != nil { // a long profile, say: it is cut off
 		err = s.server.Close()
 	}
-	s.lastStatus.Stop()
-	s.losses.stop()
-	s.sizes.stop()
+	s.cache.stop()
 	s.tokenKeys.close()
 	if serr := <-s.served; !errors.Is(serr, http.ErrServerClosed) {
 		err = errors.Join(err, serr)
@@ -178,16 +149,24 @@ func (s *Server) Close() error {
 	return errors.Join(err, os.Remove(filepath.Join(s.cfg.Dir, client.ServerInfoFile)))
 }
 
-// Announce writes admin.json, with the address of S3 once that is served, and that of
-// volumes after [Server.ServeVolumes].
-func (s *Server) Announce(s3 string) error {
-	a := client.ServerInfo{URL: s.URL(), Token: s.token, S3: s3, PID: os.Getpid()}
-	if v := s.block.Load(); v != nil {
-		a.NBD = v.nbd
+// Rebuild replaces all handlers by new ones for the services that are running, and writes their
+// addresses to admin.json. Requests in progress keep their handlers. Calls must not overlap.
+func (s *Server) Rebuild(running Services) error {
+	s.current.Store(&api{s.audited(s.routes(running)), running.Audit})
+	info := client.ServerInfo{URL: s.URL(), Token: s.auth.token, NBD: running.NBD, PID: os.Getpid()}
+	if running.S3 != nil {
+		info.S3 = running.S3.URL()
 	}
-	b, err := json.Marshal(a)
+	if info == s.announced {
+		return nil
+	}
+	b, err := json.Marshal(info)
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(s.cfg.Dir, client.ServerInfoFile), append(b, '\n'), 0o600)
+	if err := durable.WriteFile(filepath.Join(s.cfg.Dir, client.ServerInfoFile), append(b, '\n'), 0o600); err != nil {
+		return err
+	}
+	s.announced = info
+	return nil
 }

@@ -6,21 +6,25 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/signedurl"
+	"github.com/cairn-storage/cairn/objectapi/sse"
 )
+
+// signerHandler serves the public keys of signed URLs.
+type signerHandler struct{ bucketKeys *sse.Keys }
 
 func signerOf(b *bucket.Bucket, e bucket.Entry[signedurl.Signer]) client.Signer {
 	return client.Signer{ID: e.ID, Bucket: b.Name, Prefix: e.Value.Prefix, Kind: e.Value.Kind()}
 }
 
 // signedBucket returns the bucket that the path names, and where it is changed.
-func (s *Server) signedBucket(r *http.Request) (*bucket.Registry, *bucket.Bucket, error) {
-	buckets := s.cfg.BucketKeys.Buckets()
+func (h signerHandler) signedBucket(r *http.Request) (*bucket.Registry, *bucket.Bucket, error) {
+	buckets := h.bucketKeys.Buckets()
 	b, err := buckets.Read(r.Context(), r.PathValue("bucket"))
 	return buckets, b, err
 }
 
-func (s *Server) signers(r *http.Request) (any, error) {
-	_, b, err := s.signedBucket(r)
+func (h signerHandler) signers(r *http.Request) (any, error) {
+	_, b, err := h.signedBucket(r)
 	if err != nil {
 		return nil, err
 	}
@@ -32,12 +36,8 @@ func (s *Server) signers(r *http.Request) (any, error) {
 	return out, err
 }
 
-func (s *Server) addSigner(r *http.Request) (any, error) {
-	var body client.CreateSignerRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	buckets, b, err := s.signedBucket(r)
+func (h signerHandler) addSigner(r *http.Request, body client.CreateSignerRequest) (any, error) {
+	buckets, b, err := h.signedBucket(r)
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +48,8 @@ func (s *Server) addSigner(r *http.Request) (any, error) {
 	return signerOf(b, e), nil
 }
 
-func (s *Server) removeSigner(r *http.Request) (any, error) {
-	buckets, b, err := s.signedBucket(r)
+func (h signerHandler) removeSigner(r *http.Request) (any, error) {
+	buckets, b, err := h.signedBucket(r)
 	if err != nil {
 		return nil, err
 	}

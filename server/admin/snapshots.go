@@ -6,11 +6,18 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/client"
 )
+
+// snapshotHandler serves the snapshots of volumes, and their data.
+type snapshotHandler struct {
+	users   *iam.Service
+	volumes volumeService
+}
 
 // snapshotStates are the names of the states.
 var snapshotStates = map[machine.SnapshotState]string{
@@ -38,27 +45,24 @@ func snapshotOf(x *control.Snapshot, names map[catalog.VolumeID]string, accounts
 }
 
 // listSnapshots lists all snapshots, or those of the volume that the query names.
-func (s *Server) listSnapshots(r *http.Request) (any, error) {
-	c, err := s.volumes()
-	if err != nil {
-		return nil, err
-	}
+func (h snapshotHandler) listSnapshots(r *http.Request) (any, error) {
 	var only *control.Volume
 	if name := r.URL.Query().Get("volume"); name != "" {
-		if only, err = c.Resolve(r.Context(), scopeOf(r), name); err != nil {
+		var err error
+		if only, err = h.volumes.Resolve(r.Context(), scopeOf(r), name); err != nil {
 			return nil, err
 		}
 	}
-	names, err := c.Names(r.Context(), control.Operator)
+	names, err := h.volumes.Names(r.Context(), control.Operator)
 	if err != nil {
 		return nil, err
 	}
-	accounts, err := s.accountNames(r.Context())
+	accounts, err := accountNames(r.Context(), h.users)
 	if err != nil {
 		return nil, err
 	}
 	out := []client.Snapshot{}
-	for x, err := range c.Snapshots(r.Context(), scopeOf(r), false, catalog.SnapshotID{}) {
+	for x, err := range h.volumes.Snapshots(r.Context(), scopeOf(r), false, catalog.SnapshotID{}) {
 		if err != nil {
 			return nil, err
 		}
@@ -75,62 +79,45 @@ func (s *Server) listSnapshots(r *http.Request) (any, error) {
 // snapshotTime is how long a call waits until its snapshot can be used.
 const snapshotTime = 20 * time.Second
 
-func (s *Server) takeSnapshot(r *http.Request) (any, error) {
-	var body client.CreateSnapshotRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	c, v, err := s.findVolume(r)
+func (h snapshotHandler) takeSnapshot(r *http.Request, body client.CreateSnapshotRequest) (any, error) {
+	v, err := h.volumes.findVolume(r)
 	if err != nil {
 		return nil, err
 	}
-	names, err := c.Names(r.Context(), control.Operator)
+	names, err := h.volumes.Names(r.Context(), control.Operator)
 	if err != nil {
 		return nil, err
 	}
-	accounts, err := s.accountNames(r.Context())
+	accounts, err := accountNames(r.Context(), h.users)
 	if err != nil {
 		return nil, err
 	}
 	var x *control.Snapshot
 	if a := (machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)}); body.Name == "" {
-		x, err = c.TakeSnapshot(r.Context(), control.Operator, v.ID, "", a)
+		x, err = h.volumes.TakeSnapshot(r.Context(), control.Operator, v.ID, "", a)
 	} else {
-		x, err = c.TakeNamedSnapshot(r.Context(), control.Operator, v.ID, body.Name, a)
+		x, err = h.volumes.TakeNamedSnapshot(r.Context(), control.Operator, v.ID, body.Name, a)
 	}
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), snapshotTime)
 	defer cancel()
-	return snapshotOf(c.Complete(ctx, control.Operator, x), names, accounts), nil
+	return snapshotOf(h.volumes.Complete(ctx, control.Operator, x), names, accounts), nil
 }
 
-func (s *Server) deleteSnapshot(r *http.Request) (any, error) {
+func (h snapshotHandler) deleteSnapshot(r *http.Request) (any, error) {
 	days, err := keepDays(r)
 	if err != nil {
 		return nil, err
 	}
-	c, id, err := s.findSnapshot(r)
+	id, err := h.volumes.findSnapshot(r)
 	if err != nil {
 		return nil, err
 	}
-	return OK{true}, c.DeleteSnapshot(r.Context(), scopeOf(r), id, days)
+	return OK{true}, h.volumes.DeleteSnapshot(r.Context(), scopeOf(r), id, days)
 }
 
-func (s *Server) restoreSnapshot(r *http.Request) (any, error) {
-	c, id, err := s.findSnapshot(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.RestoreSnapshot(r.Context(), control.Operator, id)
-}
-
-func (s *Server) findSnapshot(r *http.Request) (*control.Service, catalog.SnapshotID, error) {
-	c, err := s.volumes()
-	if err != nil {
-		return nil, catalog.SnapshotID{}, err
-	}
-	id, err := c.ResolveSnapshot(r.Context(), scopeOf(r), r.PathValue("id"))
-	return c, id, err
+func (h snapshotHandler) restoreSnapshot(r *http.Request, id catalog.SnapshotID) (any, error) {
+	return OK{true}, h.volumes.RestoreSnapshot(r.Context(), control.Operator, id)
 }

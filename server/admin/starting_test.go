@@ -6,15 +6,22 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // The admin API listens before the node can reach rows and blobs.
@@ -29,10 +36,44 @@ func TestRoutesThatNeedTheStoreWaitForTheNode(t *testing.T) {
 	defer n.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	s := &Server{cfg: Config{Nodes: func() []*node.Node { return []*node.Node{n} }}}
-	for _, route := range []func(*http.Request) (any, error){s.listRanges, s.census} {
+	nodes := func() []*node.Node { return []*node.Node{n} }
+	for _, route := range []func(*http.Request) (any, error){rangeHandler{nodes: nodes}.listRanges, statusHandler{nodes: nodes}.census} {
 		_, err := route(httptest.NewRequestWithContext(ctx, "GET", "/", nil))
 		require.Equal(t, store.KindUnavailable, store.KindOf(err))
 		require.ErrorContains(t, err, "still starting")
+	}
+}
+
+// No handler may use a service that has not started.
+func TestEveryRouteRespondsBeforeServicesStart(t *testing.T) {
+	st := memstore.New()
+	key := [32]byte{1}
+	cfg := Config{
+		Nodes: func() []*node.Node { return nil }, Logger: slog.New(slog.DiscardHandler),
+		IAM: iam.New(st, key), Keys: kms.New(st, key), BucketKeys: sse.New(st, key),
+		Addr: "127.0.0.1:0", Dir: t.TempDir(),
+	}
+	cfg.Targets = targets.New(st, cfg.Keys, nil)
+	require.NoError(t, cfg.IAM.EnsureRoot(t.Context(), "root-key", "the secret of root"))
+	s, err := Start(cfg)
+	require.NoError(t, err)
+	defer s.Close()
+	ofProcess := regexp.MustCompile(`^/$|pprof|/trace|/load|/diagnostics`)
+	ofService := regexp.MustCompile(`/v1/(volume|snapshots|schedules|retentions|files|buckets|audit|history|iam/(import|findings|explain))`)
+	wildcard := regexp.MustCompile(`\{\w+\}`)
+	for pattern := range permissions {
+		if ofProcess.MatchString(pattern) {
+			continue
+		}
+		method, path, _ := strings.Cut(wildcard.ReplaceAllString(pattern, "root"), " ")
+		r, err := http.NewRequestWithContext(t.Context(), method, s.URL()+path, strings.NewReader("{}"))
+		require.NoError(t, err)
+		r.Header.Set("Authorization", "Bearer "+s.auth.token)
+		response, err := http.DefaultClient.Do(r)
+		require.NoError(t, err, pattern)
+		require.NoError(t, response.Body.Close())
+		if ofService.MatchString(pattern) {
+			require.Equal(t, http.StatusServiceUnavailable, response.StatusCode, pattern)
+		}
 	}
 }

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -12,6 +11,13 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// targetHandler serves the targets of notifications and replication.
+type targetHandler struct {
+	users   *iam.Service
+	targets *targets.Registry
+	probe   targets.Probe
+}
+
 // probeTime bounds the test of a target.
 const probeTime = 30 * time.Second
 
@@ -19,28 +25,19 @@ func targetOf(i targets.Info, account string) client.Target {
 	return client.Target{Name: i.Name, Account: account, Kind: string(i.Kind), Address: i.Address, Secrets: append([]string{}, i.Secrets...), Created: i.Created.Std()}
 }
 
-// targetOwner returns the account that the query names, or root.
-func (s *Server) targetOwner(r *http.Request) (iam.Account, error) {
-	return s.cfg.IAM.Find(r.Context(), cmp.Or(r.URL.Query().Get("account"), iam.RootAccount))
-}
-
-func (s *Server) listTargets(r *http.Request) (any, error) {
+func (h targetHandler) listTargets(r *http.Request) (any, error) {
 	var only iam.Account
 	if r.URL.Query().Get("account") != "" {
 		var err error
-		if only, err = s.targetOwner(r); err != nil {
+		if only, err = accountOfQuery(r, h.users); err != nil {
 			return nil, err
 		}
 	}
-	accounts, err := s.cfg.IAM.Accounts(r.Context())
+	names, err := accountNames(r.Context(), h.users)
 	if err != nil {
 		return nil, err
 	}
-	names := make(map[string]string, len(accounts))
-	for _, u := range accounts {
-		names[u.CanonicalID] = u.Name
-	}
-	list, err := s.cfg.Targets.List(r.Context(), only.CanonicalID)
+	list, err := h.targets.List(r.Context(), only.CanonicalID)
 	out := []client.Target{}
 	for _, i := range list {
 		out = append(out, targetOf(i, names[i.Owner]))
@@ -54,39 +51,35 @@ type TargetRequest struct {
 	Replace bool `json:"replace,omitempty"`
 }
 
-func (s *Server) addTarget(r *http.Request) (any, error) {
-	var body TargetRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	u, err := s.targetOwner(r)
+func (h targetHandler) addTarget(r *http.Request, body TargetRequest) (any, error) {
+	u, err := accountOfQuery(r, h.users)
 	if err != nil {
 		return nil, err
 	}
-	i, err := s.cfg.Targets.Add(r.Context(), u.CanonicalID, body.Spec, body.Replace)
+	i, err := h.targets.Add(r.Context(), u.CanonicalID, body.Spec, body.Replace)
 	return targetOf(i, u.Name), err
 }
 
-func (s *Server) removeTarget(r *http.Request) (any, error) {
-	u, err := s.targetOwner(r)
+func (h targetHandler) removeTarget(r *http.Request) (any, error) {
+	u, err := accountOfQuery(r, h.users)
 	if err != nil {
 		return nil, err
 	}
-	return OK{true}, s.cfg.Targets.Remove(r.Context(), u.CanonicalID, r.PathValue("name"))
+	return OK{true}, h.targets.Remove(r.Context(), u.CanonicalID, r.PathValue("name"))
 }
 
-func (s *Server) testTarget(r *http.Request) (any, error) {
-	u, err := s.targetOwner(r)
+func (h targetHandler) testTarget(r *http.Request) (any, error) {
+	u, err := accountOfQuery(r, h.users)
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.cfg.Targets.Open(r.Context(), u.CanonicalID, r.PathValue("name"))
+	t, err := h.targets.Open(r.Context(), u.CanonicalID, r.PathValue("name"))
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), probeTime)
 	defer cancel()
-	if err := s.cfg.Probe(ctx, t); err != nil {
+	if err := h.probe(ctx, t); err != nil {
 		// Not the cause's kind: a target that is away is no cluster that is away.
 		return nil, &store.Error{Op: "test target", Kind: store.KindPrecondition, Resource: t.Name, Err: t.Scrub(err)}
 	}

@@ -13,11 +13,17 @@ import (
 	"github.com/cairn-storage/cairn/node/topology"
 )
 
+// upgradeHandler shows and finalizes upgrades.
+type upgradeHandler struct {
+	nodes localNodes
+	files fileService
+}
+
 // mountsTimeout bounds the listing of mounts, which needs a quorum when nothing else here does.
 const mountsTimeout = 5 * time.Second
 
-func (s *Server) upgradeStatus(r *http.Request) (any, error) {
-	n, err := s.first()
+func (h upgradeHandler) upgradeStatus(r *http.Request) (any, error) {
+	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
 	}
@@ -35,18 +41,18 @@ func (s *Server) upgradeStatus(r *http.Request) (any, error) {
 			Name: n.Name, Zone: n.Zone, Up: f.ReportOf(n.Id) != nil, Build: n.Build, MinVersion: max(n.MinVersion, 1), MaxVersion: max(n.MaxVersion, 1),
 		})
 	}
-	if status.Mounts, err = s.mountVersions(r.Context(), scopeOf(r)); err != nil {
+	if status.Mounts, err = h.files.mountVersions(r.Context(), scopeOf(r)); err != nil {
 		status.MountsError = err.Error()
 	}
 	return status, nil
 }
 
 // mountVersions lists the mounts of an owner's filesystems; for "", of all.
-func (s *Server) mountVersions(ctx context.Context, owner string) ([]client.MountVersion, error) {
+func (s fileService) mountVersions(ctx context.Context, owner string) ([]client.MountVersion, error) {
 	ctx, cancel := context.WithTimeout(ctx, mountsTimeout)
 	defer cancel()
 	mounts := []client.MountVersion{}
-	c, err := s.filesystems()
+	c, err := s.get()
 	if err != nil {
 		return mounts, err
 	}
@@ -67,11 +73,8 @@ func (s *Server) mountVersions(ctx context.Context, owner string) ([]client.Moun
 	return mounts, err
 }
 
-func (s *Server) finalizeUpgrade(r *http.Request) (any, error) {
-	n, err := s.first()
-	if err == nil {
-		err = n.Root().Sync(r.Context())
-	}
+func (h upgradeHandler) finalizeUpgrade(r *http.Request) (any, error) {
+	n, err := h.nodes.firstSynced(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -79,13 +82,9 @@ func (s *Server) finalizeUpgrade(r *http.Request) (any, error) {
 	if err := n.Root().Finalize(r.Context(), target); err != nil {
 		return nil, err
 	}
-	return s.upgradeStatus(r)
+	return h.upgradeStatus(r)
 }
 
-func (s *Server) okToStop(r *http.Request) (any, error) {
-	f, err := s.facts(r)
-	if err != nil {
-		return nil, err
-	}
+func (h topologyHandler) okToStop(r *http.Request, f *health.Facts) (any, error) {
 	return topology.OKToStop(f, r.PathValue("name"))
 }

@@ -1,21 +1,15 @@
 package admin
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
-	"sync"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-func (s *Server) usage(r *http.Request) (any, error) {
-	f, err := s.facts(r)
-	if err != nil {
-		return nil, err
-	}
+func (h statusHandler) usage(_ *http.Request, f *health.Facts) (any, error) {
 	return sumUsage(f), nil
 }
 
@@ -63,15 +57,4 @@ func addProcessUsage(u *client.ResourceUsage, rep *pb.ReportReply) {
 	u.RSS += p.RSS
 	u.Calls += rep.Process.GetCalls()
 	u.Processes = append(u.Processes, p)
-}
-
-// atOnce calls f for all names side by side.
-func atOnce(names []string, f func(string) error) error {
-	errs := make([]error, len(names))
-	var wg sync.WaitGroup
-	for i, name := range names {
-		wg.Go(func() { errs[i] = f(name) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
 }

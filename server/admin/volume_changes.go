@@ -16,20 +16,16 @@ import (
 const maxVolumeToken = 64
 
 // createVolume makes a volume of the root account's.
-func (s *Server) createVolume(r *http.Request) (any, error) {
-	var body client.CreateVolumeRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
-	c, x, err := s.volumeToCreate(r, &body)
+func (h volumeHandler) createVolume(r *http.Request, body client.CreateVolumeRequest) (any, error) {
+	x, err := volumeToCreate(r, h.volumes.Service, h.users, &body)
 	if err != nil {
 		return nil, err
 	}
-	v, err := c.Create(r.Context(), scopeOf(r), x)
+	v, err := h.volumes.Create(r.Context(), scopeOf(r), x)
 	if err != nil {
 		return nil, err
 	}
-	view, err := s.volumeView(r.Context(), c)
+	view, err := h.volumeView(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -37,24 +33,20 @@ func (s *Server) createVolume(r *http.Request) (any, error) {
 }
 
 // volumeToCreate reads a request for a volume, and finds its source.
-func (s *Server) volumeToCreate(r *http.Request, body *client.CreateVolumeRequest) (*control.Service, *control.CreateVolume, error) {
+func volumeToCreate(r *http.Request, c *control.Service, users *iam.Service, body *client.CreateVolumeRequest) (*control.CreateVolume, error) {
 	if len(body.Token) > maxVolumeToken {
-		return nil, nil, store.Errorf(store.KindInvalid, "create volume", "the token has %d bytes; use at most %d", len(body.Token), maxVolumeToken)
+		return nil, store.Errorf(store.KindInvalid, "create volume", "the token has %d bytes; use at most %d", len(body.Token), maxVolumeToken)
 	}
-	c, err := s.volumes()
+	root, err := users.Find(r.Context(), iam.RootAccount)
 	if err != nil {
-		return nil, nil, err
-	}
-	root, err := s.cfg.IAM.Find(r.Context(), iam.RootAccount)
-	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	x := &control.CreateVolume{Name: body.Name, Token: body.Token, Encrypt: control.Encrypt{On: body.Encrypted, Key: body.Key, NewDataKey: body.NewDataKey}}
 	x.User, x.Tags = root.CanonicalID, tagList(body.Tags)
 	x.Spec = machine.Spec{Size: body.SizeGiB, IOPS: body.IOPS, Throughput: body.ThroughputMiB}
 	if body.Type != "" {
 		if x.Type, err = machine.ParseType(body.Type); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	switch {
@@ -66,28 +58,24 @@ func (s *Server) volumeToCreate(r *http.Request, body *client.CreateVolumeReques
 			x.Volume, x.Alike = src.ID, body.Type == ""
 		}
 	}
-	return c, x, err
+	return x, err
 }
 
 func isSnapshot(id string) bool { return strings.HasPrefix(id, "snap-") || strings.Contains(id, "@") }
 
-func (s *Server) modifyVolume(r *http.Request) (any, error) {
-	var body client.CreateVolumeRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
+func (h volumeHandler) modifyVolume(r *http.Request, body client.CreateVolumeRequest) (any, error) {
 	x, err := modificationOf(&body)
 	if err != nil {
 		return nil, err
 	}
-	c, v, err := s.findVolume(r)
+	v, err := h.volumes.findVolume(r)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.Modify(r.Context(), control.Operator, v.ID, x); err != nil {
+	if _, err := h.volumes.Modify(r.Context(), control.Operator, v.ID, x); err != nil {
 		return nil, err
 	}
-	return s.showVolume(r)
+	return h.showVolume(r)
 }
 
 func modificationOf(body *client.CreateVolumeRequest) (x *machine.Modify, err error) {
@@ -114,30 +102,22 @@ func keepDays(r *http.Request) (uint32, error) {
 	return uint32(n), nil
 }
 
-func (s *Server) deleteVolume(r *http.Request) (any, error) {
+func (h volumeHandler) deleteVolume(r *http.Request) (any, error) {
 	days, err := keepDays(r)
 	if err != nil {
 		return nil, err
 	}
-	c, v, err := s.findVolume(r)
+	v, err := h.volumes.findVolume(r)
 	if err != nil {
 		return nil, err
 	}
-	return OK{true}, c.Delete(r.Context(), control.Operator, v.ID, days, r.URL.Query().Get("force") == "true")
+	return OK{true}, h.volumes.Delete(r.Context(), control.Operator, v.ID, days, r.URL.Query().Get("force") == "true")
 }
 
-func (s *Server) disconnectVolume(r *http.Request) (any, error) {
-	c, v, err := s.findVolume(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.Disconnect(r.Context(), control.Operator, v.ID)
+func (h volumeHandler) disconnectVolume(r *http.Request, v *control.Volume) (any, error) {
+	return OK{true}, h.volumes.Disconnect(r.Context(), control.Operator, v.ID)
 }
 
-func (s *Server) restoreVolume(r *http.Request) (any, error) {
-	c, v, err := s.findVolume(r)
-	if err != nil {
-		return nil, err
-	}
-	return OK{true}, c.Restore(r.Context(), control.Operator, v.ID)
+func (h volumeHandler) restoreVolume(r *http.Request, v *control.Volume) (any, error) {
+	return OK{true}, h.volumes.Restore(r.Context(), control.Operator, v.ID)
 }

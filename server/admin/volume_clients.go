@@ -13,32 +13,20 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (s *Server) volumeContent(r *http.Request) (any, error) {
-	c, v, err := s.findVolume(r)
-	if err != nil {
-		return nil, err
-	}
-	blank, err := c.Blank(r.Context(), control.Operator, v.ID, r.URL.Query().Get("host"))
+func (h volumeHandler) volumeContent(r *http.Request, v *control.Volume) (any, error) {
+	blank, err := h.volumes.Blank(r.Context(), control.Operator, v.ID, r.URL.Query().Get("host"))
 	return client.VolumeContent{Blank: blank}, err
 }
 
-func (s *Server) issueVolumeCertificate(r *http.Request) (any, error) {
-	var q client.VolumeCertificateRequest
-	if err := readBody(r, &q); err != nil {
-		return nil, err
-	}
-	if _, err := s.volumes(); err != nil {
-		return nil, err
-	}
-	secured := s.block.Load().secured
-	if secured == nil {
+func (h volumeHandler) issueVolumeCertificate(r *http.Request, q client.VolumeCertificateRequest) (any, error) {
+	if h.secured == nil {
 		return nil, &store.Error{Op: "issue certificate", Kind: store.KindPrecondition, Hint: "this node does not serve NBD with TLS; set nbd_tls"}
 	}
-	who, err := s.certificateSubject(r)
+	who, err := h.certificateSubject(r)
 	if err != nil {
 		return nil, err
 	}
-	c, err := secured.Authority.Issue(who, q.PublicKey, nbdauth.MaxLife)
+	c, err := h.secured.Authority.Issue(who, q.PublicKey, nbdauth.MaxLife)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +34,7 @@ func (s *Server) issueVolumeCertificate(r *http.Request) (any, error) {
 		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
 	}
 	out := client.VolumeCertificate{Certificate: encode(c)}
-	for _, root := range secured.Roots() {
+	for _, root := range h.secured.Roots() {
 		out.Authorities += encode(root)
 	}
 	return out, nil
@@ -54,13 +42,13 @@ func (s *Server) issueVolumeCertificate(r *http.Request) (any, error) {
 
 // certificateSubject returns the principal that a certificate for the caller stands for. The node's
 // token controls the whole cluster, so it stands for the root user of the root account.
-func (s *Server) certificateSubject(r *http.Request) (*iam.Identity, error) {
-	call := &r.Context().Value(recordingKey{}).(*recording).call
+func (h volumeHandler) certificateSubject(r *http.Request) (*iam.Identity, error) {
+	call := &recordingOf(r).call
 	if call.Who != nil {
 		return call.Who, nil
 	}
 	if call.Caller != administrator {
 		return nil, denied(errors.New("these credentials cannot get a certificate"), "use an access key or the node's token")
 	}
-	return s.tokenKeys.subject(r.Context())
+	return h.tokenKeys.subject(r.Context())
 }

@@ -44,16 +44,16 @@ type lossScanner struct {
 type lossScan func(context.Context) (found health.VolumeLosses, calm bool, err error)
 
 // collect gathers the facts of a status.
-func (s *Server) collect(ctx context.Context, n *node.Node) *health.Facts {
+func (s surveyor) collect(ctx context.Context, n *node.Node) *health.Facts {
 	f := health.Collect(ctx, n.Fabric(), n.Root())
-	switch v := s.block.Load(); {
+	switch v := s.volumes; {
 	case f.Names["volumes"] == 0:
 	case v == nil:
 		f.Volumes.Unknown = true
 	default:
 		facts := *f // the scan may outlive this call
-		f.Volumes = s.losses.get(ctx, volumeState(f), func(ctx context.Context) (health.VolumeLosses, bool, error) {
-			return scanVolumes(ctx, v.Service, n.Journals(), &facts)
+		f.Volumes = s.cache.losses.get(ctx, volumeState(f), func(ctx context.Context) (health.VolumeLosses, bool, error) {
+			return scanVolumes(ctx, v, n.Journals(), &facts)
 		})
 		rereading, cancel := context.WithTimeout(ctx, impairedWait)
 		defer cancel()

@@ -26,7 +26,7 @@ func onRevertedVolume(c *check) error {
 	if err != nil {
 		return err
 	}
-	if err := c.askEC2("ec2:ClientWrite", permit.Volume(c.s.cfg.Region, v)); err != nil {
+	if err := c.askEC2("ec2:ClientWrite", permit.Volume(c.region, v)); err != nil {
 		return err
 	}
 	demands := c.demands()
@@ -34,54 +34,49 @@ func onRevertedVolume(c *check) error {
 	if err := demands.NewSnapshot(v, nil); err != nil {
 		return err
 	}
-	volumes, id, err := c.s.snapshotToRevertTo(c.r, &body)
+	id, err := snapshotToRevertTo(c.r, c.volumes, &body)
 	if err != nil {
 		return err
 	}
-	source, err := volumes.Snapshot(c.ctx, scopeOf(c.r), id)
+	source, err := c.volumes.Snapshot(c.ctx, scopeOf(c.r), id)
 	if err != nil {
 		return err
 	}
 	body.Snapshot = id.String()
 	c.pinBody(&body)
 	c.usesKeys = true
-	return c.askEC2("ebs:GetSnapshotBlock", permit.Snapshot(c.s.cfg.Region, source))
+	return c.askEC2("ebs:GetSnapshotBlock", permit.Snapshot(c.region, source))
 }
 
 // snapshotToRevertTo finds the request's snapshot among those of the volume that the path names.
-func (s *Server) snapshotToRevertTo(r *http.Request, body *client.RevertVolumeRequest) (*control.Service, catalog.SnapshotID, error) {
-	c, v, err := s.findVolume(r)
+func snapshotToRevertTo(r *http.Request, volumes volumeService, body *client.RevertVolumeRequest) (catalog.SnapshotID, error) {
+	v, err := volumes.findVolume(r)
 	if err != nil {
-		return nil, catalog.SnapshotID{}, err
+		return catalog.SnapshotID{}, err
 	}
 	if body.Snapshot == "" {
-		return nil, catalog.SnapshotID{}, store.Errorf(store.KindInvalid, opRevertVolume, "the request names no snapshot; `cairn volume snapshots` lists them")
+		return catalog.SnapshotID{}, store.Errorf(store.KindInvalid, opRevertVolume, "the request names no snapshot; `cairn volume snapshots` lists them")
 	}
-	id, err := c.ResolveSnapshot(r.Context(), scopeOf(r), v.ID.String()+"@"+body.Snapshot)
-	return c, id, err
+	return volumes.ResolveSnapshot(r.Context(), scopeOf(r), v.ID.String()+"@"+body.Snapshot)
 }
 
-func (s *Server) revertVolume(r *http.Request) (any, error) {
-	var body client.RevertVolumeRequest
-	if err := readBody(r, &body); err != nil {
-		return nil, err
-	}
+func (h volumeHandler) revertVolume(r *http.Request, body client.RevertVolumeRequest) (any, error) {
 	if len(body.Token) > maxVolumeToken {
 		return nil, store.Errorf(store.KindInvalid, opRevertVolume, "the token has %d bytes; use at most %d", len(body.Token), maxVolumeToken)
 	}
-	c, id, err := s.snapshotToRevertTo(r, &body)
+	id, err := snapshotToRevertTo(r, h.volumes, &body)
 	if err != nil {
 		return nil, err
 	}
-	names, err := c.Names(r.Context(), control.Operator)
+	names, err := h.volumes.Names(r.Context(), control.Operator)
 	if err != nil {
 		return nil, err
 	}
-	accounts, err := s.accountNames(r.Context())
+	accounts, err := accountNames(r.Context(), h.users)
 	if err != nil {
 		return nil, err
 	}
-	previous, err := c.Revert(r.Context(), control.Operator, id, body.Token, s.checkReportedClients)
+	previous, err := h.volumes.Revert(r.Context(), control.Operator, id, body.Token, h.checkReportedClients)
 	if err != nil {
 		return nil, err
 	}
@@ -89,8 +84,8 @@ func (s *Server) revertVolume(r *http.Request) (any, error) {
 }
 
 // checkReportedClients fails unless every node that is up has reported its clients.
-func (s *Server) checkReportedClients(answers []host.Presence) error {
-	silent := s.unanswered("", answers)
+func (h volumeHandler) checkReportedClients(answers []host.Presence) error {
+	silent := h.nodes.unanswered("", answers)
 	if len(silent) == 0 {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 // unanswered names the nodes through which a volume may be used although they did not report its
 // clients: its owner, and all that still send heartbeats. A node that is down reaches a volume only
 // through the owner.
-func (s *Server) unanswered(owner string, answers []host.Presence) (names []string) {
-	nodes := s.cfg.Nodes()
+func (l localNodes) unanswered(owner string, answers []host.Presence) (names []string) {
+	nodes := l()
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -21,12 +21,12 @@ func (s *Server) unanswered(owner string, answers []host.Presence) (names []stri
 		if strings.HasPrefix(p.Process, "cell-") {
 			return nil // in `cairn dev`, one service answers for the whole cluster
 		}
-		answered[s.nodeOf(p.Process)] = true
+		answered[l.nodeOf(p.Process)] = true
 	}
 	cluster := nodes[0].Root()
 	for _, row := range cluster.View().Nodes() {
 		state := cluster.Live().Presumed(placement.NodeID(row.Id))
-		if !answered[row.Name] && (state != root.Down || row.Name == s.nodeOf(owner)) {
+		if !answered[row.Name] && (state != root.Down || row.Name == l.nodeOf(owner)) {
 			names = append(names, row.Name)
 		}
 	}

@@ -50,7 +50,7 @@ func runFilesystemScripts(t *testing.T, folder string, env ...string) {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, files.Close()) })
-	s.ServeFiles(files)
+	require.NoError(t, s.Rebuild(admin.Services{Files: files}))
 	var last *mounted
 	testscript.Run(t, testscript.Params{
 		Dir: filepath.Join("testdata", folder), RequireExplicitExec: true, RequireUniqueNames: true,

@@ -47,7 +47,8 @@ func runVolumeScripts(t *testing.T, folder string, env ...string) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	host := controltest.NewHost(t, st)
-	s.ServeVolumes(control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: host, Logger: log}), "127.0.0.1:10809", nil)
+	volumes := control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: host, Logger: log})
+	require.NoError(t, s.Rebuild(admin.Services{Volumes: volumes, NBD: "127.0.0.1:10809"}))
 	testscript.Run(t, testscript.Params{
 		Dir: filepath.Join("testdata", folder), RequireExplicitExec: true, RequireUniqueNames: true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
